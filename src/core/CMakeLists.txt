@@ -76,7 +76,9 @@ sluice_library(sluice_core
     tasks/flows/flow_limits.cc
     tasks/flows/flow_status.cc
     tasks/flows/flow_turns.cc
+    tasks/flows/queue_flows.cc
     tasks/flows/queue_options.cc
+    tasks/flows/stored_flow.cc
     tasks/flows/task_key.cc
     tasks/lifecycle/dead_letters.cc
     tasks/lifecycle/expiry.cc

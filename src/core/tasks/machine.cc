@@ -318,7 +318,7 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   }
   if (queue->takes_turns()) {
     AddFlowStats(impl_->state, *queue, now, &stats);
-  } else if (const Window& window = queue->flows.first.window; !window.empty()) {
+  } else if (const Window& window = queue->flows.only().window; !window.empty()) {
     stats.next_schedule_time = window.front().time;
   }
   if (stats.next_schedule_time && *stats.next_schedule_time <= now) {

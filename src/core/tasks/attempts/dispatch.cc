@@ -8,7 +8,6 @@
 #include "core/tasks/attempts/prefetch.h"
 #include "core/tasks/attempts/retry.h"
 #include "core/tasks/commands/operation_commands.h"
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 #include "core/tasks/lifecycle/expiry.h"
@@ -23,8 +22,7 @@ namespace {
 constexpr int kDispatchesPerAdvance = 512;
 
 void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
-  PrefetchSchedule(state, queue, queue.flows.first);
-  PrefetchTurns(state, queue);
+  queue.flows.Prefetch(state);
   if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
 }
 
@@ -69,13 +67,13 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time no
 
 /// Requires: NextDispatch is not after `now`.
 void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
-  if (!queue.takes_turns()) return DispatchFront(state, queue, queue.flows.first, now);
+  if (!queue.takes_turns()) return DispatchFront(state, queue, queue.flows.only(), now);
   Flow* const flow = FindNextTurn(state, queue).flow;
   if (flow == nullptr) return PrefetchFlows(state, queue, now);
   // A turn that is too early is only rescheduled.
   if (NextSendTime(queue, *flow, now) <= now) {
     if (!flow->window.empty()) DispatchFront(state, queue, *flow, now);
-    PrefetchSchedule(state, queue, *flow);
+    queue.flows.PrefetchSchedule(state, *flow);
   }
   UpdateFlow(state, queue, *flow);
 }
@@ -120,8 +118,8 @@ void UnblockQueues(MachineState& state) {
 }
 
 void EvictFlows(MachineState& state) {
-  while (const std::optional<Incarnation> queue = QueueOfFlowToEvict(state)) {
-    EvictFlow(state, *QueueChange(state, *state.catalogue.Find(*queue)));
+  while (Flow* flow = state.flow_cache.FlowToEvict(state.limits.flow_cache_bytes)) {
+    QueueChange(state, *state.catalogue.Find(flow->queue))->flows.Evict(state, *flow);
   }
 }
 
@@ -156,7 +154,7 @@ Time NextDeadline(const MachineState& state) {
 
 void WindowLoaded(MachineState& state, QueueRuntime& queue, const LoadWindow& request,
                   std::span<const ScheduleKey> entries, bool is_complete) {
-  Flow& flow = *FindFlow(queue, request.flow_key);  // the load has pinned it
+  Flow& flow = *queue.flows.Find(request.flow_key);  // the load has pinned it
   flow.window.Loaded(request.after, entries, is_complete, [&queue](ScheduleKey key) {
     return queue.IsPurged(key.sequence) || queue.in_flight_tasks.contains(key.sequence);
   });
@@ -165,10 +163,10 @@ void WindowLoaded(MachineState& state, QueueRuntime& queue, const LoadWindow& re
 
 void TasksLoaded(MachineState& state, QueueRuntime& queue, const LoadTasks& request) {
   for (const std::string& key : request.flow_keys) {
-    if (!LoadFlow(state, queue, key)) break;  // it is requested again when it is needed
+    if (!queue.flows.Load(state, key)) break;  // it is requested again when it is needed
   }
   if (request.sequences.empty()) {
-    queue.flows.is_loading_records = false;
+    queue.turns.is_loading_records = false;
     return;
   }
   const Sequence first = request.sequences.front();

@@ -6,14 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/tasks/flows/flow_cache.h"
-
 namespace sluice::core {
 namespace {
 
 // What is due within this time is loaded together with what is due now.
 constexpr Duration kPrefetchAhead = absl::Seconds(1);
-constexpr std::size_t kFlowWindowRowsMax = 256;
 
 std::size_t PrefetchRows(const MachineState& state) {
   return std::max<std::size_t>(1, state.limits.prefetch_rows_max);
@@ -21,43 +18,23 @@ std::size_t PrefetchRows(const MachineState& state) {
 
 }  // namespace
 
-void PrefetchSchedule(MachineState& state, QueueRuntime& queue, Flow& flow) {
-  if (!flow.window.WantsLoad()) return;
-  LoadWindow load{.queue = queue.incarnation()};
-  if (!queue.IsFirst(flow)) {
-    load.flow_key = flow.record.key;
-    if (flow.record.task_count > flow.window.rows_max()) {
-      flow.window.Grow(std::min(kFlowWindowRowsMax, state.limits.window_rows_max));
-    }
-  }
-  flow.window.BeginLoad(&load.after, &load.rows_max);
-  state.effects.window_loads.push_back(std::move(load));
-}
-
-void PrefetchTurns(MachineState& state, QueueRuntime& queue) {
-  if (!queue.flows.stored_turns.WantsLoad()) return;
-  LoadTurns load{.queue = queue.incarnation()};
-  queue.flows.stored_turns.BeginLoad(&load.after, &load.rows_max);
-  state.effects.turn_loads.push_back(std::move(load));
-}
-
 void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now) {
   std::vector<std::string> keys;
-  for (const Turn& turn : queue.flows.stored_turns.entries()) {
+  for (const Turn& turn : queue.turns.stored.entries()) {
     if (keys.size() == PrefetchRows(state) || turn.time > now + kPrefetchAhead) break;
     keys.push_back(turn.key);
   }
   // Loading a flow removes its turn from the window. Another one would stay at the front forever.
-  SLUICE_CHECK(FindFlow(queue, keys.front()) == nullptr, "a flow has two stored turns");
-  if (!LoadFlow(state, queue, keys.front())) {
-    queue.flows.is_loading_records = true;
+  SLUICE_CHECK(queue.flows.Find(keys.front()) == nullptr, "a flow has two stored turns");
+  if (!queue.flows.Load(state, keys.front())) {
+    queue.turns.is_loading_records = true;
     state.effects.task_loads.push_back(
         {.queue = queue.incarnation(), .flow_keys = std::move(keys)});
     return;
   }
-  SLUICE_CHECK(FindFlow(queue, keys.front()) != nullptr, "a stored turn has no flow");
+  SLUICE_CHECK(queue.flows.Find(keys.front()) != nullptr, "a stored turn has no flow");
   for (const std::string& key : keys) {
-    if (!LoadFlow(state, queue, key)) return;
+    if (!queue.flows.Load(state, key)) return;
   }
 }
 
@@ -65,7 +42,7 @@ void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, T
   const bool is_second_try = queue.loaded_front == flow.window.front().sequence;
   const std::size_t rows_max = is_second_try ? 1 : PrefetchRows(state);
   std::vector<const Flow*> flows = {&flow};
-  for (const auto* turns : {&queue.flows.ready, &queue.flows.held}) {
+  for (const auto* turns : {&queue.turns.ready, &queue.turns.held}) {
     for (const auto& [turn, other] : *turns) {
       if (flows.size() == rows_max || turn.time > now + kPrefetchAhead) break;
       if (other != &flow) flows.push_back(other);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Requests the records that a queue needs for its next attempts: schedule entries, turns, flows and
-// tasks. Each request covers several attempts, so that a backlog on disk does not cost one round
-// trip to the readers for each.
+// Requests the records that a queue needs for its next attempts: flows and tasks. Each request
+// covers several attempts, so that a backlog on disk does not cost one round trip to the readers
+// for each.
 //
 // Threading: one thread.
 
@@ -11,15 +11,8 @@
 
 namespace sluice::core {
 
-/// Requests more entries of the flow's schedule if it has few in memory. UpdateFlow must follow for
-/// all flows but the first.
-void PrefetchSchedule(MachineState& state, QueueRuntime& queue, Flow& flow);
-
-/// Requests more of the queue's stored turns if it has few in memory.
-void PrefetchTurns(MachineState& state, QueueRuntime& queue);
-
-/// Loads the flows of the next stored turns, and requests those that are cold. The queue waits if
-/// the first one is.
+/// Loads the flows of the next stored turns, and requests those that are cold. If the earliest
+/// of them is cold, the queue waits for it.
 void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now);
 
 /// Requests the first task of `flow`, which is cold, and the tasks that will follow it. The queue

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/tasks/attempts/dispatch.h"
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/flows/flow_status.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/lifecycle.h"
@@ -59,10 +58,9 @@ StatusOr<Explanation> ExplainTask(MachineState& state, const TaskName& name, Tim
   SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTaskAndFlow(state, name, now));
   const QueueRuntime& queue = *found.queue;
   const ScheduleKey key = KeyOf(found.task);
-  const Flow& flow = FlowOf(*found.queue, *found.task.body);
+  const Flow& flow = queue.flows.Of(*found.task.body);
   std::optional<KeyStatus> status;
-  if (queue.uses_flow_control() || !queue.IsFirst(flow))
-    status = StatusOfFlow(state, queue, flow, now);
+  if (queue.uses_flow_control() || flow.is_stored) status = StatusOfFlow(state, queue, flow, now);
   std::vector<Wait> waits;
 
   if (queue.in_flight_tasks.contains(key.sequence)) {

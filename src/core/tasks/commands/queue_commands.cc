@@ -6,7 +6,6 @@
 
 #include "core/tasks/commands/queue_config.h"
 #include "core/tasks/commands/signing.h"
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/purge.h"
@@ -22,11 +21,8 @@ constexpr std::size_t kDeletedQueuesMax = 100;
 std::unique_ptr<QueueRuntime> MakeRuntime(const MachineState& state, const Queue& queue,
                                           TokenBucket bucket) {
   const std::size_t rows_max = std::max<std::size_t>(1, state.limits.window_rows_max);
-  const std::size_t rows_low = state.limits.window_rows_low;
-  QueueFlows flows(Flow(queue.incarnation, Window(rows_max, rows_low)),
-                   TurnWindow(rows_max, rows_low));
-  return std::make_unique<QueueRuntime>(queue, ActiveOptions(state, queue), bucket,
-                                        std::move(flows));
+  return std::make_unique<QueueRuntime>(queue, ActiveOptions(state, queue), bucket, rows_max,
+                                        state.limits.window_rows_low);
 }
 
 void AddEmptyQueue(MachineState& state, const Queue& queue, Time now) {
@@ -56,7 +52,7 @@ void RemoveQueue(MachineState& state, const QueueRuntime& queue, RemovalCause of
   }
   state.dead_letters.EraseQueue(queue.incarnation());
   state.scheduler.Remove(queue.incarnation(), queue.scheduler_entry);
-  DropFlows(state, queue);
+  queue.flows.Drop(state);
   state.catalogue.Remove(queue);
 }
 
@@ -191,11 +187,7 @@ void RestoreQueue(MachineState& state, const Queue& queue, const QueueCounters& 
   QueueRuntime& added = *runtime;
   added.counters = counters;
   added.counters_saved = counters;
-  Flow& first = added.flows.first;
-  first.record = first_flow;
-  first.is_changed = true;  // an earlier release has not stored it
-  if (added.TaskCount(first) > 0) first.window.StartAt(ScheduleKey{counters.schedule_floor, 0});
-  if (counters.flow_count > 0) added.flows.stored_turns.StartAt(Turn{{absl::InfinitePast(), 0}});
+  added.flows.Restore(first_flow);
   added.expiry.RaiseBounds(std::max(counters.body_floor, queue.purged_through + 1),
                            absl::InfinitePast());
   RestoreCleanup(state, added);

@@ -1,18 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The flows of a queue in memory. These are plain records, which flow_cache.h and flow_turns.h keep
-// consistent with the ledger.
-//
-// Every queue has a first flow, which is always in memory and uses the queue's own schedule. A
-// queue with one destination has no other. All further flows are stored, each with its own schedule
-// and one turn, and are read into a cache when they are needed.
+// A flow in memory, and the turns of a queue's flows. These are plain records, which queue_flows.h
+// and flow_turns.h keep consistent with the ledger.
 
 #include <cstddef>
 #include <cstdint>
 #include <list>
 #include <optional>
-#include <string_view>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -41,7 +36,7 @@ struct Flow {
   /// task, once a turn has found that it is not due.
   std::optional<ScheduleKey> oldest_due;
 
-  /// The flow's place in QueueFlows::ready or `held`. Unset while it waits for an attempt to end.
+  /// The flow's place in QueueTurns::ready or `held`. Unset while it waits for an attempt to end.
   std::optional<ScheduleKey> turn;
   bool is_held = false;
 
@@ -56,15 +51,6 @@ struct Flow {
   }
 };
 
-/// The flows of all queues that are in memory, other than their first ones.
-struct FlowCache {
-  using Position = std::list<Flow>::iterator;
-
-  std::list<Flow> pinned;     // with an open attempt or load
-  std::list<Flow> evictable;  // the most recently used one is first
-  std::size_t evictable_bytes = 0;
-};
-
 /// A scan of a queue's stored turns after a change that can make them late.
 struct TurnReview {
   Turn after;
@@ -72,34 +58,28 @@ struct TurnReview {
   std::uint64_t ticket_end = 0;  // later tickets were issued after the change
 };
 
-struct QueueFlows {
-  QueueFlows(Flow first_flow, TurnWindow empty_window)
-      : first(std::move(first_flow)), stored_turns(std::move(empty_window)) {}
-
-  Flow first;
-  absl::btree_map<std::string_view, FlowCache::Position> cached;  // by the key in the record
+struct QueueTurns {
+  explicit QueueTurns(TurnWindow empty_window) : stored(std::move(empty_window)) {}
 
   // The turns of the flows in memory. Those in `held` may not use the reserve of slots.
   absl::btree_map<ScheduleKey, Flow*> ready;
   absl::btree_map<ScheduleKey, Flow*> held;
   /// The next turns of the flows that are not in memory.
-  TurnWindow stored_turns;
+  TurnWindow stored;
   bool is_loading_records = false;
 
   std::optional<TurnReview> review;
   bool is_review_load_open = false;
   std::uint64_t backoff_generation = 0;
 
-  /// Visits the flows in memory.
-  template <typename Visit>
-  void ForEach(const Visit& visit) {
-    visit(first);
-    for (const auto& [key, flow] : cached) visit(*flow);
-  }
-  template <typename Visit>
-  void ForEach(const Visit& visit) const {
-    visit(first);
-    for (const auto& [key, flow] : cached) visit(std::as_const(*flow));
+  /// Replaces the turn that a flow has in memory.
+  void Set(Flow& flow, std::optional<ScheduleKey> turn) {
+    const bool is_held = !flow.attempts.may_use_reserve();
+    if (turn == flow.turn && is_held == flow.is_held) return;
+    if (flow.turn) (flow.is_held ? held : ready).erase(*flow.turn);
+    flow.turn = turn;
+    flow.is_held = is_held;
+    if (turn) (is_held ? held : ready).emplace(*turn, &flow);
   }
 };
 

@@ -1,53 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Moves flows between the ledger and memory. A flow in memory takes its turns there, and its stored
-// turn only has to be early enough for a restart. The exact turn is written when the flow is
-// evicted, so a busy flow causes no writes of turns.
+// Owns the cached flows of all queues, in the order of their last use. A flow with an open attempt
+// or load is pinned: it is never evicted, and does not count towards the size of the cache.
 //
-// Threading: one thread. Ownership: a reference to a flow is valid until EvictFlow.
+// Threading: one thread. Ownership: a reference to a flow is valid until it is removed.
 
-#include <optional>
-#include <string_view>
+#include <cstddef>
+#include <list>
 
-#include "core/tasks/state/state.h"
+#include "core/invariants.h"
+#include "core/tasks/flows/flow.h"
 
 namespace sluice::core {
 
-/// Brings the flow of `key` into memory if it is stored. Returns false if its record is cold.
-/// Writes nothing, so that a command can call it among its reads. The empty key stands for the
-/// first flow, as in TaskBody.
-[[nodiscard]] bool LoadFlow(MachineState& state, QueueRuntime& queue, std::string_view key);
+class FlowCache {
+ public:
+  Flow& Add(Flow flow);
+  void Remove(const Flow& flow);
 
-/// Null if the flow is not in memory.
-[[nodiscard]] Flow* FindFlow(QueueRuntime& queue, std::string_view key);
+  /// Marks a flow as recently used, and pins or unpins it.
+  void Touch(Flow& flow);
 
-/// Requires: LoadFlow has succeeded for the task's key, or the task is in flight.
-[[nodiscard]] Flow& FlowOf(QueueRuntime& queue, const TaskBody& task);
-[[nodiscard]] const Flow& FlowOf(const QueueRuntime& queue, const TaskBody& task);
+  /// The least recently used flow if the cache has more than `bytes_max`, and otherwise null.
+  [[nodiscard]] Flow* FlowToEvict(std::size_t bytes_max) {
+    return evictable_bytes_ > bytes_max ? &evictable_.back() : nullptr;
+  }
 
-/// Adds an empty flow. Requires: `key` is neither in memory nor stored.
-Flow& AddFlow(MachineState& state, QueueRuntime& queue, std::string_view key);
+  [[nodiscard]] std::size_t size() const { return pinned_.size() + evictable_.size(); }
+  void Verify(Invariants& all) const;
 
-/// The flow that a stored record describes, outside the cache.
-[[nodiscard]] Flow FlowFromRecord(const MachineState& state, const QueueRuntime& queue,
-                                  FlowRecord record);
-
-/// Writes the record of a flow if it has changed.
-void SaveFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
-
-/// Erases the record of an empty flow.
-void EraseFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
-
-/// Replaces the turn that a flow has in memory.
-void SetTurn(QueueRuntime& queue, Flow& flow, std::optional<ScheduleKey> turn);
-
-/// The queue of the least recently used flow, if the cache is over its limit.
-[[nodiscard]] std::optional<Incarnation> QueueOfFlowToEvict(const MachineState& state);
-/// Evicts that flow. Requires: `queue` is its queue.
-void EvictFlow(MachineState& state, QueueRuntime& queue);
-
-/// Removes the flows of a queue from the cache, just before the queue itself is removed.
-void DropFlows(MachineState& state, const QueueRuntime& queue);
+ private:
+  std::list<Flow> pinned_;
+  std::list<Flow> evictable_;  // the most recently used one is first
+  std::size_t evictable_bytes_ = 0;
+};
 
 }  // namespace sluice::core

@@ -6,8 +6,6 @@
 #include <utility>
 
 #include "core/cold_read.h"
-#include "core/tasks/flows/flow_cache.h"
-#include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
 
 namespace sluice::core {
@@ -74,38 +72,13 @@ void WarnOfRemovedOptions(MachineState& state, const Queue& before, const Queue&
   }
 }
 
-/// Whether the first flow can take another key without any effect on its present one.
-bool IsFirstFlowFree(const QueueRuntime& queue, Time now) {
-  if (queue.counters.task_count > 0 || queue.counters.flow_count > 0) return false;
-  const Flow& first = queue.flows.first;
-  return first.record.key.empty() ||
-         (first.attempts.open() == 0 && IdleTime(queue, first, now) <= now &&
-          queue.throttle.paused_until() <= now);
-}
-
-void ReuseFirstFlow(QueueRuntime& queue, std::string key, Time now) {
-  Flow& first = queue.flows.first;
-  if (key == first.record.key) return;
-  first.record = {.key = std::move(key)};
-  first.is_changed = true;
-  first.throttle = {};
-  if (queue.allows_flow_control() && !queue.takes_turns()) {
-    queue.throttle = {};  // it has served as the throttle of the previous key
-    queue.ApplyRate(now);
-  }
-}
-
 StatusOr<TaskKey> WithFlowLoaded(MachineState& state, QueueRuntime& queue, TaskKey key) {
-  if (key.key == queue.flows.first.record.key || LoadFlow(state, queue, key.key)) return key;
+  if (queue.flows.Load(state, key.key)) return key;
   return ColdRead();
 }
 
-/// Without flow control, tasks join the first flow. If that is still ordered, they get a flow of
-/// their own until it has drained, because one task could otherwise block the whole queue.
 StatusOr<TaskKey> PlanWithoutKey(MachineState& state, QueueRuntime& queue) {
-  const Flow& first = queue.flows.first;
-  if (!first.record.is_ordered || queue.TaskCount(first) == 0) return TaskKey{};
-  return WithFlowLoaded(state, queue, {.key = "(no key)"});
+  return WithFlowLoaded(state, queue, {.key = queue.flows.DefaultKey()});
 }
 
 }  // namespace
@@ -163,7 +136,7 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   if (is_redirected) queue.throttle = {};
   if (queue.throttles_keys()) {
     // Until a queue takes turns, its throttle is that of its only key.
-    if (!took_turns) queue.flows.first.throttle = queue.throttle;
+    if (!took_turns) queue.flows.only().throttle = queue.throttle;
     queue.throttle = {};
   }
   queue.ApplyRate(state.now);
@@ -199,30 +172,21 @@ Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, Tas
   WarnOfIgnoredHeaders(state, queue, task->request, has_key);
   if (has_key && HasKeyHeader(task->request.headers)) ReportExtension(state);
 
-  Flow* flow = &queue.flows.first;
-  if ((!has_key || key.key != flow->record.key) && IsFirstFlowFree(queue, state.now)) {
-    ReuseFirstFlow(queue,
-                   has_key ? key.key : DestinationKey(task->request, queue.queue.config.targets),
-                   state.now);
-  }
-  const bool is_first = !has_key || key.key == flow->record.key;
-  if (!queue.takes_turns() && (!is_first || key.limits != KeyLimits{})) {
+  Flow* flow = queue.flows.Claim(key.key, task->request, state.now);
+  if (!queue.takes_turns() && (flow == nullptr || key.limits != KeyLimits{})) {
     Queue changed = queue.queue;
     changed.takes_turns = true;
     ReplaceSettings(state, queue, std::move(changed));
   }
-  if (!is_first) {
-    flow = FindFlow(queue, key.key);
-    if (flow == nullptr) flow = &AddFlow(state, queue, key.key);
-  }
+  if (flow == nullptr) flow = &queue.flows.Add(state, key.key);
 
   FlowRecord& record = flow->record;
   const bool is_ordered =
-      queue.TaskCount(*flow) == 0 ? queue.options.is_ordered : record.is_ordered;
+      queue.flows.TaskCount(*flow) == 0 ? queue.options.is_ordered : record.is_ordered;
   if (record.limits != key.limits || record.is_ordered != is_ordered) flow->is_changed = true;
   record.limits = key.limits;
   record.is_ordered = is_ordered;
-  task->flow_key = is_first ? std::string() : key.key;
+  task->flow_key = queue.flows.FlowKey(*flow);
   task->is_ordered = is_ordered;
   return *flow;
 }

@@ -33,7 +33,7 @@ struct Turn : ScheduleKey {
 
 /// The throttle of a flow that had to leave memory while it was throttled.
 struct StoredBackoff {
-  std::uint64_t generation = 0;  // valid only while it equals QueueFlows::backoff_generation
+  std::uint64_t generation = 0;  // valid only while it equals QueueTurns::backoff_generation
   double rate_share = 1;
   Time paused_until;
 

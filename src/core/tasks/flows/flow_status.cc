@@ -5,7 +5,6 @@
 #include <functional>
 #include <utility>
 
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
 
@@ -28,15 +27,9 @@ bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& fl
   return !flow.attempts.may_use_reserve() && HoldsUnresponsiveFlows(state, queue);
 }
 
-bool IsFirstFlowListed(const QueueRuntime& queue, Time now) {
-  const Flow& first = queue.flows.first;
-  return !first.record.key.empty() && (queue.TaskCount(first) > 0 || first.attempts.open() > 0 ||
-                                       IdleTime(queue, first, now) > now);
-}
-
 /// A lower bound of the schedule times in the flows that are not in memory.
 Time NextStoredTaskTime(const QueueRuntime& queue, Time now) {
-  const TurnWindow& turns = queue.flows.stored_turns;
+  const TurnWindow& turns = queue.turns.stored;
   const Time next = !turns.empty()  ? turns.front().time
                     : turns.bound() ? now
                                     : absl::InfiniteFuture();
@@ -65,13 +58,13 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
 KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, const Flow& flow,
                        Time now) {
   KeyStatus status{.key = flow.record.key,
-                   .task_count = queue.TaskCount(flow),
+                   .task_count = queue.flows.TaskCount(flow),
                    .in_flight = flow.attempts.open(),
                    .in_flight_age = flow.attempts.MeanAge(now),
                    .limits = LimitsOf(queue, flow),
                    .effective_rate = CurrentRate(queue, flow, now),
                    .is_ordered = flow.record.is_ordered};
-  const bool has_waiting_task = queue.WaitingTasks(flow) > 0;
+  const bool has_waiting_task = queue.flows.WaitingTasks(flow) > 0;
   const Time task_time = flow.NextTaskTime();
   const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
   std::vector<Wait> waits;
@@ -99,23 +92,10 @@ KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
                      bool is_complete, Time now) {
   KeyPage page{.uses_flow_control = queue.uses_flow_control()};
   if (!is_complete) page.next_after = records.back().key;
-  for (FlowRecord& record : records) {
-    if (const auto cached = queue.flows.cached.find(record.key);
-        cached == queue.flows.cached.end()) {
-      page.keys.push_back(
-          StatusOfFlow(state, queue, FlowFromRecord(state, queue, std::move(record)), now));
-    } else if (cached->second->is_stored) {
-      page.keys.push_back(StatusOfFlow(state, queue, *cached->second, now));
-    }
-  }
-  const std::string& first = queue.flows.first.record.key;
-  const bool is_selected = selection.key.empty()
-                               ? first > selection.after && (is_complete || first < page.next_after)
-                               : first == selection.key;
-  if (is_selected && IsFirstFlowListed(queue, now)) {
-    page.keys.insert(std::ranges::lower_bound(page.keys, first, std::less<>(), &KeyStatus::key),
-                     StatusOfFlow(state, queue, queue.flows.first, now));
-  }
+  queue.flows.ForEachListed(
+      state, selection, std::move(records), is_complete, now,
+      [&](const Flow& flow) { page.keys.push_back(StatusOfFlow(state, queue, flow, now)); });
+  std::ranges::sort(page.keys, std::less<>(), &KeyStatus::key);
   if (page.keys.size() > selection.count_max) {
     page.keys.pop_back();
     page.next_after = page.keys.back().key;
@@ -126,13 +106,13 @@ KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
 void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now,
                   QueueStats* stats) {
   KeyStats& keys = stats->keys;
-  keys.count = queue.counters.flow_count + (IsFirstFlowListed(queue, now) ? 1 : 0);
+  keys.count = queue.flows.ListedCount(now);
   Time next_task = NextStoredTaskTime(queue, now);
   bool has_unthrottled_key = next_task <= now;
   double throttled_rate = 0;
   std::vector<const Flow*> limited;
   const auto add = [&](const Flow& flow) {
-    if (queue.WaitingTasks(flow) == 0) return;
+    if (queue.flows.WaitingTasks(flow) == 0) return;
     const Time task_time = flow.NextTaskTime();
     // An ordered flow and a window that is being loaded know only a lower bound.
     const bool is_exact = !flow.record.is_ordered && !flow.window.empty();
@@ -160,7 +140,7 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
       limited.begin() + static_cast<std::ptrdiff_t>(std::min(limited.size(), kLimitedKeysShown));
   std::ranges::partial_sort(limited, end, std::greater<>(), [&](const Flow* flow) {
     return std::pair(flow->throttle.IsActive(now) || flow->attempts.IsStalled(now),
-                     queue.TaskCount(*flow));
+                     queue.flows.TaskCount(*flow));
   });
   for (auto flow = limited.begin(); flow != end; ++flow) {
     keys.most_limited.push_back(StatusOfFlow(state, queue, **flow, now));

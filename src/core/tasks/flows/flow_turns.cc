@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/flows/flow_limits.h"
 
 namespace sluice::core {
@@ -14,18 +13,18 @@ constexpr Duration kTurnDelayMax = absl::Minutes(61);
 static_assert(kTurnDelayMax > kRetryAfterMax);
 
 void RequestReview(MachineState& state, QueueRuntime& queue) {
-  QueueFlows& flows = queue.flows;
-  if (!flows.review || flows.is_review_load_open) return;
-  flows.is_review_load_open = true;
+  QueueTurns& turns = queue.turns;
+  if (!turns.review || turns.is_review_load_open) return;
+  turns.is_review_load_open = true;
   state.effects.turn_loads.push_back(
       {.queue = queue.incarnation(),
-       .after = flows.review->after,
+       .after = turns.review->after,
        .rows_max = std::max<std::size_t>(1, state.limits.purge_rows_max),
-       .review = flows.review->ticket_end});
+       .review = turns.review->ticket_end});
 }
 
 void BeginReview(MachineState& state, QueueRuntime& queue, Time from, Time until) {
-  std::optional<TurnReview>& review = queue.flows.review;
+  std::optional<TurnReview>& review = queue.turns.review;
   if (review) {
     from = std::min(from, review->after.time);
     until = std::max(until, review->until);
@@ -36,12 +35,12 @@ void BeginReview(MachineState& state, QueueRuntime& queue, Time from, Time until
 
 void ContinueReview(MachineState& state, QueueRuntime& queue, std::span<const Turn> turns,
                     bool is_complete) {
-  std::optional<TurnReview>& review = queue.flows.review;
+  std::optional<TurnReview>& review = queue.turns.review;
   for (const Turn& turn : turns) {
     if (turn.time > review->until) return review.reset();
     if (turn.sequence < review->ticket_end) {
-      if (!LoadFlow(state, queue, turn.key)) return;
-      if (Flow* flow = FindFlow(queue, turn.key)) UpdateFlow(state, queue, *flow);
+      if (!queue.flows.Load(state, turn.key)) return;
+      if (Flow* flow = queue.flows.Find(turn.key)) UpdateFlow(state, queue, *flow);
     }
     review->after = turn;
   }
@@ -51,34 +50,35 @@ void ContinueReview(MachineState& state, QueueRuntime& queue, std::span<const Tu
 }  // namespace
 
 Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now) {
-  if (queue.WaitingTasks(flow) == 0 || flow.attempts.open() >= LimitsOf(queue, flow).concurrency) {
+  if (queue.flows.WaitingTasks(flow) == 0 ||
+      flow.attempts.open() >= LimitsOf(queue, flow).concurrency) {
     return absl::InfiniteFuture();
   }
   return std::max(flow.NextTaskTime(), NextPermittedTime(queue, flow, now));
 }
 
 void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
-  if (!queue.takes_turns()) return SaveFlow(state, queue, flow);
+  if (!queue.takes_turns()) return queue.flows.Save(state, flow);
   const Time now = state.now;
   Time due = NextSendTime(queue, flow, now);
-  const bool must_have_turn = !queue.IsFirst(flow) && flow.attempts.open() == 0;
+  const bool must_have_turn = queue.flows.IsEvictable(flow);
   if (must_have_turn && flow.record.task_count == 0) {
     // The last turn of an empty flow erases it.
     due = IdleTime(queue, flow, now);
-    if (due <= now) return EraseFlow(state, queue, flow);
+    if (due <= now) return queue.flows.Erase(state, flow);
   }
   if (due == absl::InfiniteFuture() && !must_have_turn) {
-    SetTurn(queue, flow, std::nullopt);
+    queue.turns.Set(flow, std::nullopt);
   } else {
     // A flow that can still send keeps its place. A task from the past does not get an earlier one.
     const bool keeps_turn = flow.turn && std::max(flow.turn->time, now) == std::max(due, now);
-    SetTurn(queue, flow, keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now)));
+    queue.turns.Set(flow, keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now)));
   }
-  SaveFlow(state, queue, flow);
+  queue.flows.Save(state, flow);
 }
 
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now) {
-  SetTurn(queue, flow, std::nullopt);
+  queue.turns.Set(flow, std::nullopt);
   std::optional<TokenBucket> bucket = BucketOf(queue, flow, now);
   if (!bucket) return;
   const bool has_token = bucket->TryTake(now);
@@ -95,14 +95,14 @@ bool HoldsUnresponsiveFlows(const MachineState& state, const QueueRuntime& queue
 }
 
 NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
-  const QueueFlows& flows = queue.flows;
-  if (flows.is_loading_records || queue.loading_front) return {};
-  Flow* flow = flows.ready.empty() ? nullptr : flows.ready.begin()->second;
-  if (!flows.held.empty() && !HoldsUnresponsiveFlows(state, queue) &&
-      (flow == nullptr || flows.held.begin()->first < *flow->turn)) {
-    flow = flows.held.begin()->second;
+  const QueueTurns& turns = queue.turns;
+  if (turns.is_loading_records || queue.loading_front) return {};
+  Flow* flow = turns.ready.empty() ? nullptr : turns.ready.begin()->second;
+  if (!turns.held.empty() && !HoldsUnresponsiveFlows(state, queue) &&
+      (flow == nullptr || turns.held.begin()->first < *flow->turn)) {
+    flow = turns.held.begin()->second;
   }
-  const TurnWindow& stored = flows.stored_turns;
+  const TurnWindow& stored = turns.stored;
   if (!stored.empty()) {
     if (flow == nullptr || stored.front() < *flow->turn) return {stored.front().time};
   } else if (stored.bound() && (flow == nullptr || *stored.bound() < *flow->turn)) {
@@ -120,35 +120,29 @@ void UpdateAllFlows(MachineState& state, QueueRuntime& queue) {
 
 void ResetBackoffs(MachineState& state, QueueRuntime& queue) {
   if (!queue.takes_turns()) return;
-  queue.flows.backoff_generation = queue.NewTicket();
+  queue.turns.backoff_generation = queue.NewTicket();
   queue.flows.ForEach([](Flow& flow) { flow.throttle = {}; });
   UpdateAllFlows(state, queue);
 }
 
 void PurgeFlows(MachineState& state, QueueRuntime& queue) {
-  queue.counters.flow_task_count = 0;
-  queue.flows.ForEach([&](Flow& flow) {
-    flow.window.Reset();
-    flow.in_flight_entries.clear();
-    flow.record.task_count = 0;
-    if (!queue.IsFirst(flow)) flow.record.purged_through = queue.queue.purged_through;
-    UpdateFlow(state, queue, flow);
-  });
+  queue.flows.TasksPurged();
+  queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
   if (queue.counters.flow_count > 0)
     BeginReview(state, queue, absl::InfinitePast(), absl::InfiniteFuture());
 }
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,
                  std::span<const Turn> turns, bool is_complete) {
-  QueueFlows& flows = queue.flows;
   if (request.review == 0) {
-    return flows.stored_turns.Loaded(request.after, turns, is_complete, [&flows](const Turn& turn) {
-      return flows.cached.contains(turn.key);
+    return queue.turns.stored.Loaded(request.after, turns, is_complete, [&queue](const Turn& turn) {
+      return queue.flows.Find(turn.key) != nullptr;
     });
   }
-  flows.is_review_load_open = false;
+  queue.turns.is_review_load_open = false;
   // A review that has begun again since the request must also see the turns stored in between.
-  if (flows.review->ticket_end == request.review) ContinueReview(state, queue, turns, is_complete);
+  if (queue.turns.review->ticket_end == request.review)
+    ContinueReview(state, queue, turns, is_complete);
   RequestReview(state, queue);
 }
 

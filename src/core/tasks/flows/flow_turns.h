@@ -28,7 +28,7 @@ void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
 
 struct NextTurn {
   Time time = absl::InfiniteFuture();  // infinite also while the queue waits for a load
-  Flow* flow = nullptr;                // null: the turn is the first of QueueFlows::stored_turns
+  Flow* flow = nullptr;                // null: the turn is the first of QueueTurns::stored
 };
 /// Requires: the queue takes turns.
 [[nodiscard]] NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue);
@@ -40,7 +40,7 @@ void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
 /// Ends the backoff of every flow.
 void ResetBackoffs(MachineState& state, QueueRuntime& queue);
 
-/// Empties every flow after a purge, and erases their records in the background.
+/// Empties the queue and every flow after a purge, and erases their records in the background.
 void PurgeFlows(MachineState& state, QueueRuntime& queue);
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,

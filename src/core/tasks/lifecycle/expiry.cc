@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/expiry.h"
 
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 
 namespace sluice::core {
@@ -56,7 +55,7 @@ void OldestFound(MachineState& state, QueueRuntime& queue, const std::optional<O
       lookup = state.ledger.FindTask(queue.incarnation(), found->sequence, &task);
     }
     if (lookup == Lookup::kCold ||
-        (lookup == Lookup::kFound && !LoadFlow(state, queue, task.body->flow_key))) {
+        (lookup == Lookup::kFound && !queue.flows.Load(state, task.body->flow_key))) {
       expiry.loading = found->sequence;
       LoadTasks load{.queue = queue.incarnation(), .sequences = {found->sequence}};
       if (lookup == Lookup::kFound) load.flow_keys = {task.body->flow_key};

@@ -4,7 +4,6 @@
 #include <limits>
 #include <utility>
 
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
 
@@ -27,12 +26,7 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
   Flow& flow = JoinFlow(state, queue, key, body.get());
   const ScheduleKey entry = ScheduleEntry(*body, body->schedule_time);
   if (queue.counters.task_count == 0) queue.expiry.RaiseBounds(body->sequence, body->create_time);
-  ++queue.counters.task_count;
-  if (!queue.IsFirst(flow)) {
-    ++queue.counters.flow_task_count;
-    ++flow.record.task_count;
-    flow.is_changed = true;
-  }
+  queue.flows.TaskAdded(flow);
   queue.activity.Created();
   state.ledger.PutTask(queue.incarnation(), std::move(body));
   flow.window.Insert(entry);
@@ -41,7 +35,7 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
 
 Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bool is_forced,
                   Time now) {
-  Flow& flow = FlowOf(queue, *task.body);
+  Flow& flow = queue.flows.Of(*task.body);
   flow.oldest_due.reset();
   const ScheduleKey key_before = KeyOf(task);
   TaskProgress progress = task.progress;
@@ -96,7 +90,7 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
   state.ledger.PutProgress(queue.incarnation(), before, progress);
   const ScheduleKey key_before = KeyOf(before);
   const ScheduleKey key = ScheduleEntry(*before.body, progress.schedule_time);
-  Flow& flow = FlowOf(queue, *before.body);
+  Flow& flow = queue.flows.Of(*before.body);
   RemoveInFlight(queue, flow, key_before);  // `before` may be part of what this removes
   // The window does not have the old entry, but an open load may return it.
   if (key != key_before) flow.window.Erase(key_before);
@@ -105,7 +99,7 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
 }
 
 void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time schedule_time) {
-  Flow& flow = FlowOf(queue, *task.body);
+  Flow& flow = queue.flows.Of(*task.body);
   flow.oldest_due.reset();
   flow.window.Erase(KeyOf(task));
   TaskProgress progress = task.progress;
@@ -128,15 +122,10 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
                          NameEntry{.sequence = 0, .reserved_until = until});
     state.tombstones.Added(until);
   }
-  Flow& flow = FlowOf(queue, *ended.body);
+  Flow& flow = queue.flows.Of(*ended.body);
   RemoveInFlight(queue, flow, KeyOf(ended));
   flow.window.Erase(KeyOf(ended));
-  --queue.counters.task_count;
-  if (!queue.IsFirst(flow)) {
-    --queue.counters.flow_task_count;
-    if (--flow.record.task_count == 0) flow.window.Reset();
-    flow.is_changed = true;
-  }
+  queue.flows.TaskRemoved(flow);
   ++queue.expiry.ends_since_query;
   if (queue.counters.task_count == 0) {
     queue.expiry.RaiseBounds(state.next_sequence, now);

@@ -3,7 +3,7 @@
 
 // The transitions of a task: created, in flight, rescheduled, ended. Each one updates the ledger,
 // the window, the tasks in flight and the counters together. Other files decide when it happens.
-// The task's flow must be in memory (LoadFlow).
+// The task's flow must be in memory (QueueFlows::Load).
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 

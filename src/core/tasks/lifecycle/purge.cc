@@ -56,7 +56,6 @@ void Purge(MachineState& state, QueueRuntime& queue, Time now) {
   state.effects.removals.Add(RemovalCause::kTaskPurged, queue.queue.name.ToString(),
                              queue.counters.task_count);
   RecordPurge(state, queue);
-  queue.counters.task_count = 0;
   queue.in_flight_tasks.clear();
   queue.attempts_of_live_tasks = 0;
   PurgeFlows(state, queue);

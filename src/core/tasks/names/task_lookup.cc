@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/names/task_lookup.h"
 
-#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/names/task_id.h"
 #include "core/tasks/state/queue_change.h"
 
@@ -129,7 +128,7 @@ StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Ti
 
 StatusOr<FoundTask> FindTaskAndFlow(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTask(state, name, now));
-  if (!LoadFlow(state, *QueueChange(state, *found.queue), found.task.body->flow_key))
+  if (!QueueChange(state, *found.queue)->flows.Load(state, found.task.body->flow_key))
     return ColdRead();
   return found;
 }

@@ -9,25 +9,10 @@
 namespace sluice::core {
 namespace {
 
-/// The lower bound of the schedule entries of live tasks in the first flow.
-Time ScheduleFloor(const QueueRuntime& queue) {
-  const Flow& flow = queue.flows.first;
-  Time floor = absl::InfiniteFuture();
-  if (!flow.window.empty()) {
-    floor = flow.window.front().time;
-  } else if (flow.window.bound().has_value()) {
-    floor = flow.window.bound()->time;
-  }
-  if (!flow.in_flight_entries.empty())
-    floor = std::min(floor, flow.in_flight_entries.begin()->time);
-  // An empty queue keeps its bound until the next task.
-  return floor == absl::InfiniteFuture() ? queue.counters.schedule_floor : floor;
-}
-
 /// When the queue has a task to send or a turn to take, whatever its limits.
 Time NextWork(const MachineState& state, const QueueRuntime& queue) {
   if (queue.takes_turns()) return FindNextTurn(state, queue).time;
-  const Window& window = queue.flows.first.window;
+  const Window& window = queue.flows.only().window;
   if (window.empty() || queue.loading_front == window.front().sequence)
     return absl::InfiniteFuture();
   return window.front().time;
@@ -35,16 +20,14 @@ Time NextWork(const MachineState& state, const QueueRuntime& queue) {
 
 /// When the queue needs something other than a dispatch.
 Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
-  const bool wants_load =
-      queue.flows.first.window.WantsLoad() || queue.flows.stored_turns.WantsLoad();
-  return wants_load ? absl::InfinitePast() : NextTaskExpiry(state, queue);
+  return queue.flows.WantsPrefetch() ? absl::InfinitePast() : NextTaskExpiry(state, queue);
 }
 
 }  // namespace
 
 QueueCounters CurrentCounters(const QueueRuntime& queue) {
   QueueCounters counters = queue.counters;
-  counters.schedule_floor = ScheduleFloor(queue);
+  counters.schedule_floor = queue.flows.ScheduleFloor();
   const Sequence body_floor =
       queue.cleanup.is_running ? queue.cleanup.next : queue.expiry.sequence_min;
   counters.body_floor = std::max(counters.body_floor, body_floor);
@@ -73,7 +56,7 @@ QueueChange::~QueueChange() {
     queue_.counters_saved = queue_.counters;
     state_.ledger.PutCounters(queue_.incarnation(), queue_.counters);
   }
-  if (!queue_.flows.held.empty() && state_.attempts.is_reserve_reached()) {
+  if (!queue_.turns.held.empty() && state_.attempts.is_reserve_reached()) {
     state_.queues_with_held_flows.insert(queue_.incarnation());
   }
   state_.scheduler.SetTimer(queue_.incarnation(), &queue_.scheduler_entry,

@@ -14,6 +14,7 @@
 #include "core/tasks/attempts/token_bucket.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/flows/flow.h"
+#include "core/tasks/flows/queue_flows.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/model.h"
 #include "core/tasks/state/activity.h"
@@ -61,8 +62,13 @@ struct PurgeCleanup {
 };
 
 struct QueueRuntime {
-  QueueRuntime(const Queue& q, const QueueOptions& o, TokenBucket b, QueueFlows f)
-      : queue(q), options(o), bucket(b), flows(std::move(f)) {}
+  QueueRuntime(const Queue& q, const QueueOptions& o, TokenBucket b, std::size_t window_rows_max,
+               std::size_t window_rows_low)
+      : queue(q),
+        options(o),
+        bucket(b),
+        flows(*this, Window(window_rows_max, window_rows_low)),
+        turns(TurnWindow(window_rows_max, window_rows_low)) {}
 
   Queue queue;
   QueueOptions options;
@@ -72,6 +78,7 @@ struct QueueRuntime {
   TokenBucket bucket;  // at the throttled rate; see ApplyRate
   Throttle throttle;   // unused while the queue throttles by key
   QueueFlows flows;
+  QueueTurns turns;
   absl::flat_hash_map<Sequence, InFlightTask> in_flight_tasks;  // for lookup, never iterated
   Responsiveness attempts;  // including those of tasks that have ended
   std::int32_t attempts_of_live_tasks = 0;
@@ -109,13 +116,6 @@ struct QueueRuntime {
     return uses_flow_control() && !options.throttles_queue;
   }
 
-  [[nodiscard]] bool IsFirst(const Flow& flow) const { return &flow == &flows.first; }
-  [[nodiscard]] std::uint64_t TaskCount(const Flow& flow) const {
-    return IsFirst(flow) ? counters.task_count - counters.flow_task_count : flow.record.task_count;
-  }
-  [[nodiscard]] std::uint64_t WaitingTasks(const Flow& flow) const {
-    return TaskCount(flow) - flow.in_flight_entries.size();
-  }
   std::uint64_t NewTicket() { return ++counters.last_ticket; }
   ScheduleKey NewTurn(Time time) { return {time, NewTicket()}; }
 

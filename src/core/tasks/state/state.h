@@ -14,6 +14,7 @@
 #include "core/id_map.h"
 #include "core/tasks/attempts/open_attempts.h"
 #include "core/tasks/effects.h"
+#include "core/tasks/flows/flow_cache.h"
 #include "core/tasks/ledger.h"
 #include "core/tasks/lifecycle/tombstones.h"
 #include "core/tasks/state/catalogue.h"

@@ -14,7 +14,7 @@ namespace {
 
 void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow& flow,
                 Invariants& all) {
-  const std::uint64_t tasks = queue.TaskCount(flow);
+  const std::uint64_t tasks = queue.flows.TaskCount(flow);
   const std::uint64_t in_memory = flow.window.size() + flow.in_flight_entries.size();
   all.Require(flow.window.bound() ? in_memory <= tasks : in_memory == tasks,
               "the window and the tasks in flight match the task count of their flow");
@@ -27,20 +27,17 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
     all.Require(task != queue.in_flight_tasks.end() && KeyOf(task->second.task) == entry,
                 "an entry in flight belongs to a task in flight");
   }
-  if (!queue.IsFirst(flow)) {
-    all.Require(flow.is_stored ? !flow.is_changed : tasks == 0, "a flow with tasks is stored");
-    all.Require((flow.attempts.open() == 0 && !flow.window.is_loading()) == (flow.cached_bytes > 0),
-                "a flow is pinned while it has an open attempt or load");
-  }
+  all.Require(flow.is_stored ? !flow.is_changed : flow.record.task_count == 0,
+              "a flow with tasks is stored");
   if (flow.turn) {
-    const auto& turns = flow.is_held ? queue.flows.held : queue.flows.ready;
+    const auto& turns = flow.is_held ? queue.turns.held : queue.turns.ready;
     const auto turn = turns.find(*flow.turn);
     all.Require(turn != turns.end() && turn->second == &flow, "a flow's turn is in its queue");
   }
   // A flow that was loaded again may know less about its next task than its stored turn does. A
   // review replaces the stored turns that a change of the queue has made late.
   const bool knows_next_task = !flow.window.empty() && (!flow.record.is_ordered || flow.oldest_due);
-  if (queue.takes_turns() && (!flow.turn || (knows_next_task && !queue.flows.review))) {
+  if (queue.takes_turns() && (!flow.turn || (knows_next_task && !queue.turns.review))) {
     const Time turn = flow.turn ? flow.turn->time : absl::InfiniteFuture();
     all.Require(turn <= std::max(NextSendTime(queue, flow, state.now), state.now),
                 "the turn of a flow is never late");
@@ -51,14 +48,14 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
   all.Require(queue.counters_saved == CurrentCounters(queue), "the counters of a queue are stored");
   // A queue waits for the window of the flow whose turn is next. If other queues reach the reserve
   // meanwhile, that flow is skipped, but this queue notices only when the window has arrived.
-  const auto& held = queue.flows.held;
+  const auto& held = queue.turns.held;
   const bool awaits_held_flow = !held.empty() && held.begin()->second->window.is_loading();
   all.Require(awaits_held_flow ||
                   queue.scheduler_entry.timer <= std::max(NextTimer(state, queue), state.now),
               "the timer of a queue is never late");
   all.Require(state.scheduler.Matches(queue.incarnation(), queue.scheduler_entry),
               "the scheduler agrees with the entry of a queue");
-  all.Require(queue.takes_turns() || queue.flows.cached.empty(),
+  all.Require(queue.takes_turns() || queue.flows.cached_count() == 0,
               "a queue with several flows takes turns");
 
   std::uint64_t tasks = 0;
@@ -68,7 +65,7 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
   std::int32_t attempts = 0;
   queue.flows.ForEach([&](const Flow& flow) {
     VerifyFlow(state, queue, flow, all);
-    tasks += queue.TaskCount(flow);
+    tasks += queue.flows.TaskCount(flow);
     if (flow.is_stored) ++stored_flows;
     in_flight += flow.in_flight_entries.size();
     if (flow.turn) ++turns;
@@ -79,7 +76,7 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
                   ? tasks == counters.task_count
                   : stored_flows < counters.flow_count && tasks <= counters.task_count,
               "the counters of a queue match its flows");
-  all.Require(turns == queue.flows.ready.size() + queue.flows.held.size(),
+  all.Require(turns == queue.turns.ready.size() + queue.turns.held.size(),
               "each turn belongs to a flow");
   all.Require(in_flight == queue.in_flight_tasks.size() && attempts == queue.attempts.open(),
               "what a queue has in flight is the sum of its flows");
@@ -104,15 +101,11 @@ Status Verify(const MachineState& state) {
     VerifyQueue(state, *queue, all);
     if (!all.ok()) return all.Result(name.ToString());
     attempts += queue->attempts.open();
-    flows += queue->flows.cached.size();
+    flows += queue->flows.cached_count();
   }
   all.Require(attempts <= state.attempts.count(), "the server counts the attempts of all queues");
-  const FlowCache& cache = state.flow_cache;
-  all.Require(flows == cache.pinned.size() + cache.evictable.size(),
-              "each cached flow belongs to a queue");
-  std::size_t bytes = 0;
-  for (const Flow& flow : cache.evictable) bytes += flow.cached_bytes;
-  all.Require(bytes == cache.evictable_bytes, "the size of the flow cache is counted");
+  all.Require(flows == state.flow_cache.size(), "each cached flow belongs to a queue");
+  state.flow_cache.Verify(all);
   return all.Result("the task machine");
 }
 

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/flows/queue_flows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/tasks/flows/flow_limits.h"
+#include "core/tasks/flows/stored_flow.h"
+#include "core/tasks/flows/task_key.h"
+#include "core/tasks/state/state.h"
+
+namespace sluice::core {
+namespace {
+
+constexpr std::size_t kFlowWindowRowsMax = 256;
+
+}  // namespace
+
+QueueFlows::QueueFlows(QueueRuntime& queue, Window empty_window)
+    : queue_(queue), first_(queue.incarnation(), std::move(empty_window)) {}
+
+void QueueFlows::Restore(const FlowRecord& record) {
+  first_.record = record;
+  first_.is_changed = true;  // an earlier release has not stored it
+  if (TaskCount(first_) > 0) first_.window.StartAt({queue_.counters.schedule_floor, 0});
+  if (queue_.counters.flow_count > 0) queue_.turns.stored.StartAt(Turn{{absl::InfinitePast(), 0}});
+}
+
+Flow& QueueFlows::Cache(MachineState& state, FlowRecord record) {
+  Flow& flow = state.flow_cache.Add(FlowFromRecord(state, queue_, std::move(record)));
+  cached_.emplace(flow.record.key, &flow);
+  return flow;
+}
+
+bool QueueFlows::Load(MachineState& state, std::string_view key) {
+  if (queue_.counters.flow_count == 0 || key == first_.record.key || Find(key) != nullptr)
+    return true;
+  FlowRecord record;
+  const Lookup lookup = state.ledger.FindFlow(queue_.incarnation(), key, &record);
+  if (lookup != Lookup::kFound) return lookup == Lookup::kAbsent;
+  Flow& flow = Cache(state, std::move(record));
+  flow.is_stored = true;
+  queue_.turns.stored.Erase(Turn{flow.record.turn});
+  queue_.turns.Set(flow, flow.record.turn);
+  return true;
+}
+
+Flow* QueueFlows::Find(std::string_view flow_key) {
+  if (flow_key.empty()) return &first_;
+  const auto found = cached_.find(flow_key);
+  return found == cached_.end() ? nullptr : found->second;
+}
+
+Flow& QueueFlows::Of(const TaskBody& task) {
+  Flow* const flow = Find(task.flow_key);
+  SLUICE_CHECK(flow != nullptr, "the flow of a live task is not in memory");
+  return *flow;
+}
+
+const Flow& QueueFlows::Of(const TaskBody& task) const {
+  return task.flow_key.empty() ? first_ : *cached_.at(task.flow_key);
+}
+
+std::string QueueFlows::DefaultKey() const {
+  // While the first flow is still ordered, one of its tasks could block the whole queue.
+  return first_.record.is_ordered && TaskCount(first_) > 0 ? "(no key)" : "";
+}
+
+/// Whether the first flow can take another key without any effect on its present one.
+bool QueueFlows::IsFirstFree(Time now) const {
+  if (queue_.counters.task_count > 0 || queue_.counters.flow_count > 0) return false;
+  return first_.record.key.empty() ||
+         (first_.attempts.open() == 0 && IdleTime(queue_, first_, now) <= now &&
+          queue_.throttle.paused_until() <= now);
+}
+
+void QueueFlows::ReuseFirst(std::string key, Time now) {
+  if (key == first_.record.key) return;
+  first_.record = {.key = std::move(key)};
+  first_.is_changed = true;
+  first_.throttle = {};
+  if (queue_.allows_flow_control() && !queue_.takes_turns()) {
+    queue_.throttle = {};  // it has served as the throttle of the previous key
+    queue_.ApplyRate(now);
+  }
+}
+
+Flow* QueueFlows::Claim(std::string_view key, const HttpRequest& request, Time now) {
+  if (!key.empty() && key == first_.record.key) return &first_;
+  if (!IsFirstFree(now)) return Find(key);
+  ReuseFirst(key.empty() ? DestinationKey(request, queue_.queue.config.targets) : std::string(key),
+             now);
+  return &first_;
+}
+
+Flow& QueueFlows::Add(MachineState& state, std::string_view key) {
+  return Cache(state, {.key = std::string(key)});
+}
+
+std::string QueueFlows::FlowKey(const Flow& flow) const {
+  return IsFirst(flow) ? std::string() : flow.record.key;
+}
+
+std::uint64_t QueueFlows::TaskCount(const Flow& flow) const {
+  return IsFirst(flow) ? queue_.counters.task_count - queue_.counters.flow_task_count
+                       : flow.record.task_count;
+}
+
+void QueueFlows::TaskAdded(Flow& flow) {
+  ++queue_.counters.task_count;
+  if (IsFirst(flow)) return;
+  ++queue_.counters.flow_task_count;
+  ++flow.record.task_count;
+  flow.is_changed = true;
+}
+
+void QueueFlows::TaskRemoved(Flow& flow) {
+  --queue_.counters.task_count;
+  if (IsFirst(flow)) return;
+  --queue_.counters.flow_task_count;
+  if (--flow.record.task_count == 0) flow.window.Reset();
+  flow.is_changed = true;
+}
+
+void QueueFlows::TasksPurged() {
+  queue_.counters.task_count = 0;
+  queue_.counters.flow_task_count = 0;
+  ForEach([this](Flow& flow) {
+    flow.window.Reset();
+    flow.in_flight_entries.clear();
+    flow.record.task_count = 0;
+    if (!IsFirst(flow)) flow.record.purged_through = queue_.queue.purged_through;
+  });
+}
+
+bool QueueFlows::IsEvictable(const Flow& flow) const {
+  return !IsFirst(flow) && flow.attempts.open() == 0;
+}
+
+void QueueFlows::Save(MachineState& state, Flow& flow) {
+  if (!IsFirst(flow)) {
+    state.flow_cache.Touch(flow);
+    StoreFlow(state, queue_, flow);
+  } else if (state.CanStoreFlows(queue_) && std::exchange(flow.is_changed, false)) {
+    state.ledger.PutFirstFlow(flow.queue, flow.record);
+  }
+}
+
+void QueueFlows::Erase(MachineState& state, Flow& flow) {
+  queue_.turns.Set(flow, std::nullopt);
+  state.flow_cache.Touch(flow);
+  EraseStoredFlow(state, queue_, flow);
+}
+
+void QueueFlows::Evict(MachineState& state, Flow& flow) {
+  if (flow.is_stored) StoreForEviction(state, queue_, flow);
+  queue_.turns.Set(flow, std::nullopt);
+  cached_.erase(flow.record.key);
+  state.flow_cache.Remove(flow);
+}
+
+void QueueFlows::Drop(MachineState& state) const {
+  for (const auto& [key, flow] : cached_) state.flow_cache.Remove(*flow);
+}
+
+void QueueFlows::PrefetchSchedule(MachineState& state, Flow& flow) {
+  if (!flow.window.WantsLoad()) return;
+  if (!IsFirst(flow) && flow.record.task_count > flow.window.rows_max()) {
+    flow.window.Grow(std::min(kFlowWindowRowsMax, state.limits.window_rows_max));
+  }
+  LoadWindow load{.queue = queue_.incarnation(), .flow_key = FlowKey(flow)};
+  flow.window.BeginLoad(&load.after, &load.rows_max);
+  state.effects.window_loads.push_back(std::move(load));
+}
+
+bool QueueFlows::WantsPrefetch() const {
+  return first_.window.WantsLoad() || queue_.turns.stored.WantsLoad();
+}
+
+void QueueFlows::Prefetch(MachineState& state) {
+  PrefetchSchedule(state, first_);
+  if (!queue_.turns.stored.WantsLoad()) return;
+  LoadTurns load{.queue = queue_.incarnation()};
+  queue_.turns.stored.BeginLoad(&load.after, &load.rows_max);
+  state.effects.turn_loads.push_back(std::move(load));
+}
+
+Time QueueFlows::ScheduleFloor() const {
+  Time floor = absl::InfiniteFuture();
+  if (!first_.window.empty()) {
+    floor = first_.window.front().time;
+  } else if (first_.window.bound().has_value()) {
+    floor = first_.window.bound()->time;
+  }
+  if (!first_.in_flight_entries.empty())
+    floor = std::min(floor, first_.in_flight_entries.begin()->time);
+  // An empty queue keeps its bound until the next task.
+  return floor == absl::InfiniteFuture() ? queue_.counters.schedule_floor : floor;
+}
+
+void QueueFlows::ForEach(absl::FunctionRef<void(Flow&)> visit) {
+  visit(first_);
+  for (const auto& [key, flow] : cached_) visit(*flow);
+}
+
+void QueueFlows::ForEach(absl::FunctionRef<void(const Flow&)> visit) const {
+  visit(first_);
+  for (const auto& [key, flow] : cached_) visit(*flow);
+}
+
+bool QueueFlows::IsFirstListed(Time now) const {
+  return !first_.record.key.empty() && (TaskCount(first_) > 0 || first_.attempts.open() > 0 ||
+                                        IdleTime(queue_, first_, now) > now);
+}
+
+std::uint64_t QueueFlows::ListedCount(Time now) const {
+  return queue_.counters.flow_count + (IsFirstListed(now) ? 1 : 0);
+}
+
+void QueueFlows::ForEachListed(const MachineState& state, const KeySelection& selection,
+                               std::vector<FlowRecord> records, bool is_complete, Time now,
+                               absl::FunctionRef<void(const Flow&)> visit) const {
+  const std::string& key = first_.record.key;
+  const bool is_selected = selection.key.empty()
+                               ? key > selection.after && (is_complete || key < records.back().key)
+                               : key == selection.key;
+  if (is_selected && IsFirstListed(now)) visit(first_);
+  for (FlowRecord& record : records) {
+    if (const auto cached = cached_.find(record.key); cached == cached_.end()) {
+      visit(FlowFromRecord(state, queue_, std::move(record)));
+    } else if (cached->second->is_stored) {
+      visit(*cached->second);
+    }
+  }
+}
+
+}  // namespace sluice::core
