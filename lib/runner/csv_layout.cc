@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <utility>
 
 #include "base/text.h"
@@ -57,7 +56,7 @@ void AppendJsonString(std::string_view text, std::string* out) {
     } else if (c == '\n' || c == '\t') {
       out->append(c == '\n' ? "\\n" : "\\t");
     } else if (static_cast<unsigned char>(c) < ' ') {
-      fmt::format_to(std::back_inserter(*out), "\\u{:04x}", static_cast<int>(c));
+      *out += fmt::format("\\u{:04x}", static_cast<int>(c));
     } else {
       out->push_back(c);
     }

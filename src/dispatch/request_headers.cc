@@ -59,10 +59,8 @@ constexpr Family kAppEngineFamily = {
 /// Unix seconds with exactly six decimals.
 Status AddEta(std::string_view name, Time schedule_time, HeaderLines* headers) {
   const std::int64_t micros = std::max<std::int64_t>(ToMicros(schedule_time), 0);
-  std::array<char, 32> text;
-  const auto end = fmt::format_to_n(text.data(), text.size(), "{}.{:06}", micros / kMicrosPerSecond,
-                                    micros % kMicrosPerSecond);
-  return headers->Add(name, std::string_view(text.data(), end.size));
+  return headers->Add(
+      name, fmt::format("{}.{:06}", micros / kMicrosPerSecond, micros % kMicrosPerSecond));
 }
 
 Status AddNumber(std::string_view name, std::int64_t number, HeaderLines* headers) {

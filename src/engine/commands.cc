@@ -1,18 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/commands.h"
 
+#include <memory>
+#include <utility>
+
 namespace sluice::engine {
+namespace {
+
+/// The assignment operators of std::variant would take longer to compile than the rest of this
+/// file.
+template <typename Variant>
+Variant& Replace(Variant& target, Variant& value) noexcept {
+  std::destroy_at(&target);
+  return *std::construct_at(&target, std::move(value));
+}
+
+}  // namespace
 
 Command::Command(const Command&) = default;
 Command::Command(Command&&) noexcept = default;
-Command& Command::operator=(const Command&) = default;
-Command& Command::operator=(Command&&) noexcept = default;
+Command& Command::operator=(Command other) noexcept { return Replace(*this, other); }
 Command::~Command() = default;
 
 Result::Result(const Result&) = default;
 Result::Result(Result&&) noexcept = default;
-Result& Result::operator=(const Result&) = default;
-Result& Result::operator=(Result&&) noexcept = default;
+Result& Result::operator=(Result other) noexcept { return Replace(*this, other); }
 Result::~Result() = default;
 
 ReturnMessages ReturnMessages::Of(const SubscriptionName& name,
@@ -27,14 +39,16 @@ ReturnMessages ReturnMessages::Of(const SubscriptionName& name,
 
 MessageCommand::MessageCommand(const MessageCommand&) = default;
 MessageCommand::MessageCommand(MessageCommand&&) noexcept = default;
-MessageCommand& MessageCommand::operator=(const MessageCommand&) = default;
-MessageCommand& MessageCommand::operator=(MessageCommand&&) noexcept = default;
+MessageCommand& MessageCommand::operator=(MessageCommand other) noexcept {
+  return Replace(*this, other);
+}
 MessageCommand::~MessageCommand() = default;
 
 MessageResult::MessageResult(const MessageResult&) = default;
 MessageResult::MessageResult(MessageResult&&) noexcept = default;
-MessageResult& MessageResult::operator=(const MessageResult&) = default;
-MessageResult& MessageResult::operator=(MessageResult&&) noexcept = default;
+MessageResult& MessageResult::operator=(MessageResult other) noexcept {
+  return Replace(*this, other);
+}
 MessageResult::~MessageResult() = default;
 
 }  // namespace sluice::engine

@@ -150,8 +150,7 @@ struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
   Command(const Command&);
   Command(Command&&) noexcept;
-  Command& operator=(const Command&);
-  Command& operator=(Command&&) noexcept;
+  Command& operator=(Command other) noexcept;
   ~Command();
 };
 
@@ -177,8 +176,7 @@ struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);
   Result(Result&&) noexcept;
-  Result& operator=(const Result&);
-  Result& operator=(Result&&) noexcept;
+  Result& operator=(Result other) noexcept;
   ~Result();
 
   /// The unfinished tasks, dead letters and messages that the command has removed.

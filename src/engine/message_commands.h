@@ -276,8 +276,7 @@ struct MessageCommand : AnyMessageCommand {
   using AnyMessageCommand::AnyMessageCommand;
   MessageCommand(const MessageCommand&);
   MessageCommand(MessageCommand&&) noexcept;
-  MessageCommand& operator=(const MessageCommand&);
-  MessageCommand& operator=(MessageCommand&&) noexcept;
+  MessageCommand& operator=(MessageCommand other) noexcept;
   ~MessageCommand();
 };
 
@@ -295,8 +294,7 @@ struct MessageResult : AnyMessageResult {
   using AnyMessageResult::AnyMessageResult;
   MessageResult(const MessageResult&);
   MessageResult(MessageResult&&) noexcept;
-  MessageResult& operator=(const MessageResult&);
-  MessageResult& operator=(MessageResult&&) noexcept;
+  MessageResult& operator=(MessageResult other) noexcept;
   ~MessageResult();
 };
 

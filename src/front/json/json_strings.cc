@@ -54,7 +54,7 @@ void AppendEscape(char32_t c, std::string* out) {
     AppendEscape(0xD800 + ((c - kBeyondOneUnit) >> 10), out);
     c = 0xDC00 + (c & 0x3FFU);
   }
-  fmt::format_to(std::back_inserter(*out), "\\u{:04x}", static_cast<std::uint32_t>(c));
+  *out += fmt::format("\\u{:04x}", static_cast<std::uint32_t>(c));
 }
 
 void AppendAsciiEscape(char c, std::string* out) {

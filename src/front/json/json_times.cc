@@ -45,11 +45,11 @@ void AppendFraction(std::int32_t nanos, std::string* out) {
   constexpr std::int32_t kMicro = 1000;
   constexpr std::int32_t kMilli = 1'000'000;
   if (nanos % kMilli == 0) {
-    fmt::format_to(std::back_inserter(*out), ".{:03}", nanos / kMilli);
+    *out += fmt::format(".{:03}", nanos / kMilli);
   } else if (nanos % kMicro == 0) {
-    fmt::format_to(std::back_inserter(*out), ".{:06}", nanos / kMicro);
+    *out += fmt::format(".{:06}", nanos / kMicro);
   } else {
-    fmt::format_to(std::back_inserter(*out), ".{:09}", nanos);
+    *out += fmt::format(".{:09}", nanos);
   }
 }
 
@@ -135,10 +135,9 @@ bool AppendJsonTimestamp(SecondsAndNanos time, std::string* out) {
   const auto day = std::chrono::floor<std::chrono::days>(at);
   const std::chrono::year_month_day date(day);
   const std::chrono::hh_mm_ss clock(at - day);
-  fmt::format_to(std::back_inserter(*out), "\"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}",
-                 static_cast<int>(date.year()), static_cast<unsigned>(date.month()),
-                 static_cast<unsigned>(date.day()), clock.hours().count(), clock.minutes().count(),
-                 clock.seconds().count());
+  *out += fmt::format("\"{:04}-{:02}-{:02}T{:02}:{:02}:{:02}", static_cast<int>(date.year()),
+                      static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()),
+                      clock.hours().count(), clock.minutes().count(), clock.seconds().count());
   AppendFraction(time.nanos, out);
   *out += "Z\"";
   return true;
@@ -154,7 +153,7 @@ bool AppendJsonDuration(SecondsAndNanos time, std::string* out) {
   if (seconds < 0 || seconds > kDurationSecondsMax || nanos < 0 || nanos >= kNanosPerSecond) {
     return false;
   }
-  fmt::format_to(std::back_inserter(*out), "\"{}{}", is_negative ? "-" : "", seconds);
+  *out += fmt::format("\"{}{}", is_negative ? "-" : "", seconds);
   AppendFraction(nanos, out);
   *out += "s\"";
   return true;
