@@ -43,4 +43,16 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/prepare
-      - run: make ${{ matrix.target }}
+      # Each job saves what it has compiled. Its first run starts with the cache of any other job.
+      - uses: actions/cache@v4
+        with:
+          path: /var/cache/ccache
+          key: ccache/${{ matrix.target }}/${{ github.sha }}
+          restore-keys: |
+            ccache/${{ matrix.target }}/
+            ccache/
+      - run: source .ci/use-ccache.sh && make ${{ matrix.target }}
+        shell: bash
+        env:
+          CCACHE_DIR: /var/cache/ccache
+          CCACHE_MAXSIZE: 900M  # the caches of all jobs must fit into GitHub's 10 GB
