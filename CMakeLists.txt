@@ -43,8 +43,8 @@ foreach(area ${areas})
 endforeach()
 # These run at startup, for an operator's request, or beside a request to an object store.
 sluice_cold_code(
-  sluice_admin sluice_cli sluice_config sluice_consumer_testing sluice_gcp_credentials sluice_server sluice_workqueue
-  sluice_workqueue_cloud sluice_workqueue_service)
+  sluice_admin sluice_api_jobs sluice_cli sluice_config sluice_consumer_testing sluice_gcp_credentials sluice_gcp_rest
+  sluice_listener_services sluice_server sluice_workqueue sluice_workqueue_cloud sluice_workqueue_service)
 sluice_check_links()
 sluice_write_package()
 sluice_select_archives()  # last: the steps above read the plain names of linked libraries

@@ -53,6 +53,8 @@ target_compile_options(sluice_flags INTERFACE
   -Wall -Wextra -Wpedantic ${sluice_werror} -Wshadow -Wnon-virtual-dtor -Wold-style-cast
   -Wcast-qual -Woverloaded-virtual -Wno-missing-field-initializers)
 target_compile_options(sluice_flags INTERFACE -pthread)  # everywhere, to match the precompiled headers
+# By default, g++ collects its garbage from 128 MB on, which frees little and takes a tenth of the time of a large unit.
+target_compile_options(sluice_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(sluice_flags INTERFACE -fsigned-char)  # as on x86-64, where the tests run
 endif()

@@ -20,7 +20,4 @@ function(sluice_unity_build target)
     return()
   endif()
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0 ${sluice_unity_pool})
-  # Generated files are listed by absolute path. One of them changes with every commit.
-  list(FILTER ARGN INCLUDE REGEX "^/")
-  set_property(SOURCE ${ARGN} PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 endfunction()

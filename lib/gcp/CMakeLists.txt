@@ -1,6 +1,7 @@
 find_package(nlohmann_json REQUIRED)
 
 # Tokens for Google's services.
+set(SLUICE_SPEAKS_API OFF)
 sluice_library(sluice_gcp_credentials
   SOURCES
     src/credentials/authorized_user.cc src/credentials/aws_signature.cc
@@ -21,6 +22,8 @@ sluice_library(sluice_gcp_rest
   SOURCES src/rest_client.cc
   DEPS sluice_gcp_credentials sluice_net_http_client sluice_base sluice_env)
 target_include_directories(sluice_gcp_rest PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}/src")
+
+set(SLUICE_SPEAKS_API ON)
 
 # Channels to a service of Google's kind, its credentials and calls, and the Pub/Sub subscriber.
 sluice_library(sluice_gcp

@@ -18,8 +18,8 @@ sluice_library(sluice_admin
     audit.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc history_handlers.cc task_selection.cc
     shard_api.cc shard_calls.cc shard_check.cc shard_keys.cc shard_merge.cc shard_wait.cc
   DEPS sluice_journal
-    sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front sluice_front_cluster
-    sluice_front_sharding sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
+    sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front
+    sluice_front_services sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
 
 sluice_test(admin_test
   SOURCES

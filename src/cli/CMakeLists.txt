@@ -39,9 +39,12 @@ sluice_library(sluice_cli
     sluice_workqueue_cloud
     sluice_workqueue_service
     CLI11::CLI11 CURL::libcurl)
+# It changes with every commit.
+set_source_files_properties("${commit_source}" PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 target_include_directories(sluice_cli PUBLIC "${CMAKE_CURRENT_BINARY_DIR}/gen")
 add_dependencies(sluice_cli sluice_commit)
 
+set(SLUICE_SPEAKS_API OFF)
 sluice_executable(sluice
   SOURCES main.cc libcurl_on_demand.cc
   DEPS sluice_cli)
@@ -66,6 +69,7 @@ if(SLUICE_JEMALLOC AND NOT SLUICE_SANITIZE)
   target_link_libraries(sluice PRIVATE "${SLUICE_JEMALLOC_LIBRARY}")
 endif()
 
+set(SLUICE_SPEAKS_API ON)
 sluice_test(cli_test
   SOURCES
     common/client_token_test.cc common/display_test.cc common/server_url_test.cc common/short_names_test.cc

@@ -14,7 +14,7 @@ sluice_library(sluice_config
     other_files.cc queue_apply.cc queue_list.cc queue_settings.cc resource_changes.cc target_changes.cc resource_yaml.cc server_options.cc short_declarations.cc
     shard_list_reader.cc shard_rules.cc yaml_reader.cc
   DEPS
-    sluice_access sluice_api_jobs sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener sluice_front_pubsub
+    sluice_access sluice_api_jobs sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener sluice_front_services
     sluice_postgres sluice_shards sluice_telemetry nlohmann_json::nlohmann_json yaml-cpp)
 
 # Linked into admin_test, to save a test program.

@@ -27,35 +27,27 @@ sluice_library(sluice_front
     absl::any_invocable absl::cord absl::flat_hash_map absl::strings simdjson::simdjson
     ZLIB::ZLIB)
 
-# Calls between the nodes of a cluster.
-sluice_library(sluice_front_cluster
+# Pub/Sub, Cloud Scheduler, and the calls between nodes and between shards. They share one target, because each unit
+# spends seconds in the same headers.
+sluice_library(sluice_front_services
   SOURCES
     cluster/forwarded_call.cc cluster/http_tunnel.cc cluster/owner_link.cc cluster/proof.cc cluster/roster.cc
     cluster/copy_donor.cc cluster/copy_source.cc cluster/router.cc
-  DEPS sluice_front sluice_hmac sluice_net_client sluice_proto_cluster_messages OpenSSL::Crypto)
-
-# Pub/Sub.
-sluice_library(sluice_front_pubsub
-  SOURCES
+    jobs/service.cc
     pubsub/ack_failure.cc pubsub/grpc.cc pubsub/iam.cc pubsub/publisher.cc pubsub/pull_stream.cc
     pubsub/rest.cc pubsub/schema_service.cc pubsub/service.cc pubsub/stream_outbox.cc
     pubsub/stream_requests.cc pubsub/streaming_pull.cc pubsub/subscriber.cc pubsub/unless_missing.cc
-  DEPS sluice_front sluice_api_pubsub sluice_proto_pubsub_messages sluice_engine)
-
-sluice_library(sluice_front_jobs SOURCES jobs/service.cc DEPS sluice_front sluice_api_jobs)
-
-# Calls between shards.
-sluice_library(sluice_front_sharding
-  SOURCES
     sharding/page_merge.cc sharding/request_resource.cc sharding/shard_links.cc sharding/shard_router.cc
     sharding/shard_secrets.cc sharding/spanning_calls.cc
-  DEPS sluice_front_cluster sluice_front_jobs sluice_front_pubsub sluice_shards)
+  DEPS
+    sluice_api_jobs sluice_api_pubsub sluice_engine sluice_front sluice_hmac sluice_net_client
+    sluice_proto_cluster_messages sluice_proto_pubsub_messages sluice_shards OpenSSL::Crypto)
 
 # Fake engines, and messages with random or all fields.
 sluice_test_library(sluice_front_testing
   SOURCES
     json/random_message.cc pubsub/testing/message_engine.cc tasks/testing/machine_engine.cc testing/field_walk.cc
-  DEPS sluice_front_pubsub sluice_core_testing)
+  DEPS sluice_front_services sluice_core_testing)
 sluice_test_code(sluice_front_testing)
 if(SLUICE_TESTS)
   target_compile_definitions(sluice_front_testing PRIVATE SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -70,7 +62,7 @@ sluice_test(front_test
     tasks/service_batches_test.cc tasks/service_policy_test.cc tasks/service_v2_calls_test.cc
     tasks/service_v2_queues_test.cc tasks/service_v2_tasks_test.cc tasks/service_v2beta3_test.cc
     tasks/target_codec_test.cc tasks/task_codec_test.cc
-  DEPS sluice_front_cluster sluice_front_testing sluice_net_testing sluice_proto)
+  DEPS sluice_front_testing sluice_net_testing sluice_proto)
 
 sluice_test(front_pubsub_test
   SOURCES
@@ -79,5 +71,5 @@ sluice_test(front_pubsub_test
     pubsub/stream_outbox_test.cc pubsub/stream_requests_test.cc pubsub/streaming_pull_test.cc
     pubsub/subscriber_test.cc  pubsub/unless_missing_test.cc
     sharding/page_merge_test.cc sharding/request_resource_test.cc sharding/served_methods_test.cc
-  DEPS sluice_front_sharding sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub
+  DEPS sluice_front_testing sluice_store_rocksdb sluice_net_testing sluice_proto_pubsub
     sluice_proto_scheduler_messages)

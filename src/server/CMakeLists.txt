@@ -36,7 +36,7 @@ sluice_library(sluice_server
     start_check.cc
     upkeep.cc
   DEPS
-    sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_pubsub sluice_journal_kafka
+    sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka
     sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
