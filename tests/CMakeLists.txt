@@ -183,7 +183,7 @@ foreach(suite bad_input web_pages firebase iam)
 endforeach()
 
 # SLUICE_SOAK_ROUNDS sets the number of kills or stops in these and all other tests that are named *_rounds, and in those
-# of the outbox. It is 3 or 4 by default. sink_kill_rounds reads SLUICE_SOAK_SINK_ROUNDS instead.
+# of the outbox. It is 3 to 10 by default. sink_kill_rounds reads SLUICE_SOAK_SINK_ROUNDS instead.
 sluice_pytest(kill_rounds crash/kill_test.py LABELS server soak TIMEOUT 1800)
 sluice_pytest(pubsub_kill_rounds crash/pubsub_kill_test.py LABELS server soak TIMEOUT 1800)
 sluice_pytest(sink_kill_rounds crash/sink_kill_test.py LABELS server soak TIMEOUT 1800)

@@ -96,7 +96,7 @@ def run_rounds(consumers: Consumers, rounds: int, dice: random.Random) -> None:
 
 
 def test_killed_consumers_lose_no_message():
-    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "10"))
     seed = SEED or random.SystemRandom().randrange(1 << 32)
     print(f"seed {seed}", flush=True)
     with scratch() as data:

@@ -145,7 +145,7 @@ def check_rate(target):
 
 
 def test_kills_lose_no_acknowledged_task():
-    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "10"))
     seed = SEED or 1
     dice = random.Random(seed)
     narrow = {"open": 0, "max": 0}

@@ -14,7 +14,7 @@ from server import Server, scratch
 
 
 def test_kills_lose_no_acknowledged_message():
-    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "10"))
     seed = SEED or 1
     dice = random.Random(seed)
     publisher = Publisher()

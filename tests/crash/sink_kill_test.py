@@ -164,7 +164,7 @@ def play_round(binary, server, clients, api, source_kind, mode, name, dice, fold
 
 
 def test_killed_sinks_keep_their_guarantees():
-    rounds = int(os.environ.get("SLUICE_SOAK_SINK_ROUNDS") or 4)
+    rounds = int(os.environ.get("SLUICE_SOAK_SINK_ROUNDS") or 10)
     seed = SEED or random.SystemRandom().randrange(1 << 32)
     print(f"seed {seed}", flush=True)
     dice = random.Random(seed)

@@ -107,7 +107,7 @@ def stop_held(binary):
 
 
 def test_stops_are_quick_and_clean():
-    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+    rounds = int(os.environ.get("SLUICE_SOAK_ROUNDS", "10"))
     seed = SEED or 1
     held = stop_held(BINARY)
     assert held <= HELD_STOP_SECONDS, f"a stop with a grace of {HELD_GRACE_SECONDS} s took {held:.1f} s"
