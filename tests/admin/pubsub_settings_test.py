@@ -12,7 +12,7 @@ from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransp
 from google.pubsub_v1.types import StreamingPullRequest
 
 from pubsub import SOON, HandWritten, PubsubTest, google_info, http_call, texts
-from server import Target, wait_until
+from server import Target, assert_can_take_less_than, wait_until
 
 
 class Settings(PubsubTest):
@@ -78,12 +78,14 @@ class Behaviour(Settings):
 
     def test_a_pull_waits_for_the_configured_time(self):
         self.new_pair()
-        began = time.monotonic()
-        response = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=60)
-        waited = time.monotonic() - began
-        self.assertEqual(len(response.received_messages), 0)
-        self.assertGreaterEqual(waited, 0.3)
-        self.assertLess(waited, 4.5, "the default is 5 s")
+
+        def pull():
+            began = time.monotonic()
+            response = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=60)
+            self.assertEqual(len(response.received_messages), 0)
+            self.assertGreaterEqual(time.monotonic() - began, 0.3)
+
+        assert_can_take_less_than(4.5, pull)  # the default is 5 s
 
     def test_a_topic_without_a_retention_gets_the_configured_one(self):
         self.new_pair()

@@ -16,6 +16,7 @@ import subprocess
 import tempfile
 import threading
 import time
+from collections.abc import Callable
 
 READY_SECONDS = 60  # for busy machines; usually it takes milliseconds
 
@@ -98,6 +99,18 @@ def wait_until(condition, seconds, describe):
         if time.monotonic() > deadline:
             raise AssertionError(describe())
         time.sleep(0.005)
+
+
+def assert_can_take_less_than(seconds: float, action: Callable[[], object], tries: int = 10) -> None:
+    """Repeats `action` until it is that fast. A busy machine delays some tries, but a wait in the server delays all."""
+    times = []
+    for _ in range(tries):
+        begin = time.monotonic()
+        action()
+        times.append(time.monotonic() - begin)
+        if times[-1] < seconds:
+            return
+    raise AssertionError(f"no try took less than {seconds} s: {times}")
 
 
 def stop_gracefully(processes):

@@ -2,7 +2,6 @@
 """Tests publishing and unary pulls with Google's Python clients."""
 
 import datetime
-import time
 from concurrent import futures
 
 from google.api_core import exceptions
@@ -10,6 +9,7 @@ from google.protobuf import duration_pb2
 from google.pubsub_v1.types import PubsubMessage
 
 from pubsub import PROJECT, Clients, HandWritten, PubsubTest, ids, texts
+from server import assert_can_take_less_than
 
 
 class Publish(PubsubTest):
@@ -129,9 +129,7 @@ class Pull(PubsubTest):
         for bad in (0, -1):
             with self.refused(exceptions.InvalidArgument):
                 self.pull(bad)
-        begin = time.monotonic()
-        self.assertEqual(self.pull(), [])
-        self.assertLess(time.monotonic() - begin, 1)  # 0.1 s on an idle machine
+        assert_can_take_less_than(1, lambda: self.assertEqual(self.pull(), []))
 
     def test_an_empty_pull_ends_before_the_clients_deadline(self):
         self.new_pair()
@@ -140,15 +138,16 @@ class Pull(PubsubTest):
 
     def test_a_waiting_pull_gets_what_comes(self):
         self.new_pair()
-        with futures.ThreadPoolExecutor(1) as pool:
-            waiting = pool.submit(self.subscriber.pull, subscription=self.subscription,
-                                  max_messages=10, timeout=30)
-            begin = time.monotonic()
-            self.publish("m")
-            got = list(waiting.result(timeout=20).received_messages)
-            took = time.monotonic() - begin
-        self.assertEqual(texts(got), ["m"])
-        self.assertLess(took, 2)  # it returned when the message arrived, not at the timeout
+
+        def pull_and_publish():
+            with futures.ThreadPoolExecutor(1) as pool:
+                waiting = pool.submit(self.subscriber.pull, subscription=self.subscription, max_messages=10, timeout=30)
+                self.publish("m")
+                got = list(waiting.result(timeout=20).received_messages)
+            self.assertEqual(texts(got), ["m"])
+            self.ack(got)
+
+        assert_can_take_less_than(2, pull_and_publish)  # it returned when the message arrived, not at the timeout
 
     def test_a_pull_takes_what_is_there(self):
         self.new_pair()
