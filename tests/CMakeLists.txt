@@ -251,8 +251,7 @@ sluice_test_code(
   workqueue_example_worker workqueue_recording_worker)
 
 # One process, so that the brokers start once. Alone, since nodes and brokers that get no CPU are taken for dead.
-sluice_pytest(cluster cluster --ignore-glob=*/cluster/soak
-  LABELS cluster soak TIMEOUT 3600 PROGRAMS clock_shift journal_driver)
+sluice_pytest(cluster cluster LABELS cluster soak TIMEOUT 3600 PROGRAMS clock_shift journal_driver)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
 foreach(name routing lists jobs identity)

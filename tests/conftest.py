@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import pathlib
+import signal
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,9 @@ import options
 import pytest
 
 SKIPPED = 77  # the SKIP_RETURN_CODE of ctest
+# These take many minutes, or build a release.
+LONG_TESTS = ("cluster/soak", "crash/disk_space_test.py", "crash/flink_kill_test.py", "crash/ninety_days_test.py",
+              "packaging/release_test.py", "terraform")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -26,10 +30,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--deps", dest="DEPS", type=path, help="the folder that tools/bootstrap fills (default: .deps)")
     add("--server", dest="BINARY", type=os.path.abspath, help="test this binary instead of BUILD/sluice")
     add("--clock-shift", dest="CLOCK_SHIFT", type=os.path.abspath, help="replaces BUILD/tests/libclock_shift.so")
-    add("--dist", dest="DIST", type=path, help="test the packages in this folder instead of building them")
+    add("--packages", dest="DIST", type=path, help="test the packages in this folder instead of building them")
     add("--transport", dest="TRANSPORT", choices=("grpc", "rest"), help="that of the Cloud Tasks client (default: grpc)")
     add("--google", dest="GOOGLE", action="store_true", help="run tests/conformance/google against Google's service")
-    add("--soak", dest="SOAK", action="store_true", help="include the slow cases and sections of the manual")
+    add("--soak", dest="SOAK", action="store_true", help="include the long tests of a folder, and the slow cases of a file")
     add("--seed", dest="SEED", type=int, help="repeat the random choices of a kill test")
     add("--size", dest="SIZE", type=int, help="the size of a test that scales; its file states the unit")
 
@@ -46,10 +50,15 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_sessionstart(session: pytest.Session) -> None:
     # Not every test needs the server, so a build folder or packages that were named may lack it.
-    is_optional = session.config.option.BUILD or options.DIST
-    for needed in [options.DEPS / "venv", *([] if is_optional else [options.BINARY])]:
+    for needed in (options.DEPS / "venv", options.DIST or session.config.option.BUILD or options.BINARY):
         if not os.path.exists(needed):
             raise pytest.UsageError(f"{needed} does not exist; run `make build`")
+
+
+def pytest_ignore_collect(collection_path: pathlib.Path) -> bool | None:
+    """Leaves the long tests out of a folder. pytest does not ask about the paths on its command line."""
+    is_long = any(collection_path == options.ROOT / "tests" / each for each in LONG_TESTS)
+    return True if is_long and not options.SOAK else None
 
 
 @pytest.hookimpl(trylast=True)
@@ -63,6 +72,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     if len({item.path for item in items}) > 1:
         reason = "this file needs namespaces of its own; run it alone"
     elif subprocess.call([*unshare, "true"]) == 0:
+        signal.signal(signal.SIGINT, lambda *_: None)  # The other process gets Ctrl-C too, and needs time to clean up.
         with tempfile.TemporaryDirectory(prefix="sluice-test-") as folder:
             code = subprocess.call([*unshare, sys.executable, "-m", "pytest", *config.invocation_params.args],
                                    env={**os.environ, "TEST_NAMESPACE_FOLDER": folder})

@@ -36,6 +36,8 @@ ALLOWED_SKIPS = {
     "conformance_google_sink", "consumer_conformance_emulator", "consumer_conformance_google",
 }
 
+RUN_BY_OTHER_TESTS = {"tests/packaging/image_test.py"}
+
 ENGINE = "src/base src/env src/core src/engine"
 STORAGE = f"{ENGINE} src/log src/store"
 TRANSPORT = "src/net src/listener"
@@ -86,9 +88,9 @@ RULES = [
     Rule("fuzz_corpus", f"{STORAGE} {TRANSPORT} src/api src/config src/front lib/runner"),
 
     Rule("flink_.*|conformance_google_flink", "lib/bridge lib/sink", "sluice sluice_sink_bridge"),
-    Rule("cluster|shards_failover", f"{CLUSTER} tests/support"),
+    Rule("cluster|shards_failover", CLUSTER),
     Rule("sink_outbox.*", "lib/runner src/postgres src/cli/sink"),
-    Rule("shards_.*", f"{SHARDS} src/admin src/responses src/cli/remote tests/support"),
+    Rule("shards_.*", f"{SHARDS} src/admin src/responses src/cli/remote"),
     Rule("pages_browser", "src/pages src/admin src/responses"),
     Rule("reverse_proxy", f"{TRANSPORT} docs/examples lib/gcp src/admin src/pages"),
     Rule("package_.*", "cmake src/sluice", "all"),
@@ -129,6 +131,10 @@ class Test:
     paths: list[str]  # those in its arguments, environment and required files, relative to the top of the tree
 
     @property
+    def is_python(self) -> bool:
+        return self.suite != "static" and any(path.endswith("venv/bin/python") for path in self.paths)
+
+    @property
     def rule(self) -> Rule:
         for rule in RULES:
             if re.fullmatch(rule.names, self.name):
@@ -145,18 +151,29 @@ def suite_of(name: str, labels: list[str]) -> str:
     return found[0]
 
 
+def check_registered(files: list[str], paths: set[str]) -> None:
+    """Fails if a Python test is neither among the `paths` that ctest's tests name, nor directly in such a folder."""
+    for file in files:
+        if paths.isdisjoint({file, os.path.dirname(file)}) and file not in RUN_BY_OTHER_TESTS:
+            raise SystemExit(f"no test runs {file}; register it with sluice_pytest in tests/CMakeLists.txt")
+
+
 def list_tests(build: pathlib.Path) -> list[Test]:
     """The tests of a build folder, without those that only `make soak` runs."""
-    listing = subprocess.check_output(
-        ["ctest", "--test-dir", str(build), "--show-only=json-v1", "--label-exclude", "soak-only"], text=True)
+    listing = subprocess.check_output(["ctest", "--test-dir", str(build), "--show-only=json-v1"], text=True)
     tests = []
+    named: set[str] = set()
     for test in json.loads(listing)["tests"]:
         properties = {each["name"]: each["value"] for each in test["properties"]}
         words = test.get("command", []) + properties.get("ENVIRONMENT", []) + properties.get("REQUIRED_FILES", [])
         # A path may be the value in NAME=PATH, or the file in pytest's FILE::CASE.
         paths = [os.path.relpath(found[1], ROOT) for word in words if (found := re.match(r"(?:[\w-]+=)?(/[^:]*)", word))]
-        tests.append(Test(test["name"], suite_of(test["name"], properties.get("LABELS", [])),
-                          os.path.relpath(properties["WORKING_DIRECTORY"], build), paths))
+        named.update(paths)
+        if "soak-only" not in (labels := properties.get("LABELS", [])):
+            folder = os.path.relpath(properties["WORKING_DIRECTORY"], build)
+            tests.append(Test(test["name"], suite_of(test["name"], labels), folder, paths))
+    if any(test.folder == "tests" for test in tests):  # SLUICE_AREAS can omit that folder
+        check_registered([str(path.relative_to(ROOT)) for path in ROOT.glob("tests/**/*_test.py")], named)
     return tests
 
 

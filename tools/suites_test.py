@@ -40,6 +40,13 @@ class TableTest(unittest.TestCase):
         with self.assertRaisesRegex(SystemExit, "covers no module"):
             print(Test("something_new", "server", "tests", []).rule)
 
+    def test_a_python_file_that_no_test_runs_is_an_error(self):
+        named = {"tests/admin/jobs_test.py", "tests/cluster"}
+        suites.check_registered(["tests/admin/jobs_test.py", "tests/cluster/new_test.py"], named)
+        for file in ("tests/admin/new_test.py", "tests/cluster/soak/new_test.py"):
+            with self.assertRaisesRegex(SystemExit, f"no test runs {file}"):
+                suites.check_registered([file], named)
+
     def test_exempt_files_exist(self):
         for name in re.findall(r"^\[(.*)\]", (HERE / "exemptions.txt").read_text(), re.M):
             self.assertEqual([file for file in source_files.exempt_from(name) if not (suites.ROOT / file).exists()], [])
@@ -52,7 +59,7 @@ class CheckTest(unittest.TestCase):
         Test("env_test", "unit", "src/env", []),
         Test("staged_test", "unit", "lib/sink/src/staged", []),
         Test("simulation_of_tasks", "unit", "sim", []),
-        Test("sink_python", "server", "tests", ["tests/sink/sink_test.py", "build/sluice"]),
+        Test("sink_python", "server", "tests", [".deps/venv/bin/python", "tests/sink/sink_test.py", "build/sluice"]),
         Test("sink_recovery", "server", "tests", ["tests/sink/recovery_test.py", "build/tests/worker"]),
         *(Test(name, "cluster", "tests", []) for name in ("cluster", "shards_routing")),
         *(Test(name, "server", "tests", []) for name in ("commands", "errors_python")),
@@ -70,6 +77,7 @@ class CheckTest(unittest.TestCase):
             "src/cli/remote/backup.cc": "commands shards_routing",
             "lib/sink/src/options.cc": "sink_python sink_recovery staged_test",
             "tests/sink/sink_test.py": "sink_python",
+            "tests/support/server.py": "sink_python",
             "tests/sink/records.json": "sink_python sink_recovery",
             "tests/workqueue/worker.cc": "sink_recovery",
             "bench/new/main.go": "tidy_go_vet",

@@ -64,8 +64,8 @@ jobs:
           if-no-files-found: error
           compression-level: 0
       - run: make bootstrap
-      - run: .deps/venv/bin/pytest tests/packaging/release_test.py --dist=dist
-      - run: .deps/venv/bin/pytest tests/packaging/npm_test.py --dist=dist
+      - run: .deps/venv/bin/pytest tests/packaging/release_test.py --packages=dist
+      - run: .deps/venv/bin/pytest tests/packaging/npm_test.py --packages=dist
 
   arm64:
     needs: packages

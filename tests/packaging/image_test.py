@@ -29,7 +29,7 @@ OWN_ADDRESS = "192.0.2.1"  # of the container, on the loopback device; its name 
 QUEUE = "projects/shop/locations/here/queues/mail"
 GCLOUD = "gcloud beta emulators pubsub start --project=shop --host-port=0.0.0.0:8700"
 
-pytestmark = [pytest.mark.skipif(not DIST, reason="needs --dist; packages_test.py builds an image and runs this file"),
+pytestmark = [pytest.mark.skipif(not DIST, reason="needs --packages; packages_test.py builds an image and runs this file"),
               pytest.mark.unshare("--net", "--pid", "--mount-proc", "--fork", "--kill-child")]
 
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Installs the npm packages outside the checkout, without a registry, and uses them as their README describes.
 
-Without --dist, the server is packaged first. Google's clients, the test runners and TypeScript come from .deps.
+Without --packages, the server is packaged first. Google's clients, the test runners and TypeScript come from .deps.
 """
 
 import json

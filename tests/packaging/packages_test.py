@@ -144,7 +144,7 @@ def test_virtual_time(sluice_server):
 
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
     def test_the_image_runs_a_server_and_stands_in_for_the_emulators(self):
-        run(sys.executable, "-m", "pytest", ROOT / "tests/packaging/image_test.py", f"--dist={self.dist}", f"--deps={DEPS}")
+        run(sys.executable, "-m", "pytest", ROOT / "tests/packaging/image_test.py", f"--packages={self.dist}", f"--deps={DEPS}")
 
     def test_the_debian_package_has_its_parts(self):
         contents = run("dpkg-deb", "--contents", self.package("*.deb"))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Installs each package of `make packages` outside the checkout and uses it; those for arm64 under qemu.
 
-Without --dist, the packages are built first. With --soak, the tests of the build folder that take a server are
+Without --packages, the packages are built first. With --soak, the tests of the build folder that take a server are
 repeated with the x86-64 wheel, whose compiler and libraries are newer than those of `make test`.
 """
 
@@ -134,7 +134,7 @@ class Release(unittest.TestCase):
 
     @unittest.skipIf(os.getuid() != 0, "only root may change the root")
     def test_the_image_stands_in_for_the_emulators(self):
-        run(sys.executable, "-m", "pytest", ROOT / "tests/packaging/image_test.py", f"--dist={self.dist}", f"--deps={DEPS}")
+        run(sys.executable, "-m", "pytest", ROOT / "tests/packaging/image_test.py", f"--packages={self.dist}", f"--deps={DEPS}")
 
     def test_the_arm64_image_has_all_libraries_of_its_programs(self):
         root = self.folder / "image-arm64"

@@ -5,6 +5,7 @@ import base64
 import json
 import os
 import pathlib
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -23,7 +24,10 @@ class CommandTest(unittest.TestCase):
     def setUp(self):
         self.binary = os.path.abspath(self.BINARY)
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="sluice-test-")))
-        self.environment = {"PATH": os.environ["PATH"]}
+        # Until serve(), commands get a port that refuses them. At the default address, they could reach a developer's server.
+        unused = self.enterContext(socket.socket())
+        unused.bind(("127.0.0.1", 0))
+        self.environment = {"PATH": os.environ["PATH"], "SLUICE_SERVER": f"127.0.0.1:{unused.getsockname()[1]}"}
         self.server = None
 
     def serve(self, *arguments):
