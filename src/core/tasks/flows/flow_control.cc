@@ -73,7 +73,7 @@ void WarnOfRemovedOptions(MachineState& state, const Queue& before, const Queue&
 }
 
 StatusOr<TaskKey> WithFlowLoaded(MachineState& state, QueueRuntime& queue, TaskKey key) {
-  if (queue.flows.Load(state, key.key)) return key;
+  if (queue.flows.LoadForNewTask(state, key.key)) return key;
   return ColdRead();
 }
 

@@ -32,11 +32,10 @@ Flow& QueueFlows::Cache(MachineState& state, FlowRecord record) {
   return flow;
 }
 
-bool QueueFlows::Load(MachineState& state, std::string_view key) {
-  if (queue_.counters.flow_count == 0 || key == first_.record.key || Find(key) != nullptr)
-    return true;
+bool QueueFlows::Load(MachineState& state, std::string_view flow_key) {
+  if (queue_.counters.flow_count == 0 || Find(flow_key) != nullptr) return true;
   FlowRecord record;
-  const Lookup lookup = state.ledger.FindFlow(queue_.incarnation(), key, &record);
+  const Lookup lookup = state.ledger.FindFlow(queue_.incarnation(), flow_key, &record);
   if (lookup != Lookup::kFound) return lookup == Lookup::kAbsent;
   Flow& flow = Cache(state, std::move(record));
   flow.is_stored = true;
@@ -83,6 +82,10 @@ void QueueFlows::ReuseFirst(std::string key, Time now) {
     queue_.throttle = {};  // it has served as the throttle of the previous key
     queue_.ApplyRate(now);
   }
+}
+
+bool QueueFlows::LoadForNewTask(MachineState& state, std::string_view key) {
+  return key == first_.record.key || Load(state, key);
 }
 
 Flow* QueueFlows::Claim(std::string_view key, const HttpRequest& request, Time now) {

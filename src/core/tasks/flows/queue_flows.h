@@ -39,7 +39,7 @@ class QueueFlows {
 
   /// Brings a flow into memory if it is stored. Returns false if its record is cold. Writes
   /// nothing, so that a command can call it among its reads.
-  [[nodiscard]] bool Load(MachineState& state, std::string_view key);
+  [[nodiscard]] bool Load(MachineState& state, std::string_view flow_key);
   /// Null if the flow is not in memory.
   [[nodiscard]] Flow* Find(std::string_view flow_key);
   /// Requires: Load has succeeded for the task's key, or the task is in flight.
@@ -51,7 +51,9 @@ class QueueFlows {
 
   /// The key for a new task of a queue without flow control.
   [[nodiscard]] std::string DefaultKey() const;
-  /// The flow for a new task, or null if it must be added. Requires: Load has succeeded for `key`.
+  /// As Load, for the flow that a new task with this key would join.
+  [[nodiscard]] bool LoadForNewTask(MachineState& state, std::string_view key);
+  /// The flow for a new task, or null if it must be added. Requires: LoadForNewTask has succeeded.
   [[nodiscard]] Flow* Claim(std::string_view key, const HttpRequest& request, Time now);
   Flow& Add(MachineState& state, std::string_view key);
   /// The `flow_key` of the flow's tasks and loads.
