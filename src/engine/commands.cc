@@ -10,21 +10,27 @@ namespace {
 /// The assignment operators of std::variant would take longer to compile than the rest of this
 /// file.
 template <typename Variant>
-Variant& Replace(Variant& target, Variant& value) noexcept {
+void Replace(Variant& target, Variant& value) noexcept {
   std::destroy_at(&target);
-  return *std::construct_at(&target, std::move(value));
+  std::construct_at(&target, std::move(value));
 }
 
 }  // namespace
 
 Command::Command(const Command&) = default;
 Command::Command(Command&&) noexcept = default;
-Command& Command::operator=(Command other) noexcept { return Replace(*this, other); }
+Command& Command::operator=(Command other) noexcept {
+  Replace(*this, other);
+  return *this;
+}
 Command::~Command() = default;
 
 Result::Result(const Result&) = default;
 Result::Result(Result&&) noexcept = default;
-Result& Result::operator=(Result other) noexcept { return Replace(*this, other); }
+Result& Result::operator=(Result other) noexcept {
+  Replace(*this, other);
+  return *this;
+}
 Result::~Result() = default;
 
 ReturnMessages ReturnMessages::Of(const SubscriptionName& name,
@@ -40,14 +46,16 @@ ReturnMessages ReturnMessages::Of(const SubscriptionName& name,
 MessageCommand::MessageCommand(const MessageCommand&) = default;
 MessageCommand::MessageCommand(MessageCommand&&) noexcept = default;
 MessageCommand& MessageCommand::operator=(MessageCommand other) noexcept {
-  return Replace(*this, other);
+  Replace(*this, other);
+  return *this;
 }
 MessageCommand::~MessageCommand() = default;
 
 MessageResult::MessageResult(const MessageResult&) = default;
 MessageResult::MessageResult(MessageResult&&) noexcept = default;
 MessageResult& MessageResult::operator=(MessageResult other) noexcept {
-  return Replace(*this, other);
+  Replace(*this, other);
+  return *this;
 }
 MessageResult::~MessageResult() = default;
 
