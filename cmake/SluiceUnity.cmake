@@ -4,7 +4,7 @@
 # names must therefore be unique within a target. The preset `incremental` compiles each file separately.
 option(SLUICE_UNITY_BUILD "Compile the files of a target as one translation unit" ON)
 
-# The largest units need 2 GB each, and a machine with many cores may not have that much for every job.
+# The largest units need 2.3 GB each, and a machine with many cores may not have that much for every job.
 # Job pools are global, so a parent project's are left alone.
 set(sluice_unity_pool "")
 if(PROJECT_IS_TOP_LEVEL)
