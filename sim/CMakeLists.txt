@@ -126,6 +126,7 @@ sluice_simulation_notices(messages "--clients;messages"
 sluice_simulation_notices(cluster "--cluster;--clients;messages" any-predecessor "has the id of")
 sluice_simulation_notices(cluster "--cluster;--clients;tasks" ignore-lease "has answered a read after another node took over")
 
+add_subdirectory(isolation)
 add_subdirectory(repair)
 
 # The sink with a model of the task service (docs/adr/0011).

@@ -57,7 +57,7 @@ void MessageMachineHarness::Restart() {
 }
 
 bool MessageMachineHarness::Drain() {
-  const Status verified = machine_->Verify();
+  const Status verified = verifies_ ? machine_->Verify() : Status();
   SLUICE_CHECK(verified.ok(), Message(verified));
   const auto loads = std::exchange(effects_.loads, {});
   const auto queries = std::exchange(effects_.time_queries, {});

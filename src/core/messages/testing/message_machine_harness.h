@@ -53,6 +53,9 @@ class MessageMachineHarness {
  public:
   explicit MessageMachineHarness(const MessageLimits& limits = {});
 
+  /// For runs that are too large to verify the machine after every call.
+  void DisableChecks() { verifies_ = false; }
+
   // --- Time ---
   [[nodiscard]] Time now() const { return now_; }
   /// Advances the machine and answers its loads and searches until nothing is due.
@@ -123,6 +126,7 @@ class MessageMachineHarness {
   std::vector<StartPush> pushes_;
   std::vector<SendProperties> properties_;
   int loads_ = 0;
+  bool verifies_ = true;
 };
 
 }  // namespace sluice::core::testing

@@ -75,7 +75,7 @@ void MachineHarness::Collect() {
   for (auto& load : effects_.window_loads) {
     pending_.push_back({.request = load});
     const auto queue = ledger_.queues().find(load.queue);
-    if (queue != ledger_.queues().end())
+    if (checks_ledger_ && queue != ledger_.queues().end())
       pending_.back().schedule_at_request = queue->second.schedule;
   }
   for (auto& load : effects_.turn_loads) pending_.push_back({.request = std::move(load)});

@@ -100,6 +100,8 @@ class MachineHarness {
   // --- Attempts ---
   /// Attempts without an outcome, in the order of their start.
   [[nodiscard]] const std::deque<StartAttempt>& open() const { return open_; }
+  /// A caller that removes an attempt must report its outcome to the machine itself.
+  std::deque<StartAttempt>& open() { return open_; }
   /// Reports the outcome of an open attempt.
   void Finish(AttemptId id, const AttemptOutcome& outcome);
   void Respond(AttemptId id, std::int32_t http_status);

@@ -65,9 +65,10 @@ void MapLedger::PutTask(Incarnation queue, std::shared_ptr<const TaskBody> body)
                "sequences must grow");
   SLUICE_CHECK(records.schedule.insert(ScheduleEntry(*body, body->schedule_time)).second,
                "schedule entry");
+  records.schedule_by_flow[body->flow_key].insert(ScheduleEntry(*body, body->schedule_time));
   const TaskProgress progress{.schedule_time = body->schedule_time};
   records.tasks.emplace(sequence, Task{std::move(body), progress});
-  warm_tasks_.insert({queue, sequence});
+  if (has_cold_reads_) warm_tasks_.insert({queue, sequence});
 }
 
 void MapLedger::PutProgress(Incarnation queue, const Task& before, const TaskProgress& after) {
@@ -80,9 +81,12 @@ void MapLedger::PutProgress(Incarnation queue, const Task& before, const TaskPro
   SLUICE_CHECK(
       records.schedule.erase(ScheduleEntry(*before.body, before.progress.schedule_time)) == 1,
       "schedule entry");
+  std::set<ScheduleKey>& of_flow = records.schedule_by_flow[before.body->flow_key];
+  of_flow.erase(ScheduleEntry(*before.body, before.progress.schedule_time));
+  of_flow.insert(ScheduleEntry(*before.body, after.schedule_time));
   it->second.progress = after;
   records.schedule.insert(ScheduleEntry(*before.body, after.schedule_time));
-  warm_tasks_.insert({queue, sequence});
+  if (has_cold_reads_) warm_tasks_.insert({queue, sequence});
 }
 
 void MapLedger::EraseTask(Incarnation queue, const Task& task) {
@@ -94,6 +98,8 @@ void MapLedger::EraseTask(Incarnation queue, const Task& task) {
   SLUICE_CHECK(it->second.progress == task.progress, "erased a state that is not stored");
   SLUICE_CHECK(records.schedule.erase(ScheduleEntry(*task.body, task.progress.schedule_time)) == 1,
                "schedule entry");
+  records.schedule_by_flow[task.body->flow_key].erase(
+      ScheduleEntry(*task.body, task.progress.schedule_time));
   records.tasks.erase(it);
 }
 
@@ -221,10 +227,11 @@ MapLedger::Rows MapLedger::ReadWindow(const LoadWindow& request) const {
   Rows rows;
   const auto queue = queues_.find(request.queue);
   if (queue == queues_.end()) return Rows{.is_complete = true};
-  const std::set<ScheduleKey>& schedule = queue->second.schedule;
+  const auto flow = queue->second.schedule_by_flow.find(request.flow_key);
+  if (flow == queue->second.schedule_by_flow.end()) return Rows{.is_complete = true};
+  const std::set<ScheduleKey>& schedule = flow->second;
   auto it = schedule.upper_bound(request.after);
   for (; it != schedule.end() && rows.entries.size() < request.rows_max; ++it) {
-    if (queue->second.tasks.at(it->sequence).body->flow_key != request.flow_key) continue;
     rows.entries.push_back(*it);
   }
   rows.is_complete = it == schedule.end();

@@ -35,6 +35,7 @@ class MapLedger final : public Ledger {
     QueueCounters counters;
     std::map<Sequence, Task> tasks;
     std::set<ScheduleKey> schedule;  // of all flows
+    std::map<std::string, std::set<ScheduleKey>> schedule_by_flow;
     FlowRecord first_flow;
     std::map<std::string, FlowRecord, std::less<>> flows;
     std::set<Turn> turns;

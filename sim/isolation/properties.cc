@@ -1,0 +1,226 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/isolation/properties.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace sluice::sim::isolation {
+namespace {
+
+constexpr Duration kPromptDelayMax = absl::Seconds(1);
+constexpr Duration kFirstDelayMax = absl::Seconds(5);
+
+int CountBetween(const std::vector<Duration>& times, Duration from, Duration until) {
+  return static_cast<int>(std::ranges::lower_bound(times, until) -
+                          std::ranges::lower_bound(times, from));
+}
+
+int CountDone(const ReceiverRecord& record, Duration by) {
+  return static_cast<int>(
+      std::ranges::count_if(record.items, [by](const Item& item) { return item.done <= by; }));
+}
+
+/// Checks the property of one receiver.
+class Check {
+ public:
+  Check(const World& world, std::size_t index, const Record& full, const Record& quiet,
+        Report* report)
+      : world_(world),
+        index_(index),
+        receiver_(world.receivers[index]),
+        queue_(world.queues[receiver_.queue]),
+        full_(full.receivers[index]),
+        quiet_(quiet.receivers[index]),
+        suspended_at_(full.suspended_at[receiver_.queue]),
+        report_(*report) {}
+
+  void Run() {
+    switch (receiver_.role) {
+      case Role::kDisturbs:
+        return CheckNotStarved();
+      case Role::kHealthy:
+        return CheckService();
+      case Role::kAlone:
+        return world_.is_push ? CheckWindowIsUsed() : CheckLimitsAreUsed();
+      case Role::kHasBadItems:
+        return CheckGoodItems();
+      case Role::kRelieved:
+        return receiver_.fault == Fault::kQueues ? CheckBurst() : CheckRelief();
+      case Role::kLimited:
+        CheckLimit();
+        [[fallthrough]];
+      case Role::kInOrder:
+        return CheckOrder();
+    }
+  }
+
+ private:
+  template <typename... Args>
+  void Expect(bool holds, const char* property, fmt::format_string<Args...> text, Args&&... args) {
+    ++report_.counts[property];
+    if (holds) return;
+    report_.failures.push_back(fmt::format("{}: {} receiver {} {}", property,
+                                           world_.is_push ? "push" : "task", index_,
+                                           fmt::format(text, std::forward<Args>(args)...)));
+  }
+
+  /// Whether the operator stops or empties the queue while an item from `created` may wait.
+  [[nodiscard]] bool IsInterrupted(Duration created) const {
+    return std::ranges::any_of(world_.operations, [&](const Operation& each) {
+      using Kind = Operation::Kind;
+      if (each.kind == Kind::kUpdate || each.kind == Kind::kRedrive) return false;
+      return (each.kind == Kind::kRestart || each.queue == receiver_.queue) && created <= each.at &&
+             each.at <= created + kFirstDelayMax;
+    });
+  }
+
+  void CheckService() {
+    const Duration end = std::min(world_.length, suspended_at_) - kFirstDelayMax;
+    int prompt = 0;
+    int late = 0;
+    int done = 0;
+    int done_if_quiet = 0;
+    Duration first_delay;
+    for (std::size_t n = 0; n < full_.items.size() && full_.items[n].created < end; ++n) {
+      const Item& item = full_.items[n];
+      const Item& twin = quiet_.items[n];
+      if (IsInterrupted(item.created) || twin.started == kNever) continue;
+      if (item.promise == Item::Promise::kFirst)
+        first_delay = std::max(first_delay, item.started - twin.started);
+      if (item.promise == Item::Promise::kPrompt) {
+        ++prompt;
+        if (item.started > twin.started + kPromptDelayMax) ++late;
+      }
+      if (item.created + 5 * receiver_.latency >= end) continue;
+      if (item.done != kNever) ++done;
+      if (twin.done != kNever) ++done_if_quiet;
+    }
+    report_.counts["prompt attempts"] += static_cast<std::uint64_t>(prompt);
+    if (suspended_at_ != kNever) ++report_.counts["suspensions"];
+    Expect(late * 100 <= prompt && first_delay <= kFirstDelayMax && done * 10 >= done_if_quiet * 9,
+           "service", "completed {} of {}; {} of {} attempts were late, and a first one by {}",
+           done, done_if_quiet, late, prompt, absl::FormatDuration(first_delay));
+  }
+
+  void CheckNotStarved() {
+    if (receiver_.fault != Fault::kRefuses || suspended_at_ != kNever) return;
+    if (!world_.operations.empty()) return;
+    const auto tried =
+        std::ranges::count_if(full_.items, [](const Item& item) { return item.started != kNever; });
+    const auto wanted = receiver_.keys == 0 ? receiver_.hosts : 1;
+    Expect(tried >= wanted && std::ssize(full_.attempts) > wanted, "capacity",
+           "is starved: {} attempts for {} items", full_.attempts.size(), tried);
+  }
+
+  void CheckLimitsAreUsed() {
+    // A queue's share of the server is at least four fifths.
+    const std::size_t slots = std::min<std::size_t>(
+        {static_cast<std::size_t>(queue_.slots), static_cast<std::size_t>(world_.slots) * 4 / 5,
+         world_.bytes * 4 / 5 / (receiver_.body_bytes + 50)});
+    std::vector<Duration> ideal;
+    while (std::ssize(ideal) < receiver_.backlog) {
+      Duration start = absl::Seconds(ideal.size()) / queue_.rate;
+      if (ideal.size() >= slots)
+        start = std::max(start, ideal[ideal.size() - slots] + receiver_.latency);
+      if (start >= world_.length) break;
+      ideal.push_back(start);
+    }
+    const std::size_t wanted = receiver_.keys == 0 ? ideal.size() : ideal.size() * 4 / 5;
+    Expect(full_.attempts.size() >= wanted, "capacity", "got {} attempts instead of {}",
+           full_.attempts.size(), wanted);
+  }
+
+  void CheckWindowIsUsed() {
+    const int wanted = std::min(1000, world_.slots * 4 / 5);
+    Expect(full_.open_max >= wanted, "capacity", "got {} requests at once instead of {}",
+           full_.open_max, wanted);
+  }
+
+  void CheckGoodItems() {
+    Duration by;
+    for (const Item& item : quiet_.items) {
+      if (item.done != kNever) by = std::max(by, item.done);
+    }
+    const int wanted = CountDone(quiet_, by) * 4 / 5;
+    // A window that doubles in each round trip completes most of a backlog in the last one.
+    if (world_.is_push) by += 2 * receiver_.latency + absl::Milliseconds(500);
+    const int done = CountDone(full_, by);
+    const bool is_at_rate_limit = !world_.is_push && receiver_.backlog > 0;
+    Expect((is_at_rate_limit ? CountBetween(full_.attempts, {}, by) : done) >= wanted, "bad items",
+           "completed {} good items instead of {}", done, wanted);
+  }
+
+  void CheckRelief() {
+    const Duration until = receiver_.fault_until;
+    const int load = CountBetween(full_.attempts, until - absl::Seconds(10), until) / 10;
+    Expect(load <= queue_.rate / (receiver_.capacity > 0 ? 2 : 10), "relief",
+           "is overloaded, but still gets {} requests a second", load);
+
+    Duration recovered = kNever;
+    for (const Item& item : full_.items) {
+      if (item.done >= until) recovered = std::min(recovered, item.done);
+    }
+    const Duration by = recovered + absl::Minutes(1);
+    const auto waiting = std::ranges::count_if(full_.items, [by](const Item& item) {
+      return item.created < by - absl::Seconds(1) && item.started > by;
+    });
+    const int rate = CountBetween(full_.attempts, by - absl::Seconds(1), by);
+    Expect(by <= world_.length && (waiting == 0 || rate * 5 >= queue_.rate * 4), "capacity",
+           "has recovered at {}, but a minute later gets {} requests a second while {} wait",
+           absl::FormatDuration(recovered), rate, waiting);
+  }
+
+  void CheckBurst() {
+    const int repeated = static_cast<int>(full_.attempts.size() - full_.items.size());
+    const int left = static_cast<int>(full_.items.size()) - CountDone(full_, world_.length);
+    Expect(left == 0 && repeated * 20 <= receiver_.backlog, "relief",
+           "is flooded: {} requests at once, {} repeated", full_.open_max, repeated);
+  }
+
+  void CheckLimit() {
+    const Duration from = receiver_.backlog_at + absl::Seconds(1);
+    const int sent = CountBetween(full_.attempts, from, world_.length);
+    const auto allowed = 1 + kLimitedRate * absl::ToInt64Seconds(world_.length - from);
+    Expect(sent <= allowed, "limits and order", "got {} attempts, but its limit is {}", sent,
+           allowed);
+  }
+
+  void CheckOrder() {
+    std::map<int, const Item*> previous;
+    int overtaken = 0;
+    for (const Item& item : full_.items) {
+      const Item* const older = std::exchange(previous[item.key], &item);
+      if (older != nullptr && item.rank != 0 && (older->rank == 0 || older->rank > item.rank))
+        ++overtaken;
+    }
+    Expect(overtaken == 0, "limits and order", "had {} tasks overtaken by newer ones", overtaken);
+  }
+
+  const World& world_;
+  const std::size_t index_;
+  const Receiver& receiver_;
+  const Queue& queue_;
+  const ReceiverRecord& full_;
+  const ReceiverRecord& quiet_;
+  const Duration suspended_at_;
+  Report& report_;
+};
+
+}  // namespace
+
+void CheckProperties(const World& world, const Record& full, const Record& quiet, Report* report) {
+  std::size_t body_bytes_max = 0;
+  for (std::size_t index = 0; index < world.receivers.size(); ++index) {
+    Check(world, index, full, quiet, report).Run();
+    body_bytes_max = std::max(body_bytes_max, world.receivers[index].body_bytes);
+  }
+  // The request that reaches the budget may exceed it.
+  if (full.bytes_max > world.bytes + body_bytes_max) {
+    report->failures.push_back(fmt::format("memory: {} bytes were in flight, but the budget is {}",
+                                           full.bytes_max, world.bytes));
+  }
+}
+
+}  // namespace sluice::sim::isolation

@@ -1,0 +1,237 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/isolation/run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/split_mix.h"
+#include "sim/event_loop.h"
+
+namespace sluice::sim::isolation {
+namespace {
+
+constexpr Duration kRecentSuccess = absl::Minutes(1);
+
+struct KeyState {
+  Duration succeeded_at = -kNever;
+  int unfinished = 0;
+  bool has_caught_up = false;
+};
+
+struct ReceiverState {
+  std::vector<KeyState> keys;
+  int open = 0;
+  std::int64_t second = -1;  // in which it has served `served` requests
+  int served = 0;
+  Duration busy_until;
+};
+
+/// The use of one limit.
+struct Use {
+  std::size_t all = 0;
+  std::size_t excused = 0;  // see Record::suspended_at
+
+  void Add(std::size_t amount, bool is_excused) {
+    all += amount;
+    if (is_excused) excused += amount;
+  }
+  [[nodiscard]] bool Suspends(std::size_t limit) const {
+    return excused > 0 && all + std::max<std::size_t>(1, limit / 20) > limit;
+  }
+};
+
+class Runner {
+ public:
+  Runner(const World& world, bool is_quiet, Sabotage sabotage, bool is_verbose)
+      : world_(world),
+        is_quiet_(is_quiet),
+        is_verbose_(is_verbose),
+        service_(MakeService(world, sabotage)),
+        receivers_(world.receivers.size()),
+        queues_(world.queues.size()) {
+    record_.receivers.resize(world.receivers.size());
+    record_.suspended_at.resize(world.queues.size(), kNever);
+  }
+
+  Record Run() && {
+    for (std::size_t index = 0; index < world_.receivers.size(); ++index) {
+      const Receiver& receiver = world_.receivers[index];
+      if (is_quiet_ && receiver.role == Role::kDisturbs) continue;
+      if (receiver.batch > 0) At(receiver.start, [this, index] { AddBatch(index); });
+      At(receiver.backlog_at, [this, index] { AddItems(index, world_.receivers[index].backlog); });
+    }
+    for (const Operation& each : world_.operations) At(each.at, [this, &each] { Apply(each); });
+    while (now() < world_.length) {
+      loop_.RunOne(absl::UnixEpoch() + std::min(world_.length, service_->NextDeadline()));
+      service_->SkipTo(now());
+      for (const Request& request : service_->Advance()) Serve(request);
+    }
+    return std::move(record_);
+  }
+
+ private:
+  [[nodiscard]] Duration now() const { return loop_.now() - absl::UnixEpoch(); }
+
+  template <typename Action>
+  void At(Duration time, Action action) {
+    loop_.At(FloorToMicros(absl::UnixEpoch() + time), [this, action] {
+      service_->SkipTo(now());
+      action();
+    });
+  }
+
+  void AddBatch(std::size_t index) {
+    const Receiver& receiver = world_.receivers[index];
+    if (now() >= receiver.stop) return;
+    AddItems(index, receiver.batch);
+    At(now() + receiver.period, [this, index] { AddBatch(index); });
+  }
+
+  void AddItems(std::size_t index, int count) {
+    const Receiver& receiver = world_.receivers[index];
+    std::vector<Item>& items = record_.receivers[index].items;
+    std::vector<KeyState>& keys = receivers_[index].keys;
+    for (; count > 0; --count) {
+      const int number = static_cast<int>(items.size());
+      Item& item = items.emplace_back();
+      item.key = number % (receiver.keys > 0 ? receiver.keys : receiver.hosts);
+      item.created = now();
+      item.is_bad = receiver.fault == Fault::kBadFirst
+                        ? number == 0
+                        : receiver.fault == Fault::kBadItems &&
+                              SplitMix(items.size() + world_.queues[0].rate) % 20 == 0;
+      if (is_quiet_ && item.is_bad) continue;
+      keys.resize(std::max<std::size_t>(keys.size(), item.key + 1));
+      KeyState& key = keys[item.key];
+      const bool is_known = now() < key.succeeded_at + kRecentSuccess - absl::Seconds(5);
+      key.has_caught_up = is_known && (key.has_caught_up || key.unfinished == 0);
+      if (key.has_caught_up) item.promise = Item::Promise::kPrompt;
+      if (!is_known && key.unfinished == 0) item.promise = Item::Promise::kFirst;
+      ++key.unfinished;
+      items_.emplace_back(index, number);
+      service_->Add(index, number, items_.size() - 1);
+    }
+  }
+
+  void Apply(const Operation& operation) {
+    service_->Apply(operation);
+    const bool is_restart = operation.kind == Operation::Kind::kRestart;
+    for (std::size_t index = 0; index < receivers_.size(); ++index) {
+      if (!is_restart && world_.receivers[index].queue != operation.queue) continue;
+      if (is_restart) receivers_[index].open = 0;
+      for (KeyState& key : receivers_[index].keys) {
+        if (is_restart) key.succeeded_at = -kNever;
+        if (operation.kind == Operation::Kind::kResume) key.has_caught_up = false;
+      }
+    }
+    if (!is_restart) return;
+    ++process_;
+    std::ranges::fill(queues_, Use{});
+    slots_ = bytes_ = {};
+  }
+
+  Response ResponseTo(const Receiver& receiver, ReceiverState& state, const Item& item) {
+    const Response success{.latency = receiver.latency};
+    const Response failure{
+        .status = receiver.status,
+        .latency = item.is_bad ? absl::Milliseconds(1) : receiver.latency,
+        .retry_after = item.is_bad ? absl::ZeroDuration() : receiver.retry_after};
+    if (now() < receiver.fault_from || now() >= receiver.fault_until) return success;
+    switch (receiver.fault) {
+      case Fault::kRefuses:
+        return failure;
+      case Fault::kHangs:
+        return {.latency = kNever};
+      case Fault::kOverloaded:
+        if (const auto second = absl::ToInt64Seconds(now()); second != state.second) {
+          state.second = second;
+          state.served = 0;
+        }
+        return ++state.served <= receiver.capacity ? success : failure;
+      case Fault::kQueues:
+        state.busy_until = std::max(state.busy_until, now()) + receiver.latency / receiver.capacity;
+        return {.latency = std::max(receiver.latency, state.busy_until - now())};
+      default:
+        return item.is_bad ? failure : success;
+    }
+  }
+
+  void Serve(const Request& request) {
+    const auto [index, number] = items_[request.item];
+    const Receiver& receiver = world_.receivers[index];
+    ReceiverRecord& record = record_.receivers[index];
+    ReceiverState& state = receivers_[index];
+    Item& item = record.items[number];
+    ++record_.attempts;
+    if (item.started == kNever) {
+      item.started = now();
+      item.rank = record_.attempts;
+    }
+    record.attempts.push_back(now());
+    record.open_max = std::max(record.open_max, ++state.open);
+    Response response = ResponseTo(receiver, state, item);
+    if (response.latency > world_.deadline)
+      response = {.status = 0, .is_timeout = true, .latency = world_.deadline};
+    if (is_verbose_) {
+      fmt::print("{:.3f} s: receiver {}, key {}, item {}: {}; {} open in the queue\n",
+                 absl::ToDoubleSeconds(now()), index, item.key, number, response.status,
+                 queues_[receiver.queue].all);
+    }
+    const bool is_excused = receiver.role == Role::kDisturbs &&
+                            response.latency > absl::Seconds(1) &&
+                            now() < state.keys[item.key].succeeded_at + kRecentSuccess;
+    Count(receiver, 1, is_excused);
+    At(now() + response.latency, [=, this, index = index, number = number, process = process_] {
+      if (process != process_) return;
+      Count(world_.receivers[index], -1, is_excused);
+      --receivers_[index].open;
+      if (response.status == 200) Succeeded(index, record_.receivers[index].items[number]);
+      service_->Finish(request, response);
+    });
+  }
+
+  void Succeeded(std::size_t index, Item& item) {
+    KeyState& key = receivers_[index].keys[item.key];
+    key.succeeded_at = now();
+    if (item.done != kNever) return;
+    item.done = now();
+    --key.unfinished;
+  }
+
+  void Count(const Receiver& receiver, int change, bool is_excused) {
+    const auto one = static_cast<std::size_t>(change);  // wraps around for -1
+    queues_[receiver.queue].Add(one, is_excused);
+    slots_.Add(one, is_excused);
+    bytes_.Add(one * receiver.body_bytes, is_excused);
+    record_.bytes_max = std::max(record_.bytes_max, bytes_.all);
+    for (std::size_t n = 0; n < queues_.size(); ++n) {
+      if (queues_[n].Suspends(world_.queues[n].slots) || slots_.Suspends(world_.slots) ||
+          bytes_.Suspends(world_.bytes)) {
+        record_.suspended_at[n] = std::min(record_.suspended_at[n], now());
+      }
+    }
+  }
+
+  const World& world_;
+  const bool is_quiet_;
+  const bool is_verbose_;
+  const std::unique_ptr<Service> service_;
+  EventLoop loop_{absl::UnixEpoch()};
+  Record record_;
+  std::vector<ReceiverState> receivers_;
+  std::vector<std::pair<std::size_t, int>> items_;  // the receiver and the number of each
+  std::vector<Use> queues_;
+  Use slots_;
+  Use bytes_;
+  int process_ = 0;
+};
+
+}  // namespace
+
+Record Run(const World& world, bool is_quiet, Sabotage sabotage, bool is_verbose) {
+  return Runner(world, is_quiet, sabotage, is_verbose).Run();
+}
+
+}  // namespace sluice::sim::isolation

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/isolation/service.h"
+
+#include <cstdlib>
+#include <string>
+#include <utility>
+
+#include "core/messages/testing/message_machine_harness.h"
+#include "core/tasks/testing/flow_requests.h"
+#include "core/tasks/testing/machine_harness.h"
+
+namespace sluice::sim::isolation {
+namespace {
+
+void Require(const Status& status) { SLUICE_CHECK(status.ok(), Message(status)); }
+
+class TaskService final : public Service {
+ public:
+  TaskService(const World& world, Sabotage sabotage)
+      : world_(world),
+        sabotage_(sabotage),
+        harness_({.in_flight_max = world.slots,
+                  .in_flight_bytes_max = world.bytes * (sabotage == Sabotage::kDoubleBytes ? 2 : 1),
+                  .history_bytes_max = 0,
+                  .throttles = sabotage != Sabotage::kHideOverload}) {
+    harness_.DisableLedgerChecks();
+    for (std::size_t n = 0; n < world.queues.size(); ++n) Configure(n, world.queues[n]);
+  }
+  ~TaskService() override { Require(harness_.machine().Verify()); }
+
+  void Add(std::size_t index, int number, std::size_t item) override {
+    const Receiver& receiver = world_.receivers[index];
+    core::NewTask task;
+    task.request.url =
+        fmt::format("http://h{}/{}", receiver.first_host + number % receiver.hosts, item);
+    task.request.body.resize(receiver.body_bytes);
+    auto& headers = task.request.headers;
+    if (receiver.keys > 0) {
+      headers.push_back(
+          {std::string(kKeyHeader), fmt::format("{}-{}", index, number % receiver.keys)});
+    }
+    // The first task predates the limit.
+    if (receiver.role == Role::kLimited && number > 0) {
+      headers.push_back({std::string(kKeyLimitsHeader), fmt::format("rate={}/s", kLimitedRate)});
+    }
+    if (item == 0) first_task_ = task;
+    Require(harness_.CreateTask(std::to_string(receiver.queue), std::move(task)).status());
+  }
+
+  void Finish(const Request& request, const Response& response) override {
+    using Kind = core::AttemptOutcome::Kind;
+    core::AttemptOutcome outcome{.http_status = response.status,
+                                 .retry_after = response.retry_after};
+    if (response.status == 0)
+      outcome.kind = response.is_timeout ? Kind::kTimedOut : Kind::kConnectionFailed;
+    if (sabotage_ == Sabotage::kBlameReceiver && response.status != 200)
+      outcome = {.http_status = 503, .retry_after = absl::Seconds(1)};
+    harness_.machine().AttemptFinished(request.id, outcome, harness_.now());
+  }
+
+  void Apply(const Operation& operation) override {
+    const std::string queue = std::to_string(operation.queue);
+    Require(harness_.machine().Verify());
+    switch (operation.kind) {
+      case Operation::Kind::kRestart:
+        return harness_.Restart();
+      case Operation::Kind::kPause:
+        return Require(harness_.PauseQueue(queue).status());
+      case Operation::Kind::kResume:
+        return Require(harness_.ResumeQueue(queue).status());
+      case Operation::Kind::kPurge:
+        return Require(harness_.PurgeQueue(queue).status());
+      case Operation::Kind::kRedrive:
+        return Require(harness_.RedriveDeadLetters(queue, {.count_max = 1000}).status());
+      case Operation::Kind::kReplay:
+        return Replay(queue);
+      case Operation::Kind::kUpdate:
+        return Configure(operation.queue, operation.settings);
+    }
+  }
+
+  void SkipTo(Duration time) override { harness_.SkipTo(core::testing::TestEpoch() + time); }
+
+  std::vector<Request> Advance() override {
+    harness_.Settle();
+    harness_.ended().clear();
+    std::vector<Request> requests;
+    for (auto& open = harness_.open(); !open.empty(); open.pop_front()) {
+      const std::string& url = open.front().task.body->request.url;
+      requests.push_back({open.front().id, std::strtoul(&url[url.rfind('/') + 1], nullptr, 10)});
+    }
+    return requests;
+  }
+
+  Duration NextDeadline() override {
+    return harness_.machine().NextDeadline() - core::testing::TestEpoch();
+  }
+
+ private:
+  void Configure(std::size_t index, const Queue& queue) {
+    const core::QueuePatch patch{.max_dispatches_per_second = queue.rate,
+                                 .max_concurrent_dispatches = sabotage_ == Sabotage::kHalveSlots
+                                                                  ? (queue.slots + 1) / 2
+                                                                  : queue.slots,
+                                 .max_attempts = queue.max_attempts};
+    const std::string mode = sabotage_ == Sabotage::kIgnoreKeys ? "off" : queue.flow_control;
+    Require(harness_.UpdateQueue(std::to_string(index), core::testing::WithFlowControl(mode, patch))
+                .status());
+  }
+
+  void Replay(const std::string& queue) {
+    if (!first_task_) return;
+    if (sabotage_ == Sabotage::kReplayAsCreate)
+      return Require(harness_.CreateTask(queue, *first_task_).status());
+    Require(harness_.machine()
+                .AddTasks(core::testing::TestQueue(queue), {{.task = *first_task_}}, harness_.now())
+                .status());
+  }
+
+  const World& world_;
+  const Sabotage sabotage_;
+  core::testing::MachineHarness harness_;
+  std::optional<core::NewTask> first_task_;
+};
+
+class PushService final : public Service {
+ public:
+  explicit PushService(const World& world) : world_(world), harness_(LimitsOf(world)) {
+    harness_.DisableChecks();
+    for (const Receiver& receiver : world.receivers) {
+      for (int host = 0; host < receiver.hosts; ++host) {
+        const std::string id = std::to_string(receiver.first_host + host);
+        core::SubscriptionConfig config;
+        config.push = core::PushTarget{.endpoint = "http://h/"};
+        config.ack_deadline_seconds = static_cast<int>(absl::ToInt64Seconds(world.deadline));
+        harness_.MakeTopic(id);
+        harness_.MakeSubscription(id, id, std::move(config));
+      }
+    }
+  }
+  ~PushService() override { Require(harness_.machine().Verify()); }
+
+  void Add(std::size_t index, int number, std::size_t item) override {
+    const Receiver& receiver = world_.receivers[index];
+    harness_.Publish(std::to_string(receiver.first_host + number % receiver.hosts),
+                     {{std::to_string(item) + std::string(receiver.body_bytes + 1, '\0')}});
+  }
+
+  void Finish(const Request& request, const Response& response) override {
+    using Kind = core::PushOutcome::Kind;
+    core::PushOutcome outcome{.latency = response.latency, .http_status = response.status};
+    if (response.is_timeout) outcome.kind = Kind::kTimedOut;
+    if (response.status != 0)
+      outcome.kind = response.status == 200 ? Kind::kAcknowledged : Kind::kRefused;
+    harness_.machine().PushFinished(request.id, outcome, harness_.now());
+    harness_.effects().failed_pushes.clear();
+  }
+
+  void Apply(const Operation& /*a restart*/) override { harness_.Restart(); }
+  void SkipTo(Duration time) override { harness_.Skip(epoch_ + time - harness_.now()); }
+
+  std::vector<Request> Advance() override {
+    harness_.Settle();
+    std::vector<Request> requests;
+    for (const core::StartPush& push : harness_.pushes()) {
+      requests.push_back(
+          {push.id, std::stoul(std::string(push.message.view().data().substr(0, 9)))});
+    }
+    harness_.pushes().clear();
+    return requests;
+  }
+
+  Duration NextDeadline() override { return harness_.machine().NextDeadline() - epoch_; }
+
+ private:
+  static core::MessageLimits LimitsOf(const World& world) {
+    core::MessageLimits limits;
+    limits.pushes_max = static_cast<std::size_t>(world.slots);
+    return limits;
+  }
+
+  const World& world_;
+  core::testing::MessageMachineHarness harness_;
+  const Time epoch_ = harness_.now();
+};
+
+}  // namespace
+
+std::unique_ptr<Service> MakeService(const World& world, Sabotage sabotage) {
+  if (world.is_push) return std::make_unique<PushService>(world);
+  return std::make_unique<TaskService>(world, sabotage);
+}
+
+}  // namespace sluice::sim::isolation

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The task machine and the messaging machine behind one interface, with their ledgers in maps.
+// Every scheduling decision is made in these machines, so the simulation needs no engine.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "sim/isolation/world.h"
+
+namespace sluice::sim::isolation {
+
+/// Each breaks one property, by changing what the machine is told.
+enum class Sabotage : std::uint8_t {
+  kNone,
+  kIgnoreKeys,      // queues have Sluice-Flow-Control: off
+  kBlameReceiver,   // every failure has a Retry-After
+  kHideOverload,    // throttling is off
+  kHalveSlots,      // queues have half of their concurrency
+  kReplayAsCreate,  // a replay is an ordinary create
+  kDoubleBytes,     // the byte budget is twice as large
+};
+
+struct Request {
+  std::uint64_t id = 0;
+  std::size_t item = 0;
+};
+
+struct Response {
+  int status = 200;  // zero: none
+  bool is_timeout = false;
+  Duration latency;
+  Duration retry_after;
+};
+
+class Service {
+ public:
+  virtual ~Service() = default;
+
+  /// Creates a task or a message. `number` counts the receiver's items, and `item` those of all.
+  virtual void Add(std::size_t receiver, int number, std::size_t item) = 0;
+  virtual void Finish(const Request& request, const Response& response) = 0;
+  virtual void Apply(const Operation& operation) = 0;
+
+  virtual void SkipTo(Duration time) = 0;
+  /// Does all that is due, and returns the requests that have started.
+  virtual std::vector<Request> Advance() = 0;
+  virtual Duration NextDeadline() = 0;
+};
+
+std::unique_ptr<Service> MakeService(const World& world, Sabotage sabotage);
+
+}  // namespace sluice::sim::isolation

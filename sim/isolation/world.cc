@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sim/isolation/world.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace sluice::sim::isolation {
+namespace {
+
+using Kind = Operation::Kind;
+constexpr std::size_t kMebibyte = 1u << 20;
+constexpr std::size_t kRequestOverheadBytes = 100;  // the URL and the headers
+constexpr int kKeyForEachItem = 1'000'000;
+
+class WorldDrawer {
+ public:
+  WorldDrawer(Random& random, bool is_push) : random_(random) { world_.is_push = is_push; }
+
+  World Draw() && {
+    // Worlds with the default sizes take longest, so most are scaled down.
+    is_large_ = random_.OneIn(16);
+    world_.slots = is_large_ ? (world_.is_push ? 10'000 : 5000) : random_.Pick(5000, 400, 80);
+    if (!is_large_ || !random_.OneIn(8)) world_.bytes = random_.Pick(kMebibyte, 4 * kMebibyte);
+    world_.deadline = absl::Seconds(random_.Pick(600, 600, 15));
+    switch (random_.Below(8)) {
+      case 0:
+        DrawLoneReceiver();
+        break;
+      case 1:
+        DrawBadItems();
+        break;
+      case 2:
+        DrawOverload();
+        break;
+      case 3:
+        world_.is_push ? DrawBurst() : DrawChangesOfMode();
+        break;
+      default:
+        DrawCrowds();
+    }
+    return std::move(world_);
+  }
+
+ private:
+  int UpTo(int most) { return static_cast<int>(random_.Between(1, std::max(1, most))); }
+  /// The maximum stands in the same ratio to the byte budget as with the default settings.
+  std::size_t BodyBytes() { return random_.Pick<std::size_t>(0, 0, 200, world_.bytes / 256); }
+
+  Queue AddQueue() {
+    Queue queue;
+    if (!is_large_) queue = {random_.Pick(20, 50, 100), random_.Pick(10, 20, 100, 100, 1000)};
+    if (world_.is_push) queue.slots = world_.slots;
+    return world_.queues.emplace_back(queue);
+  }
+
+  Receiver& Add(Role role, int keys = 0, int hosts = 1) {
+    return world_.receivers.emplace_back(
+        Receiver{.role = role,
+                 .queue = world_.queues.size() - 1,
+                 .keys = world_.is_push ? 0 : keys,
+                 .hosts = hosts,
+                 .first_host = std::exchange(next_host_, next_host_ + hosts),
+                 .latency = absl::Milliseconds(random_.Pick(2, 20, 200))});
+  }
+
+  /// Together, the healthy receivers of a queue use up to `slots` and half of its rate.
+  void AddHealthy(const Queue& queue, int slots) {
+    const int count = std::min(UpTo(3), slots);
+    const int batch_max = std::min(slots, queue.rate / 2) / count;
+    for (int n = 0; n < count; ++n) {
+      const auto [keys, hosts] = random_.Pick(std::pair(0, 1), std::pair(1, 1), std::pair(0, 5),
+                                              std::pair(1, 5), std::pair(kKeyForEachItem, 1));
+      Receiver& receiver = Add(Role::kHealthy, keys, hosts);
+      if (random_.OneIn(4)) receiver.latency = absl::Seconds(2);
+      receiver.batch = random_.Pick(1, batch_max);
+      receiver.period =
+          std::max(1.25 * receiver.latency + absl::Seconds(1) * receiver.batch / queue.rate,
+                   absl::Seconds(2) * receiver.batch * count / queue.rate) *
+          random_.Pick(1, 1, 4);
+      receiver.start = random_.OneIn(2) ? absl::ZeroDuration() : random_.UpTo(world_.length / 2);
+      const auto in_flight = static_cast<std::size_t>(receiver.batch * count * queue_count_);
+      const std::size_t bytes = BodyBytes();
+      if ((bytes + kRequestOverheadBytes) * in_flight * 30 <= world_.bytes)
+        receiver.body_bytes = bytes;
+    }
+  }
+
+  void AddFailing(const Queue& queue) {
+    const int many = random_.Pick(3, 2 * queue.rate / 3);  // three of these make 1,000 by default
+    const auto [keys, hosts] = random_.Pick(std::pair(0, many), std::pair(0, many),
+                                            std::pair(many, 1), std::pair(1, many));
+    Receiver& receiver = Add(Role::kDisturbs, keys, hosts);
+    receiver.fault = Fault::kRefuses;
+    receiver.latency = absl::Milliseconds(random_.Pick(2, 20));
+    receiver.status = random_.Pick(0, 404, 429, 500, 503);
+    receiver.retry_after = absl::Seconds(random_.Pick(0, 0, 5));
+    receiver.backlog = many * UpTo(6);
+    receiver.backlog_at = random_.UpTo(world_.length / 3);
+    if (random_.OneIn(4)) receiver.fault_until = random_.UpTo(world_.length);
+  }
+
+  /// Returns the number of hanging receivers that it has added, at most `count_max`.
+  int AddHanging(const Queue& queue, int count_max, int healthy_host) {
+    const int hosts = random_.Pick(1, count_max);
+    const int keys =
+        hosts > 1 ? random_.Pick(0, 0, 1) : random_.Pick(0, 1, shares_hosts_ ? 1 : 300);
+    Receiver& receiver = Add(Role::kDisturbs, keys, hosts);
+    if (keys == 1 && hosts == 1 && std::exchange(may_share_host_, false)) {
+      receiver.first_host = healthy_host;
+    }
+    receiver.fault = Fault::kHangs;
+    receiver.body_bytes = BodyBytes();
+    const std::size_t fitting = world_.bytes / (receiver.body_bytes + kRequestOverheadBytes);
+    receiver.backlog = std::min({queue.slots, static_cast<int>(fitting), 20 * queue.rate}) * 5 / 4;
+    receiver.backlog_at = random_.UpTo(world_.length / 3);
+    if (random_.OneIn(4)) {  // it begins as a healthy one
+      receiver.batch = 1;
+      receiver.fault_from = receiver.backlog_at;
+    }
+    return keys == 0 ? hosts : 1;
+  }
+
+  void DrawCrowds() {
+    queue_count_ = world_.is_push ? 1 : random_.Pick(1, 1, 2, 3);
+    may_share_host_ = shares_hosts_ = random_.OneIn(2) && !world_.is_push;
+    // 24 of the largest bodies fit into a tenth of the budget.
+    const int hanging_max = std::min(24, world_.slots / 8) / queue_count_;
+    for (int n = 0; n < queue_count_; ++n) {
+      const Queue queue = AddQueue();
+      const int healthy_host = next_host_;
+      AddHealthy(queue, std::max(1, std::min(queue.slots, world_.slots / queue_count_) / 20));
+      for (int failing = UpTo(4); failing > 1; --failing) AddFailing(queue);
+      int hanging = std::min(hanging_max, queue.slots / 8);
+      while (hanging > 0 && !random_.OneIn(4)) hanging -= AddHanging(queue, hanging, healthy_host);
+      if (queue.slots >= 400 && world_.slots >= 1000 && queue_count_ == 1 && random_.OneIn(2)) {
+        Receiver& small = Add(Role::kDisturbs, 0, 50 - hanging_max);
+        small.fault = Fault::kHangs;
+        small.backlog = 2 * small.hosts;
+        small.backlog_at = random_.UpTo(world_.length / 2);
+      }
+      if (random_.OneIn(4)) {
+        Receiver& busy = Add(Role::kDisturbs, random_.Pick(0, 3));
+        busy.latency = absl::Milliseconds(random_.Pick(20, 200, 5000));
+        busy.backlog = 15 * queue.rate;
+      }
+    }
+    for (int n = random_.Pick(0, 0, 1, 3); n > 0; --n) {
+      Operation operation{.kind = random_.Pick(Kind::kRestart, Kind::kPause, Kind::kPurge,
+                                               Kind::kRedrive, Kind::kUpdate),
+                          .at = random_.UpTo(world_.length),
+                          .queue = random_.Below(world_.queues.size())};
+      if (world_.is_push) operation.kind = Kind::kRestart;
+      if (operation.kind == Kind::kRedrive) world_.queues[operation.queue].max_attempts = 3;
+      operation.settings = world_.queues[operation.queue];
+      operation.settings.rate = std::min(500, 2 * operation.settings.rate);
+      operation.settings.flow_control = "on";
+      world_.operations.push_back(operation);
+      if (operation.kind != Kind::kPause) continue;
+      world_.operations.push_back(
+          {Kind::kResume, operation.at + absl::Seconds(2), operation.queue});
+    }
+  }
+
+  void DrawLoneReceiver() {
+    const Queue queue = AddQueue();
+    Receiver& receiver = Add(Role::kAlone, random_.Pick(0, 0, 1, 7, kKeyForEachItem));
+    receiver.latency = absl::Milliseconds(random_.Pick(20, 1500, 8000, 300'000));
+    receiver.body_bytes = BodyBytes();
+    world_.length = absl::Seconds(20);
+    world_.deadline = absl::Minutes(10);
+    receiver.backlog = 21 * queue.rate;
+    if (world_.bytes > 4 * kMebibyte) receiver.body_bytes = 0;
+    if (world_.is_push) {
+      receiver.latency = absl::Milliseconds(random_.Pick(500, 1500));
+      receiver.backlog = 2500;
+      receiver.body_bytes = 0;
+    }
+  }
+
+  void DrawBadItems() {
+    world_.slots = 5000;
+    const Queue queue = AddQueue();
+    Receiver& receiver = Add(Role::kHasBadItems, random_.Pick(0, 1, 7));
+    receiver.fault = Fault::kBadItems;
+    receiver.status = random_.Pick(0, 400, 500, 503);
+    world_.queues.back().slots = 1000;
+    world_.length = absl::Seconds(is_large_ ? 30 : 90);
+    if (random_.OneIn(2)) {
+      receiver.backlog = 20 * queue.rate;
+    } else {
+      receiver.batch = queue.rate / 4;
+    }
+  }
+
+  void DrawOverload() {
+    const Queue queue = AddQueue();
+    world_.length = absl::Seconds(world_.is_push ? 170 : 130);
+    Receiver& receiver = Add(Role::kRelieved, random_.Pick(0, 1, 10, 100, kKeyForEachItem));
+    receiver.fault = Fault::kOverloaded;
+    receiver.latency = absl::Milliseconds(20);
+    receiver.fault_from = absl::Seconds(random_.Pick(0, 3));
+    receiver.fault_until = absl::Seconds(40);
+    receiver.status = random_.Pick(429, 503);
+    receiver.retry_after = absl::Seconds(random_.Pick(0, 0, 5));
+    receiver.backlog = 30 * queue.rate;
+    receiver.backlog_at = receiver.fault_from;
+    receiver.batch = 1;
+    if (world_.is_push || receiver.keys == 0) return;
+    if (receiver.keys <= 10 && queue.rate >= 100 && random_.OneIn(2)) {
+      receiver.capacity = queue.rate / 20;
+    } else if (receiver.keys == 1 || random_.OneIn(2)) {
+      // A customer on the same host, whom neither the failures nor their Retry-After may hold back.
+      receiver.role = receiver.keys == 1 ? Role::kRelieved : Role::kDisturbs;
+      const int host = receiver.first_host;
+      Receiver& neighbour = Add(Role::kHealthy, 1);
+      neighbour.first_host = host;
+      neighbour.batch = 1;
+      neighbour.start = absl::Seconds(random_.Pick(0, 25));
+      neighbour.stop = absl::Seconds(40);
+    }
+  }
+
+  /// A push handler that has kept up with light work, until a burst of heavy work arrives.
+  void DrawBurst() {
+    AddQueue();
+    world_.deadline = absl::Seconds(10);
+    world_.length = absl::Seconds(200);
+    Receiver& receiver = Add(Role::kRelieved);
+    receiver.fault = Fault::kQueues;
+    receiver.capacity = 4;
+    receiver.latency = absl::Milliseconds(150);
+    receiver.batch = random_.Pick(4, 4, 600);
+    receiver.period = receiver.batch == 4 ? absl::Milliseconds(200) : absl::Hours(1);
+    receiver.stop = absl::Seconds(30);
+    receiver.fault_from = receiver.backlog_at = absl::Seconds(receiver.batch == 4 ? 31 : 120);
+    receiver.backlog = 600;
+  }
+
+  void DrawChangesOfMode() {
+    is_large_ = false;
+    AddQueue();
+    const bool has_limits = random_.OneIn(2);
+    const auto settings = [&] {
+      return Queue{random_.Pick(10, 50), random_.Pick(1, 1, 5, 100), 1,
+                   random_.Pick("", "", "on", "ordered", "rate=5/s", has_limits ? "" : "off")};
+    };
+    world_.queues.back() = has_limits ? Queue{.max_attempts = 1} : settings();
+    if (has_limits) {
+      Receiver& limited = Add(Role::kLimited, random_.Pick(0, 1));
+      limited.fault = Fault::kBadFirst;
+      limited.batch = 1;
+      limited.backlog = 100;
+      limited.backlog_at = absl::Seconds(1);
+    }
+    for (int n = UpTo(4); n > 0; --n) {
+      Receiver& receiver = Add(Role::kInOrder, random_.Pick(0, 1, 3), random_.Pick(1, 2));
+      receiver.batch = random_.Pick(1, 8);
+      receiver.start = random_.UpTo(world_.length / 2);
+    }
+    for (int n = UpTo(8); n > 0; --n) {
+      world_.operations.push_back({random_.Pick(Kind::kUpdate, Kind::kUpdate, Kind::kUpdate,
+                                                Kind::kRestart, Kind::kRedrive, Kind::kReplay),
+                                   absl::Seconds(2) + random_.UpTo(world_.length), 0, settings()});
+    }
+  }
+
+  Random& random_;
+  World world_;
+  bool is_large_ = false;
+  int next_host_ = 0;
+  int queue_count_ = 1;
+  // A world has either a hanging host with many keys, or one hanging key on a healthy host.
+  bool shares_hosts_ = false;
+  bool may_share_host_ = false;
+};
+
+}  // namespace
+
+World DrawWorld(Random& random, bool is_push) { return WorldDrawer(random, is_push).Draw(); }
+
+std::string Describe(const World& world) {
+  const auto seconds = [](Duration span) { return absl::ToDoubleSeconds(span); };
+  std::string text =
+      fmt::format("{}: {} slots, {} bytes, deadline {} s\n", world.is_push ? "pushes" : "tasks",
+                  world.slots, world.bytes, seconds(world.deadline));
+  for (const Queue& queue : world.queues) {
+    text += fmt::format("queue: rate {}, {} slots, \"{}\"\n", queue.rate, queue.slots,
+                        queue.flow_control);
+  }
+  for (std::size_t n = 0; const Receiver& r : world.receivers) {
+    text += fmt::format(
+        "receiver {}: role {}, queue {}, {} keys, {} hosts from {}, {} s, {} bytes; fault {} from "
+        "{} s, status {}, Retry-After {} s, capacity {}; {} every {} s from {} s, {} at {} s\n",
+        n++, static_cast<int>(r.role), r.queue, r.keys, r.hosts, r.first_host, seconds(r.latency),
+        r.body_bytes, static_cast<int>(r.fault), seconds(r.fault_from), r.status,
+        seconds(r.retry_after), r.capacity, r.batch, seconds(r.period), seconds(r.start), r.backlog,
+        seconds(r.backlog_at));
+  }
+  for (const Operation& each : world.operations) {
+    text += fmt::format("operation {} on queue {} at {} s: rate {}, {} slots, \"{}\"\n",
+                        static_cast<int>(each.kind), each.queue, seconds(each.at),
+                        each.settings.rate, each.settings.slots, each.settings.flow_control);
+  }
+  return text;
+}
+
+}  // namespace sluice::sim::isolation

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// A world for the isolation simulation: a server's limits, its receivers with their traffic and
+// faults, and what an operator does. All times are offsets from the start. Plain values.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "sim/random.h"
+#include "sluice/time.h"
+
+namespace sluice::sim::isolation {
+
+enum class Fault : std::uint8_t {
+  kNone,
+  kRefuses,     // fails every request at once
+  kHangs,       // never responds
+  kOverloaded,  // serves `capacity` requests a second, and fails the others
+  kQueues,      // serves `capacity` requests at a time, and queues the others
+  kBadItems,    // always fails one item in twenty
+  kBadFirst,    // always fails its first item
+};
+
+/// The property that is checked for a receiver.
+enum class Role : std::uint8_t {
+  kDisturbs,  // none; the second run omits its traffic
+  kHealthy,
+  kAlone,
+  kHasBadItems,  // the second run omits these items
+  kRelieved,
+  kInOrder,
+  kLimited,  // to kLimitedRate
+};
+inline constexpr int kLimitedRate = 1;
+
+/// Item n has the key n % keys and the host n % hosts. With pushes, each host is a subscription.
+struct Receiver {
+  Role role = Role::kDisturbs;
+  std::size_t queue = 0;
+  int keys = 0;  // zero: its tasks have no Sluice-Key
+  int hosts = 1;
+  int first_host = 0;
+  Duration latency = absl::Milliseconds(20);
+  std::size_t body_bytes = 0;
+
+  Fault fault = Fault::kNone;
+  Duration fault_from;
+  Duration fault_until = absl::InfiniteDuration();
+  int status = 500;  // of a failure; zero: the connection fails
+  Duration retry_after;
+  int capacity = 0;
+
+  // A batch in each period from `start` to `stop`, and one backlog.
+  Duration start;
+  Duration stop = absl::InfiniteDuration();
+  Duration period = absl::Seconds(1);
+  int batch = 0;
+  Duration backlog_at;
+  int backlog = 0;
+};
+
+struct Queue {
+  int rate = 500;
+  int slots = 1000;
+  int max_attempts = 100;
+  std::string flow_control = {};
+};
+
+struct Operation {
+  enum class Kind : std::uint8_t { kRestart, kPause, kResume, kPurge, kRedrive, kReplay, kUpdate };
+  Kind kind = Kind::kRestart;
+  Duration at;
+  std::size_t queue = 0;
+  Queue settings = {};  // for kUpdate
+};
+
+struct World {
+  bool is_push = false;  // then `queues` has one entry, which stands for the server
+  int slots = 5000;
+  std::size_t bytes = 256u << 20;
+  Duration deadline = absl::Minutes(10);
+  Duration length = absl::Seconds(30);
+  std::vector<Queue> queues;
+  std::vector<Receiver> receivers;
+  std::vector<Operation> operations;
+};
+
+/// Draws a world that stays within the bounds of docs/reference/flow-control.md.
+[[nodiscard]] World DrawWorld(Random& random, bool is_push);
+
+[[nodiscard]] std::string Describe(const World& world);
+
+}  // namespace sluice::sim::isolation
