@@ -379,7 +379,7 @@ class Changes(ClusterTest):
         old.stop()
         del old.arguments[-2:]
         old.start()
-        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 5\n")
+        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 6\n")
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
         self.assertEqual(self.failed_attempt(old)["response"]["text"], "why")
         self.sluice(old, "cluster", "raise-format", "1", code=2)

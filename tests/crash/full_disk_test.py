@@ -125,7 +125,7 @@ class FullDisk(PubsubTest):
         self.assertGreater(metric(self.server, "sluice_history_bytes"), 2_400_000)
         self.leave_free(200)
         wait_until(lambda: "history_trimmed" in self.server.output(), ENDS_SOON, self.server.output)
-        self.assertEqual(metric(self.server, "sluice_history_bytes"), 0)
+        self.assertLess(metric(self.server, "sluice_history_bytes"), 1000)  # the entries without their requests
         self.assertNotIn("disk_space_low", self.server.output())
 
     def test_compaction_ends_the_refusal_of_a_nearly_full_disk(self):

@@ -9,12 +9,12 @@
 #include <vector>
 
 #include "base/status.h"
+#include "core/tasks/lifecycle/history_entry.h"
 
 namespace sluice::admin {
 
 inline constexpr std::size_t kBatchIdsMax = 500;
-/// Separates the id of the original task from the rest of a replayed task's id.
-inline constexpr std::string_view kReplayMark = "-sluice-replay-";
+using core::kReplayMark;
 
 /// The member `ids` of a request. Errors: INVALID_ARGUMENT.
 inline StatusOr<std::vector<std::string>> BatchIdsIn(const nlohmann::json& json) {

@@ -88,7 +88,7 @@ Response ReplayableIds(const engine::HistoryPage& page) {
   }
   responses::SelectedTasks result;
   for (const engine::HistoryRow& row : page.rows) {
-    if (row.entry.task_id.find(kReplayMark) != std::string::npos) {
+    if (row.entry.is_copy()) {
       ++result.earlier_replays;
     } else if (row.entry.body == nullptr) {
       ++result.without_request;

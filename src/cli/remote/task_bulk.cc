@@ -115,7 +115,7 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) con
   if (without_request == 0) return batches;
   Status problem = FailedPrecondition(
       "{} cannot be replayed, because the queue did not have the header override Sluice-Queue: "
-      "history=full at the time",
+      "history=full at the time, or because the history was full and dropped the request",
       Counted(without_request, "task"));
   if (batches.count == 0) return problem;
   PrintError("{}", Message(problem));

@@ -21,7 +21,8 @@ inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;  // and wi
 /// Releases without jobs refuse the frames of this format, so they cannot overlook a job.
 inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
 // Released ranges, moved messages and gaps in the log (docs/adr/0032) begin with the id blocks.
-static_assert(kFormatWithIdBlocks == journal::kFormatNewest);
+inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
+static_assert(kFormatWithSeparateRequests == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.
 inline void FitToFormat(std::uint32_t format, Command* command) {

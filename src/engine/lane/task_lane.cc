@@ -47,7 +47,13 @@ TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const La
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
   machine_.Start(now());
+  ObserveFormat();
   return history_.Recover(store);
+}
+
+void TaskLane::ObserveFormat() {
+  const std::uint32_t format = context_.host.format();
+  history_.set_separates_requests(format >= kFormatWithSeparateRequests);
 }
 
 // --- Commands ---
@@ -306,6 +312,7 @@ void TaskLane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome&
 }
 
 void TaskLane::FinishRound() {
+  ObserveFormat();
   if (is_dispatching_) {
     machine_.Advance(now());
   } else {

@@ -76,6 +76,8 @@ class TaskLane {
   /// brought into memory, so that a small cache cannot make the machine request them forever.
   template <typename Work>
   void WithBlockingReads(const Work& work);
+  /// Begins to write the records that a raised format of the cluster allows.
+  void ObserveFormat();
   void DrainEffects();
   void WriteHistory();
   template <typename T>

@@ -2,9 +2,11 @@
 #include "engine/ledger/history_reads.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 
 #include "engine/ledger/merged_reads.h"
+#include "engine/records/task_records.h"
 #include "engine/require.h"
 
 namespace sluice::engine {
@@ -27,6 +29,16 @@ void PlanListing(const HistoryBucket& bucket, HistoryRead* read) {
   const std::string prefix =
       query.key.empty() ? EntryPrefix(bucket.first) : KeyIndexPrefix(bucket.first, query.key);
   read->ranges.push_back(HistoryRange(prefix, read->queues.begin()->first, newest, oldest));
+}
+
+/// Where the request of an entry may be: in a bucket of originals, or in one of copies.
+std::vector<std::string> RequestKeys(const HistoryRead& read, HistoryAddress address) {
+  std::vector<std::string> keys;
+  for (const HistoryBucket& bucket : read.request_buckets) {
+    if (address.number < bucket.first || address.number > bucket.last) continue;
+    keys.push_back(HistoryKey(RequestPrefix(bucket.first), address));
+  }
+  return keys;
 }
 
 class HistoryReader {
@@ -60,8 +72,20 @@ class HistoryReader {
     bytes_read_ += value.size();
     core::HistoryEntry entry =
         Require(DecodeHistoryEntry(address.queue, value), "decoding a history entry");
-    if (Matches(entry)) page_.rows.push_back({queue->second, address.number, std::move(entry)});
+    if (!Matches(entry)) return true;
+    ReadRequestOf(address, &entry);
+    page_.rows.push_back({queue->second, address.number, std::move(entry)});
     return true;
+  }
+
+  void ReadRequestOf(HistoryAddress address, core::HistoryEntry* entry) {
+    for (const std::string& key : RequestKeys(read_, address)) {
+      const std::optional<std::string> request = MergedGet(store_, overlay_, key);
+      if (!request) continue;
+      bytes_read_ += request->size();
+      entry->body = std::make_shared<const core::TaskBody>(
+          Require(DecodeBody(entry->sequence, *request), "decoding a request of the history"));
+    }
   }
 
   [[nodiscard]] bool IsPageFull() const {
@@ -90,7 +114,11 @@ class HistoryReader {
 
 }  // namespace
 
-void PlanHistoryRead(std::span<const HistoryBucket> buckets, HistoryRead* read) {
+void PlanHistoryRead(std::span<const HistoryBucket> all, HistoryRead* read) {
+  std::vector<HistoryBucket> buckets;
+  for (const HistoryBucket& bucket : all) {
+    (bucket.has_entries() ? buckets : read->request_buckets).push_back(bucket);
+  }
   const HistoryQuery& query = read->query;
   for (const HistoryNumber number : query.numbers) {
     const auto bucket = std::ranges::lower_bound(buckets, number, {}, &HistoryBucket::last);
@@ -111,13 +139,16 @@ void PlanHistoryRead(std::span<const HistoryBucket> buckets, HistoryRead* read) 
 
 void CaptureHistory(const Overlay& overlay, const HistoryRead& read, Capture* out) {
   for (const store::KeyRange& range : read.ranges) overlay.CaptureRange(range, out);
-  Capture indexed;
+  Capture related;
+  const auto capture = [&](const std::string& key) {
+    if (const auto* value = overlay.Find(key)) related.emplace(key, *value);
+  };
   for (const auto& [key, value] : *out) {
-    if (!value || !value->empty()) continue;
-    std::string entry_key = EntryKeyFor(key);
-    if (const auto* entry = overlay.Find(entry_key)) indexed.emplace(std::move(entry_key), *entry);
+    if (!value) continue;
+    if (value->empty()) capture(EntryKeyFor(key));
+    std::ranges::for_each(RequestKeys(read, AddressInHistoryKey(key)), capture);
   }
-  out->merge(indexed);
+  out->merge(related);
 }
 
 HistoryPage RunHistoryRead(const store::Store& store, const Capture& overlay,

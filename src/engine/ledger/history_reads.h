@@ -19,10 +19,11 @@ struct HistoryRead {
   HistoryQuery query;
   std::map<core::Incarnation, QueueName> queues;
   std::vector<store::KeyRange> ranges;  // of entries or an index, in the order of the result
+  std::vector<HistoryBucket> request_buckets;
 };
 
-/// Sets the ranges for the query. Requires: `read` has a queue.
-void PlanHistoryRead(std::span<const HistoryBucket> buckets, HistoryRead* read);
+/// Sets the ranges and buckets for the query. Requires: `read` has a queue.
+void PlanHistoryRead(std::span<const HistoryBucket> all, HistoryRead* read);
 
 void CaptureHistory(const Overlay& overlay, const HistoryRead& read, Capture* out);
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "engine/ledger/scan_family.h"
+#include "engine/records/task_records.h"
 
 namespace sluice::engine {
 namespace {
@@ -21,73 +22,118 @@ Status TaskHistory::Recover(const store::Store& store) {
                    SLUICE_ASSIGN_OR_RETURN(const HistoryBucket bucket, DecodeBucket(value));
                    buckets_.push_back(bucket);
                    bytes_ += bucket.bytes;
-                   last_number_ = bucket.last;
+                   last_number_ = std::max(last_number_, bucket.last);
                    return {};
                  });
 }
 
 void TaskHistory::Append(std::span<const core::HistoryEntry> entries) {
-  if (entries.empty()) return;
   for (const core::HistoryEntry& entry : entries) {
-    HistoryBucket& bucket = BucketForNext(entry.end_time);
-    const auto put = [&](std::string prefix, std::string value) {
-      std::string key = HistoryKey(std::move(prefix), {entry.queue, bucket.last});
-      bucket.bytes += key.size() + value.size();
-      bytes_ += key.size() + value.size();
-      overlay_.Put(std::move(key), std::move(value));
-    };
-    put(EntryPrefix(bucket.first), EncodeHistoryEntry(entry));
-    if (entry.end == core::TaskEnd::kPurged) continue;
-    put(KeyIndexPrefix(bucket.first, entry.key()), {});
-    put(NameIndexPrefix(bucket.first, entry.task_id), {});
+    last_number_ = std::max(last_number_ + 1, HistoryNumberAt(entry.end_time));
+    std::string request = entry.body == nullptr ? std::string() : EncodeBody(*entry.body);
+    if (!separates_requests_) {
+      AppendEntry(entry, Kind::kCombined, request);
+      continue;
+    }
+    AppendEntry(entry, Kind::kEntries, {});
+    if (request.empty()) continue;
+    HistoryBucket& bucket =
+        BucketFor(entry.is_copy() ? Kind::kRequestsOfCopies : Kind::kRequests, entry.end_time);
+    Put(bucket, RequestPrefix(bucket.first), entry.queue, std::move(request));
+    overlay_.Put(BucketKey(bucket), EncodeBucket(bucket));
   }
-  SaveNewestBucket();
 }
 
-HistoryBucket& TaskHistory::BucketForNext(Time end_time) {
-  last_number_ = std::max(last_number_ + 1, HistoryNumberAt(end_time));
-  if (buckets_.empty() || buckets_.back().bytes >= bytes_max_ / kBucketsPerLimit ||
-      end_time - buckets_.back().first_time >= retention_ / kBucketsPerLimit) {
-    if (!buckets_.empty()) SaveNewestBucket();
-    buckets_.push_back({.first = last_number_, .first_time = end_time});
+void TaskHistory::AppendEntry(const core::HistoryEntry& entry, Kind kind,
+                              std::string_view request) {
+  HistoryBucket& bucket = BucketFor(kind, entry.end_time);
+  Put(bucket, EntryPrefix(bucket.first), entry.queue, EncodeHistoryEntry(entry, request));
+  if (entry.end != core::TaskEnd::kPurged) {
+    Put(bucket, KeyIndexPrefix(bucket.first, entry.key()), entry.queue, {});
+    Put(bucket, NameIndexPrefix(bucket.first, entry.task_id), entry.queue, {});
   }
-  HistoryBucket& bucket = buckets_.back();
+  overlay_.Put(BucketKey(bucket), EncodeBucket(bucket));
+}
+
+HistoryBucket& TaskHistory::BucketFor(Kind kind, Time end_time) {
+  const HistoryBucket fresh{.first = last_number_, .first_time = end_time, .kind = kind};
+  // Buckets with entries never overlap, whatever their kinds.
+  const auto newest = std::find_if(buckets_.rbegin(), buckets_.rend(), [&](const auto& each) {
+    return fresh.has_entries() ? each.has_entries() : each.kind == kind;
+  });
+  const bool has_room = newest != buckets_.rend() && newest->kind == kind &&
+                        newest->bytes < bytes_max_ / kBucketsPerLimit &&
+                        end_time - newest->first_time < retention_ / kBucketsPerLimit;
+  HistoryBucket& bucket = has_room ? *newest : buckets_.emplace_back(fresh);
   bucket.last = last_number_;
   bucket.last_time = end_time;
   return bucket;
 }
 
-void TaskHistory::SaveNewestBucket() {
-  overlay_.Put(BucketKey(buckets_.back().first), EncodeBucket(buckets_.back()));
+void TaskHistory::Put(HistoryBucket& bucket, std::string prefix, core::Incarnation queue,
+                      std::string value) {
+  std::string key = HistoryKey(std::move(prefix), {queue, bucket.last});
+  bucket.bytes += key.size() + value.size();
+  bytes_ += key.size() + value.size();
+  overlay_.Put(std::move(key), std::move(value));
 }
 
 void TaskHistory::EraseQueue(core::Incarnation queue) {
   for (const HistoryBucket& bucket : buckets_) {
-    overlay_.DeleteRange(HistoryRange(EntryPrefix(bucket.first), queue, bucket.last, bucket.first));
+    const std::string prefix =
+        bucket.has_entries() ? EntryPrefix(bucket.first) : RequestPrefix(bucket.first);
+    overlay_.DeleteRange(HistoryRange(prefix, queue, bucket.last, bucket.first));
   }
 }
 
 void TaskHistory::Trim(Time now) {
-  while (bytes_ > bytes_max_ || NextExpiry() <= now) RemoveOldestBucket();
+  while (NextExpiry() <= now) {
+    Remove(std::ranges::min_element(buckets_, {}, &HistoryBucket::last_time));
+  }
+  while (bytes_ > bytes_max_) Remove(LeastNeeded());
 }
 
 std::uint64_t TaskHistory::FreeSpace(std::uint64_t bytes) {
   const std::uint64_t before = bytes_;
-  while (bytes_ > kNegligibleHistoryBytes && before - bytes_ < bytes) RemoveOldestBucket();
+  while (bytes_ > kNegligibleHistoryBytes && before - bytes_ < bytes) Remove(LeastNeeded());
   return before - bytes_;
 }
 
-void TaskHistory::RemoveOldestBucket() {
-  const HistoryBucket& bucket = buckets_.front();
-  overlay_.Delete(BucketKey(bucket.first));
-  overlay_.DeleteRange(BucketContent(bucket.first));
-  bytes_ -= bucket.bytes;
-  buckets_.erase(buckets_.begin());
+TaskHistory::Buckets::iterator TaskHistory::LeastNeeded() {
+  const auto oldest = [this](Kind kind) {
+    return std::ranges::find(buckets_, kind, &HistoryBucket::kind);
+  };
+  if (const auto copies = oldest(Kind::kRequestsOfCopies); copies != buckets_.end()) return copies;
+  // Combined buckets cannot give up their requests alone. If they always counted as entries, a
+  // history that was full of them would have no room for a new request until they expire.
+  std::uint64_t combined_bytes = 0;
+  for (const HistoryBucket& bucket : buckets_) {
+    if (bucket.kind == Kind::kCombined) combined_bytes += bucket.bytes;
+  }
+  if (combined_bytes > bytes_max_ / 2) return oldest(Kind::kCombined);
+  const auto requests = oldest(Kind::kRequests);
+  return requests != buckets_.end() ? requests : buckets_.begin();
+}
+
+void TaskHistory::Remove(Buckets::iterator bucket) {
+  overlay_.Delete(BucketKey(*bucket));
+  overlay_.DeleteRange(BucketContent(*bucket));
+  bytes_ -= bucket->bytes;
+  buckets_.erase(bucket);
+}
+
+Time TaskHistory::NextExpiry() const {
+  Time oldest = absl::InfiniteFuture();
+  for (auto at = buckets_.begin(); at != buckets_.end() && at->first_time < oldest; ++at) {
+    oldest = std::min(oldest, at->last_time);
+  }
+  return oldest + retention_;
 }
 
 std::optional<Time> TaskHistory::KeptSince(Time now) const {
-  if (buckets_.empty()) return std::nullopt;
-  return std::max(buckets_.front().first_time, now - retention_);
+  const auto oldest = std::ranges::find_if(buckets_, &HistoryBucket::has_entries);
+  if (oldest == buckets_.end()) return std::nullopt;
+  return std::max(oldest->first_time, now - retention_);
 }
 
 }  // namespace sluice::engine

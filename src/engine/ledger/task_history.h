@@ -2,11 +2,14 @@
 #pragma once
 
 // Writes the history of finished tasks, and keeps it within its age and size. Only the list of
-// buckets is in memory, and the oldest bucket is removed as a whole (docs/adr/0031).
+// buckets is in memory, and a bucket is removed as a whole (docs/adr/0031). Requests have buckets
+// of their own, which are removed before those of entries when space is short.
 //
 // Threading: the lane's thread. Ownership: the overlay outlives it.
 
 #include <span>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/tasks/types.h"
@@ -26,32 +29,42 @@ class TaskHistory {
   /// Errors: those of the store and the records.
   Status Recover(const store::Store& store);
 
+  /// Until this is set, as in a cluster of an earlier format, entries contain their requests.
+  void set_separates_requests(bool separates) { separates_requests_ = separates; }
+
   void Append(std::span<const core::HistoryEntry> entries);
-  /// Erases the entries of a deleted queue. They count towards the size until their bucket ends.
+  /// Erases the history of a deleted queue. It counts towards the size until its buckets end.
   void EraseQueue(core::Incarnation queue);
   /// Removes the buckets that exceed the age or the size.
   void Trim(Time now);
-  /// Removes about `bytes` of the oldest entries, and returns the size of those that it removed.
+  /// Removes about `bytes`, in the same order as for the size, and returns how many it removed.
   std::uint64_t FreeSpace(std::uint64_t bytes);
 
-  [[nodiscard]] Time NextExpiry() const {
-    return buckets_.empty() ? absl::InfiniteFuture() : buckets_.front().last_time + retention_;
-  }
+  [[nodiscard]] Time NextExpiry() const;
   /// Readers must not return older entries. Unset if the history is empty.
   [[nodiscard]] std::optional<Time> KeptSince(Time now) const;
+  /// Of all kinds, by their first number.
   [[nodiscard]] std::span<const HistoryBucket> buckets() const { return buckets_; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] bool is_enabled() const { return bytes_max_ > 0; }
 
  private:
-  HistoryBucket& BucketForNext(Time end_time);
-  void SaveNewestBucket();
-  void RemoveOldestBucket();
+  using Kind = HistoryBucket::Kind;
+  using Buckets = std::vector<HistoryBucket>;
+
+  void AppendEntry(const core::HistoryEntry& entry, Kind kind, std::string_view request);
+  /// Extends a bucket of this kind to `last_number_`.
+  HistoryBucket& BucketFor(Kind kind, Time end_time);
+  void Put(HistoryBucket& bucket, std::string prefix, core::Incarnation queue, std::string value);
+  /// The bucket to give up when space is short. Requires: there is one.
+  Buckets::iterator LeastNeeded();
+  void Remove(Buckets::iterator bucket);
 
   const Duration retention_;
   const std::uint64_t bytes_max_;
   Overlay& overlay_;
-  std::vector<HistoryBucket> buckets_;  // oldest first
+  bool separates_requests_ = false;
+  Buckets buckets_;
   std::uint64_t bytes_ = 0;
   HistoryNumber last_number_ = 0;
 };

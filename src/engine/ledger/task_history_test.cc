@@ -14,6 +14,27 @@ constexpr Time kEnd = absl::FromUnixSeconds(1'800'000'000);
 
 class TaskHistoryTest : public ::testing::Test {
  protected:
+  TaskHistoryTest() { history_.set_separates_requests(true); }
+
+  /// Adds entries with requests of 10 KB. Their ids are a number and the suffix.
+  void AddRequests(int count, const std::string& suffix, core::Incarnation queue = 1) {
+    auto body = std::make_shared<core::TaskBody>();
+    body->request.body = std::string(10'000, 'b');
+    for (int i = 0; i < count; ++i) {
+      history_.Append(std::array{core::HistoryEntry{.queue = queue,
+                                                    .end_time = kEnd,
+                                                    .task_id = std::to_string(i) + suffix,
+                                                    .destination = suffix,
+                                                    .body = body}});
+      history_.Trim(kEnd);
+    }
+  }
+  int CountRequests(const std::string& suffix) {
+    return static_cast<int>(std::ranges::count_if(Entries({.key = suffix}), [](const auto& entry) {
+      return entry.body != nullptr && entry.body->request.body.size() == 10'000;
+    }));
+  }
+
   void Add(const std::string& id, const std::string& key, Time time = kEnd) {
     history_.Append(std::array{
         core::HistoryEntry{.queue = 1, .end_time = time, .task_id = id, .destination = key}});
@@ -25,29 +46,33 @@ class TaskHistoryTest : public ::testing::Test {
     overlay_.Applied(overlay_.last_changed_frame());
   }
 
-  /// The ids of all pages.
-  std::vector<std::string> Ids(HistoryQuery query) {
-    std::vector<std::string> ids;
+  /// Of all pages.
+  std::vector<core::HistoryEntry> Entries(HistoryQuery query) {
+    std::vector<core::HistoryEntry> entries;
     while (query.first != 0) {
       HistoryRead read{query, {{1, {}}}};
       PlanHistoryRead(history_.buckets(), &read);
       Capture capture;
       CaptureHistory(overlay_, read, &capture);
       const HistoryPage page = RunHistoryRead(store_, capture, read);
-      for (const HistoryRow& row : page.rows) ids.push_back(row.entry.task_id);
+      for (const HistoryRow& row : page.rows) entries.push_back(row.entry);
       query.first = page.next;
     }
+    return entries;
+  }
+  std::vector<std::string> Ids(const HistoryQuery& query) {
+    std::vector<std::string> ids;
+    for (const core::HistoryEntry& entry : Entries(query)) ids.push_back(entry.task_id);
     return ids;
   }
 
   std::uint64_t StoredBytes() {
     std::uint64_t bytes = 0;
-    EXPECT_TRUE(ScanAll(store_, store::PrefixRange("Yc"),
-                        [&bytes](std::string_view key, std::string_view value) {
-                          bytes += key.size() + value.size();
-                          return Status();
-                        })
-                    .ok());
+    EXPECT_TRUE(
+        ScanAll(store_, {"Yc", "Z"}, [&bytes](std::string_view key, std::string_view value) {
+          bytes += key.size() + value.size();
+          return Status();
+        }).ok());
     return bytes;
   }
 
@@ -73,6 +98,7 @@ TEST_F(TaskHistoryTest, PagesSpanBucketsTheStoreAndTheOverlay) {
 
 TEST_F(TaskHistoryTest, RemovedBucketsLeaveNothingBehind) {
   for (int i = 0; i < 300; ++i) Add(std::to_string(i), std::string(10'000, 'k'));
+  AddRequests(3, "a");
   Commit();
   EXPECT_EQ(StoredBytes(), history_.bytes());
   EXPECT_LE(history_.bytes(), limits_.history_bytes_max);
@@ -84,6 +110,72 @@ TEST_F(TaskHistoryTest, RemovedBucketsLeaveNothingBehind) {
   restarted.Trim(kEnd + limits_.history_retention);
   Commit();
   EXPECT_EQ(StoredBytes(), 0u);
+}
+
+TEST_F(TaskHistoryTest, RequestsUseWhatEntriesLeaveAndAreDroppedFirst) {
+  AddRequests(1, "first");
+  EXPECT_EQ(CountRequests("first"), 1) << "in the overlay";
+  AddRequests(1000, "flood");
+  Commit();
+  EXPECT_EQ(Ids({}).size(), 1001u);
+  EXPECT_EQ(CountRequests("first"), 0);
+  EXPECT_GT(CountRequests("flood"), 180);
+  EXPECT_LE(StoredBytes(), limits_.history_bytes_max);
+  EXPECT_LE(history_.buckets().size(), 17u);
+
+  TaskHistory restarted(limits_, overlay_);
+  ASSERT_TRUE(restarted.Recover(store_).ok());
+  EXPECT_GE(restarted.FreeSpace(500'000), 500'000u);
+  Commit();
+  EXPECT_EQ(StoredBytes(), restarted.bytes());
+  EXPECT_EQ(Ids({}).size(), 1001u);
+  restarted.Trim(kEnd + limits_.history_retention);
+  Commit();
+  EXPECT_EQ(StoredBytes(), 0u);
+}
+
+TEST_F(TaskHistoryTest, RequestsOfCopiesAreDroppedBeforeThoseOfOriginals) {
+  const std::string copy(core::kReplayMark);
+  AddRequests(150, "original");
+  AddRequests(10, copy);
+  EXPECT_EQ(CountRequests(copy), 10);
+  AddRequests(300, copy);
+  EXPECT_EQ(CountRequests("original"), 150);
+  EXPECT_EQ(Ids({.key = copy}).size(), 310u);
+}
+
+TEST_F(TaskHistoryTest, CombinedBucketsStayWholeUpToHalfOfTheSize) {
+  history_.set_separates_requests(false);
+  AddRequests(200, "old");
+  EXPECT_EQ(EncodeBucket(history_.buckets().back()).front(), 1);
+  history_.set_separates_requests(true);
+  AddRequests(1, "new");
+  EXPECT_EQ(CountRequests("old"), 200);
+  AddRequests(500, "new");
+  EXPECT_NEAR(CountRequests("old"), 97, 7);
+  EXPECT_NEAR(CountRequests("new"), 100, 15);
+}
+
+TEST_F(TaskHistoryTest, DeletingAQueueErasesItsRequests) {
+  AddRequests(1, "kept");
+  AddRequests(20, "erased", /*queue=*/2);
+  history_.EraseQueue(2);
+  Commit();
+  EXPECT_EQ(CountRequests("kept"), 1);
+  EXPECT_LT(StoredBytes(), 20'000u);
+}
+
+TEST(HistoryRecords, BucketsHaveTheDocumentedBytes) {
+  const std::string fields("\2\0\0\0\0\0\0\0\3\0\0\0\0\0\0\0\2\4\5", 19);
+  const HistoryBucket combined = DecodeBucket("\1" + fields).value();
+  EXPECT_EQ(combined.kind, HistoryBucket::Kind::kCombined);
+  EXPECT_EQ(EncodeBucket(combined), "\1" + fields);
+  const HistoryBucket requests = DecodeBucket("\2" + fields + "\2").value();
+  EXPECT_EQ(requests.kind, HistoryBucket::Kind::kRequests);
+  EXPECT_EQ(EncodeBucket(requests), "\2" + fields + "\2");
+  EXPECT_EQ(absl::BytesToHexString(BucketKey(requests)), "5962000000000000000272");
+  EXPECT_EQ(absl::BytesToHexString(RequestPrefix(2)), "59720000000000000002");
+  EXPECT_TRUE(absl::IsDataLoss(DecodeBucket("\2" + fields + "\4").status()));
 }
 
 TEST(HistoryRecords, HaveTheDocumentedBytes) {
@@ -102,7 +194,7 @@ TEST(HistoryRecords, HaveTheDocumentedBytes) {
   EXPECT_EQ(entry->key(), "k");
   EXPECT_EQ(entry->create_time, FromMicros(6));
   EXPECT_EQ(entry->http_status, 500);
-  EXPECT_EQ(EncodeHistoryEntry(*entry), bytes);
+  EXPECT_EQ(EncodeHistoryEntry(*entry, {}), bytes);
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeHistoryEntry(7, bytes.substr(0, size)).status()));
   }

@@ -16,8 +16,10 @@ enum class HistoryTag : std::uint8_t {
   kEntry = 'e',
   kKeyIndex = 'k',
   kNameIndex = 'n',
+  kRequest = 'r',
 };
 
+constexpr std::uint8_t kBucketVersionWithKind = 2;
 constexpr std::size_t kHistoryKeyBytesMax = 31;
 constexpr std::size_t kHistoryAddressBytes = 16;
 constexpr std::size_t kUsualEntryBytes = 128;
@@ -47,6 +49,9 @@ static void Fields(Codec& c, FieldRef<Codec, HistoryBucket> bucket) {
   c.Time(bucket.first_time);
   c.Time(bucket.last_time);
   c.Varint(bucket.bytes);
+  if (c.version() < kBucketVersionWithKind) return;
+  using Kind = HistoryBucket::Kind;
+  c.Enum(bucket.kind, Kind::kEntries, Kind::kRequestsOfCopies, "kind");
 }
 
 template <typename Codec>
@@ -71,12 +76,24 @@ HistoryNumber HistoryNumberAt(Time time) {
          << kNumberBitsPerMicrosecond;
 }
 
-std::string BucketKey(HistoryNumber bucket) { return BucketPrefix(HistoryTag::kBucket, bucket); }
+std::string BucketKey(const HistoryBucket& bucket) {
+  std::string key = BucketPrefix(HistoryTag::kBucket, bucket.first);
+  if (!bucket.has_entries()) key += static_cast<char>(HistoryTag::kRequest);
+  return key;
+}
 
-store::KeyRange AllBucketKeys() { return {BucketKey(0), BucketKey(kHistoryNumberMax)}; }
+store::KeyRange AllBucketKeys() {
+  return {BucketPrefix(HistoryTag::kBucket, 0),
+          BucketPrefix(HistoryTag::kBucket, kHistoryNumberMax)};
+}
 
-store::KeyRange BucketContent(HistoryNumber bucket) {
-  return store::PrefixRange(BucketPrefix(HistoryTag::kContent, bucket));
+store::KeyRange BucketContent(const HistoryBucket& bucket) {
+  const HistoryTag tag = bucket.has_entries() ? HistoryTag::kContent : HistoryTag::kRequest;
+  return store::PrefixRange(BucketPrefix(tag, bucket.first));
+}
+
+std::string RequestPrefix(HistoryNumber bucket) {
+  return BucketPrefix(HistoryTag::kRequest, bucket);
 }
 
 std::string EntryPrefix(HistoryNumber bucket) {
@@ -115,15 +132,18 @@ std::string EntryKeyFor(std::string_view key) {
   return HistoryKey(EntryPrefix(bucket), AddressInHistoryKey(key));
 }
 
-std::string EncodeBucket(const HistoryBucket& bucket) { return EncodeRecord(bucket); }
-
-StatusOr<HistoryBucket> DecodeBucket(std::string_view value) {
-  return DecodeRecord<HistoryBucket>("history bucket", value);
+std::string EncodeBucket(const HistoryBucket& bucket) {
+  const bool is_combined = bucket.kind == HistoryBucket::Kind::kCombined;
+  return EncodeRecord(bucket, 0, is_combined ? kRecordVersion : kBucketVersionWithKind);
 }
 
-std::string EncodeHistoryEntry(const core::HistoryEntry& entry) {
+StatusOr<HistoryBucket> DecodeBucket(std::string_view value) {
+  return DecodeRecord<HistoryBucket>("history bucket", value, kBucketVersionWithKind);
+}
+
+std::string EncodeHistoryEntry(const core::HistoryEntry& entry, std::string_view request) {
   std::string record = EncodeRecord(entry, kUsualEntryBytes);
-  ByteWriter(&record).Bytes(entry.body == nullptr ? std::string() : EncodeBody(*entry.body));
+  ByteWriter(&record).Bytes(request);
   return record;
 }
 

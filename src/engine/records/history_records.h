@@ -14,25 +14,38 @@
 
 namespace sluice::engine {
 
-/// Consecutive entries of all queues with their indexes, which one range deletion removes.
+/// Consecutive entries of all queues with their indexes, or the requests of such entries. One range
+/// deletion removes them.
 struct HistoryBucket {
-  HistoryNumber first = 0;  // also identifies the bucket
+  enum class Kind : std::uint8_t {
+    kCombined,  // entries that contain their requests
+    kEntries,
+    kRequests,
+    kRequestsOfCopies,
+  };
+  HistoryNumber first = 0;  // with the kind, it identifies the bucket
   HistoryNumber last = 0;
   Time first_time;
   Time last_time;
   std::uint64_t bytes = 0;
+  Kind kind = Kind::kCombined;
+
+  [[nodiscard]] bool has_entries() const {
+    return kind == Kind::kCombined || kind == Kind::kEntries;
+  }
 };
 
 /// No entry that ends at `time` or later has a lower number.
 [[nodiscard]] HistoryNumber HistoryNumberAt(Time time);
 
-[[nodiscard]] std::string BucketKey(HistoryNumber bucket);
+[[nodiscard]] std::string BucketKey(const HistoryBucket& bucket);
 [[nodiscard]] store::KeyRange AllBucketKeys();
-[[nodiscard]] store::KeyRange BucketContent(HistoryNumber bucket);
+[[nodiscard]] store::KeyRange BucketContent(const HistoryBucket& bucket);
 
 // Each key of a bucket's content is one of these prefixes, followed by the address of an entry.
 // The indexes contain hashes, so a reader has to compare the entry's own text.
 [[nodiscard]] std::string EntryPrefix(HistoryNumber bucket);
+[[nodiscard]] std::string RequestPrefix(HistoryNumber bucket);
 [[nodiscard]] std::string KeyIndexPrefix(HistoryNumber bucket, std::string_view key);
 [[nodiscard]] std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id);
 
@@ -44,14 +57,16 @@ struct HistoryAddress {
 [[nodiscard]] std::string HistoryKey(std::string prefix, HistoryAddress address);
 [[nodiscard]] store::KeyRange HistoryRange(const std::string& prefix, core::Incarnation queue,
                                            HistoryNumber newest, HistoryNumber oldest);
-// These two take any key of a bucket's content.
+// These two take any key of a bucket with entries.
 [[nodiscard]] HistoryAddress AddressInHistoryKey(std::string_view key);
 [[nodiscard]] std::string EntryKeyFor(std::string_view key);
 
 [[nodiscard]] std::string EncodeBucket(const HistoryBucket& bucket);
 [[nodiscard]] StatusOr<HistoryBucket> DecodeBucket(std::string_view value);
 
-[[nodiscard]] std::string EncodeHistoryEntry(const core::HistoryEntry& entry);
+/// `request` is the task's record (EncodeBody) in a combined bucket, and otherwise empty.
+[[nodiscard]] std::string EncodeHistoryEntry(const core::HistoryEntry& entry,
+                                             std::string_view request);
 [[nodiscard]] StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue,
                                                               std::string_view value);
 

@@ -92,7 +92,7 @@ async function select(kind, queue, values, report) {
   } while (token);
   if (kind === 'replay') batches.reverse(); // the history is newest first
   const remarks =
-    (withoutRequest ? ` ${counted(withoutRequest, 'task')} cannot be replayed, because the queue did not have the option history=full.` : '') +
+    (withoutRequest ? ` ${counted(withoutRequest, 'task')} cannot be replayed, because the queue did not have the option history=full, or the history was full.` : '') +
     (replays ? ` This leaves out ${counted(replays, 'task')} that a replay created.` : '');
   if (!total) throw new Problem(`No ${ACTIONS[kind].noun} is selected.${remarks}`);
   return {batches, total, remarks, key: values.key, replayId: values.replay_id};

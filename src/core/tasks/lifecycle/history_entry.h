@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/tasks/model.h"
 
@@ -16,6 +17,9 @@ namespace sluice::core {
 
 /// Why a task ended. The history stores these values.
 enum class TaskEnd : std::uint8_t { kDone, kDeleted, kPurged, kExpired, kExhausted, kQueueDeleted };
+
+/// Separates the id of the original task from the rest of a replayed task's id.
+inline constexpr std::string_view kReplayMark = "-sluice-replay-";
 
 struct HistoryEntry {
   Incarnation queue = 0;
@@ -34,11 +38,12 @@ struct HistoryEntry {
   std::int32_t http_status = 0;
   std::int32_t code = 0;  // google.rpc.Code
   Duration latency;
-  std::shared_ptr<const TaskBody> body;  // null unless the queue keeps requests
+  std::shared_ptr<const TaskBody> body;  // null unless the request is kept
 
   [[nodiscard]] const std::string& key() const {
     return custom_key.empty() ? destination : custom_key;
   }
+  [[nodiscard]] bool is_copy() const { return task_id.find(kReplayMark) != std::string::npos; }
 };
 
 }  // namespace sluice::core
