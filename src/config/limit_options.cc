@@ -53,9 +53,10 @@ void AddTaskLimits(std::vector<Option>* table) {
   add(IntegerOption("limits.dead_letters_max", 0, 10'000'000,
                     "Maximum dead letters (tasks with exhausted retries) per queue; 0 keeps none.",
                     &O::limits, &L::dead_letters_max));
-  add(IntegerOption("limits.dead_letter_bytes_max", 0, std::int64_t{1} << 40,
-                    "Maximum bytes of dead letters per queue; the oldest are evicted first.",
-                    &O::limits, &L::dead_letter_bytes_max));
+  add(IntegerOption(
+      "limits.dead_letter_bytes_max", 0, std::int64_t{1} << 40,
+      "Maximum bytes of dead letters per queue; the key with the most loses its oldest.",
+      &O::limits, &L::dead_letter_bytes_max));
   add(DurationOption("limits.dead_letter_ttl", absl::Seconds(1), absl::Hours(24 * 3650),
                      "How long a dead letter is kept.", &O::limits, &L::dead_letter_ttl));
   add(SwitchOption(

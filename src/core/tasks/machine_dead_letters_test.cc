@@ -46,6 +46,17 @@ class DeadLetters : public ::testing::Test {
     h.Settle();
     Fail(answers);
   }
+  // The same for a task whose key is the first character of its id.
+  void KillWithKey(const std::string& id, std::size_t body_bytes = 10) {
+    NewTask task;
+    task.task_id = id;
+    task.request.url = "http://t/";
+    task.request.headers.push_back({"Sluice-Key", id.substr(0, 1)});
+    task.request.body = std::string(body_bytes, 'b');
+    ASSERT_TRUE(h.CreateTask("q", std::move(task)).ok());
+    h.Settle();
+    Fail();
+  }
   void Fail(const std::vector<int>& answers = {500, 503}) {
     for (const int answer : answers) {
       while (h.open().empty()) h.RunUntil(h.machine().NextDeadline());
@@ -122,6 +133,27 @@ TEST_F(DeadLetters, TheOldestAreEvictedAtTheMaximumSize) {
   Kill("larger-than-all", {500, 500}, 5'001);
   EXPECT_THAT(Ids(), ElementsAre("c"));
   EXPECT_EQ(h.machine().dead_letter_stats().evicted, 3);
+}
+
+TEST_F(DeadLetters, TheKeyWithTheMostLettersLosesItsOldest) {
+  KillWithKey("a1", 3'000);
+  for (const char* id : {"b1", "b2", "b3"}) KillWithKey(id);
+  EXPECT_THAT(Ids(), ElementsAre("a1", "b2", "b3"));
+  h.Restart();
+  for (const char* id : {"c1", "c2"}) KillWithKey(id);
+  EXPECT_THAT(Ids(), ElementsAre("a1", "b3", "c2"));
+  KillWithKey("d1");
+  EXPECT_THAT(Ids(), ElementsAre("b3", "c2", "d1")) << "with equal use, the oldest goes";
+}
+
+TEST_F(DeadLetters, TheKeyWithTheMostBytesLosesItsOldestEvenIfThatIsTheNewLetter) {
+  KillWithKey("a1", 1'000);
+  KillWithKey("b1", 2'000);
+  KillWithKey("b2", 2'000);
+  EXPECT_THAT(Ids(), ElementsAre("a1", "b2"));
+  KillWithKey("c1", 4'000);
+  EXPECT_THAT(Ids(), ElementsAre("a1", "b2"));
+  EXPECT_EQ(h.machine().dead_letter_stats().evicted, 2);
 }
 
 TEST_F(DeadLetters, ExpiredTasksAreKeptWhileThereIsRoom) {

@@ -198,6 +198,7 @@ struct DeadLetterHead {
   Time end_time;
   std::uint64_t bytes = 0;       // of request, id and attempts
   std::int32_t last_status = 0;  // HTTP status of the last response; zero: none
+  std::string key;               // Sluice-Key, or else the destination; empty: unknown
   friend bool operator==(const DeadLetterHead&, const DeadLetterHead&) = default;
 };
 

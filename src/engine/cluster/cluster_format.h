@@ -22,6 +22,7 @@ inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;  // and wi
 inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
 // Released ranges, moved messages and gaps in the log (docs/adr/0032) begin with the id blocks.
 inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
+inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
 static_assert(kFormatWithSeparateRequests == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.

@@ -12,6 +12,7 @@
 #include "engine/recovery/recovery.h"
 #include "env/sim/file_system.h"
 #include "log/log.h"
+#include "store/all_rows.h"
 #include "store/keys.h"
 #include "store/model_store.h"
 
@@ -28,7 +29,9 @@ class HeldHost : public LaneHost {
   void Read(ReadRequest request) override { reads.push_back(std::move(request)); }
   void StartAttempt(core::StartAttempt attempt) override { attempts.push_back(std::move(attempt)); }
   void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
+  std::uint32_t format() const override { return cluster_format; }
 
+  std::uint32_t cluster_format = journal::kFormatNewest;
   std::vector<Frame> frames;
   std::vector<ReadRequest> reads;
   std::vector<core::StartAttempt> attempts;
@@ -104,6 +107,49 @@ class LaneTest : public testing::Test {
   FrameNumber applied_ = 0;
   Checkpoint checkpoint_;  // of the last frame written
 };
+
+TEST_F(LaneTest, DeadLettersKeepTheirKeysAcrossRestartsInEachFormat) {
+  LaneOptions options;
+  options.limits.dead_letters_max = 3;
+  const auto restart = [&](std::uint32_t format) {
+    host_.cluster_format = format;
+    lane_.emplace(options, store_, host_);
+    ASSERT_TRUE(lane_->Recover(checkpoint_, now_).ok());
+    Settle();
+  };
+  const auto exhaust = [&](const std::string& host) {
+    core::NewTask task;
+    task.request.url = "http://" + host;
+    now_ += absl::Seconds(1);
+    Send(CreateTask{kQueue, task});
+    Settle();
+    ASSERT_EQ(host_.attempts.size(), 1u);
+    lane_->OnAttemptFinished(std::exchange(host_.attempts, {}).front().id,
+                             {.kind = core::AttemptOutcome::Kind::kResponse, .http_status = 400},
+                             now_);
+    lane_->FinishRound(now_);
+    Settle();
+  };
+  const auto stored_keys = [&] {
+    std::vector<std::string> keys;
+    for (const auto& [key, value] : store::AllRows(store_)) {
+      if (store::DecodeDeadHeadKey(key).ok()) keys.push_back(DecodeDeadLetterHead(value)->key);
+    }
+    return keys;
+  };
+  restart(5);
+  Send(CreateQueue{kQueue, {.max_attempts = 1}});
+  for (const char* host : {"small", "large", "large"}) exhaust(host);
+  EXPECT_EQ(stored_keys(), (std::vector<std::string>{"", "", ""}));
+  for (int i = 0; i < 3; ++i) {
+    restart(6);
+    exhaust("large");
+  }
+  EXPECT_EQ(stored_keys(), (std::vector<std::string>{"", "large:80", "large:80"}));
+  restart(6);
+  exhaust("small");
+  EXPECT_EQ(stored_keys(), (std::vector<std::string>{"large:80", "large:80", "small:80"}));
+}
 
 TEST_F(LaneTest, AFrameThatIsHeldOpenGathersCommands) {
   MakeQueue();

@@ -54,6 +54,7 @@ Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint
 void TaskLane::ObserveFormat() {
   const std::uint32_t format = context_.host.format();
   history_.set_separates_requests(format >= kFormatWithSeparateRequests);
+  ledger_.set_stores_dead_letter_keys(format >= kFormatWithDeadLetterKeys);
 }
 
 // --- Commands ---

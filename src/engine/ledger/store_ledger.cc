@@ -206,7 +206,9 @@ void StoreLedger::PutDeadLetter(core::Incarnation queue, const core::DeadLetter&
                                 const core::DeadLetterHead& head) {
   const core::Sequence sequence = letter.task.body->sequence;
   overlay_.Put(store::DeadLetterKey(queue, sequence), EncodeDeadLetter(letter));
-  overlay_.Put(store::DeadHeadKey(queue, sequence), EncodeDeadLetterHead(head));
+  core::DeadLetterHead stored = head;
+  if (!stores_dead_letter_keys_) stored.key.clear();
+  overlay_.Put(store::DeadHeadKey(queue, sequence), EncodeDeadLetterHead(stored));
 }
 
 void StoreLedger::EraseDeadLetter(core::Incarnation queue, core::Sequence sequence) {

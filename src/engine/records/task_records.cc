@@ -260,11 +260,14 @@ static void Fields(Codec& c, FieldRef<Codec, EncodedDeadLetter> letter) {
   c.Bytes(letter.progress);
 }
 
+constexpr std::uint8_t kHeadVersionWithKey = 2;
+
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::DeadLetterHead> head) {
   c.Time(head.end_time);
   c.Varint(head.bytes);
   c.Int(head.last_status);
+  if (c.version() >= kHeadVersionWithKey) c.Bytes(head.key);
 }
 
 // Operations.
@@ -379,9 +382,11 @@ StatusOr<core::DeadLetter> DecodeDeadLetter(core::Sequence sequence, std::string
   return letter;
 }
 
-std::string EncodeDeadLetterHead(const core::DeadLetterHead& head) { return EncodeRecord(head); }
+std::string EncodeDeadLetterHead(const core::DeadLetterHead& head) {
+  return EncodeRecord(head, 0, head.key.empty() ? kRecordVersion : kHeadVersionWithKey);
+}
 StatusOr<core::DeadLetterHead> DecodeDeadLetterHead(std::string_view value) {
-  return DecodeRecord<core::DeadLetterHead>("head of a dead letter", value);
+  return DecodeRecord<core::DeadLetterHead>("head of a dead letter", value, kHeadVersionWithKey);
 }
 
 std::string EncodeReservation(Time until) { return EncodeRecord(QueueReservation{until}); }

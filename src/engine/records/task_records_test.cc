@@ -126,6 +126,7 @@ std::vector<Sample> Samples() {
        [](std::string_view v) { return DecodeDeadLetter(5, v).status(); }},
       {"head of a dead letter", EncodeDeadLetterHead({kTime, 9, 503}),
        status(DecodeDeadLetterHead)},
+      {"head with a key", EncodeDeadLetterHead({kTime, 9, 503, "k"}), status(DecodeDeadLetterHead)},
       {"operation", EncodeOperation(SomeOperation()), status(DecodeOperation)},
       {"name", EncodeNameEntry({4, kTime}), status(DecodeNameEntry)},
       {"counters", EncodeCounters({4, 5, kTime, 6}), status(DecodeCounters)},
@@ -140,6 +141,14 @@ TEST(TaskRecords, OnlyProgressWithResponsesIsStoredInVersion2) {
   stored.append("\3\1t\1l\1b\0\1\2\4\0\0\1c", 15);
   EXPECT_EQ(EncodeProgress(ProgressWithResponses()), stored);
   EXPECT_EQ(*DecodeProgress(stored), ProgressWithResponses());
+}
+
+TEST(TaskRecords, OnlyAHeadWithAKeyIsStoredInVersion2) {
+  core::DeadLetterHead head{FromMicros(1), 9, 2};
+  EXPECT_EQ(EncodeDeadLetterHead(head), "\1\2\x09\4");
+  head.key = "k";
+  EXPECT_EQ(EncodeDeadLetterHead(head), "\2\2\x09\4\1k");
+  EXPECT_EQ(*DecodeDeadLetterHead("\2\2\x09\4\1k"), head);
 }
 
 TEST(TaskRecords, AnEmptyHttpTargetIsStoredInVersion1) {

@@ -2,10 +2,12 @@
 #include "engine/recovery/restore_tasks.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <string_view>
 
 #include "core/tasks/flows/task_key.h"
+#include "core/tasks/lifecycle/dead_letters.h"
 #include "engine/ledger/scan_family.h"
 #include "engine/records/id_blocks.h"
 #include "engine/records/task_records.h"
@@ -15,6 +17,12 @@ namespace sluice::engine {
 namespace {
 
 using store::Family;
+using TargetsByQueue = std::map<core::Incarnation, core::QueueTargets>;
+
+/// A head of version 1 has no key, so a start reads the letter. These limits keep the start short;
+/// the letters of a queue that are beyond them share the empty key.
+constexpr std::uint64_t kLettersReadMax = 50'000;
+constexpr std::uint64_t kLetterBytesReadMax = 64u << 20;
 
 /// The key that the tasks of an earlier release share: the destination of the oldest one.
 StatusOr<std::string> KeyOfOldestTask(const store::Store& store, const core::Queue& queue,
@@ -32,8 +40,9 @@ StatusOr<std::string> KeyOfOldestTask(const store::Store& store, const core::Que
 }
 
 Status RestoreQueue(const store::Store& store, std::string_view record, Time now,
-                    core::TaskMachine* machine) {
+                    core::TaskMachine* machine, TargetsByQueue* targets) {
   SLUICE_ASSIGN_OR_RETURN(const core::Queue queue, DecodeQueue(record));
+  targets->emplace(queue.incarnation, queue.config.targets);
   SLUICE_ASSIGN_OR_RETURN(
       const core::QueueCounters counters,
       ReadOrDefault(store, store::CountersKey(queue.incarnation), &DecodeCounters));
@@ -44,6 +53,36 @@ Status RestoreQueue(const store::Store& store, std::string_view record, Time now
   }
   machine->RestoreQueue(queue, counters, first_flow, now);
   return absl::OkStatus();
+}
+
+StatusOr<std::string> ReadKeyOfLetter(const store::Store& store, const store::DecodedTaskKey& at,
+                                      const core::QueueTargets& targets) {
+  std::string value;
+  SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
+                          store.Get(store::DeadLetterKey(at.incarnation, at.sequence),
+                                    store::ReadMode::kBlocking, &value));
+  if (lookup != store::Lookup::kFound) return std::string();
+  SLUICE_ASSIGN_OR_RETURN(const core::DeadLetter letter, DecodeDeadLetter(at.sequence, value));
+  return core::DeadLetterKeyOf(letter.task.body->request, targets);
+}
+
+Status RestoreDeadLetters(const store::Store& store, TargetsByQueue& targets,
+                          core::TaskMachine* machine) {
+  std::uint64_t letters_read = 0;
+  std::uint64_t bytes_read = 0;
+  return ScanFamily(
+      store, Family::kDeadHead, [&](std::string_view key, std::string_view value) -> Status {
+        SLUICE_ASSIGN_OR_RETURN(const store::DecodedTaskKey at, store::DecodeDeadHeadKey(key));
+        SLUICE_ASSIGN_OR_RETURN(core::DeadLetterHead head, DecodeDeadLetterHead(value));
+        if (head.key.empty() && letters_read < kLettersReadMax &&
+            bytes_read < kLetterBytesReadMax) {
+          ++letters_read;
+          bytes_read += head.bytes;
+          SLUICE_ASSIGN_OR_RETURN(head.key, ReadKeyOfLetter(store, at, targets[at.incarnation]));
+        }
+        machine->RestoreDeadLetter(at.incarnation, at.sequence, head);
+        return absl::OkStatus();
+      });
 }
 
 }  // namespace
@@ -57,9 +96,10 @@ Status RestoreTasks(const store::Store& store, const Checkpoint& checkpoint, Tim
         if (owner == kTaskIdOwner) machine->AddIdBlock(block);
       }));
   machine->RestoreTombstoneFloor(checkpoint.tombstone_floor);
+  TargetsByQueue targets;
   SLUICE_RETURN_IF_ERROR(
       ScanFamily(store, Family::kQueue, [&](std::string_view, std::string_view value) {
-        return RestoreQueue(store, value, now, machine);
+        return RestoreQueue(store, value, now, machine, &targets);
       }));
   SLUICE_RETURN_IF_ERROR(ScanFamily(
       store, Family::kReservation, [&](std::string_view key, std::string_view value) -> Status {
@@ -69,13 +109,7 @@ Status RestoreTasks(const store::Store& store, const Checkpoint& checkpoint, Tim
         machine->RestoreQueueReservation(queue, until);
         return absl::OkStatus();
       }));
-  SLUICE_RETURN_IF_ERROR(ScanFamily(
-      store, Family::kDeadHead, [&](std::string_view key, std::string_view value) -> Status {
-        SLUICE_ASSIGN_OR_RETURN(const store::DecodedTaskKey letter, store::DecodeDeadHeadKey(key));
-        SLUICE_ASSIGN_OR_RETURN(const core::DeadLetterHead head, DecodeDeadLetterHead(value));
-        machine->RestoreDeadLetter(letter.incarnation, letter.sequence, head);
-        return absl::OkStatus();
-      }));
+  SLUICE_RETURN_IF_ERROR(RestoreDeadLetters(store, targets, machine));
   return ScanFamily(
       store, Family::kOperation, [&](std::string_view, std::string_view value) -> Status {
         SLUICE_ASSIGN_OR_RETURN(const core::Operation operation, DecodeOperation(value));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/dead_letters.h"
 
+#include "core/tasks/flows/task_key.h"
 #include "core/tasks/lifecycle/history.h"
 #include "core/tasks/lifecycle/lifecycle.h"
 
@@ -12,12 +13,13 @@ constexpr int kLettersExpiredPerAdvance = 256;
 // What an attempt counts towards dead_letter_bytes_max, besides its response.
 constexpr std::size_t kPastAttemptBytes = 32;
 
-DeadLetterHead HeadOf(const DeadLetter& letter) {
+DeadLetterHead HeadOf(const DeadLetter& letter, const QueueTargets& targets) {
   const TaskProgress& progress = letter.task.progress;
   return {.end_time = letter.end_time,
           .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
                    progress.past.size() * kPastAttemptBytes + ResponseBytesOf(progress),
-          .last_status = progress.past.empty() ? 0 : progress.past.back().http_status};
+          .last_status = progress.past.empty() ? 0 : progress.past.back().http_status,
+          .key = DeadLetterKeyOf(letter.task.body->request, targets)};
 }
 
 bool HasRoom(const MachineState& state, Incarnation queue, const DeadLetterHead& head) {
@@ -35,7 +37,7 @@ void CountRemoval(MachineState& state, Incarnation queue, RemovalCause cause) {
 bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, TaskEnd end) {
   const TaskLimits& limits = state.limits;
   if (limits.dead_letters_max == 0) return false;
-  const DeadLetterHead head = HeadOf(letter);
+  const DeadLetterHead head = HeadOf(letter, state.catalogue.Find(queue)->queue.config.targets);
   // A whole backlog can expire at once, which must not displace the tasks that have failed.
   if (end == TaskEnd::kExpired && !HasRoom(state, queue, head)) return false;
   DeadLetterIndex& index = state.dead_letters;
@@ -45,17 +47,30 @@ bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, Tas
     CountRemoval(state, queue, RemovalCause::kDeadLetterEvicted);
     return false;
   }
-  while (!HasRoom(state, queue, head)) {
-    EraseDeadLetter(state, queue, index.Find(queue)->by_end.begin()->second);
+  // The new letter counts towards the use of its key, and may be the one to go.
+  const Sequence sequence = letter.task.body->sequence;
+  index.Insert(queue, sequence, head);
+  bool is_kept = true;
+  while (const std::optional<Sequence> evicted = index.FindExcess(queue, limits)) {
+    if (*evicted == sequence) {
+      is_kept = false;
+    } else {
+      state.ledger.EraseDeadLetter(queue, *evicted);
+    }
+    index.Erase(queue, *evicted);
     ++index.stats.evicted;
     CountRemoval(state, queue, RemovalCause::kDeadLetterEvicted);
   }
-  state.ledger.PutDeadLetter(queue, letter, head);
-  index.Insert(queue, letter.task.body->sequence, head);
-  return true;
+  if (is_kept) state.ledger.PutDeadLetter(queue, letter, head);
+  return is_kept;
 }
 
 }  // namespace
+
+std::string DeadLetterKeyOf(const HttpRequest& request, const QueueTargets& targets) {
+  const std::string_view custom = CustomKey(request);
+  return custom.empty() ? DestinationKey(request, targets) : std::string(custom);
+}
 
 void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence) {
   state.ledger.EraseDeadLetter(queue, sequence);

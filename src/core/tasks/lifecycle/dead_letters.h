@@ -2,13 +2,18 @@
 #pragma once
 
 // When a task becomes a dead letter and how long it is kept: each queue is bounded by number,
-// bytes and age (TaskLimits), and evicts its oldest letters first.
+// bytes and age (TaskLimits). At a limit, the key that uses most of it loses its oldest letter.
 //
 // Threading: one thread. Failure: none.
+
+#include <string>
 
 #include "core/tasks/state/state.h"
 
 namespace sluice::core {
+
+/// The key whose share of the limits a letter with this request uses. It is never empty.
+[[nodiscard]] std::string DeadLetterKeyOf(const HttpRequest& request, const QueueTargets& targets);
 
 /// Moves a live task to the dead letters of its queue. `end` is kExhausted or kExpired; an expired
 /// task is only kept if there is room. `task` is as stored; the letter gets `progress`, which

@@ -4,6 +4,19 @@
 #include "sluice/status.h"
 
 namespace sluice::core {
+namespace {
+
+void RankShare(DeadLetterIndex::Letters& letters, const DeadLetterIndex::Share& share) {
+  letters.by_count.emplace(-std::ssize(share.by_end), *share.by_end.begin());
+  letters.by_bytes.emplace(-static_cast<std::int64_t>(share.bytes), *share.by_end.begin());
+}
+
+void UnrankShare(DeadLetterIndex::Letters& letters, const DeadLetterIndex::Share& share) {
+  letters.by_count.erase({-std::ssize(share.by_end), *share.by_end.begin()});
+  letters.by_bytes.erase({-static_cast<std::int64_t>(share.bytes), *share.by_end.begin()});
+}
+
+}  // namespace
 
 void DeadLetterIndex::UpdateOldest(Incarnation queue, const Letters& letters,
                                    std::optional<Time> oldest_before) {
@@ -21,6 +34,11 @@ void DeadLetterIndex::Insert(Incarnation queue, Sequence sequence, const DeadLet
   SLUICE_CHECK(letters.heads.emplace(sequence, head).second, "a task ends once");
   letters.by_end.insert({head.end_time, sequence});
   letters.bytes += head.bytes;
+  Share& share = letters.shares[head.key];
+  if (!share.by_end.empty()) UnrankShare(letters, share);
+  share.by_end.insert({head.end_time, sequence});
+  share.bytes += head.bytes;
+  RankShare(letters, share);
   UpdateOldest(queue, letters, before);
 }
 
@@ -33,6 +51,15 @@ void DeadLetterIndex::Erase(Incarnation queue, Sequence sequence) {
   const Time before = letters.by_end.begin()->first;
   letters.by_end.erase({head->second.end_time, sequence});
   letters.bytes -= head->second.bytes;
+  Share& share = letters.shares.at(head->second.key);
+  UnrankShare(letters, share);
+  share.by_end.erase({head->second.end_time, sequence});
+  share.bytes -= head->second.bytes;
+  if (share.by_end.empty()) {
+    letters.shares.erase(head->second.key);
+  } else {
+    RankShare(letters, share);
+  }
   letters.heads.erase(head);
   UpdateOldest(queue, letters, before);
   if (letters.heads.empty()) queues_.erase(it);
@@ -53,6 +80,17 @@ const DeadLetterIndex::Letters* DeadLetterIndex::Find(Incarnation queue) const {
 std::optional<std::pair<Time, Incarnation>> DeadLetterIndex::Oldest() const {
   if (oldest_.empty()) return std::nullopt;
   return *oldest_.begin();
+}
+
+std::optional<Sequence> DeadLetterIndex::FindExcess(Incarnation queue,
+                                                    const TaskLimits& limits) const {
+  const Letters* letters = Find(queue);
+  if (letters == nullptr) return std::nullopt;
+  // Bytes come first, because an eviction for them also lowers the count.
+  const bool exceeds_bytes = letters->bytes > limits.dead_letter_bytes_max;
+  if (!exceeds_bytes && letters->heads.size() <= limits.dead_letters_max) return std::nullopt;
+  const auto& [use, oldest] = *(exceeds_bytes ? letters->by_bytes : letters->by_count).begin();
+  return oldest.second;
 }
 
 }  // namespace sluice::core

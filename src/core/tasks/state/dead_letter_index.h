@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The dead letters of all queues by sequence and by end time. Only their heads are in memory.
+// The dead letters of all queues by sequence, by end time and by key. Only their heads are in
+// memory.
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -21,10 +23,20 @@ namespace sluice::core {
 class DeadLetterIndex {
  public:
   using Key = std::pair<Time, Sequence>;  // by end time
+  /// The letters of one task key.
+  struct Share {
+    absl::btree_set<Key> by_end;
+    std::uint64_t bytes = 0;
+  };
+  /// The negated use of each share, with its oldest letter: the letter to evict is first.
+  using Ranking = absl::btree_set<std::pair<std::int64_t, Key>>;
   struct Letters {
     absl::btree_map<Sequence, DeadLetterHead> heads;
     absl::btree_set<Key> by_end;
     std::uint64_t bytes = 0;
+    absl::flat_hash_map<std::string, Share> shares;
+    Ranking by_count;
+    Ranking by_bytes;
   };
 
   void Insert(Incarnation queue, Sequence sequence, const DeadLetterHead& head);
@@ -35,6 +47,9 @@ class DeadLetterIndex {
   [[nodiscard]] const Letters* Find(Incarnation queue) const;
   /// The end time and the queue of the oldest letter.
   [[nodiscard]] std::optional<std::pair<Time, Incarnation>> Oldest() const;
+  /// If the queue exceeds a limit, the oldest letter of the keys that use most of it.
+  [[nodiscard]] std::optional<Sequence> FindExcess(Incarnation queue,
+                                                   const TaskLimits& limits) const;
 
   DeadLetterStats stats;
 
