@@ -50,7 +50,7 @@ struct TaskLimits {
   std::size_t in_flight_bytes_max = 256u << 20;
   std::size_t flow_cache_bytes = 32u << 20;  // for flows without open attempts
   std::size_t purge_rows_max = 256;          // purged tasks erased in one step
-  // Dead letters of each queue; the oldest are evicted.
+  // Dead letters of each queue; the key that uses most of a limit loses its oldest.
   std::size_t dead_letters_max = 10'000;  // zero: dead letters are off
   std::size_t dead_letter_bytes_max = 256u << 20;
   Duration dead_letter_ttl = absl::Hours(24 * 14);
