@@ -180,6 +180,11 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   std::uint64_t dead_lettered_unread = 0;
   bool is_unread_reported = false;
 
+  // See RunFilterStep in maintenance.h.
+  enum class Filtering : std::uint8_t { kOff, kQueued, kLoading };
+  Filtering filtering = Filtering::kOff;  // kQueued: is in MessageState::filter_queue
+  MessageSequence cursor_at_maintenance = 1;
+
   bool is_due = false;                       // is in MessageState::due
   Time next_timer = absl::InfiniteFuture();  // its time in MessageState::timers
   /// Messages published before this time have been checked against the retention.
@@ -250,6 +255,8 @@ struct MessageState {
   std::map<std::pair<Incarnation, std::string>, KeyOwner> key_owners;  // by client id
   std::vector<SubscriptionState*> due;  // ServeSubscription must be called for these
   absl::btree_set<std::pair<Time, Incarnation>> timers;  // of subscriptions
+  std::deque<Incarnation> filter_queue;                  // may name subscriptions that were deleted
+  Time filter_step_due = absl::InfinitePast();
   absl::flat_hash_map<PushId, OpenPush> pushes;
   std::deque<Incarnation> waiting_to_push;  // subscriptions that MessageLimits::pushes_max stopped
   absl::flat_hash_map<std::uint64_t, TimeQuery> queries;
