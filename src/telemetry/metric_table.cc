@@ -94,7 +94,7 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_subscriptions_not_shown", kGauge, "subscriptions", "",
        "Subscriptions beyond the first 1000 in name order, which have no metrics of their own."},
       {"sluice_subscription_backlog_messages", kGauge, "messages", "subscription",
-       "Unacknowledged messages, including those that the filter excludes."},
+       "Unacknowledged messages, including those that the filter has yet to exclude."},
       {"sluice_subscription_leased_messages", kGauge, "messages", "subscription",
        "Messages currently leased to receivers."},
       {"sluice_subscription_oldest_unacked_timestamp_seconds", kGauge, "seconds", "subscription",

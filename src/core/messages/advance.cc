@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Advances the machine to a time: timers of subscriptions, periodic maintenance, delivery.
+// Advances the machine to a time, or after a load: timers of subscriptions, periodic maintenance,
+// delivery.
 #include <algorithm>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "core/messages/machine.h"
 #include "core/messages/maintenance.h"
 #include "core/messages/state.h"
+#include "core/messages/topic_messages.h"
 
 namespace sluice::core {
 
@@ -24,6 +26,7 @@ void MessageMachine::Advance(Time now) {
   while (!s.due.empty()) {
     for (SubscriptionState* sub : std::exchange(s.due, {})) ServeSubscription(s, *sub);
   }
+  if (!s.filter_queue.empty() && s.now >= s.filter_step_due) RunFilterStep(s);
 }
 
 Time MessageMachine::NextDeadline() const {
@@ -31,7 +34,31 @@ Time MessageMachine::NextDeadline() const {
   if (!s.due.empty()) return s.now;
   Time next = s.topics_by_incarnation.empty() ? absl::InfiniteFuture() : s.maintenance_due;
   if (!s.timers.empty()) next = std::min(next, s.timers.begin()->first);
+  if (!s.filter_queue.empty()) next = std::min(next, std::max(s.filter_step_due, s.now));
   return next;
+}
+
+void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
+  MessageState& s = *state_;
+  s.Observe(now);
+  const auto found = s.topics_by_incarnation.find(request.topic);
+  if (found == s.topics_by_incarnation.end()) return;
+  TopicState& topic = *found->second;
+  topic.is_loading = false;
+  // Loads that had to wait start before subscriptions that are served below can request more.
+  while (!topic.is_loading && !topic.pending_loads.empty()) {
+    const MessageSequence next = topic.pending_loads.front();
+    topic.pending_loads.pop_front();
+    const bool is_needed =
+        !topic.IsReleased(next) && s.ledger.FindBatch(topic.incarnation, next) == nullptr;
+    if (is_needed) RequestLoad(s, topic, next);
+  }
+  for (const auto& [incarnation, sub] : topic.readers) {
+    sub->load_needed_at.reset();
+    sub->machine->RetryDeadLetters(s.now);
+    MarkDue(s, *sub);
+  }
+  FilterLoadedMessages(s, topic);
 }
 
 void MessageMachine::SetClockDoubt(const ClockDoubt& doubt) { state_->clock_doubt = doubt; }

@@ -104,6 +104,63 @@ TEST_F(Retention, MessagesAfterAWaitingOneAreReleasedUnlessASnapshotNeedsThem) {
   EXPECT_EQ(released(), "-xx-");
 }
 
+const testing::TestMessage kWanted{"wanted", "k", {{"wanted", ""}}};
+
+TEST_F(Retention, AnIdleSubscriptionHoldsOnlyWhatItsFilterMatches) {
+  harness_.MakeSubscription("sub", "top", {.is_ordered = true, .filter = "attributes:wanted"});
+  for (int i = 0; i < 3; ++i) {
+    harness_.Publish("top", {kWanted});
+    harness_.Publish("top", testing::Messages(5000));
+  }
+  harness_.Skip(absl::Seconds(5));
+  harness_.Settle();
+  EXPECT_GT(harness_.Stats("sub").backlog, 10'000u) << "a step is bounded";
+  harness_.RunFor(absl::Seconds(1));
+  EXPECT_EQ(harness_.Stats("sub").held, 0u);
+  EXPECT_EQ(harness_.effects().removals.total(), 15'000u);
+  harness_.Restart();
+  EXPECT_EQ(harness_.Stats("sub").backlog, 3u);
+  harness_.machine().BeginIds(1);
+  harness_.RunFor(absl::Seconds(15));
+  EXPECT_TRUE(harness_.machine().IsReleased(topic_, 15'003));
+  EXPECT_THAT(DataOf(Drain("sub")), ElementsAre("wanted", "wanted", "wanted"));
+}
+
+TEST_F(Retention, AnIdleFilterReadsABacklogFromDiskOnce) {
+  for (const char* id : {"one", "two"}) {
+    harness_.MakeSubscription(id, "top", {.filter = "attributes:wanted"});
+  }
+  for (int i = 0; i < 10; ++i) harness_.Publish("top", {kWanted, {"other"}});
+  harness_.ledger().SetBatchesPerLoad(1);
+  for (int i = 0; i < 3; ++i) {
+    harness_.ledger().DropFromMemory();
+    harness_.RunFor(absl::Seconds(10));
+    EXPECT_EQ(harness_.loads(), 10);
+  }
+  EXPECT_EQ(harness_.Stats("two").backlog, 10u);
+}
+
+TEST_F(Retention, AnIdleFilterIsAppliedAgainAfterASeek) {
+  harness_.MakeSubscription("sub", "top", {.retains_acked = true, .filter = "attributes:wanted"});
+  harness_.Publish("top", {{"other"}, kWanted, {"other"}});
+  Drain("sub");
+  harness_.RunFor(absl::Seconds(15));
+  ASSERT_TRUE(harness_.SeekToTime("sub", absl::UnixEpoch()).ok());
+  EXPECT_EQ(harness_.Stats("sub").backlog, 3u);
+  harness_.RunFor(absl::Seconds(15));
+  EXPECT_EQ(harness_.Stats("sub").backlog, 1u);
+  EXPECT_THAT(DataOf(Drain("sub")), ElementsAre("wanted"));
+}
+
+TEST(IdleFilter, StopsAtTheLimitOfRanges) {
+  MessageMachineHarness harness({.held_max = 5});
+  harness.MakeTopic("top");
+  harness.MakeSubscription("sub", "top", {.filter = "attributes:wanted"});
+  for (int i = 0; i < 10; ++i) harness.Publish("top", {kWanted, {"other"}});
+  harness.RunFor(absl::Seconds(15));
+  EXPECT_EQ(harness.Stats("sub").backlog, 15u);
+}
+
 TEST_F(Retention, UnacknowledgedMessagesExpire) {
   harness_.MakeSubscription("sub", "top", {.retention = absl::Minutes(10)});
   Publish({"a"});

@@ -2,6 +2,8 @@
 #include "core/messages/maintenance.h"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/messages/release.h"
@@ -17,6 +19,10 @@ constexpr Duration kLeaseMax = absl::Minutes(10);
 // Each release is a range tombstone in the store, which slows down scans.
 constexpr MessageSequence kEarlyReleaseMessagesMin = 2048;
 constexpr Duration kEarlyReleaseInterval = absl::Milliseconds(100);
+constexpr std::size_t kMessagesPerFilterStep = 4096;
+constexpr Duration kFilterStepInterval = absl::Milliseconds(2);
+
+using Filtering = SubscriptionState::Filtering;
 
 void ExpireSubscriptions(MessageState& s) {
   std::vector<SubscriptionState*> expired;
@@ -88,7 +94,58 @@ void QueryRetention(MessageState& s, TopicState& topic) {
   }
 }
 
+void QueueForFiltering(MessageState& s, SubscriptionState& sub) {
+  if (std::exchange(sub.filtering, Filtering::kQueued) == Filtering::kQueued) return;
+  s.filter_queue.push_back(sub.resource.incarnation);
+}
+
+void QueueIdleFilters(MessageState& s, TopicState& topic) {
+  for (const auto& [incarnation, sub] : topic.readers) {
+    const MessageSequence cursor = sub->machine->cursor();
+    const bool is_idle = std::exchange(sub->cursor_at_maintenance, cursor) == cursor;
+    if (is_idle && cursor <= topic.extent.end && !sub->filter.matches_everything()) {
+      QueueForFiltering(s, *sub);
+    }
+  }
+}
+
+struct FilterProgress {
+  bool has_more = false;
+  std::optional<MessageSequence> on_disk;  // the message at which it stopped
+};
+
+FilterProgress ApplyIdleFilter(SubscriptionState& sub, std::size_t* budget) {
+  if (sub.resource.is_detached || sub.machine->cursor() != sub.cursor_at_maintenance) return {};
+  const auto needed_by_pull = std::exchange(sub.load_needed_at, std::nullopt);
+  const bool has_more = sub.machine->DropUnwanted(budget);
+  return {has_more, std::exchange(sub.load_needed_at, needed_by_pull)};
+}
+
 }  // namespace
+
+void RunFilterStep(MessageState& s) {
+  s.filter_step_due = s.now + kFilterStepInterval;
+  std::size_t budget = kMessagesPerFilterStep;
+  while (budget > 0 && !s.filter_queue.empty()) {
+    const auto found = s.subscriptions_by_incarnation.find(s.filter_queue.front());
+    s.filter_queue.pop_front();
+    if (found == s.subscriptions_by_incarnation.end()) continue;
+    SubscriptionState& sub = *found->second;
+    const FilterProgress progress = ApplyIdleFilter(sub, &budget);
+    sub.filtering = progress.on_disk ? Filtering::kLoading : Filtering::kOff;
+    if (progress.on_disk) return RequestLoad(s, sub.topic, *progress.on_disk);
+    if (progress.has_more) QueueForFiltering(s, sub);
+  }
+}
+
+void FilterLoadedMessages(MessageState& s, TopicState& topic) {
+  std::size_t budget = kMessagesPerFilterStep;
+  for (const auto& [incarnation, sub] : topic.readers) {
+    if (sub->filtering == Filtering::kOff) continue;
+    ApplyIdleFilter(*sub, &budget);
+    QueueForFiltering(s, *sub);
+  }
+}
 
 void ReleaseEarly(MessageState& s, SubscriptionState& subscription) {
   TopicState& topic = subscription.topic;
@@ -111,6 +168,7 @@ void RunMaintenance(MessageState& s) {
   for (const Incarnation incarnation : order) {
     TopicState& topic = *s.topics_by_incarnation.at(incarnation);
     QueryRetention(s, topic);
+    QueueIdleFilters(s, topic);
     ReleasePrefix(s, topic);
     ReleaseGaps(s, topic);
     if (topic.tailed_until && *topic.tailed_until <= s.now) {

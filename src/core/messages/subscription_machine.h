@@ -24,8 +24,9 @@
 // Without exactly-once delivery an expired lease can still be acknowledged until the message is
 // delivered again.
 //
-// The members are defined in subscription_pull.cc (Pull), subscription_ack.cc (acknowledgements),
-// subscription_failure.cc (nacks, expired leases, dead letters), and subscription_machine.cc.
+// The members are defined in subscription_pull.cc (Pull, DropUnwanted), subscription_ack.cc
+// (acknowledgements), subscription_failure.cc (nacks, expired leases, dead letters), and
+// subscription_machine.cc.
 //
 // Threading: one thread. Ownership: source and records outlive the machine.
 
@@ -131,6 +132,10 @@ class SubscriptionMachine {
   /// Marks the range done, leased messages included: they expired, were lost, or were removed.
   /// Returns how many of them were not done before.
   std::uint64_t Drop(SequenceRange range);
+  /// Marks the fresh messages done that the source does not want, without a pull. Continues where
+  /// the last call ended, and examines at most `*budget` messages, which it subtracts. Stops at a
+  /// message on disk, and at `held_max` done ranges. Returns whether a later call has more to do.
+  bool DropUnwanted(std::size_t* budget);
 
   /// Extends all leases by `pause`, in which the process stood still, and to at least `grace` from
   /// `now`.
@@ -308,6 +313,7 @@ class SubscriptionMachine {
   MessageSequence cursor_ = 1;  // at or after it, only restored messages are held
   MessageSequence topic_end_ = 0;
   MessageSequence restored_through_ = 0;
+  MessageSequence unexamined_ = 1;  // where DropUnwanted continues
   Keys keys_;
   absl::flat_hash_map<MessageSequence, Held> held_;
   Queue deadlines_;                          // of leases

@@ -98,6 +98,30 @@ void SubscriptionMachine::PullFresh(std::size_t messages_max, std::size_t blocke
   }
 }
 
+bool SubscriptionMachine::DropUnwanted(std::size_t* budget) {
+  std::optional<SequenceRange> run;  // done, but not recorded yet
+  const auto record_run = [&] {
+    if (run) records_.PutDone(*std::exchange(run, std::nullopt));
+  };
+  const auto has_more = [this] {
+    unexamined_ = std::min(done_.NextMissing(std::max(unexamined_, cursor_)), topic_end_ + 1);
+    return unexamined_ <= topic_end_ && done_.range_count() < config_.held_max;
+  };
+  for (std::string key; has_more() && *budget > 0; --*budget, ++unexamined_) {
+    const MessageSource::Answer answer = held_.contains(unexamined_)
+                                             ? MessageSource::Answer::kFound
+                                             : source_.Find(unexamined_, &key);
+    if (answer == MessageSource::Answer::kOnDisk) break;
+    if (answer == MessageSource::Answer::kUnwanted) {
+      run = done_.Add({unexamined_, unexamined_});
+    } else {
+      record_run();
+    }
+  }
+  record_run();
+  return has_more();
+}
+
 bool SubscriptionMachine::CanDeliver(const Entry& entry, const Puller& puller) const {
   const Held& held = entry.second;
   if (!HasKey(held)) return true;

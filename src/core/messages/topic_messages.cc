@@ -155,28 +155,6 @@ StatusOr<std::variant<Published, SchemaCheckNeeded>> MessageMachine::Publish(
   return Published{first, count, topic->ids.IdOf(first)};
 }
 
-void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
-  MessageState& s = *state_;
-  s.Observe(now);
-  const auto found = s.topics_by_incarnation.find(request.topic);
-  if (found == s.topics_by_incarnation.end()) return;
-  TopicState& topic = *found->second;
-  topic.is_loading = false;
-  // Loads that had to wait start before subscriptions that are served below can request more.
-  while (!topic.is_loading && !topic.pending_loads.empty()) {
-    const MessageSequence next = topic.pending_loads.front();
-    topic.pending_loads.pop_front();
-    const bool is_needed =
-        !topic.IsReleased(next) && s.ledger.FindBatch(topic.incarnation, next) == nullptr;
-    if (is_needed) RequestLoad(s, topic, next);
-  }
-  for (const auto& [incarnation, sub] : topic.readers) {
-    sub->load_needed_at.reset();
-    sub->machine->RetryDeadLetters(s.now);
-    MarkDue(s, *sub);
-  }
-}
-
 bool MessageMachine::IsReleased(Incarnation topic, MessageSequence sequence) const {
   const auto found = state_->topics_by_incarnation.find(topic);
   return found == state_->topics_by_incarnation.end() || found->second->IsReleased(sequence);
