@@ -7,8 +7,8 @@ sluice_library(sluice_engine
     lane/engine_time.cc lane/job_lane.cc lane/lane.cc lane/message_lane.cc lane/outbox.cc lane/pending_reads.cc
     lane/publish_times.cc lane/task_lane.cc
     ledger/history_reads.cc ledger/merged_reads.cc ledger/message_cache.cc ledger/message_ledger.cc
-    ledger/message_reads.cc ledger/overlay.cc ledger/reads.cc ledger/store_ledger.cc ledger/task_cache.cc
-    ledger/task_history.cc
+    ledger/message_reads.cc ledger/overlay.cc ledger/read_ahead.cc ledger/reads.cc ledger/store_ledger.cc
+    ledger/task_cache.cc ledger/task_history.cc
     records/checkpoint.cc records/cluster_records.cc records/frame.cc records/history_records.cc records/id_blocks.cc
     records/job_records.cc records/message_records.cc records/task_records.cc
     recovery/backup.cc recovery/flow_repair.cc recovery/message_repair.cc recovery/recovery.cc recovery/repair.cc
@@ -23,7 +23,8 @@ sluice_test(engine_test
     crash_rules_test.cc
     cluster/cluster_node_test.cc
     lane/engine_time_test.cc lane/lane_test.cc lane/message_lane_test.cc lane/outbox_test.cc
-    ledger/message_cache_test.cc ledger/overlay_test.cc ledger/store_ledger_test.cc ledger/task_history_test.cc
+    ledger/message_cache_test.cc ledger/overlay_test.cc ledger/read_ahead_test.cc ledger/store_ledger_test.cc
+    ledger/task_history_test.cc
     records/id_blocks_test.cc records/job_records_test.cc records/message_records_test.cc records/task_records_test.cc
     recovery/backup_test.cc recovery/repair_test.cc
     space/compactor_test.cc

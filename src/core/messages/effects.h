@@ -68,6 +68,7 @@ struct PushOutcome {
 struct LoadMessages {
   Incarnation topic = 0;
   MessageSequence sequence = 0;
+  std::uint64_t bytes_max = 0;  // how far it reads ahead; the engine chooses it
 };
 
 /// Finds the first message published at or after `time`, starting at `from`.

@@ -280,8 +280,9 @@ void MessageLane::DrainEffects() {
       host.StartPush(std::move(push));
     });
   }
-  for (const core::LoadMessages& load : std::exchange(effects_.loads, {})) {
+  for (core::LoadMessages& load : std::exchange(effects_.loads, {})) {
     ++stats_.loads;
+    read_ahead_.Plan(&load);
     context_.reads.Request(MessageRead(load));
   }
   for (const core::FindByTime& query : std::exchange(effects_.time_queries, {})) {
@@ -374,6 +375,7 @@ void MessageLane::OnFoundByTime(const core::FindByTime& query,
 void MessageLane::OnLoaded(const core::LoadMessages& load, const MessagesFound& found) {
   // The topic was deleted, or the message released, since the load began: nobody needs it.
   if (machine_.IsReleased(load.topic, load.sequence)) return FinishLoad(load);
+  read_ahead_.OnLoaded(load, found.batches);
   const core::TopicExtent* extent = ledger_.FindExtent(load.topic);
   for (const core::MessageBatch& batch : found.batches) {
     if (batch.last() >= extent->first_kept) ledger_.cache().AddStored(load.topic, batch);

@@ -22,6 +22,7 @@
 #include "engine/lane/publish_times.h"
 #include "engine/ledger/message_ledger.h"
 #include "engine/ledger/message_reads.h"
+#include "engine/ledger/read_ahead.h"
 #include "engine/records/frame.h"
 
 namespace sluice::engine {
@@ -86,6 +87,7 @@ class MessageLane {
   StoreMessageLedger ledger_;
   core::MessageMachine machine_;
   PublishTimes publish_times_;
+  ReadAhead read_ahead_;
 
   absl::flat_hash_map<core::ReceiverId, Done> pulls_;
   absl::flat_hash_map<core::ReceiverId, std::shared_ptr<StreamSink>> streams_;

@@ -12,8 +12,6 @@
 namespace sluice::engine {
 namespace {
 
-// How far one load reads ahead; it reads at least one location.
-constexpr std::uint64_t kLoadBytes = 1u << 20;
 constexpr std::size_t kScanRows = 256;
 
 // Visits the locations of a topic's messages from `sequence` on until the visitor returns false.
@@ -37,15 +35,16 @@ void VisitLocations(const store::Store& store, core::Incarnation topic,
   }
 }
 
+// Reads at least one location.
 MessagesFound Perform(const store::Store& store, const log::Log& log,
                       const core::LoadMessages& read) {
   std::vector<LogLocation> locations;
   std::uint64_t bytes = 0;
   VisitLocations(store, read.topic, read.sequence, [&](const LogLocation& location) {
-    if (!locations.empty() && bytes + location.bytes > kLoadBytes) return false;
+    if (!locations.empty() && bytes + location.bytes > read.bytes_max) return false;
     locations.push_back(location);
     bytes += location.bytes;
-    return bytes < kLoadBytes;
+    return bytes < read.bytes_max;
   });
   MessagesFound found;
   if (!locations.empty()) found.first = std::max(locations.front().first, read.sequence);
