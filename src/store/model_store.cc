@@ -195,8 +195,8 @@ StatusOr<std::optional<std::string>> ModelStore::GetFlushed(std::string_view key
   return std::optional<std::string>(it->second);
 }
 
-Status ModelStore::Checkpoint(const std::string& dir) {
-  return Unimplemented("checkpoint {}: a store in memory has no files to copy", dir);
+Status ModelStore::Checkpoint(const CheckpointCopier& /*copy*/) {
+  return Unimplemented("a store in memory has no files to copy");
 }
 
 StoreStats ModelStore::Stats() const {

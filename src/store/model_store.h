@@ -43,7 +43,7 @@ class ModelStore final : public Store {
   Status Flush() override;
   StatusOr<std::optional<std::string>> GetFlushed(std::string_view key) const override;
   /// Errors: UNIMPLEMENTED always: it has no files.
-  Status Checkpoint(const std::string& dir) override;
+  Status Checkpoint(const CheckpointCopier& copy) override;
   /// It uses no disk space.
   [[nodiscard]] std::uint64_t ApproximateBytes(const KeyRange& /*range*/) const override {
     return 0;

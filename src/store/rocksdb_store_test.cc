@@ -57,7 +57,7 @@ TEST_F(RocksDbFaults, FullDiskIsReportedAndFinalEvenWhenThereIsSpaceAgain) {
   files_->is_full = false;
   EXPECT_EQ(store_->Apply(PutOne("b", "1")), failed);
   EXPECT_EQ(store_->Flush(), failed);
-  EXPECT_EQ(store_->Checkpoint(dir_.path() + "/copy"), failed);
+  EXPECT_EQ(store_->Checkpoint([](auto) { return Status(); }), failed);
   EXPECT_EQ(store_->GetFlushed("a").value(), "1");
 
   store_.reset();

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -48,6 +49,15 @@ struct StoreStats {
   std::uint64_t unflushed_bytes = 0;
 };
 
+struct CheckpointFile {
+  std::string name;
+  std::string path;
+  std::uint64_t bytes = 0;   // only so many belong to the checkpoint
+  bool is_complete = false;  // it never changes, so a hard link serves as a copy
+  std::string content;       // if not empty, the copy has this, and `path` is not read
+};
+using CheckpointCopier = std::function<Status(std::span<const CheckpointFile>)>;
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -70,9 +80,10 @@ class Store {
   /// none.
   virtual StatusOr<std::optional<std::string>> GetFlushed(std::string_view key) const = 0;
 
-  /// Writes a consistent copy of all applied batches to the new folder `dir`, which can be opened
-  /// as a store. Errors: ALREADY_EXISTS, UNIMPLEMENTED.
-  virtual Status Checkpoint(const std::string& dir) = 0;
+  /// Calls `copy` with the files of a consistent state that has all applied batches, and keeps them
+  /// until it returns. A folder with their copies can be opened as a store.
+  /// Errors: UNIMPLEMENTED; those of `copy`.
+  virtual Status Checkpoint(const CheckpointCopier& copy) = 0;
 
   /// Estimates the disk space of the range. Deleted records count until they are compacted.
   [[nodiscard]] virtual std::uint64_t ApproximateBytes(const KeyRange& range) const = 0;

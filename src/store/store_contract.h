@@ -8,6 +8,8 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <string>
@@ -352,7 +354,23 @@ TEST_P(StoreContract, CheckpointCanBeOpenedAsAStoreOrIsUnimplemented) {
   Flush();
   Put("b", "applied");
   const std::string dir = box_->CheckpointDir();
-  const Status status = store().Checkpoint(dir.empty() ? "anywhere" : dir);
+  const Status status = store().Checkpoint([&](std::span<const CheckpointFile> files) {
+    Put("c", "during the copy");
+    Flush();
+    std::filesystem::create_directory(dir);
+    for (const CheckpointFile& file : files) {
+      const std::string to = dir + "/" + file.name;
+      if (!file.content.empty()) {
+        std::ofstream(to) << file.content;
+      } else if (file.is_complete) {
+        std::filesystem::create_hard_link(file.path, to);
+      } else {
+        std::filesystem::copy_file(file.path, to);
+        std::filesystem::resize_file(to, file.bytes);
+      }
+    }
+    return Status();
+  });
   if (dir.empty()) {
     EXPECT_EQ(status.code(), absl::StatusCode::kUnimplemented);
     return;
@@ -369,7 +387,7 @@ TEST_P(StoreContract, CheckpointCanBeOpenedAsAStoreOrIsUnimplemented) {
     ASSERT_TRUE((*copy)->Apply(batch).ok());
   }
   EXPECT_EQ(Get("a"), "flushed");
-  EXPECT_EQ(store().Checkpoint(dir).code(), absl::StatusCode::kAlreadyExists);
+  EXPECT_TRUE(absl::IsUnavailable(store().Checkpoint([](auto) { return Unavailable("stop"); })));
 }
 
 }  // namespace sluice::store

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 
 #include "env/file_system.h"
 
@@ -14,24 +15,38 @@ constexpr std::uint64_t kOtherFileBytesMax = 16u << 20;
 // Present from the first step to the last of a backup.
 constexpr char kBackupStartedName[] = "BACKUP-STARTED";
 
-/// Whether another chunk may be written to `dir`.
-Status CheckNextChunk(const BackupSource& source, const std::string& dir) {
+struct FileCopy {
+  std::string from;
+  std::string to;
+  std::uint64_t bytes = 0;
+  bool is_complete = false;
+};
+
+/// Whether the backup may go on to write another `bytes_left` to `dir`.
+Status CheckRoom(const BackupSource& source, const std::string& dir, std::uint64_t bytes_left) {
   if (source.is_stopping) return Unavailable("the server is stopping");
   SLUICE_ASSIGN_OR_RETURN(const std::uint64_t free, source.files.FreeBytes(dir));
-  if (free >= source.free_bytes_reserve + kCopyChunkBytes) return absl::OkStatus();
-  return ResourceExhausted("the disk of {} has {} bytes free, and a backup leaves {} to the server",
-                           dir, free, source.free_bytes_reserve);
+  SLUICE_ASSIGN_OR_RETURN(const std::uint64_t free_for_log, source.files.FreeBytes(source.log_dir));
+  // Mounts, subvolumes and datasets hide that they share a disk, but report the same free space.
+  const auto [least, most] = std::minmax(free, free_for_log);
+  const bool is_shared = most - least <= source.free_bytes_reserve / 8;
+  const std::uint64_t reserve = (is_shared ? 2 : 1) * source.free_bytes_reserve;
+  if (free >= reserve + bytes_left) return absl::OkStatus();
+  return ResourceExhausted(
+      "the disk of {} has {} bytes free; the backup needs {} more, and leaves {} to the server",
+      dir, free, bytes_left, reserve);
 }
 
-Status CopyPrefix(const BackupSource& source, const std::string& from, const std::string& to,
-                  std::uint64_t bytes) {
+/// `bytes_left`: of the whole backup, including this file.
+Status CopyPrefix(const BackupSource& source, const FileCopy& file, std::uint64_t bytes_left) {
+  const auto& [from, to, bytes, is_complete] = file;
   SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> in,
                           source.files.Open(from, env::OpenMode::kRead));
   SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> out,
                           source.files.Open(to, env::OpenMode::kCreateNew));
   std::string chunk(kCopyChunkBytes, '\0');
   for (std::uint64_t offset = 0; offset < bytes;) {
-    SLUICE_RETURN_IF_ERROR(CheckNextChunk(source, env::ParentPath(to)));
+    SLUICE_RETURN_IF_ERROR(CheckRoom(source, env::ParentPath(to), bytes_left - offset));
     SLUICE_ASSIGN_OR_RETURN(
         const std::uint64_t got,
         in->ReadAt(offset, std::min<std::uint64_t>(kCopyChunkBytes, bytes - offset), chunk.data()));
@@ -40,6 +55,49 @@ Status CopyPrefix(const BackupSource& source, const std::string& from, const std
     offset += got;
   }
   return out->SyncData();
+}
+
+/// Links come first, so that the size of the copies is known before the first one begins.
+Status LinkOrCopy(const BackupSource& source, std::vector<FileCopy> files) {
+  // Only complete files may be hard links: the server still writes to the others.
+  std::erase_if(files, [&source](const FileCopy& file) {
+    return file.is_complete && source.files.Link(file.from, file.to).ok();
+  });
+  std::uint64_t bytes_left = 0;
+  for (const FileCopy& file : files) bytes_left += file.bytes;
+  for (const FileCopy& file : files) {
+    SLUICE_RETURN_IF_ERROR(CopyPrefix(source, file, bytes_left));
+    bytes_left -= file.bytes;
+  }
+  return absl::OkStatus();
+}
+
+Status CopyStoreAndLog(const BackupSource& source, const std::string& dir,
+                       std::span<const store::CheckpointFile> checkpoint) {
+  const std::string store_copy = env::JoinPath(dir, kStoreDirName);
+  const std::string log_copy = env::JoinPath(dir, kLogDirName);
+  SLUICE_RETURN_IF_ERROR(source.files.CreateDirectory(store_copy));
+  SLUICE_RETURN_IF_ERROR(source.files.CreateDirectory(log_copy));
+  std::vector<FileCopy> files;
+  for (const store::CheckpointFile& file : checkpoint) {
+    const std::string to = env::JoinPath(store_copy, file.name);
+    if (file.content.empty()) {
+      files.push_back({file.path, to, file.bytes, file.is_complete});
+    } else {
+      SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(source.files, to, file.content));
+    }
+  }
+  // Only the synced part of the log is copied, and the checkpoint may be ahead of it.
+  source.sync_log();
+  // Pinned again, because the checkpoint may have frames of segments that were begun since.
+  const std::unique_ptr<log::Log::Pin> after = source.log.PinSegments();
+  for (const log::Log::PinnedFile& file : after->files()) {
+    files.push_back({env::JoinPath(source.log_dir, file.name), env::JoinPath(log_copy, file.name),
+                     file.synced_bytes, file.is_complete});
+  }
+  SLUICE_RETURN_IF_ERROR(LinkOrCopy(source, std::move(files)));
+  SLUICE_RETURN_IF_ERROR(source.files.SyncDirectory(store_copy));
+  return source.files.SyncDirectory(log_copy);
 }
 
 Status WriteMarker(env::FileSystem& files, const std::string& path, std::string_view content) {
@@ -51,21 +109,9 @@ Status WriteCopy(const BackupSource& source, const std::string& dir) {
   env::FileSystem& files = source.files;
   // Pinned first, so that the segments with everything that the checkpoint lacks are kept.
   const std::unique_ptr<log::Log::Pin> before = source.log.PinSegments();
-  const std::string log_copy = env::JoinPath(dir, kLogDirName);
   SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupStartedName), "1\n"));
-  SLUICE_RETURN_IF_ERROR(files.CreateDirectory(log_copy));
-  SLUICE_RETURN_IF_ERROR(source.store.Checkpoint(env::JoinPath(dir, kStoreDirName)));
-  // Only the synced part of the log is copied, and the checkpoint may be ahead of it.
-  source.sync_log();
-  // Pinned again, because the checkpoint may have frames of segments that were begun since.
-  const std::unique_ptr<log::Log::Pin> after = source.log.PinSegments();
-  for (const log::Log::PinnedFile& file : after->files()) {
-    const std::string from = env::JoinPath(source.log_dir, file.name);
-    const std::string to = env::JoinPath(log_copy, file.name);
-    // Only complete files may be hard links: the server still writes to the others.
-    if (file.is_complete && files.Link(from, to).ok()) continue;
-    SLUICE_RETURN_IF_ERROR(CopyPrefix(source, from, to, file.synced_bytes));
-  }
+  SLUICE_RETURN_IF_ERROR(source.store.Checkpoint(
+      [&](auto checkpoint) { return CopyStoreAndLog(source, dir, checkpoint); }));
   for (const std::string& from : source.others) {
     const StatusOr<std::string> content = env::ReadFile(files, from, kOtherFileBytesMax);
     if (absl::IsNotFound(content.status())) continue;
@@ -73,7 +119,6 @@ Status WriteCopy(const BackupSource& source, const std::string& dir) {
     const std::string to = env::JoinPath(dir, from.substr(from.rfind('/') + 1));
     SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(files, to, *content));
   }
-  SLUICE_RETURN_IF_ERROR(files.SyncDirectory(log_copy));
   SLUICE_RETURN_IF_ERROR(files.SyncDirectory(dir));
   SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupManifestName), "1\n"));
   SLUICE_RETURN_IF_ERROR(files.Remove(env::JoinPath(dir, kBackupStartedName)));

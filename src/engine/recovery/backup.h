@@ -38,9 +38,10 @@ struct BackupSource {
   std::vector<std::string> others;
   /// Returns when everything appended to the log before is on disk.
   std::function<void()> sync_log;
-  /// The copy of the log stops with an error rather than leave less than this on its disk.
+  /// A backup fails rather than leave less than this on its disk, or less than twice as much on the
+  /// disk of the log, where the server would begin to remove its history.
   std::uint64_t free_bytes_reserve;
-  /// Once true, the copy of the log stops at its next chunk.
+  /// Once true, the copy stops at its next chunk.
   const std::atomic<bool>& is_stopping;
 };
 

@@ -26,14 +26,16 @@ constexpr std::uint64_t kReserveBytes = 5 * kChunkBytes;
 
 log::Options LogOptions() { return {.new_log_id = log::kLogId}; }
 
-/// A store with one file, which can only be copied.
+/// A store with one file.
 class OneFileStore final : public store::Store {
  public:
-  explicit OneFileStore(env::FileSystem& files) : files_(files) {}
+  explicit OneFileStore(env::FileSystem& files) {
+    EXPECT_TRUE(env::WriteFileAtomically(files, file.path, std::string(file.bytes, 'r')).ok());
+  }
 
-  Status Checkpoint(const std::string& dir) override {
-    SLUICE_RETURN_IF_ERROR(files_.CreateDirectory(dir));
-    return env::WriteFileAtomically(files_, env::JoinPath(dir, "rows"), "rows");
+  Status Checkpoint(const store::CheckpointCopier& copy) override {
+    ++checkpoints;
+    return copy({&file, 1});
   }
   Status Apply(const store::Batch&) override { return Unimplemented("only copied"); }
   StatusOr<store::Lookup> Get(std::string_view, store::ReadMode, std::string*) const override {
@@ -49,8 +51,8 @@ class OneFileStore final : public store::Store {
   }
   [[nodiscard]] store::StoreStats Stats() const override { return {}; }
 
- private:
-  env::FileSystem& files_;
+  store::CheckpointFile file{.name = "rows", .path = "rows", .bytes = 3 * kChunkBytes};
+  int checkpoints = 0;
 };
 
 class BackupTest : public testing::Test {
@@ -83,7 +85,7 @@ class BackupTest : public testing::Test {
 // With log::Durability::kOs the store may have frames that the log has not synced yet.
 TEST_F(BackupTest, TheLogIsSyncedBetweenTheCheckpointAndItsOwnCopy) {
   sync_log_ = [this] {
-    EXPECT_TRUE(disk_->Stat("copy/store/rows").ok());
+    EXPECT_EQ(store_.checkpoints, 1);
     log::MustAppend(*log_, "late");
   };
   ASSERT_TRUE(Backup().ok());
@@ -92,19 +94,32 @@ TEST_F(BackupTest, TheLogIsSyncedBetweenTheCheckpointAndItsOwnCopy) {
   EXPECT_EQ(copy.replayed[1].payload, "late");
 }
 
-TEST_F(BackupTest, ABackupLeavesTheReservedSpaceFree) {
+TEST_F(BackupTest, ABackupThatWouldUseTheReservedSpaceFailsBeforeItCopies) {
   const std::uint64_t used = disk_->used_bytes();
-  disk_->SetCapacity(used + kReserveBytes + 2 * kChunkBytes);
-  std::uint64_t free_least = *disk_->FreeBytes(".");
-  disk_->SetHook([&](Operation, const std::string&) {
-    free_least = std::min(free_least, *disk_->FreeBytes("."));
+  disk_->SetCapacity(used + 2 * kReserveBytes + 5 * kChunkBytes);  // for the store or the log
+  std::uint64_t used_most = used;
+  disk_->SetHook(
+      [&](Operation, const std::string&) { used_most = std::max(used_most, disk_->used_bytes()); });
+  EXPECT_TRUE(absl::IsResourceExhausted(Backup()));
+  disk_->SetHook({});
+  EXPECT_LT(used_most, used + kChunkBytes);
+  EXPECT_TRUE(IsGone());
+  EXPECT_EQ(disk_->used_bytes(), used);
+  store_.file.is_complete = true;
+  EXPECT_TRUE(Backup().ok()) << "a link needs no space";
+}
+
+TEST_F(BackupTest, ABackupStopsWhenTheServerTakesTheSpaceThatItNeeds) {
+  int chunks = 0;
+  disk_->SetHook([&](Operation operation, const std::string& path) {
+    if (operation != Operation::kWrite || path != "copy/store/rows") return;
+    ++chunks;
+    disk_->SetCapacity(disk_->used_bytes() + 2 * kReserveBytes + 4 * kChunkBytes);
   });
   EXPECT_TRUE(absl::IsResourceExhausted(Backup()));
   disk_->SetHook({});
-  EXPECT_GE(free_least, kReserveBytes);
-  EXPECT_LT(free_least, kReserveBytes + kChunkBytes) << "stopped too early";
+  EXPECT_EQ(chunks, 1);
   EXPECT_TRUE(IsGone());
-  EXPECT_EQ(disk_->used_bytes(), used);
 }
 
 TEST_F(BackupTest, AStopEndsTheBackupAtTheNextChunk) {
