@@ -54,7 +54,7 @@ def bench_bad_receivers(rig: Rig, judge: Judge) -> None:
         print(f"  p99 from create to request: {alone['p99_ms']:.0f} ms alone, {beside['p99_ms']:.0f} ms beside 20 bad receivers"
               f" ({beside['warm_p99_ms']:.0f} ms without the first tenth of the run)")
     judge("share of tasks that arrived", min(beside["count"] for _, beside in pairs) / count, 1, at_most=False)
-    judge("added p99, ms", statistics.median(beside["p99_ms"] - alone["p99_ms"] for alone, beside in pairs), 100, at_most=True)
+    judge("added p99, ms", statistics.median(beside["p99_ms"] - alone["p99_ms"] for alone, beside in pairs), 25, at_most=True)
 
 
 def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str, settings: Mapping[str, object] | None = None) -> Result:
@@ -94,6 +94,23 @@ def bench_many_keys(rig: Rig, judge: Judge) -> None:
     judge("restart, s", median(rounds, OURS, title, "restart"), 1, at_most=True)
 
 
+def bench_purge(rig: Rig, judge: Judge) -> None:
+    print(f"flow-purge: {GOOD_RATE} tasks per second in one queue, before and while another with named tasks is purged")
+    other = QUEUE + "-other"
+    count = 10 * GOOD_RATE
+    results = []
+    with rig.server(rig.builds[OURS], {"queues": [{"name": QUEUE, "state": "PAUSED"}, {"name": other}]}) as server:
+        fill(rig, server, ["http://127.0.0.1:1/"], int(1_000_000 * rig.b.scale), "--task-id", "${key}")
+        for purges in (False, True):
+            with rig.receivers(Load("good", 0, 1)) as (urls, wait_for):
+                if purges:
+                    call(server, "POST", f"/v2/{QUEUE}:purge", {})
+                rig.send(count, f"-queue=http://{server.address}/v2/{other}", f"-rate={GOOD_RATE}", *urls)
+                results.append(wait_for(count)["p99_ms"])
+    print(f"  p99 from create to request: {results[0]:.0f} ms before, {results[1]:.0f} ms in the 10 s after the purge")
+    judge("added p99, ms", results[1] - results[0], 25, at_most=True)
+
+
 def bench_slow_push(rig: Rig, judge: Judge) -> None:
     print("flow-push: 5,000 pushes to an HTTPS handler that takes 2 s")
     with rig.receivers(Load("slow", 0, 1, ["-delay=2s", "-timeout=2m"])) as ([url], wait_for), rig.server(rig.builds[OURS], {}) as server:
@@ -107,7 +124,7 @@ def bench_slow_push(rig: Rig, judge: Judge) -> None:
 
 
 PARTS = {"flow-receivers": bench_bad_receivers, "flow-one": bench_one_destination, "flow-keys": bench_many_keys,
-         "flow-push": bench_slow_push}
+         "flow-purge": bench_purge, "flow-push": bench_slow_push}
 
 
 def with_rig(parts: Mapping[str, Callable[[Rig, Judge], None]], judge: Judge,

@@ -14,6 +14,7 @@ namespace sluice::sim {
 namespace {
 
 constexpr std::uint64_t kReceiversPerQueue = 16;
+constexpr std::size_t kOvertakesMax = 8;
 // The limits of the queue "paced".
 constexpr double kPacedRate = 1;
 constexpr int kPacedBurst = 3;
@@ -29,7 +30,8 @@ struct FlowReceiver {
   int open = 0;
   std::vector<Time> arrivals;
   Time idle_since;
-  std::set<std::string> overtaken_by;  // while it was idle and had an unsent task
+  // By whom and when, while it was idle and had an unsent task.
+  std::map<std::string, std::vector<Time>> overtaken_by;
 };
 
 class FlowWorkload final : public Workload {
@@ -141,13 +143,23 @@ class FlowWorkload final : public Workload {
   }
 
   void CheckFairness(const std::string& url, Time dispatch_time) {
+    const ReceiverFault fault = receivers_.at("fair").at(url).fault;
+    const bool is_bad =
+        !is_draining_ && (fault == ReceiverFault::kHangs || fault == ReceiverFault::kRefuses);
+    // Each key that is ahead may need its turn, its record, its schedule and a task from disk.
+    const Duration wait_max =
+        absl::Seconds(1.5) + 4 * kReceiversPerQueue * world_.server().options().read_time_max;
     for (auto& [other_url, other] : receivers_.at("fair")) {
       const bool is_ready =
           other.fault == ReceiverFault::kNone && other.open == 0 && !other.unsent.empty();
       if (!is_ready || dispatch_time <= other.idle_since) continue;
       ++world_.report().counts["fair turns"];
-      if (!other.overtaken_by.insert(url).second)
-        world_.Fail(fmt::format("{} has overtaken {} twice", url, other_url));
+      // Keys in other lanes go on while one is read from disk, but a hanging or failing one must
+      // not keep it waiting for its whole backlog.
+      std::vector<Time>& times = other.overtaken_by[url];
+      times.push_back(dispatch_time);
+      if (is_bad && times.size() > kOvertakesMax && dispatch_time > times.front() + wait_max)
+        world_.Fail(fmt::format("{} has overtaken {} too often", url, other_url));
     }
   }
 

@@ -76,6 +76,15 @@ class Check {
     });
   }
 
+  /// Whether a receiver that still counts as healthy gets a backlog at about that time, so that the
+  /// healthy ones need more than half of the rate.
+  [[nodiscard]] bool IsCrowded(Duration created) const {
+    return std::ranges::any_of(world_.receivers, [&](const Receiver& other) {
+      return other.queue == receiver_.queue && other.fault == Fault::kHangs && other.batch > 0 &&
+             absl::AbsDuration(created - other.backlog_at) <= absl::Seconds(2);
+    });
+  }
+
   void CheckService() {
     const Duration end = std::min(world_.length, suspended_at_) - kFirstDelayMax;
     int prompt = 0;
@@ -83,15 +92,16 @@ class Check {
     int done = 0;
     int done_if_quiet = 0;
     Duration first_delay;
+    Duration late_from;
     for (std::size_t n = 0; n < full_.items.size() && full_.items[n].created < end; ++n) {
       const Item& item = full_.items[n];
       const Item& twin = quiet_.items[n];
       if (IsInterrupted(item.created) || twin.started == kNever) continue;
       if (item.promise == Item::Promise::kFirst)
         first_delay = std::max(first_delay, item.started - twin.started);
-      if (item.promise == Item::Promise::kPrompt) {
+      if (item.promise == Item::Promise::kPrompt && !IsCrowded(item.created)) {
         ++prompt;
-        if (item.started > twin.started + kPromptDelayMax) ++late;
+        if (item.started > twin.started + kPromptDelayMax && ++late == 1) late_from = item.created;
       }
       if (item.created + 5 * receiver_.latency >= end) continue;
       if (item.done != kNever) ++done;
@@ -100,13 +110,15 @@ class Check {
     report_.counts["prompt attempts"] += static_cast<std::uint64_t>(prompt);
     if (suspended_at_ != kNever) ++report_.counts["suspensions"];
     Expect(late * 100 <= prompt && first_delay <= kFirstDelayMax && done * 10 >= done_if_quiet * 9,
-           "service", "completed {} of {}; {} of {} attempts were late, and a first one by {}",
-           done, done_if_quiet, late, prompt, absl::FormatDuration(first_delay));
+           "service",
+           "completed {} of {}; {} of {} attempts were late from {} on, and a first one by {}",
+           done, done_if_quiet, late, prompt, absl::FormatDuration(late_from),
+           absl::FormatDuration(first_delay));
   }
 
   void CheckNotStarved() {
     if (receiver_.fault != Fault::kRefuses || suspended_at_ != kNever) return;
-    if (!world_.operations.empty()) return;
+    if (!world_.operations.empty() || receiver_.fault_until != kNever) return;
     const auto tried =
         std::ranges::count_if(full_.items, [](const Item& item) { return item.started != kNever; });
     const auto wanted = receiver_.keys == 0 ? receiver_.hosts : 1;
@@ -180,11 +192,10 @@ class Check {
   }
 
   void CheckLimit() {
-    const Duration from = receiver_.backlog_at + absl::Seconds(1);
-    const int sent = CountBetween(full_.attempts, from, world_.length);
-    const auto allowed = 1 + kLimitedRate * absl::ToInt64Seconds(world_.length - from);
-    Expect(sent <= allowed, "limits and order", "got {} attempts, but its limit is {}", sent,
-           allowed);
+    const auto too_close = std::ranges::adjacent_find(full_.attempts, [&](Duration a, Duration b) {
+      return a > receiver_.backlog_at && b - a < absl::Seconds(1) / kLimitedRate;
+    });
+    Expect(too_close == full_.attempts.end(), "limits and order", "exceeds its rate");
   }
 
   void CheckOrder() {

@@ -23,6 +23,7 @@ struct KeyState {
 struct ReceiverState {
   std::vector<KeyState> keys;
   int open = 0;
+  Duration succeeded_at = -kNever;
   std::int64_t second = -1;  // in which it has served `served` requests
   int served = 0;
   Duration busy_until;
@@ -50,7 +51,8 @@ class Runner {
         is_verbose_(is_verbose),
         service_(MakeService(world, sabotage)),
         receivers_(world.receivers.size()),
-        queues_(world.queues.size()) {
+        queues_(world.queues.size()),
+        senders_(world.queues.size()) {
     record_.receivers.resize(world.receivers.size());
     record_.suspended_at.resize(world.queues.size(), kNever);
   }
@@ -93,6 +95,7 @@ class Runner {
     const Receiver& receiver = world_.receivers[index];
     std::vector<Item>& items = record_.receivers[index].items;
     std::vector<KeyState>& keys = receivers_[index].keys;
+    if (items.empty() && count > 0) senders_[receiver.queue] += receiver.hosts + receiver.keys;
     for (; count > 0; --count) {
       const int number = static_cast<int>(items.size());
       Item& item = items.emplace_back();
@@ -179,9 +182,12 @@ class Runner {
                  absl::ToDoubleSeconds(now()), index, item.key, number, response.status,
                  queues_[receiver.queue].all);
     }
+    const Duration succeeded_at =
+        receiver.keys > 0 ? state.succeeded_at : state.keys[item.key].succeeded_at;
     const bool is_excused = receiver.role == Role::kDisturbs &&
                             response.latency > absl::Seconds(1) &&
-                            now() < state.keys[item.key].succeeded_at + kRecentSuccess;
+                            (now() < succeeded_at + kRecentSuccess ||
+                             (!world_.is_push && senders_[receiver.queue] == 1));
     Count(receiver, 1, is_excused);
     At(now() + response.latency, [=, this, index = index, number = number, process = process_] {
       if (process != process_) return;
@@ -194,7 +200,7 @@ class Runner {
 
   void Succeeded(std::size_t index, Item& item) {
     KeyState& key = receivers_[index].keys[item.key];
-    key.succeeded_at = now();
+    receivers_[index].succeeded_at = key.succeeded_at = now();
     if (item.done != kNever) return;
     item.done = now();
     --key.unfinished;
@@ -223,6 +229,7 @@ class Runner {
   std::vector<ReceiverState> receivers_;
   std::vector<std::pair<std::size_t, int>> items_;  // the receiver and the number of each
   std::vector<Use> queues_;
+  std::vector<int> senders_;  // of each queue; 1: it has only ever had one destination, and no keys
   Use slots_;
   Use bytes_;
   int process_ = 0;

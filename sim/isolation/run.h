@@ -40,7 +40,8 @@ struct ReceiverRecord {
 struct Record {
   std::vector<ReceiverRecord> receivers;
   /// For each queue, the first time at which it lacked slots or bytes for its healthy receivers,
-  /// because of requests to other receivers that were healthy when these began.
+  /// because of requests to other receivers that were healthy when these began, or the only one
+  /// that their queue had ever had.
   std::vector<Duration> suspended_at;
   std::size_t bytes_max = 0;  // of the bodies in flight
   std::uint64_t attempts = 0;

@@ -176,6 +176,7 @@ class PushService final : public Service {
   static core::MessageLimits LimitsOf(const World& world) {
     core::MessageLimits limits;
     limits.pushes_max = static_cast<std::size_t>(world.slots);
+    limits.push_bytes_max = world.bytes;
     return limits;
   }
 

@@ -65,10 +65,12 @@ class WorldDrawer {
                  .latency = absl::Milliseconds(random_.Pick(2, 20, 200))});
   }
 
-  /// Together, the healthy receivers of a queue use up to `slots` and half of its rate.
+  /// Together, the healthy receivers of a queue use up to `slots`, and half of its rate in any half
+  /// second. Beside others that are healthy and busy, they use no more than an equal share.
   void AddHealthy(const Queue& queue, int slots) {
     const int count = std::min(UpTo(3), slots);
-    const int batch_max = std::min(slots, queue.rate / 2) / count;
+    const int batch_max = std::min(slots, queue.rate / 4) / count;
+    const int part = has_busy_ones_ ? 8 : 2;
     for (int n = 0; n < count; ++n) {
       const auto [keys, hosts] = random_.Pick(std::pair(0, 1), std::pair(1, 1), std::pair(0, 5),
                                               std::pair(1, 5), std::pair(kKeyForEachItem, 1));
@@ -77,10 +79,10 @@ class WorldDrawer {
       receiver.batch = random_.Pick(1, batch_max);
       receiver.period =
           std::max(1.25 * receiver.latency + absl::Seconds(1) * receiver.batch / queue.rate,
-                   absl::Seconds(2) * receiver.batch * count / queue.rate) *
+                   absl::Seconds(part) * receiver.batch * count / queue.rate) *
           random_.Pick(1, 1, 4);
       receiver.start = random_.OneIn(2) ? absl::ZeroDuration() : random_.UpTo(world_.length / 2);
-      const auto in_flight = static_cast<std::size_t>(receiver.batch * count * queue_count_);
+      const auto in_flight = static_cast<std::size_t>(receiver.batch) * count * queue_count_;
       const std::size_t bytes = BodyBytes();
       if ((bytes + kRequestOverheadBytes) * in_flight * 30 <= world_.bytes)
         receiver.body_bytes = bytes;
@@ -98,14 +100,15 @@ class WorldDrawer {
     receiver.retry_after = absl::Seconds(random_.Pick(0, 0, 5));
     receiver.backlog = many * UpTo(6);
     receiver.backlog_at = random_.UpTo(world_.length / 3);
-    if (random_.OneIn(4)) receiver.fault_until = random_.UpTo(world_.length);
+    if (has_busy_ones_ && many == 3 && random_.OneIn(2))
+      receiver.fault_until = random_.UpTo(world_.length);
   }
 
   /// Returns the number of hanging receivers that it has added, at most `count_max`.
   int AddHanging(const Queue& queue, int count_max, int healthy_host) {
     const int hosts = random_.Pick(1, count_max);
-    const int keys =
-        hosts > 1 ? random_.Pick(0, 0, 1) : random_.Pick(0, 1, shares_hosts_ ? 1 : 300);
+    const int keys = hosts > 1 ? random_.Pick(0, 0, 1)
+                               : random_.Pick(0, 1, shares_hosts_ ? 1 : queue.rate * 3 / 5);
     Receiver& receiver = Add(Role::kDisturbs, keys, hosts);
     if (keys == 1 && hosts == 1 && std::exchange(may_share_host_, false)) {
       receiver.first_host = healthy_host;
@@ -115,7 +118,8 @@ class WorldDrawer {
     const std::size_t fitting = world_.bytes / (receiver.body_bytes + kRequestOverheadBytes);
     receiver.backlog = std::min({queue.slots, static_cast<int>(fitting), 20 * queue.rate}) * 5 / 4;
     receiver.backlog_at = random_.UpTo(world_.length / 3);
-    if (random_.OneIn(4)) {  // it begins as a healthy one
+    if (has_busy_ones_ && hosts <= queue.rate / 10 &&
+        random_.OneIn(2)) {  // it begins as a healthy one
       receiver.batch = 1;
       receiver.fault_from = receiver.backlog_at;
     }
@@ -129,6 +133,7 @@ class WorldDrawer {
     const int hanging_max = std::min(24, world_.slots / 8) / queue_count_;
     for (int n = 0; n < queue_count_; ++n) {
       const Queue queue = AddQueue();
+      has_busy_ones_ = random_.OneIn(2);
       const int healthy_host = next_host_;
       AddHealthy(queue, std::max(1, std::min(queue.slots, world_.slots / queue_count_) / 20));
       for (int failing = UpTo(4); failing > 1; --failing) AddFailing(queue);
@@ -140,7 +145,7 @@ class WorldDrawer {
         small.backlog = 2 * small.hosts;
         small.backlog_at = random_.UpTo(world_.length / 2);
       }
-      if (random_.OneIn(4)) {
+      if (has_busy_ones_ && random_.OneIn(2)) {
         Receiver& busy = Add(Role::kDisturbs, random_.Pick(0, 3));
         busy.latency = absl::Milliseconds(random_.Pick(20, 200, 5000));
         busy.backlog = 15 * queue.rate;
@@ -213,6 +218,8 @@ class WorldDrawer {
     } else if (receiver.keys == 1 || random_.OneIn(2)) {
       // A customer on the same host, whom neither the failures nor their Retry-After may hold back.
       receiver.role = receiver.keys == 1 ? Role::kRelieved : Role::kDisturbs;
+      // Nothing tells it from a steady stream of new keys that fail.
+      if (receiver.keys > 1) receiver.batch = 0;
       const int host = receiver.first_host;
       Receiver& neighbour = Add(Role::kHealthy, 1);
       neighbour.first_host = host;
@@ -271,6 +278,8 @@ class WorldDrawer {
   bool is_large_ = false;
   int next_host_ = 0;
   int queue_count_ = 1;
+  bool has_busy_ones_ =
+      false;  // the queue may have other receivers that are healthy, at least at first
   // A world has either a hanging host with many keys, or one hanging key on a healthy host.
   bool shares_hosts_ = false;
   bool may_share_host_ = false;

@@ -4,6 +4,7 @@
 // The headers through which clients use Sluice's extensions of Cloud Tasks
 // (flow-control.md, history.md and signatures.md in docs/reference).
 
+#include <array>
 #include <cstddef>
 #include <string_view>
 
@@ -18,6 +19,10 @@ inline constexpr std::string_view kQueueOptionsHeader = "Sluice-Queue";
 
 // A header of a task, or a header override.
 inline constexpr std::string_view kSignHeader = "Sluice-Sign";
+
+/// The header overrides that are settings of a queue.
+inline constexpr std::array kQueueSettingHeaders = {kFlowControlHeader, kQueueOptionsHeader,
+                                                    kSignHeader};
 
 // Standard Webhooks defines these.
 inline constexpr std::string_view kWebhookIdHeader = "webhook-id";

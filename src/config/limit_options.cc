@@ -34,14 +34,16 @@ void AddTaskLimits(std::vector<Option>* table) {
       &L::derived_burst_span));
   add(IntegerOption("limits.queues_max", 1, 10'000'000,
                     "Maximum number of queues in all locations.", &O::limits, &L::queues_max));
-  add(IntegerOption("limits.in_flight_max", 1, 1'000'000,
-                    "Maximum attempts in flight in all queues. The last tenth is reserved for "
-                    "receivers that respond, and one queue can take at most eight ninths of what "
-                    "the others leave.",
-                    &O::limits, &L::in_flight_max));
+  add(IntegerOption(
+      "limits.in_flight_max", 1, 1'000'000,
+      "Maximum attempts in flight in all queues. The last fifth is reserved for "
+      "receivers that respond, and one receiver can take at most eight ninths of what "
+      "the others leave.",
+      &O::limits, &L::in_flight_max));
   add(IntegerOption("limits.in_flight_bytes_max", kMebibyte, std::int64_t{1} << 40,
-                    "Maximum bytes of task bodies in flight.", &O::limits,
-                    &L::in_flight_bytes_max));
+                    "Maximum bytes of task bodies in flight, and separately of pushes. The default "
+                    "is at most an eighth of the memory.",
+                    &O::limits, &L::in_flight_bytes_max));
   add(IntegerOption("limits.window_rows_max", 1, 1'000'000,
                     "Schedule entries kept in memory for each queue.", &O::limits,
                     &L::window_rows_max));

@@ -5,6 +5,7 @@ sluice_library(sluice_core
     id_map.cc
     removal.cc
     responsiveness.cc
+    sharing.cc
     jobs/cron.cc
     jobs/groc.cc
     jobs/job.cc
@@ -71,6 +72,8 @@ sluice_library(sluice_core
     tasks/commands/signing.cc
     tasks/commands/target_config.cc
     tasks/commands/task_commands.cc
+    tasks/flows/admission.cc
+    tasks/flows/destination.cc
     tasks/flows/flow_cache.cc
     tasks/flows/flow_control.cc
     tasks/flows/flow_limits.cc

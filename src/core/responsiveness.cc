@@ -6,11 +6,11 @@
 namespace sluice::core {
 namespace {
 
-constexpr std::int32_t kPermitsPerResponse = 2;
-// Permits beyond this number are valid only for a moment. Otherwise a sender could save them during
-// one burst, and spend them on a receiver that has begun to hang since.
-constexpr std::int32_t kSavedPermitsMax = 2;
-constexpr std::int64_t kPermitLifetimeMicros = 1'000'000;
+constexpr Duration kRecentSuccessSpan = absl::Minutes(1);
+
+// With fewer recent attempts, chance would often take a failure share of 5 % above the maximum.
+constexpr std::int64_t kFirstAttemptsBeforeDecay = 128;
+constexpr float kFewFailuresShareMax = 0.125F;
 
 // Requests are overdue when their mean age exceeds this multiple of the latency, plus a slack.
 constexpr std::int64_t kOverdueFactor = 4;
@@ -19,49 +19,62 @@ constexpr std::int64_t kStalledSlackMicros = 3'000'000;
 
 }  // namespace
 
-void Responsiveness::Started(Time now) {
-  const std::int64_t now_us = ToMicros(now);
-  if (now_us - responded_us_ > kPermitLifetimeMicros) {
-    permits_ = std::min(permits_, kSavedPermitsMax + kPermitsPerResponse);
+void Responsiveness::Started(const SentRequest& request) {
+  load_.Add(request.bytes);
+  unanswered_.Add(request.bytes);
+  start_sum_us_ += static_cast<std::uint64_t>(ToMicros(request.start_time));
+  if (request.is_retry) return;
+  if (++first_attempts_ > static_cast<float>(kFirstAttemptsBeforeDecay + 2 * load_.slots)) {
+    first_attempts_ /= 2;
+    first_failures_ /= 2;
   }
-  permits_ = std::max(permits_ - 1, 0);
-  has_started_since_response_ = true;
-  ++open_;
-  start_sum_us_ += static_cast<std::uint64_t>(now_us);
 }
 
-void Responsiveness::Ended(Time started_at, bool has_response, Time now) {
-  const std::int64_t started_us = ToMicros(started_at);
-  --open_;
-  start_sum_us_ -= static_cast<std::uint64_t>(started_us);
-  if (!has_response) {
-    permits_ = 0;
-    return;
+void Responsiveness::Ended(const SentRequest& request, RequestEnd end, Time now) {
+  load_.Remove(request.bytes);
+  start_sum_us_ -= static_cast<std::uint64_t>(ToMicros(request.start_time));
+  if (end != RequestEnd::kSuccess && !request.is_retry) ++first_failures_;
+  if (end == RequestEnd::kNoResponse && unanswered_.slots > 0) {
+    unanswered_ = {unanswered_.slots - 1,
+                   std::max<std::int64_t>(0, unanswered_.bytes - request.bytes)};
   }
-  responded_us_ = ToMicros(now);
-  latency_us_ = std::max(responded_us_ - started_us, latency_us_ - latency_us_ / 8);
-  if (has_started_since_response_) permits_ = std::min(permits_, kSavedPermitsMax);
-  has_started_since_response_ = false;
-  permits_ = IsOverdue(responded_us_, kOverdueSlackMicros) ? 0 : permits_ + kPermitsPerResponse;
+  Observed(request, end, now);
 }
 
-bool Responsiveness::IsStalled(Time now) const {
-  return IsOverdue(ToMicros(now), kStalledSlackMicros);
+void Responsiveness::Observed(const SentRequest& request, RequestEnd end, Time now) {
+  failures_in_row_ = end == RequestEnd::kSuccess ? 0 : failures_in_row_ + 1;
+  if (end == RequestEnd::kNoResponse) return;
+  if (end == RequestEnd::kSuccess) succeeded_at_ = now;
+  unanswered_ = {};
+  latency_us_ =
+      std::max(ToMicros(now) - ToMicros(request.start_time), latency_us_ - latency_us_ / 8);
 }
 
-Duration Responsiveness::MeanAge(Time now) const {
-  return absl::Microseconds(MeanAgeMicros(ToMicros(now)));
+bool Responsiveness::HasRecentSuccess(Time now) const {
+  return now < succeeded_at_ + kRecentSuccessSpan;
 }
 
-bool Responsiveness::IsOverdue(std::int64_t now_us, std::int64_t slack_us) const {
-  return MeanAgeMicros(now_us) > kOverdueFactor * latency_us_ + slack_us;
+bool Responsiveness::IsResponding(Time now) const {
+  return HasRecentSuccess(now) && !IsOverdue(now, kOverdueSlackMicros);
 }
 
-std::int64_t Responsiveness::MeanAgeMicros(std::int64_t now_us) const {
-  if (open_ == 0) return 0;
+bool Responsiveness::has_few_failures() const {
+  return first_failures_ < first_attempts_ * kFewFailuresShareMax;
+}
+
+bool Responsiveness::IsStalled(Time now) const { return IsOverdue(now, kStalledSlackMicros); }
+
+Duration Responsiveness::MeanAge(Time now) const { return absl::Microseconds(MeanAgeMicros(now)); }
+
+bool Responsiveness::IsOverdue(Time now, std::int64_t slack_us) const {
+  return MeanAgeMicros(now) > kOverdueFactor * latency_us_ + slack_us;
+}
+
+std::int64_t Responsiveness::MeanAgeMicros(Time now) const {
+  if (load_.slots == 0) return 0;
   const std::uint64_t now_sum =
-      static_cast<std::uint64_t>(now_us) * static_cast<std::uint64_t>(open_);
-  return static_cast<std::int64_t>(now_sum - start_sum_us_) / open_;
+      static_cast<std::uint64_t>(ToMicros(now)) * static_cast<std::uint64_t>(load_.slots);
+  return static_cast<std::int64_t>(now_sum - start_sum_us_) / load_.slots;
 }
 
 }  // namespace sluice::core

@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts the open requests of a key, a queue or a push subscription, and decides whether it may use
-// the reserve: the last tenth of the slots that it shares with others (docs/adr/0030).
-//
-// A sender with nothing open may always take one slot. Beyond that, each response permits two more
-// requests, so a receiver that responds can fill all slots, and one that stops responding takes
-// hardly any more. A response permits nothing while the sender's other requests are overdue,
-// because a receiver that hangs on a part of its requests would otherwise fill the reserve, too.
+// What a receiver has in flight, and how it has responded lately. A receiver is a key, a queue, a
+// destination or a push subscription. sharing.h decides from this what it may take.
 //
 // Threading: one thread. Failure: none.
 
@@ -17,36 +12,66 @@
 
 namespace sluice::core {
 
-/// Whether only the reserve of `limit` is left when `used` is taken.
-template <typename Count>
-[[nodiscard]] constexpr bool IsReserveReached(Count used, Count limit) {
-  return used >= limit - limit / 10;
-}
+/// Requests in flight, or a limit on them.
+struct Load {
+  std::int64_t slots = 0;
+  std::int64_t bytes = 0;
+
+  void Add(std::int64_t request_bytes) { *this = {slots + 1, bytes + request_bytes}; }
+  void Remove(std::int64_t request_bytes) { *this = {slots - 1, bytes - request_bytes}; }
+};
+
+struct SentRequest {
+  Time start_time;
+  std::int64_t bytes = 0;
+  bool is_retry = false;
+};
+
+enum class RequestEnd : std::uint8_t { kSuccess, kFailure, kNoResponse };
 
 class Responsiveness {
  public:
-  void Started(Time now);
-  /// `started_at` is the time that was passed to Started.
-  void Ended(Time started_at, bool has_response, Time now);
+  void Started(const SentRequest& request);
+  void Ended(const SentRequest& request, RequestEnd end, Time now);
+  /// The part of Ended that also applies to a request which was not passed to Started.
+  void Observed(const SentRequest& request, RequestEnd end, Time now);
 
-  [[nodiscard]] std::int32_t open() const { return open_; }
-  /// Only Ended can turn this from false to true.
-  [[nodiscard]] bool may_use_reserve() const { return open_ == 0 || permits_ > 0; }
+  [[nodiscard]] std::int32_t open() const { return static_cast<std::int32_t>(load_.slots); }
+  [[nodiscard]] const Load& load() const { return load_; }
+  /// The open requests that have started since the last response.
+  [[nodiscard]] const Load& unanswered() const { return unanswered_; }
+
+  [[nodiscard]] bool HasRecentSuccess(Time now) const;
+  /// Whether it has had a recent success, and its open requests are not overdue.
+  [[nodiscard]] bool IsResponding(Time now) const;
+  /// Whether the latest request that ended has failed.
+  [[nodiscard]] bool has_failed() const { return failures_in_row_ > 0; }
+  [[nodiscard]] std::int64_t failures_in_row() const { return failures_in_row_; }
+  /// Whether so few first attempts fail that a failure is due to its item, and not to the receiver.
+  /// Retries do not count, because those of a few bad items can outnumber all other requests.
+  [[nodiscard]] bool has_few_failures() const;
+  [[nodiscard]] bool IsFailing(Time now) const {
+    return has_failed() && !(has_few_failures() && HasRecentSuccess(now));
+  }
+
   /// Whether the open requests have taken much longer than the recent responses.
   [[nodiscard]] bool IsStalled(Time now) const;
   /// The average time for which the requests have been open.
   [[nodiscard]] Duration MeanAge(Time now) const;
 
  private:
-  [[nodiscard]] bool IsOverdue(std::int64_t now_us, std::int64_t slack_us) const;
-  [[nodiscard]] std::int64_t MeanAgeMicros(std::int64_t now_us) const;
+  [[nodiscard]] bool IsOverdue(Time now, std::int64_t slack_us) const;
+  [[nodiscard]] std::int64_t MeanAgeMicros(Time now) const;
 
-  std::int32_t open_ = 0;
-  std::int32_t permits_ = 0;
-  bool has_started_since_response_ = false;
-  std::int64_t responded_us_ = 0;
+  Load load_;
+  Load unanswered_;
+  Time succeeded_at_ = absl::InfinitePast();
   std::int64_t latency_us_ = 0;     // the highest recent latency
   std::uint64_t start_sum_us_ = 0;  // of the open requests, modulo 2^64
+  // The recent first attempts, including open ones. Earlier ones count for less and less.
+  float first_attempts_ = 0;
+  float first_failures_ = 0;
+  std::int64_t failures_in_row_ = 0;
 };
 
 }  // namespace sluice::core

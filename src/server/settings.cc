@@ -6,6 +6,7 @@
 #include "config/shard_rules.h"
 #include "config/short_declarations.h"
 #include "env/file_system.h"
+#include "listener/memory_limit.h"
 #include "server/delivery_settings.h"
 #include "server/node_tls.h"
 
@@ -45,7 +46,12 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
       options->strict ? config::StrictDefaults() : config::ServerOptions();
   if (options->in_memory && !flags.contains("data_dir"))
     defaults.limits.history_bytes_max = kHistoryBytesInMemory;
-  return Overridden(std::move(defaults), file, read_variable, flags);
+  // Tasks and pushes each have this budget.
+  std::size_t& in_flight_bytes = defaults.limits.in_flight_bytes_max;
+  in_flight_bytes = std::min<std::size_t>(in_flight_bytes, listener::MemoryLimitBytes() / 8);
+  options = Overridden(std::move(defaults), file, read_variable, flags);
+  if (options.ok()) options->message_limits.push_bytes_max = options->limits.in_flight_bytes_max;
+  return options;
 }
 
 Status LoadShardSettings(env::FileSystem& files, Settings* settings) {

@@ -136,7 +136,8 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_queue_running", kGauge, "0 or 1", "queue",
        "1 while the queue is neither paused nor disabled."},
       {"sluice_queue_next_schedule_timestamp_seconds", kGauge, "seconds since 1970", "queue",
-       "Schedule time of the queue's next task; absent when it has none in memory."},
+       "Schedule time of the queue's next task, or the time since which a failing task has blocked "
+       "an ordered key; absent when it has none in memory."},
 
       // What leaves the process.
       {"sluice_dispatch_duration_seconds", kHistogram, "seconds", "outcome",

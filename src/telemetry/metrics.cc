@@ -95,7 +95,9 @@ void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
     page->Set("sluice_queue_running", queue.state == core::QueueState::kRunning ? 1 : 0, labels);
     if (queue.stats.next_schedule_time.has_value()) {
       page->Set("sluice_queue_next_schedule_timestamp_seconds",
-                Seconds(*queue.stats.next_schedule_time), labels);
+                Seconds(std::min(*queue.stats.next_schedule_time,
+                                 queue.stats.keys.blocked_since.value_or(absl::InfiniteFuture()))),
+                labels);
     }
   }
 }

@@ -63,7 +63,7 @@ class FlowControlTest(CommandTest):
             self.queue(f"q{number}", settings, max_dispatches_per_second=50, max_concurrent_dispatches=20)
             first = self.target(response)
             self.create(f"q{number}", first, count)
-            self.receives(first, 18 if settings == "on" else 1)
+            self.receives(first, 16 if settings == "on" else 1)
             for target in healthy:
                 self.create(f"q{number}", target, 20)
         for target in healthy:

@@ -191,6 +191,12 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           "the key {} is at its rate limit of {:.4g} per second; its next attempt may start at {}",
           key.key, key.limits.rate, TimeAndDelay(wait.until, now));
     case Reason::kKeyThrottled:
+      if (!wait.until) {
+        return fmt::format(
+            "the key {} waits because its host is throttled: several keys have failed there, and "
+            "none has succeeded since",
+            key.key);
+      }
       return fmt::format(
           "the key {} is throttled because its receiver responded with 429 or 503 or failed most "
           "attempts; its next attempt may start at {}",
@@ -199,11 +205,24 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
       return fmt::format("the key {} is at its concurrency limit: {}", key.key,
                          DescribeOpenAttempts(key.in_flight, key.in_flight_age));
     case Reason::kKeyUnresponsive:
+      if (key.in_flight == 0) {
+        return fmt::format(
+            "the key {} waits for a slot: the remaining ones are reserved for keys with a recent "
+            "success",
+            key.key);
+      }
       return fmt::format(
-          "the key {} waits for a response: {}, and the remaining slots are reserved for keys that "
-          "respond",
+          "the key {} has its share of the slots: {}, and the remaining ones are reserved for "
+          "other keys",
           key.key, DescribeOpenAttempts(key.in_flight, key.in_flight_age));
     case Reason::kKeyOrder:
+      if (key.block) {
+        return fmt::format(
+            "the key {} is ordered, and has been blocked for {} by its failing task {}{}", key.key,
+            absl::FormatDuration(absl::Ceil(now - key.block->since, absl::Seconds(1))),
+            key.block->task_id,
+            wait.until ? ", which is retried at " + TimeAndDelay(wait.until, now) : "");
+      }
       return fmt::format(
           "the key {} is ordered, and its oldest task {}", key.key,
           wait.until ? "is due at " + TimeAndDelay(wait.until, now) : "has not finished");

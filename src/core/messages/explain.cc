@@ -79,7 +79,8 @@ MessageWait ReceiverWait(const MessageState& s, const SubscriptionState& sub) {
   if (sub.resource.config.push) {
     if (sub.window.paused_until() > s.now)
       return {MessageReason::kPushPaused, sub.window.paused_until()};
-    if (sub.pushes.open() >= sub.window.Allowed(s.now)) return {MessageReason::kPushBusy};
+    if (sub.is_waiting_to_push || sub.pushes.open() >= sub.window.Allowed(s.now))
+      return {MessageReason::kPushBusy};
   } else {
     if (sub.receivers.empty()) return {MessageReason::kNoReceiver};
     const bool has_credit =

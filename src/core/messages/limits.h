@@ -42,6 +42,7 @@ struct MessageLimits {
   PushWindowOptions push;
   /// Open push requests of all subscriptions together. The sender must have room for as many.
   std::size_t pushes_max = 10'000;
+  std::size_t push_bytes_max = 256u << 20;  // of their bodies
   /// Failed pushes that are kept for explanations, with their responses.
   std::size_t push_failures_per_subscription_max = 100;
   std::size_t push_failure_bytes_max = 16u << 20;

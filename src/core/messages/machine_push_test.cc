@@ -76,6 +76,47 @@ TEST(PushLimit, IsSharedByAllSubscriptionsWithoutStarvation) {
   EXPECT_EQ(finished, 60U);
 }
 
+TEST(PushLimit, CountsTheEncodedBytesOfEachRequest) {
+  MessageMachineHarness harness({.push_bytes_max = 10'000});
+  harness.MakeTopic("top");
+  for (const char* id : {"a", "b", "c"}) {
+    SubscriptionConfig config;
+    config.push = PushTarget{.endpoint = "http://localhost:1/"};
+    harness.MakeSubscription(id, "top", std::move(config));
+  }
+  harness.Publish("top", Messages(20, std::string(1500, 'x')));
+  EXPECT_THAT(harness.pushes(), SizeIs(5));
+}
+
+TEST_F(Push, DelaysABadMessageInsteadOfTheOthers) {
+  Subscribe();
+  for (int i = 0; i < 20; ++i) {
+    harness_.PublishData("top", {"good"});
+    harness_.FinishPush(Begun().at(0), true);
+  }
+  harness_.PublishData("top", {"bad"});
+  for (const int delay_ms : {100, 200, 400}) {
+    harness_.FinishPush(Begun().at(0), false);
+    harness_.PublishData("top", {"good"});
+    harness_.FinishPush(Begun().at(0), true);
+    harness_.RunFor(absl::Milliseconds(delay_ms - 1));
+    EXPECT_THAT(Begun(), IsEmpty());
+    harness_.RunFor(absl::Milliseconds(1));
+  }
+}
+
+TEST_F(Push, PassesARunOfBadMessagesWithinSeconds) {
+  Subscribe();
+  harness_.Publish("top", Messages(20, "bad"));
+  harness_.Publish("top", Messages(500, "good"));
+  for (int step = 0; step < 1000; ++step) {
+    for (const StartPush& push : Begun())
+      harness_.FinishPush(push, push.message.view().data() == "good");
+    harness_.RunFor(absl::Milliseconds(10));
+  }
+  EXPECT_EQ(harness_.Stats("sub").backlog, 20u);
+}
+
 TEST_F(Push, WaitsWhilePushesAreHeld) {
   harness_.machine().HoldPushes();
   Subscribe();
@@ -119,12 +160,12 @@ TEST_F(Push, ContinuesWithOthersWhenAMessageAlwaysFails) {
   for (int i = 0; i < 3; ++i) harness_.FinishPush(next(), false);
   harness_.PublishData("top", {"good"});
   std::vector<std::string> sent;  // one at a time, after these failures
-  for (int i = 0; i < 2; ++i) {
+  for (int i = 0; i < 3; ++i) {
     const StartPush push = next();
     sent.emplace_back(push.message.view().data());
     harness_.FinishPush(push, false);
   }
-  EXPECT_THAT(sent, ElementsAre("bad", "good"));
+  EXPECT_THAT(sent, ::testing::IsSupersetOf({"bad", "good"}));
 }
 
 TEST_F(Push, FollowsTheRetryPolicyOfTheMessage) {

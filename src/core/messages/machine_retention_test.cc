@@ -152,6 +152,15 @@ TEST_F(Retention, AnIdleFilterIsAppliedAgainAfterASeek) {
   EXPECT_THAT(DataOf(Drain("sub")), ElementsAre("wanted"));
 }
 
+TEST_F(Retention, AFilterThatHasNeverMatchedKeepsASmallBacklog) {
+  harness_.MakeSubscription("sub", "top", {.filter = "attributes:mistyped"});
+  for (const std::uint64_t backlog : {10u, 0u}) {
+    harness_.Publish("top", testing::Messages(10, std::string(1u << 20, 'x')));
+    harness_.RunFor(absl::Minutes(1));
+    EXPECT_EQ(harness_.Stats("sub").backlog, backlog);
+  }
+}
+
 TEST(IdleFilter, StopsAtTheLimitOfRanges) {
   MessageMachineHarness harness({.held_max = 5});
   harness.MakeTopic("top");

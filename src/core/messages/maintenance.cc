@@ -20,6 +20,7 @@ constexpr Duration kLeaseMax = absl::Minutes(10);
 constexpr MessageSequence kEarlyReleaseMessagesMin = 2048;
 constexpr Duration kEarlyReleaseInterval = absl::Milliseconds(100);
 constexpr std::size_t kMessagesPerFilterStep = 4096;
+constexpr std::size_t kUnmatchedBytesKept = 16u << 20;
 constexpr Duration kFilterStepInterval = absl::Milliseconds(2);
 
 using Filtering = SubscriptionState::Filtering;
@@ -114,10 +115,30 @@ struct FilterProgress {
   std::optional<MessageSequence> on_disk;  // the message at which it stopped
 };
 
+/// A filter that has matched nothing may be mistyped, and a snapshot can rescue its messages only
+/// while they are kept. Returns true once one has matched, or they have become too large to keep.
+bool IsFilterTrusted(SubscriptionState& sub, std::size_t* budget) {
+  MessageSequence& next = sub.filter_trial_next;
+  next = std::max({next, sub.machine->cursor(), sub.topic.extent.first_kept});
+  while (!sub.filter_record.has_matched && sub.filter_trial_bytes < kUnmatchedBytesKept) {
+    next = sub.machine->done().NextMissing(next);
+    if (next > sub.topic.extent.end || *budget == 0) return false;
+    const MessageBatch* batch = sub.Batch(next);
+    if (batch == nullptr) return false;
+    const MessageView message = batch->At(next);
+    sub.NoteFiltering(next, message, sub.IsWanted(message));
+    sub.filter_trial_bytes += batch->payload->SizeOf(next++ - batch->first);
+    --*budget;
+  }
+  return true;
+}
+
 FilterProgress ApplyIdleFilter(SubscriptionState& sub, std::size_t* budget) {
   if (sub.resource.is_detached || sub.machine->cursor() != sub.cursor_at_maintenance) return {};
   const auto needed_by_pull = std::exchange(sub.load_needed_at, std::nullopt);
-  const bool has_more = sub.machine->DropUnwanted(budget);
+  const bool has_more = IsFilterTrusted(sub, budget)
+                            ? sub.machine->DropUnwanted(budget)
+                            : sub.filter_trial_next <= sub.topic.extent.end;
   return {has_more, std::exchange(sub.load_needed_at, needed_by_pull)};
 }
 

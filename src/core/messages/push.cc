@@ -2,6 +2,7 @@
 #include "core/messages/push.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/messages/machine.h"
@@ -22,6 +23,58 @@ void RememberPushFailure(MessageState& s, SubscriptionState& sub, PushFailure fa
   sub.push_failure = std::move(failure);
 }
 
+/// The claim of the subscription's next request. Without one, it waits for the end of a request.
+std::optional<Claim> ClaimOrWait(MessageState& s, SubscriptionState& sub) {
+  const Capacities capacities{.server = s.push_capacity, .is_idle = sub.pushes.open() == 0};
+  const std::optional<Claim> claim =
+      s.push_capacity.has_room() ? capacities.ClaimOf(sub.pushes, s.now) : std::nullopt;
+  if (!claim && !std::exchange(sub.is_waiting_to_push, true))
+    s.waiting_to_push.push_back(sub.resource.incarnation);
+  return claim;
+}
+
+/// Wakes the subscription that has waited longest, which busy ones would otherwise starve. All
+/// others follow only when there is room for many, and not after each request.
+void WakeWaitingSubscriptions(MessageState& s) {
+  const bool wakes_all = s.push_capacity.IsWithinShare(s.push_capacity.used(), 3);
+  while (!s.waiting_to_push.empty()) {
+    const auto next = s.subscriptions_by_incarnation.find(s.waiting_to_push.front());
+    s.waiting_to_push.pop_front();
+    if (next == s.subscriptions_by_incarnation.end()) continue;
+    next->second->is_waiting_to_push = false;
+    MarkDue(s, *next->second);
+    if (!wakes_all) return;
+  }
+}
+
+/// A wrapped request holds a copy of its message in base64.
+std::int64_t BodyBytesOf(const StartPush& push) {
+  const MessageBatch& batch = push.message.batch;
+  const auto bytes =
+      static_cast<std::int64_t>(batch.payload->SizeOf(push.message.token.sequence - batch.first));
+  return push.target.is_unwrapped ? bytes : bytes * 4 / 3;
+}
+
+/// Whether the handler itself has responded, and does not say that it is overloaded.
+bool MayBeBadMessage(const PushOutcome& outcome) {
+  const std::int32_t status = outcome.http_status;
+  return outcome.kind == PushOutcome::Kind::kRefused && status != 429 && status <= 500;
+}
+
+/// Slows down the endpoint if it may be failing, and the message if it may be bad.
+void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome& outcome,
+                Time now) {
+  const PushWindowOptions& options = sub.state.limits.push;
+  const bool has_policy = sub.resource.config.retry.has_value();
+  const bool has_few_failures = sub.pushes.has_few_failures();
+  if (!has_few_failures)
+    sub.window.OnFailure(now, !has_policy, push.request.start_time, MayBeBadMessage(outcome));
+  Duration delay;
+  if (!has_policy && (has_few_failures || (MayBeBadMessage(outcome) && push.attempt > 1)))
+    delay = RedeliveryDelay(MessageRetryPolicy{options.pause_min, options.pause_max}, push.attempt);
+  sub.machine->Nack(push.token, delay, now);
+}
+
 }  // namespace
 
 // A request has one message. Each has its own key owner, so that only one request of a key is open.
@@ -29,16 +82,10 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
   if (!s.is_pushing) return;
   const Duration timeout = absl::Seconds(sub.resource.config.ack_deadline_seconds);
   const Receiver endpoint;
-  while (sub.pushes.open() < sub.window.Allowed(s.now)) {
-    // The end of one of its own requests makes the subscription due again.
-    if (IsReserveReached(s.pushes.size(), s.limits.pushes_max) && !sub.pushes.may_use_reserve())
-      return;
-    if (s.pushes.size() >= s.limits.pushes_max) {
-      const Incarnation id = sub.resource.incarnation;
-      if (std::ranges::find(s.waiting_to_push, id) == s.waiting_to_push.end())
-        s.waiting_to_push.push_back(id);
-      return;
-    }
+  sub.window.OnUse(s.now, sub.pushes.open());
+  while (sub.pushes.open() < sub.window.Allowed(s.now) && sub.machine->backlog() > 0) {
+    const std::optional<Claim> claim = ClaimOrWait(s, sub);
+    if (!claim) return;
     sub.filling = &endpoint;
     sub.filled_bytes = 0;
     sub.fill_bytes_max = s.limits.pull_bytes_max;
@@ -48,14 +95,16 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
     if (deliveries.empty()) return;
     const LeaseToken token = deliveries.front().token;
     const PushId id = s.next_push++;
-    sub.pushes.Started(s.now);
-    s.pushes[id] = {sub.resource.incarnation, token, s.now, sub.pushes.open()};
-    s.effects.pushes.push_back(
-        {id, sub.resource.name, *sub.resource.config.push,
-         DeliveredMessage{*sub.Batch(token.sequence), token,
-                          sub.resource.config.dead_letters ? deliveries.front().attempt : 0,
-                          sub.topic.ids.IdOf(token.sequence)},
-         timeout});
+    const std::int32_t attempt = deliveries.front().attempt;
+    s.effects.pushes.push_back({id, sub.resource.name, *sub.resource.config.push,
+                                DeliveredMessage{*sub.Batch(token.sequence), token,
+                                                 sub.resource.config.dead_letters ? attempt : 0,
+                                                 sub.topic.ids.IdOf(token.sequence)},
+                                timeout});
+    const SentRequest request{s.now, BodyBytesOf(s.effects.pushes.back()), attempt > 1};
+    s.push_capacity.Take(*claim, request.bytes);
+    sub.pushes.Started(request);
+    s.pushes[id] = {sub.resource.incarnation, token, request, *claim, attempt, sub.pushes.open()};
   }
 }
 
@@ -77,25 +126,15 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
   if (found == s.pushes.end()) return;
   const OpenPush push = found->second;
   s.pushes.erase(found);
-  // The subscription that has waited longest goes first; busy ones would otherwise starve it.
-  if (!s.waiting_to_push.empty()) {
-    const auto next = s.subscriptions_by_incarnation.find(s.waiting_to_push.front());
-    s.waiting_to_push.pop_front();
-    if (next != s.subscriptions_by_incarnation.end()) MarkDue(s, *next->second);
-  }
-  // All others only when there is room for many, not after each request.
-  if (!s.waiting_to_push.empty() &&
-      s.pushes.size() <= s.limits.pushes_max - s.limits.pushes_max / 10) {
-    for (const Incarnation waiting : std::exchange(s.waiting_to_push, {})) {
-      const auto other = s.subscriptions_by_incarnation.find(waiting);
-      if (other != s.subscriptions_by_incarnation.end()) MarkDue(s, *other->second);
-    }
-  }
+  s.push_capacity.Release(push.claim, push.request.bytes);
+  WakeWaitingSubscriptions(s);
   const auto sub = s.subscriptions_by_incarnation.find(push.subscription);
   if (sub == s.subscriptions_by_incarnation.end()) return;
   SubscriptionState& state = *sub->second;
-  state.pushes.Ended(push.start_time,
-                     outcome.is_acknowledged() || outcome.kind == PushOutcome::Kind::kRefused,
+  const RequestEnd failure =
+      outcome.kind == PushOutcome::Kind::kRefused ? RequestEnd::kFailure : RequestEnd::kNoResponse;
+  state.window.OnUse(s.now, state.pushes.open());
+  state.pushes.Ended(push.request, outcome.is_acknowledged() ? RequestEnd::kSuccess : failure,
                      s.now);
   // Applies also when the subscription no longer pushes: the endpoint has the message.
   if (outcome.is_acknowledged()) {
@@ -107,8 +146,7 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
     state.pushes_failed_in_row = 0;
     RecordUse(s, state);
   } else {
-    state.machine->ModifyDeadline(push.token, absl::ZeroDuration(), s.now);
-    state.window.OnFailure(s.now, !state.resource.config.retry);
+    PushFailed(state, push, outcome, s.now);
     RememberPushFailure(s, state, {s.now, outcome, state.topic.ids.IdOf(push.token.sequence)});
     if (const auto& target = state.resource.config.push) {
       s.effects.failed_pushes.push_back({state.resource.name, target->endpoint, outcome});

@@ -4,6 +4,20 @@
 #include <algorithm>
 
 namespace sluice::core {
+namespace {
+
+constexpr Duration kUnusedHalfLife = absl::Seconds(15);
+constexpr double kSlowPauseGrowth = 1.03;
+
+}  // namespace
+
+void PushWindow::OnUse(Time now, int open) {
+  for (; !IsInUse(open) && size_ > options_.first; used_at_ += kUnusedHalfLife) {
+    if (now < used_at_ + kUnusedHalfLife) return;
+    size_ = std::max<double>(size_ / 2, options_.first);
+  }
+  used_at_ = now;
+}
 
 void PushWindow::OnSuccess(const PushSuccess& push) {
   pause_ = absl::ZeroDuration();
@@ -17,20 +31,19 @@ void PushWindow::OnSuccess(const PushSuccess& push) {
     if (size_ > options_.first) size_ = std::max<double>(size_ - 0.5, options_.first);
     return;
   }
-  // A slow handler could not work off the burst that a large, untried window would allow.
-  const bool is_untried =
-      size_ >= 2 * std::max(push.open_at_start, push.open_at_end) + options_.first;
-  if (is_untried && push.latency > push.timeout / 10) return;
+  if (!IsInUse(std::max(push.open_at_start, push.open_at_end))) return;
   size_ = std::min<double>(size_ + 1, options_.most);
 }
 
-void PushWindow::OnFailure(Time now, bool pauses) {
+void PushWindow::OnFailure(Time now, bool pauses, Time started_at, bool may_be_bad_message) {
   // Failures of requests that were open together count as one.
-  if (now < paused_until_) return;
+  if (now < paused_until_ || started_at < halved_at_) return;
+  halved_at_ = now;
   size_ = std::max(1.0, size_ / 2);
   if (!pauses) return;
-  pause_ = std::clamp(pause_ * 2, options_.pause_min, options_.pause_max);
-  paused_until_ = now + pause_;
+  pause_ = std::clamp(pause_ * (may_be_bad_message ? kSlowPauseGrowth : 2), options_.pause_min,
+                      options_.pause_max);
+  paused_until_ = FloorToMicros(now + pause_);
 }
 
 }  // namespace sluice::core

@@ -2,9 +2,10 @@
 #pragma once
 
 // Limits the open requests to a push endpoint. The window starts small, grows by one with each
-// success, so that it doubles in each round trip, and is halved by each failure. Without a retry
-// policy, consecutive failures also pause the endpoint: first for 100 ms, then twice as long each
-// time, up to 60 s.
+// success, so that it doubles in each round trip, and is halved once in a round trip while the
+// endpoint is failing. Without a retry policy, consecutive failures also pause the endpoint: first
+// for 100 ms, then twice as long each time, up to 60 s. The window grows only while it is in use,
+// and shrinks while it is not, because it is not evidence of what the handler can take then.
 //
 // A handler that queues its requests would be driven into timeouts by that growth. So a success
 // shrinks the window instead if it took more than a quarter of the timeout, and also more than
@@ -47,12 +48,20 @@ class PushWindow {
 
   void OnSuccess(const PushSuccess& push);
   /// `pauses`: the subscription has no retry policy, which would delay the message instead.
-  void OnFailure(Time now, bool pauses);
+  /// `may_be_bad_message`: the pause grows slowly, so that a run of bad messages is soon passed.
+  void OnFailure(Time now, bool pauses, Time started_at = absl::InfiniteFuture(),
+                 bool may_be_bad_message = false);
+  /// To be called before the number of open requests changes.
+  void OnUse(Time now, int open);
 
  private:
+  [[nodiscard]] bool IsInUse(int open) const { return size_ < 2 * open + options_.first; }
+
   PushWindowOptions options_;
   double size_;
   Duration unloaded_latency_ = absl::ZeroDuration();  // a moving average; zero: unknown
+  Time used_at_ = absl::InfinitePast();
+  Time halved_at_ = absl::InfinitePast();
   Duration pause_ = absl::ZeroDuration();
   Time paused_until_ = absl::InfinitePast();
 };

@@ -33,7 +33,7 @@
 #include "core/messages/recent_items.h"
 #include "core/messages/requests.h"
 #include "core/messages/subscription_machine.h"
-#include "core/responsiveness.h"
+#include "core/sharing.h"
 
 namespace sluice::core {
 
@@ -164,6 +164,7 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   // Push subscriptions only.
   PushWindow window;
   Responsiveness pushes;
+  bool is_waiting_to_push = false;          // is in MessageState::waiting_to_push
   std::optional<PushFailure> push_failure;  // the last one, without its response
   std::uint64_t pushes_failed_in_row = 0;
 
@@ -184,6 +185,9 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   enum class Filtering : std::uint8_t { kOff, kQueued, kLoading };
   Filtering filtering = Filtering::kOff;  // kQueued: is in MessageState::filter_queue
   MessageSequence cursor_at_maintenance = 1;
+  // How far the maintenance has searched for a first match of the filter.
+  MessageSequence filter_trial_next = 0;
+  std::size_t filter_trial_bytes = 0;
 
   bool is_due = false;                       // is in MessageState::due
   Time next_timer = absl::InfiniteFuture();  // its time in MessageState::timers
@@ -207,7 +211,9 @@ struct TimeQuery {
 struct OpenPush {
   Incarnation subscription = 0;
   LeaseToken token;
-  Time start_time;
+  SentRequest request;
+  Claim claim = Claim::kOrdinary;
+  std::int32_t attempt = 0;
   int open_at_start = 0;  // the subscription's requests, including this one
 };
 
@@ -258,7 +264,9 @@ struct MessageState {
   std::deque<Incarnation> filter_queue;                  // may name subscriptions that were deleted
   Time filter_step_due = absl::InfinitePast();
   absl::flat_hash_map<PushId, OpenPush> pushes;
-  std::deque<Incarnation> waiting_to_push;  // subscriptions that MessageLimits::pushes_max stopped
+  Capacity push_capacity{{static_cast<std::int64_t>(limits.pushes_max),
+                          static_cast<std::int64_t>(limits.push_bytes_max)}};
+  std::deque<Incarnation> waiting_to_push;  // subscriptions without a claim on that capacity
   absl::flat_hash_map<std::uint64_t, TimeQuery> queries;
   absl::flat_hash_map<Incarnation, SubscriptionState*> restoring;  // by delivery, until Start
   RecentItems<PushFailure> push_failures{{.count_each = limits.push_failures_per_subscription_max,

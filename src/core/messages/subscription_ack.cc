@@ -93,12 +93,9 @@ AckOutcome SubscriptionMachine::AcknowledgeLate(const LeaseToken& token) {
 }
 
 bool SubscriptionMachine::ModifyDeadline(const LeaseToken& token, Duration extension, Time now) {
+  if (extension <= absl::ZeroDuration()) return Nack(token, absl::ZeroDuration(), now);
   Entry* entry = FindLease(token, now);
   if (entry == nullptr) return false;
-  if (extension <= absl::ZeroDuration()) {
-    Fail(token.sequence, Failure::kNack, now);
-    return true;
-  }
   Held& held = entry->second;
   deadlines_.erase({held.until, token.sequence});
   held.has_arrived = true;

@@ -8,7 +8,8 @@
 
 namespace sluice::core {
 
-void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, Time now) {
+void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, Time now,
+                               Duration delay_min) {
   Entry& entry = *held_.find(sequence);
   Held& held = entry.second;
   RemoveFromFailing(entry);
@@ -19,9 +20,15 @@ void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, Time n
   if (failure == Failure::kNack) held.generation = 0;
   if (ForwardDeadLetter(sequence, failure)) return;
   Unlink(entry);
-  PutWaiting(entry, now + RedeliveryDelay(config_.retry, held.failures));
+  PutWaiting(entry, now + std::max(delay_min, RedeliveryDelay(config_.retry, held.failures)));
   RecordProgress(entry);
   if (HasKey(held)) WithdrawAfter(sequence, held.key, failure);
+}
+
+bool SubscriptionMachine::Nack(const LeaseToken& token, Duration delay, Time now) {
+  if (FindLease(token, now) == nullptr) return false;
+  Fail(token.sequence, Failure::kNack, now, delay);
+  return true;
 }
 
 bool SubscriptionMachine::ForwardDeadLetter(MessageSequence sequence, Failure failure) {

@@ -126,6 +126,8 @@ class SubscriptionMachine {
   /// The lease ends at `now + extension`; zero is a nack. False: not the current lease, and nothing
   /// changed.
   bool ModifyDeadline(const LeaseToken& token, Duration extension, Time now);
+  /// A nack after which the message waits for at least `delay`.
+  bool Nack(const LeaseToken& token, Duration delay, Time now);
   /// Ends the lease of a message that never left for its receiver: not a failure, and ready at
   /// once. False: as for ModifyDeadline.
   bool Return(const LeaseToken& token, Time now);
@@ -277,7 +279,7 @@ class SubscriptionMachine {
   void ReleaseKey(Keys::iterator key);
 
   // --- Failures ---
-  void Fail(MessageSequence sequence, Failure failure, Time now);
+  void Fail(MessageSequence sequence, Failure failure, Time now, Duration delay_min = {});
   /// False: the message may be delivered again.
   bool ForwardDeadLetter(MessageSequence sequence, Failure failure);
   /// Withdraws the later messages of the key; `failure` is that of message `sequence`.

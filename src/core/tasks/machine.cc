@@ -11,6 +11,7 @@
 #include "core/tasks/commands/operation_commands.h"
 #include "core/tasks/commands/queue_commands.h"
 #include "core/tasks/commands/task_commands.h"
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_status.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/expiry.h"
@@ -91,6 +92,7 @@ void TaskMachine::Start(Time now) {
     const QueueChange change(state, *queue);
     ResumeCleanup(state, *change);
     ResetBackoffs(state, *change);
+    ResumePurgeOfFlows(state, *change);
   }
   core::Advance(state, state.now);
 }
@@ -322,7 +324,9 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
     stats.next_schedule_time = window.front().time;
   }
   if (stats.next_schedule_time && *stats.next_schedule_time <= now) {
-    stats.lacks_server_capacity = !HasCapacity(impl_->state, *queue);
+    stats.lacks_server_capacity =
+        !HasCapacity(impl_->state, *queue) ||
+        (stats.keys.held > 0 && impl_->state.attempts.capacity().is_reserve_reached());
     const bool lacks_slot = stats.lacks_server_capacity ||
                             stats.in_flight >= queue->queue.config.rate.max_concurrent_dispatches;
     stats.is_stalled = stats.keys.stalled > 0 || (lacks_slot && queue->attempts.IsStalled(now));

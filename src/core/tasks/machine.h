@@ -117,7 +117,8 @@ class TaskMachine {
   /// of this call, but only a failure in the stored operation.
   StatusOr<BatchResult> CreateTasks(const Operation& call, const std::vector<BatchTask>& tasks,
                                     Time now);
-  /// Creates tasks in their order, without an operation, and returns the outcome of each.
+  /// For a replay: creates tasks in their order, without an operation, and returns the outcome of
+  /// each. They do not change the limits of a key that has tasks.
   StatusOr<std::vector<Status>> AddTasks(const QueueName& queue,
                                          const std::vector<BatchTask>& tasks, Time now);
   /// Stores the operation of a batch whose tasks had a command each; repeated calls are as above.

@@ -136,7 +136,7 @@ TEST(MachineDispatch, TheConcurrencyOfAQueueIsLimited) {
 }
 
 TEST(MachineDispatch, TheServersCapacityIsSharedFairly) {
-  constexpr int kCapacity = 9;
+  constexpr int kCapacity = 3;
   MachineHarness h({.in_flight_max = kCapacity});
   for (const char* id : {"a", "b", "c"}) {
     ASSERT_TRUE(h.CreateQueue(id).ok());
@@ -145,14 +145,14 @@ TEST(MachineDispatch, TheServersCapacityIsSharedFairly) {
   h.Settle();
   std::map<std::string, int> sent;
   for (const StartAttempt& attempt : h.open()) ++sent[attempt.queue.queue_id];
-  EXPECT_EQ(sent, (std::map<std::string, int>{{"a", 3}, {"b", 3}, {"c", 3}}));
+  EXPECT_EQ(sent, (std::map<std::string, int>{{"a", 1}, {"b", 1}, {"c", 1}}));
   EXPECT_EQ(h.machine().in_flight(), kCapacity);
   for (int i = 0; i < 30; ++i) {
     h.RespondFirst(200);
     h.Settle();
     ++sent[h.open().back().queue.queue_id];
   }
-  EXPECT_EQ(sent, (std::map<std::string, int>{{"a", 13}, {"b", 13}, {"c", 13}}));
+  EXPECT_EQ(sent, (std::map<std::string, int>{{"a", 11}, {"b", 11}, {"c", 11}}));
 }
 
 TEST(MachineDispatch, ATargetThatHangsDoesNotStarveOthers) {
@@ -162,8 +162,7 @@ TEST(MachineDispatch, ATargetThatHangsDoesNotStarveOthers) {
     for (int i = 0; i < 200; ++i) ASSERT_TRUE(h.CreateTask(id).ok());
   }
   h.RunFor(absl::Minutes(1));
-  EXPECT_GT(h.machine().in_flight(), 80);
-  EXPECT_LT(h.machine().in_flight(), 90);
+  EXPECT_EQ(h.machine().in_flight(), 72);
   ASSERT_TRUE(h.CreateQueue("works").ok());
   ASSERT_TRUE(h.CreateTask("works", {.task_id = "t"}).ok());
   h.Settle();
@@ -173,11 +172,11 @@ TEST(MachineDispatch, ATargetThatHangsDoesNotStarveOthers) {
 
   for (int i = 0; i < 40; ++i) h.RespondFirst(200);  // they wake up, and go on
   h.Settle();
-  EXPECT_GT(h.machine().in_flight(), 80);
+  EXPECT_GE(h.machine().in_flight(), 72);
 }
 
 TEST(MachineDispatch, BodiesInFlightAreBoundedByBytes) {
-  MachineHarness h({.in_flight_bytes_max = 250});
+  MachineHarness h({.in_flight_bytes_max = 260});
   ASSERT_TRUE(h.CreateQueue("q").ok());
   for (int i = 0; i < 10; ++i) {
     ASSERT_TRUE(h.CreateTask("q", {.request = {.body = std::string(100, 'x')}}).ok());

@@ -81,16 +81,76 @@ TEST(Flows, TheDefaultKeyIsTheDestinationAfterOverrides) {
   EXPECT_EQ(DestinationKey({.app_engine = AppEngineRouting{.service = "mail"}}, {}), "mail");
 }
 
-TEST(Flows, OneDestinationAtATimeNeedsNoTurns) {
+TEST(Flows, AQueueLeavesAReserveFromItsSecondDestinationOn) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q", {.max_concurrent_dispatches = 20}).ok());
-  for (const char* key : {"old", "new"}) {
-    Add(h, key, 20);
+  for (const auto& [url, slots] : {std::pair("http://old/", 20u), std::pair("http://new/", 16u)}) {
+    for (int i = 0; i < 20; ++i) ASSERT_TRUE(h.CreateTask("q", {.request = {.url = url}}).ok());
     h.Settle();
-    EXPECT_EQ(h.open().size(), 20u);
-    RespondTo(h, key);
+    EXPECT_EQ(h.open().size(), slots);
+    while (!h.open().empty()) h.RespondFirst(200);
   }
-  EXPECT_FALSE(h.machine().GetQueue(testing::TestQueue("q"))->takes_turns);
+}
+
+TEST(Flows, HealthyKeysTakeTurnsAndFailingOnesGetASmallShare) {
+  MachineHarness h;
+  h.DisableLedgerChecks();
+  ASSERT_TRUE(h.CreateQueue("q", {.max_dispatches_per_second = 100, .max_burst_size = 1}).ok());
+  for (const char* key : {"a", "b", "c", "fails"}) Add(h, key, 1000);
+  std::string order;
+  while (order.size() < 600) {
+    h.RunFor(absl::Milliseconds(10));
+    order += h.open().front().task.body->request.headers[0].value[0];
+    h.RespondFirst(order.back() == 'f' ? 500 : 200);
+  }
+  order.erase(0, 600 - 260);
+  EXPECT_EQ(std::erase(order, 'f'), 20u);
+  for (std::size_t i = 3; i < order.size(); ++i) EXPECT_EQ(order[i], order[i - 3]) << order;
+}
+
+TEST(Flows, NewTasksAreOrderedAsSoonAsTheQueueIs) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("off")).ok());
+  Add(h, "a", 2);
+  h.Settle();
+  ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("ordered")).ok());
+  Add(h, "a", 2);
+  h.Settle();
+  for (const std::size_t open : {2u, 1u, 1u, 0u}) {
+    EXPECT_EQ(h.open().size(), open);
+    RespondTo(h, "a");
+  }
+}
+
+TEST(Flows, AKeyWithOneFailureDoesNotWaitBehindTheDeadKeysOfItsHost) {
+  for (const int status : {404, 503}) {
+    MachineHarness h;
+    h.DisableLedgerChecks();
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    for (int i = 0; i < 200; ++i) Add(h, std::to_string(i));
+    int attempts = 0;
+    for (int step = 0; step < 20 * 35; ++step) {
+      if (step == 20 * 30) Add(h, "healthy");
+      h.RunFor(absl::Milliseconds(50));
+      for (const AttemptId id : OpenOf(h, "healthy")) h.Respond(id, ++attempts == 1 ? 502 : 200);
+      while (!h.open().empty()) h.RespondFirst(status);
+    }
+    EXPECT_EQ(attempts, 2) << status;
+  }
+}
+
+TEST(Flows, AHostWhoseFailuresAreOldOrFewIsNotThrottled) {
+  for (const int status : {500, 503}) {
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    for (int i = 0; i < 50; ++i) Add(h, std::to_string(i));
+    for (int hour = 0; hour < 5; ++hour) {
+      h.Settle();
+      ASSERT_EQ(h.open().size(), 50u) << status;
+      while (!h.open().empty()) h.RespondFirst(status);
+      h.SkipTo(h.now() + absl::Hours(1));
+    }
+  }
 }
 
 TEST(Flows, ASerialQueueKeepsItsOrder) {
@@ -122,7 +182,7 @@ TEST(Flows, OnlyKeysThatRespondFillTheReserve) {
   ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("on", {.max_concurrent_dispatches = 100})).ok());
   Add(h, "hangs", 150);
   h.RunFor(absl::Seconds(5));
-  EXPECT_EQ(h.open().size(), 90u);
+  EXPECT_EQ(h.open().size(), 80u);
   EXPECT_TRUE(StatsOf(h).is_stalled);
 
   // A receiver that hangs on most requests gains nothing from the few that it answers.
@@ -130,14 +190,105 @@ TEST(Flows, OnlyKeysThatRespondFillTheReserve) {
   h.Settle();
   h.Respond(h.open().back().id, 200);
   h.Settle();
-  EXPECT_EQ(h.open().size(), 90u);
+  EXPECT_EQ(h.open().size(), 80u);
 
   Add(h, "responds", 100);
   h.Settle();
-  for (const std::size_t expected : {1u, 2u, 4u, 8u, 10u, 10u}) {
+  for (const std::size_t expected : {1u, 5u, 5u}) {
     EXPECT_EQ(OpenOf(h, "responds").size(), expected);
     RespondTo(h, "responds");
   }
+  for (int i = 0; i < 5; ++i) {
+    h.Respond(OpenOf(h, "responds").front(), 200);
+    h.RunFor(absl::Milliseconds(20));
+  }
+  EXPECT_EQ(OpenOf(h, "responds").size(), 18u) << "eight ninths of the reserve";
+}
+
+TEST(Flows, ATwentiethIsLeftForKeysThatRespondHoweverManyHostsHang) {
+  MachineHarness h;
+  h.DisableLedgerChecks();
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  Add(h, "responds");
+  h.Settle();
+  RespondTo(h, "responds");
+  for (int i = 0; i < 1500; ++i)
+    ASSERT_TRUE(h.CreateTask("q", {.request = {.url = fmt::format("http://h{}/", i),
+                                               .headers = {{"A", "b"}}}})
+                    .ok());
+  h.RunFor(absl::Seconds(10));
+  EXPECT_EQ(h.open().size(), 943u);
+  Add(h, "responds", 20);
+  h.Settle();
+  EXPECT_EQ(OpenOf(h, "responds").size(), 20u);
+}
+
+TEST(Flows, KeysThatWaitForTheirHostSurviveEvictionAndDrainAfterItRecovers) {
+  for (const std::size_t cache_bytes : {0u, 200'000u, 32u << 20}) {
+    MachineHarness h({.flow_cache_bytes = cache_bytes});
+    h.DisableLedgerChecks();
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    for (int i = 0; i < 3000; ++i) Add(h, std::to_string(i));
+    const auto run = [&h](int seconds, int status) {
+      int attempts = 0;
+      for (int step = 0; step < seconds * 20; ++step) {
+        h.RunFor(absl::Milliseconds(50));
+        for (; !h.open().empty(); ++attempts) h.RespondFirst(status);
+      }
+      h.ledger().Check();
+      EXPECT_TRUE(h.machine().Verify().ok()) << h.machine().Verify();
+      return attempts;
+    };
+    run(15, 503);
+    const int attempts = run(60, 503);
+    EXPECT_TRUE(attempts > 0 && attempts <= 61) << attempts;
+    run(70, 200);
+    EXPECT_EQ(StatsOf(h).task_count, 0u) << cache_bytes;
+  }
+}
+
+TEST(Flows, ANewTaskDoesNotWaitForTheErasureOfPurgedKeys) {
+  for (const bool restarts : {false, true}) {
+    MachineHarness h({.flow_cache_bytes = 0, .purge_rows_max = 4});
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    ASSERT_TRUE(h.PauseQueue("q").ok());
+    for (int i = 0; i < 200; ++i) Add(h, std::to_string(i));
+    h.RunFor(absl::Seconds(1));
+    ASSERT_TRUE(h.PurgeQueue("q").ok());
+    if (restarts) h.Restart();
+    h.SkipTo(h.now() + absl::Seconds(1));
+    ASSERT_TRUE(h.ResumeQueue("q").ok());
+    Add(h, "new");
+    for (int round = 0; round < 5; ++round) {
+      h.Advance();
+      for (std::size_t loads = h.pending().size(); loads > 0; --loads) h.Deliver(0);
+    }
+    EXPECT_EQ(OpenOf(h, "new").size(), 1u);
+    EXPECT_GT(StatsOf(h).keys.count, 150u);
+    h.Settle();
+    EXPECT_EQ(StatsOf(h).keys.count, 1u);
+  }
+}
+
+TEST(Flows, AnOrderedKeyNamesTheFailingTaskThatBlocksIt) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("ordered", {.min_backoff = absl::Hours(1)})).ok());
+  const std::string first = h.CreateTask("q", TaskWithKey("a"))->body->task_id;
+  const Time since = h.now();
+  h.Settle();
+  h.RespondFirst(400);
+  EXPECT_FALSE(StatsOf(h).keys.blocked_since) << "nothing waits behind it";
+  Add(h, "a");
+  for (int process = 0; process < 2; ++process) {
+    h.RunFor(absl::Minutes(1));
+    const KeyStats keys = StatsOf(h).keys;
+    EXPECT_EQ(keys.blocked_since, since);
+    EXPECT_EQ(keys.most_limited.at(0).block->task_id, first);
+    EXPECT_EQ(keys.most_limited.at(0).wait->reason, Wait::Reason::kKeyOrder);
+    h.Restart();
+  }
+  ASSERT_TRUE(h.DeleteTask("q", first).ok());
+  EXPECT_FALSE(StatsOf(h).keys.blocked_since);
 }
 
 TEST(Flows, AQueueSendsWhileAHundredOthersHang) {

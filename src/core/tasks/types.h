@@ -167,12 +167,18 @@ struct Wait {
     kKeyRate,          // for a token of its key; `until`
     kKeyThrottled,     // the receiver of its key is overloaded; `until`
     kKeyConcurrency,   // its key has reached its limit of open attempts
-    kKeyUnresponsive,  // its key may not use the reserve of slots (responsiveness.h)
+    kKeyUnresponsive,  // its key may not use the reserve of slots (core/sharing.h)
     kKeyOrder,         // an earlier task of its ordered key has not ended
     kTurn,             // for the turn of its key
   };
   Reason reason;
   std::optional<Time> until;
+};
+
+/// The oldest task of an ordered key has failed, so that the later ones wait.
+struct KeyBlock {
+  std::string task_id;
+  Time since;  // its first attempt
 };
 
 struct KeyStatus {
@@ -184,6 +190,7 @@ struct KeyStatus {
   double effective_rate = 0;  // below `limits.rate` while the key is throttled
   bool is_ordered = false;
   std::optional<Wait> wait = std::nullopt;  // unset: no task is waiting
+  std::optional<KeyBlock> block = std::nullopt;
 };
 
 /// Selects one key of a queue or, if `key` is empty, the keys that follow `after`.
@@ -207,8 +214,10 @@ struct KeyStats {
   // Keys with due tasks.
   std::uint64_t limited = 0;  // held back by their own limits, backoff or open attempts
   std::uint64_t throttled = 0;
+  std::uint64_t held = 0;     // without a claim on the reserve
   std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
   bool are_all_throttled = false;
+  std::optional<Time> blocked_since;  // the earliest KeyBlock
   std::vector<KeyStatus> most_limited;
 };
 

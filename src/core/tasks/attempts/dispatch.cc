@@ -8,6 +8,7 @@
 #include "core/tasks/attempts/prefetch.h"
 #include "core/tasks/attempts/retry.h"
 #include "core/tasks/commands/operation_commands.h"
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 #include "core/tasks/lifecycle/expiry.h"
@@ -23,18 +24,19 @@ constexpr int kDispatchesPerAdvance = 512;
 
 void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   queue.flows.Prefetch(state);
+  ReleaseWaitingFlows(queue, now);
   if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
 }
 
-/// Sends or ends the first task of a flow, or requests its body. Requires: the limits of the queue
-/// and of the flow allow an attempt.
-void DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time now) {
+/// Sends or ends the first task of a flow, or requests its body. Returns false if it has set the
+/// flow aside instead. Requires: the limits of the queue and of the flow allow an attempt.
+bool DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time now) {
   const ScheduleKey front = flow.window.front();
   Task task;
   switch (state.ledger.FindTask(queue.incarnation(), front.sequence, &task)) {
     case Lookup::kCold:
       PrefetchTasks(state, queue, flow, now);
-      return;
+      return true;
     case Lookup::kAbsent:
       CheckFailed(__FILE__, __LINE__, "window", "a scheduled task is not in the ledger");
     case Lookup::kFound:
@@ -43,12 +45,13 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time no
   SLUICE_CHECK(KeyOf(task) == front, "schedule and progress disagree");
   if (task.progress.schedule_time > now) {
     flow.oldest_due = {task.progress.schedule_time, front.sequence};
-    return;
+    NoteBlock(flow, task);
+    return true;
   }
 
   if (queue.IsExpired(*task.body, state.sure_now())) {
     MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExpired, now);
-    return;
+    return true;
   }
   // Possible when a crash lost the outcome of the last attempt, and after the limits were lowered.
   // The time since that attempt does not count: only a failure after max_retry_duration is final.
@@ -57,22 +60,28 @@ void DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time no
                           std::min(state.sure_now(task.progress),
                                    last->response_time.value_or(last->dispatch_time)))) {
     MoveToDeadLetters(state, queue, task, task.progress, TaskEnd::kExhausted, now);
-    return;
+    return true;
   }
+  std::optional<Admission> admission = Admit(state, queue, flow, task);
+  if (!admission) return false;
   const bool has_token = queue.bucket.TryTake(now);
   SLUICE_CHECK(has_token, "dispatch before the token is due");
   if (queue.takes_turns()) UseTurn(queue, flow, now);
-  BeginAttempt(state, queue, task, /*is_forced=*/false, now);
+  BeginAttempt(state, queue, task, std::move(admission), now);
+  return true;
 }
 
 /// Requires: NextDispatch is not after `now`.
 void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
-  if (!queue.takes_turns()) return DispatchFront(state, queue, queue.flows.only(), now);
+  if (!queue.takes_turns()) {
+    DispatchFront(state, queue, queue.flows.only(), now);
+    return;
+  }
   Flow* const flow = FindNextTurn(state, queue).flow;
   if (flow == nullptr) return PrefetchFlows(state, queue, now);
   // A turn that is too early is only rescheduled.
   if (NextSendTime(queue, *flow, now) <= now) {
-    if (!flow->window.empty()) DispatchFront(state, queue, *flow, now);
+    if (!flow->window.empty() && !DispatchFront(state, queue, *flow, now)) return;
     queue.flows.PrefetchSchedule(state, *flow);
   }
   UpdateFlow(state, queue, *flow);
@@ -80,7 +89,7 @@ void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
 
 void DispatchReadyQueues(MachineState& state, Time now) {
   for (int n = 0; n < kDispatchesPerAdvance; ++n) {
-    if (!state.scheduler.has_ready() || !state.attempts.HasCapacity()) return;
+    if (!state.scheduler.has_ready() || !state.attempts.capacity().has_room()) return;
     const QueueChange change(state, *state.catalogue.Find(state.scheduler.TakeReady()));
     QueueRuntime& queue = *change;
     queue.scheduler_entry.is_waiting = false;
@@ -99,19 +108,11 @@ void DispatchReadyQueues(MachineState& state, Time now) {
 
 }  // namespace
 
-bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
-  const OpenAttempts& all = state.attempts;
-  if (!all.HasCapacityFor(queue.attempts.open(), queue.open_bytes)) return false;
-  if (!all.is_reserve_reached() || queue.attempts.may_use_reserve()) return true;
-  // Keys that respond are not held back by the hanging keys of their queue. They get only half of
-  // the reserve, because each key may take one slot, and many of them would use it up.
-  return queue.takes_turns() && !all.is_reserve_half_used();
-}
-
-void UnblockQueues(MachineState& state) {
+void UnblockQueues(MachineState& state, bool allowed_probes) {
   state.scheduler.Unblock(
       [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
-  if (state.queues_with_held_flows.empty() || state.attempts.is_reserve_reached()) return;
+  const Capacity& server = state.attempts.capacity();
+  if (server.is_reserve_reached() && (allowed_probes || !server.AllowsProbe())) return;
   for (const Incarnation id : std::exchange(state.queues_with_held_flows, {})) {
     if (const QueueRuntime* queue = state.catalogue.Find(id)) Reconsider(state, *queue);
   }
@@ -144,7 +145,7 @@ void Advance(MachineState& state, Time now) {
 }
 
 Time NextDeadline(const MachineState& state) {
-  if (state.scheduler.has_ready() && state.attempts.HasCapacity()) return state.now;
+  if (state.scheduler.has_ready() && state.attempts.capacity().has_room()) return state.now;
   const Time next_end =
       std::min({state.tombstones.due(), state.catalogue.NextRelease(), NextOperationExpiry(state)});
   const Time next = std::min(

@@ -14,11 +14,9 @@
 
 namespace sluice::core {
 
-/// Whether the server has capacity for another attempt of this queue.
-[[nodiscard]] bool HasCapacity(const MachineState& state, const QueueRuntime& queue);
 /// Makes queues ready again that were blocked by the server's capacity. To be called after the end
-/// of each attempt.
-void UnblockQueues(MachineState& state);
+/// of each attempt. `allowed_probes`: the server did so before that end.
+void UnblockQueues(MachineState& state, bool allowed_probes);
 
 /// See TaskMachine::EvictFlows.
 void EvictFlows(MachineState& state);

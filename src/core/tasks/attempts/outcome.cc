@@ -8,6 +8,7 @@
 #include "core/tasks/attempts/dispatch.h"
 #include "core/tasks/attempts/retry.h"
 #include "core/tasks/attempts/throttle.h"
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/dead_letters.h"
@@ -180,7 +181,16 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   ScheduleRetry(state, queue, in_flight.task, progress);
 }
 
-/// Adapts the throttle of the flow or of the queue to the outcome.
+/// Raises the rate of a throttled key or queue. The keys of a destination get the full increase in
+/// turn, because together they would overload it again at once.
+void RaiseRate(Throttle& throttle, Destination* destination, Time now) {
+  const bool is_full =
+      destination == nullptr || destination->key_raised_at + kHalvingInterval <= now;
+  if (throttle.Succeeded(now, is_full) && is_full && destination != nullptr)
+    destination->key_raised_at = now;
+}
+
+/// Adapts the throttles of the destination, and of the flow or the queue, to the outcome.
 void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAttempt& attempt,
                     const AttemptOutcome& outcome, bool is_app_engine, Time now) {
   if (!state.limits.throttles) return;
@@ -189,6 +199,17 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAt
   const bool is_success = IsSuccess(outcome);
   const bool is_overloaded = IsOverloaded(outcome, is_app_engine);
   const Duration retry_after = RetryAfterOf(outcome, is_app_engine);
+  const bool is_bad_task = !is_success && attempt.flow->attempts.has_few_failures();
+  if (is_bad_task && attempt.request.is_retry && retry_after == absl::ZeroDuration()) return;
+
+  Destination* const destination = is_by_key ? attempt.admission.destination.get() : nullptr;
+  // A status such as 404 concerns one customer, and shows that the host works.
+  const bool is_fault_of_host =
+      outcome.kind != AttemptOutcome::Kind::kResponse || outcome.http_status >= 500;
+  if (destination != nullptr && (is_overloaded || (is_fault_of_host && !is_app_engine))) {
+    destination->throttle.Failed(attempt.flow->record.key, is_overloaded,
+                                 queue.queue.config.rate.max_dispatches_per_second, now);
+  }
   if (is_by_key && is_success && attempt.is_forced) {
     throttle = {};
   } else if (throttle.ConfirmsOverload(is_overloaded, now) || retry_after > absl::ZeroDuration() ||
@@ -197,11 +218,26 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAt
                                   : queue.queue.config.rate.max_dispatches_per_second,
                         retry_after, now);
   } else if (is_success && throttle.is_slow()) {
-    throttle.Succeeded(now);
+    RaiseRate(throttle, destination, now);
   } else {
     return;
   }
   if (!is_by_key) queue.ApplyRate(now);
+}
+
+void CountEnd(QueueRuntime& queue, const OpenAttempt& attempt, RequestEnd end, Time now) {
+  queue.capacity.Release(attempt.admission.claim, attempt.request.bytes);
+  queue.attempts.Ended(attempt.request, end, now);
+  attempt.flow->attempts.Ended(attempt.request, end, now);
+  const std::shared_ptr<Destination>& destination = attempt.admission.destination;
+  if (destination == nullptr) return;
+  if (attempt.admission.is_probe_of_key) {
+    destination->probes.Ended(attempt.request, end, now);
+  } else {
+    destination->probes.Observed(attempt.request, end, now);
+  }
+  if (end == RequestEnd::kSuccess) destination->throttle = {};
+  WakeDestination(queue, destination, now);
 }
 
 }  // namespace
@@ -234,16 +270,16 @@ AttemptStatus StatusOf(const AttemptOutcome& outcome) {
 }
 
 void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now) {
+  const bool allowed_probes = state.attempts.capacity().AllowsProbe();
   const std::optional<OpenAttempt> finished = state.attempts.Close(id);
   if (!finished.has_value()) return;
   const QueueRuntime* found = state.catalogue.Find(finished->queue);
-  if (found == nullptr) return UnblockQueues(state);
+  if (found == nullptr) return UnblockQueues(state, allowed_probes);
   const QueueChange queue(state, *found);
   const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
-  queue->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
-  finished->flow->attempts.Ended(finished->attempt.dispatch_time, has_response, now);
-  queue->open_bytes -= finished->bytes;
-  UnblockQueues(state);
+  const RequestEnd failure = has_response ? RequestEnd::kFailure : RequestEnd::kNoResponse;
+  CountEnd(*queue, *finished, IsSuccess(outcome) ? RequestEnd::kSuccess : failure, now);
+  UnblockQueues(state, allowed_probes);
   if (has_response) queue->executed.Add(now);
 
   // Otherwise the task ended while the attempt was open.
@@ -265,6 +301,8 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
     }
   }
   if (queue->takes_turns()) UpdateFlow(state, *queue, *finished->flow);
+  if (finished->admission.destination && IsSuccess(outcome))
+    RecallDeferredFlows(state, *queue, *finished->admission.destination);
 }
 
 }  // namespace sluice::core

@@ -42,8 +42,8 @@ void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, T
   const bool is_second_try = queue.loaded_front == flow.window.front().sequence;
   const std::size_t rows_max = is_second_try ? 1 : PrefetchRows(state);
   std::vector<const Flow*> flows = {&flow};
-  for (const auto* turns : {&queue.turns.ready, &queue.turns.held}) {
-    for (const auto& [turn, other] : *turns) {
+  for (const QueueTurns::LaneTurns& lane : queue.turns.lanes) {
+    for (const auto& [turn, other] : lane.line) {
       if (flows.size() == rows_max || turn.time > now + kPrefetchAhead) break;
       if (other != &flow) flows.push_back(other);
     }

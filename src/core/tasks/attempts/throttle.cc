@@ -9,6 +9,8 @@ constexpr std::int32_t kTooManyRequests = 429;
 constexpr std::int32_t kServiceUnavailable = 503;
 constexpr double kShareOfHalving = 0.5;
 constexpr double kShareOfSuccess = 0.05;
+// A target with little traffic has too few successes to regain its rate step by step.
+constexpr Duration kRecoverySpan = absl::Seconds(45);
 constexpr double kOverloadShareMax = 0.2;
 // With fewer recent attempts, chance would often take an overload share of 5 % above the maximum.
 constexpr double kAttemptsBeforeDecay = 60;
@@ -60,15 +62,19 @@ void Throttle::Overloaded(double configured, Duration retry_after, Time now) {
   }
   if (halved_at_ + kHalvingInterval > now) return;
   halved_at_ = now;
+  recovered_at_ = absl::InfiniteFuture();
   const double rate =
       std::max(RateFor(configured) * kShareOfHalving, std::min(configured, kThrottledRateMin));
   share_ = std::min(1.0, rate / configured);
 }
 
-void Throttle::Succeeded(Time now) {
-  if (std::max(raised_at_, halved_at_) + kHalvingInterval > now) return;
+bool Throttle::Succeeded(Time now, bool is_full) {
+  if (std::max(raised_at_, halved_at_) + kHalvingInterval > now) return false;
   raised_at_ = now;
-  share_ = std::min(1.0, share_ + kShareOfSuccess);
+  recovered_at_ = std::min(recovered_at_, now);
+  const double increase = is_full ? kShareOfSuccess : std::min(share_, kShareOfSuccess);
+  share_ = recovered_at_ + kRecoverySpan <= now ? 1 : std::min(1.0, share_ + increase);
+  return true;
 }
 
 }  // namespace sluice::core

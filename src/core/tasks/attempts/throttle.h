@@ -63,13 +63,15 @@ class Throttle {
   /// attempts failed.
   bool CompletesBadSample(bool is_success, Time now);
   void Overloaded(double configured, Duration retry_after, Time now);
-  void Succeeded(Time now);
+  /// Returns whether it has raised the rate. Unless `is_full`, it at most doubles the rate.
+  bool Succeeded(Time now, bool is_full = true);
   /// Ends the pause of a Retry-After. True if there was one.
   bool Release(Time now) { return std::exchange(paused_until_, absl::InfinitePast()) > now; }
 
  private:
   double share_ = 1;  // of the configured rate
   Time halved_at_ = absl::InfinitePast();
+  Time recovered_at_ = absl::InfiniteFuture();  // the first increase since the last halving
   Time raised_at_ = absl::InfinitePast();
   Time paused_until_ = absl::InfinitePast();
   Time sample_began_ = absl::InfinitePast();

@@ -119,7 +119,9 @@ StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& nam
   std::vector<Status> outcomes;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     outcomes.push_back(plans[i].status());
-    if (plans[i].ok()) AddPlanned(state, *queue, *std::move(plans[i]), tasks[i].task.request, now);
+    if (!plans[i].ok()) continue;
+    plans[i]->key.is_repeat = true;
+    AddPlanned(state, *queue, *std::move(plans[i]), tasks[i].task.request, now);
   }
   return outcomes;
 }

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/tasks/attempts/dispatch.h"
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_status.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/lifecycle/lifecycle.h"
@@ -41,7 +41,8 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
                                                ? std::optional(flow.NextTaskTime())
                                                : std::nullopt});
     }
-  } else if (flow.turn && flow.turn->time <= now && queue.counters.flow_count > 0) {
+  } else if (flow.aside == Aside::kNo && flow.turn && flow.turn->time <= now &&
+             queue.counters.flow_count > 0) {
     waits->push_back({Reason::kTurn, std::nullopt});
   }
   // A queue whose keys take turns sends nothing while it reads whose turn is next.

@@ -129,8 +129,8 @@ StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
         "task {} cannot be run: {} attempts are in flight, which is the limit for RunTask",
         name.ToString(), attempts_max);
   }
-  Task started =
-      BeginAttempt(state, *QueueChange(state, *found.queue), found.task, /*is_forced=*/true, now);
+  Task started = BeginAttempt(state, *QueueChange(state, *found.queue), found.task,
+                              /*admission=*/std::nullopt, now);
   started.queue_targets = found.queue->queue.config.targets;
   return started;
 }

@@ -4,20 +4,42 @@
 // A flow in memory, and the turns of a queue's flows. These are plain records, which queue_flows.h
 // and flow_turns.h keep consistent with the ledger.
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "core/responsiveness.h"
 #include "core/tasks/attempts/throttle.h"
+#include "core/tasks/flows/destination.h"
 #include "core/tasks/flows/flow_record.h"
 #include "core/tasks/state/window.h"
+#include "core/tasks/types.h"
 
 namespace sluice::core {
+
+/// Flows take turns with the others of their lane, and the lanes share the rate of the queue.
+enum class Lane : std::uint8_t {
+  kPrompt,   // responding, and keeping up with its tasks
+  kUntried,  // about to probe, or after a single failure; includes the flows on disk
+  kBacklog,  // responding, with tasks that are late or many unanswered requests
+  kHeld,     // without a claim on the reserve until one of its attempts ends
+  kFailing,
+};
+inline constexpr std::size_t kLaneCount = 5;
+
+/// Why a flow with a due task waits for its destination, or has a later turn.
+enum class Aside : std::uint8_t { kNo, kThrottled, kNoSlot, kBehind };
+
+/// The least delay of a flow that cannot wait for its destination in memory.
+inline constexpr Duration kDeferral = absl::Seconds(30);
 
 struct Flow {
   Flow(Incarnation of_queue, Window empty_window)
@@ -36,9 +58,16 @@ struct Flow {
   /// task, once a turn has found that it is not due.
   std::optional<ScheduleKey> oldest_due;
 
-  /// The flow's place in QueueTurns::ready or `held`. Unset while it waits for an attempt to end.
+  /// Set while that task has failed, and blocks the others.
+  std::unique_ptr<const KeyBlock> block;
+
+  /// The flow's place in `line`, which is that of a lane or of a destination. Unset while it waits
+  /// for an attempt to end.
   std::optional<ScheduleKey> turn;
-  bool is_held = false;
+  Line* line = nullptr;
+  Aside aside = Aside::kNo;
+  bool is_released =
+      false;  // it has waited for its destination, and goes before those that still do
 
   std::list<Flow>::iterator position;  // in the cache
   std::size_t cached_bytes = 0;        // zero while the flow is pinned
@@ -61,9 +90,19 @@ struct TurnReview {
 struct QueueTurns {
   explicit QueueTurns(TurnWindow empty_window) : stored(std::move(empty_window)) {}
 
-  // The turns of the flows in memory. Those in `held` may not use the reserve of slots.
-  absl::btree_map<ScheduleKey, Flow*> ready;
-  absl::btree_map<ScheduleKey, Flow*> held;
+  struct LaneTurns {
+    Line line;
+    std::uint64_t next_start = 0;  // the virtual time of its next attempt
+  };
+  std::array<LaneTurns, kLaneCount> lanes;
+  std::uint64_t virtual_time = 0;
+  Time untried_paused_until = absl::InfinitePast();
+  /// When each destination with waiting flows lets one of them try again.
+  absl::btree_map<ScheduleKey, std::shared_ptr<Destination>> releases;
+  std::uint64_t last_release = 0;
+  Time deferred_recalled_at = absl::InfinitePast();
+  Time last_deferred = absl::InfinitePast();
+
   /// The next turns of the flows that are not in memory.
   TurnWindow stored;
   bool is_loading_records = false;
@@ -72,14 +111,41 @@ struct QueueTurns {
   bool is_review_load_open = false;
   std::uint64_t backoff_generation = 0;
 
+  Line& line(Lane lane) { return lanes[static_cast<std::size_t>(lane)].line; }
+  [[nodiscard]] const Line& line(Lane lane) const {
+    return lanes[static_cast<std::size_t>(lane)].line;
+  }
+  /// Nothing for a flow that has no turn, or waits for its destination.
+  [[nodiscard]] std::optional<Lane> LaneOf(const Flow& flow) const {
+    for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
+      if (flow.line == &lanes[lane].line) return static_cast<Lane>(lane);
+    }
+    return std::nullopt;
+  }
+  [[nodiscard]] Time NextRelease() const {
+    return releases.empty() ? absl::InfiniteFuture() : releases.begin()->first.time;
+  }
+
   /// Replaces the turn that a flow has in memory.
-  void Set(Flow& flow, std::optional<ScheduleKey> turn) {
-    const bool is_held = !flow.attempts.may_use_reserve();
-    if (turn == flow.turn && is_held == flow.is_held) return;
-    if (flow.turn) (flow.is_held ? held : ready).erase(*flow.turn);
+  static void Set(Flow& flow, std::optional<ScheduleKey> turn, Line& line) {
+    flow.aside = Aside::kNo;
+    if (turn == flow.turn && &line == flow.line) return;
+    if (flow.turn) flow.line->erase(*flow.turn);
     flow.turn = turn;
-    flow.is_held = is_held;
-    if (turn) (is_held ? held : ready).emplace(*turn, &flow);
+    flow.line = turn ? &line : nullptr;
+    if (turn) line.emplace(*turn, &flow);
+  }
+  void Remove(Flow& flow) { Set(flow, std::nullopt, line(Lane::kUntried)); }
+
+  /// Postpones the turn of a flow. Deferred flows return at the rate of their queue, which bounds
+  /// the cost of looking at them again. They keep their tickets, so that this writes nothing.
+  void Defer(Flow& flow, Time earliest, const RateLimits& rate, Time now) {
+    const Aside aside = flow.aside;
+    last_deferred =
+        FloorToMicros(std::clamp(last_deferred + absl::Seconds(1 / rate.max_dispatches_per_second),
+                                 earliest, now + kRetryAfterMax));
+    Set(flow, ScheduleKey{last_deferred, flow.turn->sequence}, line(Lane::kUntried));
+    flow.aside = aside;
   }
 };
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/cold_read.h"
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
 
 namespace sluice::core {
@@ -61,7 +62,7 @@ void WarnOfIgnoredHeaders(MachineState& state, QueueRuntime& queue, const HttpRe
 }
 
 void WarnOfRemovedOptions(MachineState& state, const Queue& before, const Queue& after) {
-  for (const std::string_view name : {kFlowControlHeader, kQueueOptionsHeader}) {
+  for (const std::string_view name : kQueueSettingHeaders) {
     const Header* const removed = FindHeader(before.config.targets.http().headers, name);
     if (removed == nullptr || FindHeader(after.config.targets.http().headers, name) != nullptr)
       continue;
@@ -77,8 +78,27 @@ StatusOr<TaskKey> WithFlowLoaded(MachineState& state, QueueRuntime& queue, TaskK
   return ColdRead();
 }
 
-StatusOr<TaskKey> PlanWithoutKey(MachineState& state, QueueRuntime& queue) {
-  return WithFlowLoaded(state, queue, {.key = queue.flows.DefaultKey()});
+/// Invalid headers are ordinary ones, and the task then has the key of its destination.
+TaskKey LenientKey(const MachineState& state, const QueueRuntime& queue,
+                   const HttpRequest& request) {
+  const QueueTargets& targets = queue.queue.config.targets;
+  StatusOr<TaskKey> parsed = KeyOfRequest(request, targets);
+  TaskKey key = parsed.ok() ? *std::move(parsed) : TaskKey{DestinationKey(request, targets), {}};
+  const bool has_limits = queue.applies_key_limits() && key.limits != KeyLimits{};
+  key.is_ignored = !has_limits && !WhyKeysAreIgnored(state, queue).empty();
+  return key;
+}
+
+/// A receiver that is alone now must leave a reserve if the queue has ever had another.
+bool NeedsTurns(const QueueRuntime& queue, const TaskKey& key, const HttpRequest& request) {
+  const std::string& previous = queue.flows.only().record.key;
+  return HasKeyHeader(request.headers) || (!previous.empty() && previous != key.key);
+}
+
+void BeginTurns(MachineState& state, QueueRuntime& queue) {
+  Queue changed = queue.queue;
+  changed.takes_turns = true;
+  ReplaceSettings(state, queue, std::move(changed));
 }
 
 }  // namespace
@@ -131,6 +151,7 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   WarnOfRemovedOptions(state, queue.queue, changed);
   queue.queue = std::move(changed);
   queue.options = ActiveOptions(state, queue.queue);
+  queue.capacity.SetSlots(queue.queue.config.rate.max_concurrent_dispatches);
   state.ledger.PutQueue(queue.queue);
 
   if (is_redirected) queue.throttle = {};
@@ -145,10 +166,15 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   } else {
     UpdateAllFlows(state, queue);
   }
+  // The queue's share of the server depends on whether it uses flow control.
+  state.scheduler.Unblock([&](Incarnation blocked) {
+    return blocked == queue.incarnation() && HasCapacity(state, queue);
+  });
 }
 
 StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRequest& request) {
-  if (!WhyKeysAreIgnored(state, queue).empty()) return PlanWithoutKey(state, queue);
+  if (!WhyKeysAreIgnored(state, queue).empty())
+    return WithFlowLoaded(state, queue, LenientKey(state, queue, request));
   SLUICE_ASSIGN_OR_RETURN(TaskKey key, KeyOfRequest(request, queue.queue.config.targets));
   if (queue.options.is_ordered && key.limits.concurrency > 1) {
     return InvalidArgument(
@@ -160,31 +186,29 @@ StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRe
 
 StatusOr<TaskKey> PlanRedriveKey(MachineState& state, QueueRuntime& queue,
                                  const HttpRequest& request) {
-  if (!WhyKeysAreIgnored(state, queue).empty()) return PlanWithoutKey(state, queue);
-  const QueueTargets& targets = queue.queue.config.targets;
-  return WithFlowLoaded(
-      state, queue,
-      KeyOfRequest(request, targets).value_or(TaskKey{DestinationKey(request, targets), {}}));
+  TaskKey key = LenientKey(state, queue, request);
+  key.is_repeat = true;
+  return WithFlowLoaded(state, queue, std::move(key));
 }
 
 Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, TaskBody* task) {
-  const bool has_key = !key.key.empty();
+  const bool has_key = !key.is_ignored;
   WarnOfIgnoredHeaders(state, queue, task->request, has_key);
   if (has_key && HasKeyHeader(task->request.headers)) ReportExtension(state);
 
-  Flow* flow = queue.flows.Claim(key.key, task->request, state.now);
-  if (!queue.takes_turns() && (flow == nullptr || key.limits != KeyLimits{})) {
-    Queue changed = queue.queue;
-    changed.takes_turns = true;
-    ReplaceSettings(state, queue, std::move(changed));
-  }
+  if (has_key && !queue.takes_turns() && NeedsTurns(queue, key, task->request))
+    BeginTurns(state, queue);
+  Flow* flow = queue.flows.Claim(state, key);
+  if (flow == nullptr && !queue.takes_turns()) BeginTurns(state, queue);
   if (flow == nullptr) flow = &queue.flows.Add(state, key.key);
 
   FlowRecord& record = flow->record;
-  const bool is_ordered =
-      queue.flows.TaskCount(*flow) == 0 ? queue.options.is_ordered : record.is_ordered;
-  if (record.limits != key.limits || record.is_ordered != is_ordered) flow->is_changed = true;
-  record.limits = key.limits;
+  const bool is_empty = queue.flows.TaskCount(*flow) == 0;
+  const bool is_ordered = is_empty ? queue.options.is_ordered : record.is_ordered;
+  KeyLimits limits = key.is_repeat && !is_empty ? record.limits : key.limits;
+  if (record.key.empty() || !queue.takes_turns()) limits = {};
+  if (record.limits != limits || record.is_ordered != is_ordered) flow->is_changed = true;
+  record.limits = limits;
   record.is_ordered = is_ordered;
   task->flow_key = queue.flows.FlowKey(*flow);
   task->is_ordered = is_ordered;

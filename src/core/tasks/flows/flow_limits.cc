@@ -8,7 +8,7 @@ namespace {
 
 /// The limits that the flow's task or its queue sets explicitly.
 KeyLimits ExplicitLimits(const QueueRuntime& queue, const Flow& flow) {
-  if (!queue.uses_flow_control()) return {};
+  if (!queue.applies_key_limits()) return {};
   KeyLimits limits = flow.record.limits;
   const KeyLimits& defaults = queue.options.key_limits;
   if (limits.rate == 0) limits.rate = defaults.rate;

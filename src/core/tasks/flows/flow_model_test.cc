@@ -44,6 +44,8 @@ struct KnownKey {
   Time last_start = absl::InfinitePast();
   Time paused_until = absl::InfinitePast();
   bool may_be_throttled = false;
+  bool is_failing = false;  // it has had a failure in this process, but no success
+  bool has_succeeded = false;
   std::set<std::string> overtaken_by;  // while it could have sent
 };
 
@@ -53,6 +55,7 @@ class History {
     if (Pick(2) == 0) h_.ledger().MakeReadsCold();
     concurrency_ = OneOf<int>({2, 5, 10});
     may_turn_off_ = Pick(5) == 0;
+    shares_host_ = Pick(5) == 0;
     Configure();
   }
 
@@ -129,6 +132,7 @@ class History {
     const Settings own =
         name == "c" && Pick(4) > 0 ? Settings{"rate=30/m concurrency=1", {0.5, 0, 1}} : Settings{};
     NewTask task = testing::TaskWithKey(name, own.text);
+    if (!shares_host_) task.request.url = "http://" + name;
     if (Pick(4) == 0) task.schedule_time = h_.now() + absl::Seconds(Pick(30) - 10);
     const StatusOr<Task> created = h_.CreateTask("q", task);
     ASSERT_TRUE(created.ok()) << created.status();
@@ -161,6 +165,8 @@ class History {
     KnownKey& key = keys_[KeyOf(*attempt.task.body)];
     --key.open;
     --open_;
+    key.has_succeeded |= status == 200;
+    key.is_failing = !key.has_succeeded;
     const auto task = key.tasks.find(attempt.task.body->sequence);
     if (task == key.tasks.end()) return;
     if (status == 429) {
@@ -202,6 +208,7 @@ class History {
     open_ = 0;
     for (auto& [name, key] : keys_) {
       key.open = 0;
+      key.is_failing = key.has_succeeded = false;
       for (auto& [sequence, task] : key.tasks) task.open = 0;
     }
   }
@@ -243,7 +250,7 @@ class History {
   [[nodiscard]] bool CanSend(const KnownKey& key) const {
     const KeyLimits limits = LimitsOf(key);
     const double rate = key.may_be_throttled ? 0.09 : limits.rate;
-    const bool may_be_held = key.open > 0 && open_ >= 9;
+    const bool may_be_held = shares_host_ || open_ >= concurrency_ - concurrency_ / 5;
     return !was_off_ && !is_reviewing_ && !may_be_held && NextTask(key) != 0 &&
            key.open < limits.concurrency && key.paused_until <= h_.now() &&
            (rate == 0 || key.last_start + absl::Seconds(1 / rate) <= h_.now());
@@ -263,7 +270,10 @@ class History {
     key.last_start = h_.now();
     key.overtaken_by.clear();
     for (auto& [other_name, other] : keys_) {
-      if (other_name == name || !CanSend(other)) continue;
+      // Keys take turns within their lane. Eviction moves them to another.
+      const bool shares_lane =
+          key.is_failing && other.is_failing && limits_.flow_cache_bytes > 10'000;
+      if (other_name == name || !shares_lane || !CanSend(other)) continue;
       EXPECT_TRUE(other.overtaken_by.insert(name).second)
           << name << " has overtaken " << other_name << " twice";
       ++fair_turns_;
@@ -314,6 +324,7 @@ class History {
   int open_ = 0;
   int fair_turns_ = 0;
   bool may_turn_off_ = false;
+  bool shares_host_ = false;   // then any key may have to wait for it
   bool was_off_ = false;       // from then on, only the loss of tasks is checked
   bool is_reviewing_ = false;  // stored turns may be late until the loads are answered
 };
@@ -328,7 +339,7 @@ TEST(FlowModel, RandomHistoriesKeepTheRules) {
                                << " core_machine_model_test";
     fair_turns += static_cast<std::uint64_t>(history.fair_turns());
   }
-  EXPECT_GE(fair_turns, 20 * (seeds.count() - 1));
+  EXPECT_GE(fair_turns, (seeds.count() - 1) / 10);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
 
@@ -13,7 +14,7 @@ namespace {
 
 double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
   const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
-  if (throttle.paused_until() > now) return 0;
+  if (throttle.paused_until() > now || flow.aside == Aside::kThrottled) return 0;
   const double limit = LimitsOf(queue, flow).rate;
   if (queue.throttles_keys()) return throttle.RateFor(limit);
   return std::min(limit, throttle.RateFor(queue.queue.config.rate.max_dispatches_per_second));
@@ -24,7 +25,12 @@ bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow) {
 }
 
 bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& flow) {
-  return !flow.attempts.may_use_reserve() && HoldsUnresponsiveFlows(state, queue);
+  const std::optional<Lane> lane = queue.turns.LaneOf(flow);
+  return flow.aside == Aside::kNoSlot || (lane && !IsLaneOpen(CapacitiesOf(state, queue), *lane));
+}
+
+bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {
+  return flow.block && queue.flows.TaskCount(flow) > 1;
 }
 
 /// A lower bound of the schedule times in the flows that are not in memory.
@@ -45,6 +51,10 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
     waits->push_back(
         {flow.throttle.IsActive(now) ? Wait::Reason::kKeyThrottled : Wait::Reason::kKeyRate,
          permitted});
+  } else if (flow.aside == Aside::kThrottled) {
+    waits->push_back({Wait::Reason::kKeyThrottled, std::nullopt});
+  } else if (flow.aside == Aside::kBehind) {
+    waits->push_back({Wait::Reason::kBehind, std::nullopt});
   }
   if (IsAtConcurrencyLimit(queue, flow)) {
     waits->push_back(
@@ -64,6 +74,7 @@ KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, con
                    .limits = LimitsOf(queue, flow),
                    .effective_rate = CurrentRate(queue, flow, now),
                    .is_ordered = flow.record.is_ordered};
+  if (IsBlocked(queue, flow)) status.block = *flow.block;
   const bool has_waiting_task = queue.flows.WaitingTasks(flow) > 0;
   const Time task_time = flow.NextTaskTime();
   const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
@@ -75,7 +86,7 @@ KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, con
   } else if (throttle.paused_until() > now) {
     waits.push_back({Wait::Reason::kKeyThrottled, throttle.paused_until()});
   } else if (has_waiting_task && task_time > now) {
-    waits.push_back({Wait::Reason::kScheduled, task_time});
+    waits.push_back({status.block ? Wait::Reason::kKeyOrder : Wait::Reason::kScheduled, task_time});
   } else if (has_waiting_task) {
     AddFlowWaits(state, queue, flow, now, &waits);
     const bool is_queue_full =
@@ -117,17 +128,26 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     // An ordered flow and a window that is being loaded know only a lower bound.
     const bool is_exact = !flow.record.is_ordered && !flow.window.empty();
     next_task = std::min(next_task, is_exact ? task_time : std::max(task_time, now));
+    const bool is_blocked = IsBlocked(queue, flow);
+    if (is_blocked) {
+      keys.blocked_since = std::min(keys.blocked_since.value_or(now), flow.block->since);
+      limited.push_back(&flow);
+    }
     // A Retry-After also postpones the task that received it.
     if (task_time > now && flow.throttle.paused_until() <= now) return;
-    const bool lacks_slot = IsAtConcurrencyLimit(queue, flow) || IsHeld(state, queue, flow);
+    const bool is_held = IsHeld(state, queue, flow);
+    if (is_held) ++keys.held;
+    const bool lacks_slot = is_held || IsAtConcurrencyLimit(queue, flow);
     if (lacks_slot && flow.attempts.IsStalled(now)) ++keys.stalled;
-    if (flow.throttle.IsActive(now)) {
+    if (flow.throttle.IsActive(now) || flow.aside == Aside::kThrottled) {
       ++keys.throttled;
       throttled_rate += CurrentRate(queue, flow, now);
     } else {
       has_unthrottled_key = true;
     }
-    if (lacks_slot || NextPermittedTime(queue, flow, now) > now) limited.push_back(&flow);
+    const bool must_wait =
+        lacks_slot || flow.aside != Aside::kNo || NextPermittedTime(queue, flow, now) > now;
+    if (must_wait && !is_blocked) limited.push_back(&flow);
   };
   queue.flows.ForEach(add);
 
@@ -139,7 +159,7 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   const auto end =
       limited.begin() + static_cast<std::ptrdiff_t>(std::min(limited.size(), kLimitedKeysShown));
   std::ranges::partial_sort(limited, end, std::greater<>(), [&](const Flow* flow) {
-    return std::pair(flow->throttle.IsActive(now) || flow->attempts.IsStalled(now),
+    return std::pair(flow->block || flow->throttle.IsActive(now) || flow->attempts.IsStalled(now),
                      queue.flows.TaskCount(*flow));
   });
   for (auto flow = limited.begin(); flow != end; ++flow) {

@@ -2,7 +2,10 @@
 #include "core/tasks/flows/flow_turns.h"
 
 #include <algorithm>
+#include <array>
+#include <memory>
 
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
 
 namespace sluice::core {
@@ -11,6 +14,42 @@ namespace {
 // The longest delay of a turn by a Retry-After or by the lowest rate of a key.
 constexpr Duration kTurnDelayMax = absl::Minutes(61);
 static_assert(kTurnDelayMax > kRetryAfterMax);
+
+// What an attempt of each lane costs in virtual time. Lanes that all have due tasks share the rate
+// as 40 : 16 : 12 : 3 : 1, so that the prompt lane gets more than half.
+constexpr std::array<std::uint64_t, kLaneCount> kLaneCosts = {6, 15, 20, 80, 240};
+/// A flow has a backlog if its next task has been due for this long.
+constexpr Duration kBacklogDelay = absl::Seconds(2);
+
+Lane LaneFor(const QueueRuntime& queue, const Flow& flow, Time now) {
+  if (!queue.uses_flow_control()) return Lane::kPrompt;
+  const Responsiveness& attempts = flow.attempts;
+  if (attempts.IsFailing(now)) return Lane::kFailing;
+  if (!attempts.IsResponding(now))
+    return attempts.unanswered().slots > 0 ? Lane::kHeld : Lane::kUntried;
+  if (attempts.has_failed()) return Lane::kUntried;
+  const bool is_late = !flow.record.is_ordered && flow.NextTaskTime() + kBacklogDelay < now;
+  return is_late || !queue.capacity.HasFewUnanswered(attempts) ? Lane::kBacklog : Lane::kPrompt;
+}
+
+NextTurn FirstTurnOf(const QueueTurns& turns, Lane lane) {
+  const Line& line = turns.line(lane);
+  Flow* const flow = line.empty() ? nullptr : line.begin()->second;
+  Time earliest = absl::InfinitePast();
+  if (lane == Lane::kUntried) {
+    if (turns.is_loading_records) return {};
+    earliest = turns.untried_paused_until;
+    const TurnWindow& stored = turns.stored;
+    if (!stored.empty()) {
+      if (flow == nullptr || stored.front() < *flow->turn)
+        return {std::max(earliest, stored.front().time)};
+    } else if (stored.bound() && (flow == nullptr || *stored.bound() < *flow->turn)) {
+      return {};  // an earlier turn may be on disk
+    }
+  }
+  if (flow == nullptr || (flow->window.empty() && flow->window.is_loading())) return {};
+  return {std::max(earliest, flow->turn->time), flow};
+}
 
 void RequestReview(MachineState& state, QueueRuntime& queue) {
   QueueTurns& turns = queue.turns;
@@ -68,17 +107,24 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
     if (due <= now) return queue.flows.Erase(state, flow);
   }
   if (due == absl::InfiniteFuture() && !must_have_turn) {
-    queue.turns.Set(flow, std::nullopt);
+    queue.turns.Remove(flow);
   } else {
+    if (flow.aside != Aside::kNo && due <= now)
+      QueueTurns::Set(flow, ScheduleKey{absl::UnixEpoch(), flow.turn->sequence}, *flow.line);
     // A flow that can still send keeps its place. A task from the past does not get an earlier one.
     const bool keeps_turn = flow.turn && std::max(flow.turn->time, now) == std::max(due, now);
-    queue.turns.Set(flow, keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now)));
+    QueueTurns::Set(flow, keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now)),
+                    queue.turns.line(LaneFor(queue, flow, now)));
   }
   queue.flows.Save(state, flow);
 }
 
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now) {
-  queue.turns.Set(flow, std::nullopt);
+  QueueTurns& turns = queue.turns;
+  const auto lane = static_cast<std::size_t>(*turns.LaneOf(flow));
+  turns.virtual_time = std::max(turns.virtual_time, turns.lanes[lane].next_start);
+  turns.lanes[lane].next_start = turns.virtual_time + kLaneCosts[lane];
+  turns.Remove(flow);
   std::optional<TokenBucket> bucket = BucketOf(queue, flow, now);
   if (!bucket) return;
   const bool has_token = bucket->TryTake(now);
@@ -87,35 +133,51 @@ void UseTurn(QueueRuntime& queue, Flow& flow, Time now) {
   flow.is_changed = true;
 }
 
-bool HoldsUnresponsiveFlows(const MachineState& state, const QueueRuntime& queue) {
-  return state.attempts.is_reserve_reached() ||
-         (queue.uses_flow_control() &&
-          IsReserveReached(queue.attempts.open(),
-                           queue.queue.config.rate.max_concurrent_dispatches));
+void NoteBlock(Flow& flow, const Task& task) {
+  if (!task.body->is_ordered || !task.progress.first_dispatch_time || flow.block) return;
+  // RunTask may have sent a later task.
+  if (!flow.window.empty() && flow.window.front().sequence < task.body->sequence) return;
+  flow.block =
+      std::make_unique<KeyBlock>(KeyBlock{task.body->task_id, *task.progress.first_dispatch_time});
+}
+
+bool IsLaneOpen(const Capacities& capacities, Lane lane) {
+  if (lane == Lane::kHeld) return !capacities.is_reserve_reached();
+  return lane == Lane::kPrompt || lane == Lane::kBacklog || capacities.AllowProbe();
 }
 
 NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
+  if (queue.loading_front) return {};
   const QueueTurns& turns = queue.turns;
-  if (turns.is_loading_records || queue.loading_front) return {};
-  Flow* flow = turns.ready.empty() ? nullptr : turns.ready.begin()->second;
-  if (!turns.held.empty() && !HoldsUnresponsiveFlows(state, queue) &&
-      (flow == nullptr || turns.held.begin()->first < *flow->turn)) {
-    flow = turns.held.begin()->second;
+  const Capacities capacities = CapacitiesOf(state, queue);
+  NextTurn next;
+  std::pair<Time, std::uint64_t> best(absl::InfiniteFuture(), 0);
+  for (std::size_t index = 0; index < kLaneCount; ++index) {
+    const NextTurn first = FirstTurnOf(turns, static_cast<Lane>(index));
+    const std::pair rank(std::max(first.time, state.now),
+                         std::max(turns.lanes[index].next_start, turns.virtual_time));
+    if (rank < best && IsLaneOpen(capacities, static_cast<Lane>(index))) {
+      best = rank;
+      next = first;
+    }
   }
-  const TurnWindow& stored = turns.stored;
-  if (!stored.empty()) {
-    if (flow == nullptr || stored.front() < *flow->turn) return {stored.front().time};
-  } else if (stored.bound() && (flow == nullptr || *stored.bound() < *flow->turn)) {
-    return {};  // an earlier turn may be on disk
-  }
-  if (flow == nullptr || (flow->window.empty() && flow->window.is_loading())) return {};
-  return {flow->turn->time, flow};
+  return next;
 }
 
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue) {
   queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
   if (queue.counters.delayed_flow_count > 0)
     BeginReview(state, queue, state.now, state.now + kTurnDelayMax);
+}
+
+void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination) {
+  // This visits all flows, so a host that keeps failing again must not cause it each time.
+  QueueTurns& turns = queue.turns;
+  if (!destination.has_deferred || state.now < turns.deferred_recalled_at + kDeferral) return;
+  destination.has_deferred = false;
+  turns.deferred_recalled_at = state.now;
+  turns.last_deferred = absl::InfinitePast();
+  UpdateAllFlows(state, queue);
 }
 
 void ResetBackoffs(MachineState& state, QueueRuntime& queue) {
@@ -128,8 +190,15 @@ void ResetBackoffs(MachineState& state, QueueRuntime& queue) {
 void PurgeFlows(MachineState& state, QueueRuntime& queue) {
   queue.flows.TasksPurged();
   queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
-  if (queue.counters.flow_count > 0)
-    BeginReview(state, queue, absl::InfinitePast(), absl::InfiniteFuture());
+  if (queue.counters.flow_count == 0) return;
+  // New tasks must not wait until the review has erased all earlier turns.
+  queue.turns.stored.StartAt(Turn{{state.now, 0}});
+  BeginReview(state, queue, absl::InfinitePast(), absl::InfiniteFuture());
+}
+
+void ResumePurgeOfFlows(MachineState& state, QueueRuntime& queue) {
+  if (queue.queue.purge_time && queue.counters.flow_count > 0)
+    BeginReview(state, queue, absl::InfinitePast(), *queue.queue.purge_time);
 }
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,

@@ -3,7 +3,8 @@
 
 // The round robin of a queue's flows. A flow's turn is the latest of now, the time of its next
 // task, its next token and the end of its backoff, and it gets a new turn after each attempt.
-// Always taking the earliest turn therefore serves the flows that can send one after the other.
+// Always taking the earliest turn of a lane therefore serves its flows one after the other. The
+// lanes share the rate by start-time fair queueing, so one with little traffic does not wait.
 //
 // Threading: one thread.
 
@@ -23,8 +24,11 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 /// Takes the flow's token and gives up its turn, before an attempt starts.
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
 
-/// Whether flows that do not respond must wait, because only the reserve of slots is free.
-[[nodiscard]] bool HoldsUnresponsiveFlows(const MachineState& state, const QueueRuntime& queue);
+/// Records that the task blocks its ordered flow, if it has had an attempt.
+void NoteBlock(Flow& flow, const Task& task);
+
+/// Whether the flows of a lane can have a claim on what is free.
+[[nodiscard]] bool IsLaneOpen(const Capacities& capacities, Lane lane);
 
 struct NextTurn {
   Time time = absl::InfiniteFuture();  // infinite also while the queue waits for a load
@@ -37,11 +41,17 @@ struct NextTurn {
 /// those whose stored turn is delayed by their rate or backoff.
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
 
+/// Ends the deferral of flows after a success of their destination.
+void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination);
+
 /// Ends the backoff of every flow.
 void ResetBackoffs(MachineState& state, QueueRuntime& queue);
 
 /// Empties the queue and every flow after a purge, and erases their records in the background.
 void PurgeFlows(MachineState& state, QueueRuntime& queue);
+
+/// After a restart, which may have interrupted the erasure.
+void ResumePurgeOfFlows(MachineState& state, QueueRuntime& queue);
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,
                  std::span<const Turn> turns, bool is_complete);

@@ -6,13 +6,13 @@
 
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/stored_flow.h"
-#include "core/tasks/flows/task_key.h"
 #include "core/tasks/state/state.h"
 
 namespace sluice::core {
 namespace {
 
 constexpr std::size_t kFlowWindowRowsMax = 256;
+constexpr std::size_t kMixedKeysMax = 256;
 
 }  // namespace
 
@@ -23,7 +23,10 @@ void QueueFlows::Restore(const FlowRecord& record) {
   first_.record = record;
   first_.is_changed = true;  // an earlier release has not stored it
   if (TaskCount(first_) > 0) first_.window.StartAt({queue_.counters.schedule_floor, 0});
-  if (queue_.counters.flow_count > 0) queue_.turns.stored.StartAt(Turn{{absl::InfinitePast(), 0}});
+  if (queue_.counters.flow_count > 0) {
+    const Time purge_time = queue_.queue.purge_time.value_or(absl::InfinitePast());
+    queue_.turns.stored.StartAt(Turn{{purge_time, 0}});  // a review finds the earlier turns
+  }
 }
 
 Flow& QueueFlows::Cache(MachineState& state, FlowRecord record) {
@@ -40,7 +43,7 @@ bool QueueFlows::Load(MachineState& state, std::string_view flow_key) {
   Flow& flow = Cache(state, std::move(record));
   flow.is_stored = true;
   queue_.turns.stored.Erase(Turn{flow.record.turn});
-  queue_.turns.Set(flow, flow.record.turn);
+  QueueTurns::Set(flow, flow.record.turn, queue_.turns.line(Lane::kUntried));
   return true;
 }
 
@@ -60,11 +63,6 @@ const Flow& QueueFlows::Of(const TaskBody& task) const {
   return task.flow_key.empty() ? first_ : *cached_.at(task.flow_key);
 }
 
-std::string QueueFlows::DefaultKey() const {
-  // While the first flow is still ordered, one of its tasks could block the whole queue.
-  return first_.record.is_ordered && TaskCount(first_) > 0 ? "(no key)" : "";
-}
-
 /// Whether the first flow can take another key without any effect on its present one.
 bool QueueFlows::IsFirstFree(Time now) const {
   if (queue_.counters.task_count > 0 || queue_.counters.flow_count > 0) return false;
@@ -78,6 +76,7 @@ void QueueFlows::ReuseFirst(std::string key, Time now) {
   first_.record = {.key = std::move(key)};
   first_.is_changed = true;
   first_.throttle = {};
+  if (first_.attempts.open() == 0) first_.attempts = {};
   if (queue_.allows_flow_control() && !queue_.takes_turns()) {
     queue_.throttle = {};  // it has served as the throttle of the previous key
     queue_.ApplyRate(now);
@@ -88,12 +87,49 @@ bool QueueFlows::LoadForNewTask(MachineState& state, std::string_view key) {
   return key == first_.record.key || Load(state, key);
 }
 
-Flow* QueueFlows::Claim(std::string_view key, const HttpRequest& request, Time now) {
-  if (!key.empty() && key == first_.record.key) return &first_;
-  if (!IsFirstFree(now)) return Find(key);
-  ReuseFirst(key.empty() ? DestinationKey(request, queue_.queue.config.targets) : std::string(key),
-             now);
+Flow* QueueFlows::Claim(MachineState& state, const TaskKey& key) {
+  const Time now = state.now;
+  if (TaskCount(first_) == 0) first_ignores_key_ = key.is_ignored;
+  if (key.key == first_.record.key) {
+    const bool begins_order = first_ignores_key_ && queue_.options.is_ordered;
+    if (!begins_order || Find(key.key) != nullptr) return &first_;
+    MixIntoFirst(key.key);  // the new task must not be as unordered as the earlier ones
+    Save(state, first_);
+  }
+  Flow* const own = Find(key.key);
+  if (IsFirstFree(now)) {
+    // Both keys would lose their record of successes.
+    const bool is_known = own != nullptr || first_.attempts.HasRecentSuccess(now);
+    if (is_known && queue_.uses_flow_control()) return own;
+    ReuseFirst(key.key, now);
+    return &first_;
+  }
+  if (!key.is_ignored || (own != nullptr && TaskCount(*own) > 0)) return own;
+  // The order and the limits of the first key must not apply to others, nor be lifted by them.
+  const bool has_limits = queue_.applies_key_limits() && first_.record.limits != KeyLimits{};
+  if ((first_.record.is_ordered || has_limits) && TaskCount(first_) > 0) return own;
+  MixIntoFirst(key.key);
   return &first_;
+}
+
+void QueueFlows::MixIntoFirst(const std::string& key) {
+  if (TaskCount(first_) == 0) mixed_keys_.emplace();
+  if (!first_.record.key.empty()) {
+    if (TaskCount(first_) > 0) mixed_keys_ = {first_.record.key};
+    first_.record.key.clear();
+    first_.is_changed = true;
+  }
+  if (mixed_keys_ && mixed_keys_->insert(key).second && mixed_keys_->size() > kMixedKeysMax)
+    mixed_keys_.reset();
+}
+
+bool QueueFlows::MayOvertakeOwnKey(const Flow& flow, Time schedule_time, Time now) const {
+  if (IsFirst(flow) || !first_.record.key.empty() || TaskCount(first_) == 0) return false;
+  if (mixed_keys_ && !mixed_keys_->contains(flow.record.key)) return false;
+  // Isolation comes first: an operator may have turned keys on to escape from a bad receiver.
+  if (first_.throttle.IsActive(now) || first_.attempts.IsStalled(now)) return false;
+  if (flow.record.is_ordered && !first_.in_flight_entries.empty()) return true;
+  return WaitingTasks(first_) > 0 && first_.NextTaskTime() <= schedule_time;
 }
 
 Flow& QueueFlows::Add(MachineState& state, std::string_view key) {
@@ -131,6 +167,7 @@ void QueueFlows::TasksPurged() {
   ForEach([this](Flow& flow) {
     flow.window.Reset();
     flow.in_flight_entries.clear();
+    flow.block.reset();
     flow.record.task_count = 0;
     if (!IsFirst(flow)) flow.record.purged_through = queue_.queue.purged_through;
   });
@@ -150,14 +187,17 @@ void QueueFlows::Save(MachineState& state, Flow& flow) {
 }
 
 void QueueFlows::Erase(MachineState& state, Flow& flow) {
-  queue_.turns.Set(flow, std::nullopt);
+  queue_.turns.Remove(flow);
   state.flow_cache.Touch(flow);
   EraseStoredFlow(state, queue_, flow);
 }
 
 void QueueFlows::Evict(MachineState& state, Flow& flow) {
+  // With its turn in the past, a flow that waits for its destination would be loaded again at once.
+  if (flow.turn && !queue_.turns.LaneOf(flow))
+    queue_.turns.Defer(flow, state.now + kDeferral, queue_.queue.config.rate, state.now);
   if (flow.is_stored) StoreForEviction(state, queue_, flow);
-  queue_.turns.Set(flow, std::nullopt);
+  queue_.turns.Remove(flow);
   cached_.erase(flow.record.key);
   state.flow_cache.Remove(flow);
 }

@@ -8,11 +8,14 @@
 //
 // Only this class knows that the first flow is special. It is always in memory and uses the queue's
 // own schedule and counters, so that a queue with one destination stores nothing for flow control.
-// Its tasks and loads have an empty `flow_key`.
+// Its tasks and loads have an empty `flow_key`. While the queue ignores keys, the first flow takes
+// the tasks of all keys that have none elsewhere, and then has no key of its own.
 //
 // Threading: one thread. Ownership: a reference to a flow is valid until Evict.
 
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +23,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "core/tasks/flows/flow.h"
+#include "core/tasks/flows/task_key.h"
 #include "core/tasks/types.h"
 
 namespace sluice::core {
@@ -49,13 +53,13 @@ class QueueFlows {
   [[nodiscard]] Flow& only() { return first_; }
   [[nodiscard]] const Flow& only() const { return first_; }
 
-  /// The key for a new task of a queue without flow control.
-  [[nodiscard]] std::string DefaultKey() const;
   /// As Load, for the flow that a new task with this key would join.
   [[nodiscard]] bool LoadForNewTask(MachineState& state, std::string_view key);
   /// The flow for a new task, or null if it must be added. Requires: LoadForNewTask has succeeded.
-  [[nodiscard]] Flow* Claim(std::string_view key, const HttpRequest& request, Time now);
+  [[nodiscard]] Flow* Claim(MachineState& state, const TaskKey& key);
   Flow& Add(MachineState& state, std::string_view key);
+  /// Whether the first flow may still have an earlier task with the key of `flow`.
+  [[nodiscard]] bool MayOvertakeOwnKey(const Flow& flow, Time schedule_time, Time now) const;
   /// The `flow_key` of the flow's tasks and loads.
   [[nodiscard]] std::string FlowKey(const Flow& flow) const;
 
@@ -104,10 +108,14 @@ class QueueFlows {
   [[nodiscard]] bool IsFirstFree(Time now) const;
   [[nodiscard]] bool IsFirstListed(Time now) const;
   void ReuseFirst(std::string key, Time now);
+  void MixIntoFirst(const std::string& key);
   Flow& Cache(MachineState& state, FlowRecord record);
 
   QueueRuntime& queue_;
   Flow first_;
+  bool first_ignores_key_ = false;  // it got its tasks while the queue ignored keys
+  /// The keys of its tasks while it has no key of its own. Unset: they are unknown, or too many.
+  std::optional<std::set<std::string>> mixed_keys_;
   absl::btree_map<std::string_view, Flow*> cached_;  // by the key in the record
 };
 

@@ -14,8 +14,11 @@
 namespace sluice::core {
 
 struct TaskKey {
-  std::string key;  // empty: the queue does not use keys
+  std::string key;
   KeyLimits limits;
+  bool is_ignored =
+      false;               // the queue does not use keys, except to keep the order of existing ones
+  bool is_repeat = false;  // by a redrive or a replay, so the limits may be out of date
 };
 
 /// The key of a task without Sluice-Key: `host:port` in lower case after the queue's URI override,

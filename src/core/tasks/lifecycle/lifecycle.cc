@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
 
@@ -33,9 +34,19 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
   UpdateFlow(state, queue, flow);
 }
 
-Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bool is_forced,
-                  Time now) {
+Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
+                  std::optional<Admission> admission, Time now) {
   Flow& flow = queue.flows.Of(*task.body);
+  const bool is_forced = !admission;
+  if (is_forced) admission = ForceAdmission(state, queue, flow, *task.body);
+  const SentRequest request{.start_time = now,
+                            .bytes = static_cast<std::int64_t>(BytesOf(task.body->request)),
+                            .is_retry = task.progress.dispatch_count > 0};
+  queue.capacity.Take(admission->claim, request.bytes);
+  queue.attempts.Started(request);
+  flow.attempts.Started(request);
+  if (admission->destination && admission->is_probe_of_key)
+    admission->destination->probes.Started(request);
   flow.oldest_due.reset();
   const ScheduleKey key_before = KeyOf(task);
   TaskProgress progress = task.progress;
@@ -66,12 +77,10 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bo
                                       .sequence = task.body->sequence,
                                       .attempt = *in_flight.task.progress.last_attempt,
                                       .is_forced = is_forced,
-                                      .bytes = BytesOf(task.body->request),
+                                      .request = request,
+                                      .admission = *std::move(admission),
                                       .flow = &flow});
-  queue.attempts.Started(now);
-  flow.attempts.Started(now);
   ++queue.attempts_of_live_tasks;
-  queue.open_bytes += BytesOf(task.body->request);
   state.effects.attempts.push_back(StartAttempt{
       .id = in_flight.latest,
       .queue = queue.queue.name,
@@ -91,6 +100,7 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
   const ScheduleKey key_before = KeyOf(before);
   const ScheduleKey key = ScheduleEntry(*before.body, progress.schedule_time);
   Flow& flow = queue.flows.Of(*before.body);
+  if (before.body->is_ordered) NoteBlock(flow, {before.body, progress});
   RemoveInFlight(queue, flow, key_before);  // `before` may be part of what this removes
   // The window does not have the old entry, but an open load may return it.
   if (key != key_before) flow.window.Erase(key_before);
@@ -125,6 +135,7 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   Flow& flow = queue.flows.Of(*ended.body);
   RemoveInFlight(queue, flow, KeyOf(ended));
   flow.window.Erase(KeyOf(ended));
+  if (flow.block && flow.block->task_id == ended.body->task_id) flow.block.reset();
   queue.flows.TaskRemoved(flow);
   ++queue.expiry.ends_since_query;
   if (queue.counters.task_count == 0) {

@@ -18,10 +18,11 @@ namespace sluice::core {
 void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
              std::shared_ptr<TaskBody> body);
 
-/// Starts an attempt of a live task. `task` is as stored. A forced attempt (RunTask) also sets the
-/// schedule time to `now`. Returns the task as of the start of this attempt.
-Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task, bool is_forced,
-                  Time now);
+/// Starts an attempt of a live task. `task` is as stored. Without an admission, the attempt is
+/// forced (RunTask), which also sets the schedule time to `now`. Returns the task as of the start
+/// of this attempt.
+Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
+                  std::optional<Admission> admission, Time now);
 
 /// Puts a task whose last open attempt failed back into the schedule, at `progress.schedule_time`.
 void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,

@@ -20,7 +20,8 @@ Time NextWork(const MachineState& state, const QueueRuntime& queue) {
 
 /// When the queue needs something other than a dispatch.
 Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
-  return queue.flows.WantsPrefetch() ? absl::InfinitePast() : NextTaskExpiry(state, queue);
+  if (queue.flows.WantsPrefetch()) return absl::InfinitePast();
+  return std::min(NextTaskExpiry(state, queue), queue.turns.NextRelease());
 }
 
 }  // namespace
@@ -56,7 +57,7 @@ QueueChange::~QueueChange() {
     queue_.counters_saved = queue_.counters;
     state_.ledger.PutCounters(queue_.incarnation(), queue_.counters);
   }
-  if (!queue_.turns.held.empty() && state_.attempts.is_reserve_reached()) {
+  if (queue_.takes_turns() && state_.attempts.capacity().is_reserve_reached()) {
     state_.queues_with_held_flows.insert(queue_.incarnation());
   }
   state_.scheduler.SetTimer(queue_.incarnation(), &queue_.scheduler_entry,

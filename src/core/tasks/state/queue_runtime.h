@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "core/sharing.h"
 #include "core/tasks/attempts/throttle.h"
 #include "core/tasks/attempts/token_bucket.h"
 #include "core/tasks/effects.h"
@@ -67,6 +68,7 @@ struct QueueRuntime {
       : queue(q),
         options(o),
         bucket(b),
+        capacity({q.config.rate.max_concurrent_dispatches, Capacity::kNoByteLimit}),
         flows(*this, Window(window_rows_max, window_rows_low)),
         turns(TurnWindow(window_rows_max, window_rows_low)) {}
 
@@ -77,12 +79,12 @@ struct QueueRuntime {
 
   TokenBucket bucket;  // at the throttled rate; see ApplyRate
   Throttle throttle;   // unused while the queue throttles by key
+  Capacity capacity;
   QueueFlows flows;
   QueueTurns turns;
   absl::flat_hash_map<Sequence, InFlightTask> in_flight_tasks;  // for lookup, never iterated
   Responsiveness attempts;  // including those of tasks that have ended
   std::int32_t attempts_of_live_tasks = 0;
-  std::size_t open_bytes = 0;  // of their bodies
 
   // The next task to be sent, while its body is being loaded.
   std::optional<Sequence> loading_front;
@@ -110,8 +112,11 @@ struct QueueRuntime {
     return options.flow_mode == FlowMode::kOn || (options.flow_mode == FlowMode::kAutomatic &&
                                                   queue.config.rate.max_concurrent_dispatches > 1);
   }
-  /// After flow control is turned off, the remaining flows take turns without limits of their own.
+  /// Otherwise, the flows that are left take turns in one lane, and share the queue's throttle.
   [[nodiscard]] bool uses_flow_control() const { return takes_turns() && allows_flow_control(); }
+  [[nodiscard]] bool applies_key_limits() const {
+    return takes_turns() && options.flow_mode != FlowMode::kOff;
+  }
   [[nodiscard]] bool throttles_keys() const {
     return uses_flow_control() && !options.throttles_queue;
   }

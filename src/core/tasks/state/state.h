@@ -61,7 +61,8 @@ struct MachineState {
   }
 
   FlowCache flow_cache;
-  /// Queues with flows that wait until the server has more free capacity than its reserve.
+  Destinations destinations;
+  /// Queues whose flows may be waiting because the server's reserve is reached.
   absl::btree_set<Incarnation> queues_with_held_flows;
   Catalogue catalogue;
   QueueScheduler scheduler;

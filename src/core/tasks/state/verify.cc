@@ -30,14 +30,16 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
   all.Require(flow.is_stored ? !flow.is_changed : flow.record.task_count == 0,
               "a flow with tasks is stored");
   if (flow.turn) {
-    const auto& turns = flow.is_held ? queue.turns.held : queue.turns.ready;
+    const Line& turns = *flow.line;
     const auto turn = turns.find(*flow.turn);
     all.Require(turn != turns.end() && turn->second == &flow, "a flow's turn is in its queue");
   }
   // A flow that was loaded again may know less about its next task than its stored turn does. A
   // review replaces the stored turns that a change of the queue has made late.
   const bool knows_next_task = !flow.window.empty() && (!flow.record.is_ordered || flow.oldest_due);
-  if (queue.takes_turns() && (!flow.turn || (knows_next_task && !queue.turns.review))) {
+  const bool is_deferred = flow.aside != Aside::kNo || flow.record.is_delayed;
+  if (queue.takes_turns() &&
+      (!flow.turn || (knows_next_task && !is_deferred && !queue.turns.review))) {
     const Time turn = flow.turn ? flow.turn->time : absl::InfiniteFuture();
     all.Require(turn <= std::max(NextSendTime(queue, flow, state.now), state.now),
                 "the turn of a flow is never late");
@@ -46,12 +48,7 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
 
 void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariants& all) {
   all.Require(queue.counters_saved == CurrentCounters(queue), "the counters of a queue are stored");
-  // A queue waits for the window of the flow whose turn is next. If other queues reach the reserve
-  // meanwhile, that flow is skipped, but this queue notices only when the window has arrived.
-  const auto& held = queue.turns.held;
-  const bool awaits_held_flow = !held.empty() && held.begin()->second->window.is_loading();
-  all.Require(awaits_held_flow ||
-                  queue.scheduler_entry.timer <= std::max(NextTimer(state, queue), state.now),
+  all.Require(queue.scheduler_entry.timer <= std::max(NextTimer(state, queue), state.now),
               "the timer of a queue is never late");
   all.Require(state.scheduler.Matches(queue.incarnation(), queue.scheduler_entry),
               "the scheduler agrees with the entry of a queue");
@@ -76,8 +73,12 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
                   ? tasks == counters.task_count
                   : stored_flows < counters.flow_count && tasks <= counters.task_count,
               "the counters of a queue match its flows");
-  all.Require(turns == queue.turns.ready.size() + queue.turns.held.size(),
-              "each turn belongs to a flow");
+  std::size_t in_lines = 0;
+  for (const QueueTurns::LaneTurns& lane : queue.turns.lanes) in_lines += lane.line.size();
+  for (const auto& [release, destination] : queue.turns.releases)
+    in_lines += destination->waiting();
+  all.Require(turns == in_lines,
+              "each turn is in a lane, or waits for a destination that will release it");
   all.Require(in_flight == queue.in_flight_tasks.size() && attempts == queue.attempts.open(),
               "what a queue has in flight is the sum of its flows");
   std::int32_t attempts_of_live_tasks = 0;

@@ -11,6 +11,10 @@ namespace sluice::core::testing {
 
 namespace {
 
+bool Is2xx(const AttemptOutcome& outcome) {
+  return outcome.kind == AttemptOutcome::Kind::kResponse && outcome.http_status / 100 == 2;
+}
+
 // The tolerance for rounding to microseconds and doubles.
 constexpr double kTokenSlack = 1e-6;
 
@@ -53,25 +57,30 @@ double ModelQueue::Rate() const {
   return std::max(configured * share, std::min(configured, 0.1));
 }
 
-void TaskModel::UpdateThrottle(ModelQueue& queue, const AttemptOutcome& outcome, Time now) {
+void TaskModel::UpdateThrottle(ModelQueue& queue, bool is_retry, const AttemptOutcome& outcome,
+                               Time now) {
   Refill(queue, now);
   const bool is_response = outcome.kind == AttemptOutcome::Kind::kResponse;
   const bool is_overloaded =
       is_response && (outcome.http_status == 429 || outcome.http_status == 503);
+  const bool has_retry_after = is_overloaded && outcome.retry_after > absl::ZeroDuration();
+  if (!Is2xx(outcome) && is_retry && !has_retry_after && queue.receiver.has_few_failures()) return;
   const bool is_frequent = queue.overloads.ConfirmsOverload(is_overloaded, now);
   if (!is_response) return;
-  if (outcome.http_status / 100 == 2 &&
+  if (Is2xx(outcome) && queue.share < 1 &&
       now >= std::max(queue.halved_at, queue.raised_at) + absl::Seconds(1)) {
-    queue.share = std::min(1.0, queue.share + 0.05);
+    queue.restored_at = std::min(queue.restored_at, now + absl::Seconds(45));
+    queue.share = now >= queue.restored_at ? 1 : std::min(1.0, queue.share + 0.05);
     queue.raised_at = now;
   }
-  if (is_frequent || (is_overloaded && outcome.retry_after > absl::ZeroDuration())) {
+  if (is_frequent || has_retry_after) {
     queue.stopped_until = std::max(queue.stopped_until, now + outcome.retry_after);
     if (now >= queue.halved_at + absl::Seconds(1)) {
       const double configured = queue.config.rate.max_dispatches_per_second;
       const double rate = std::max(queue.Rate() / 2, std::min(configured, 0.1));
       queue.share = std::min(1.0, rate / configured);
       queue.halved_at = now;
+      queue.restored_at = absl::InfiniteFuture();
     }
   }
   queue.tokens = std::min<double>(queue.tokens, queue.Burst());
@@ -301,6 +310,7 @@ void TaskModel::Started(const StartAttempt& attempt, bool is_forced, Time now) {
   if (task.is_latest_open && task.open_attempts == 0) task.previous_response = 0;
   task.is_latest_open = true;
   task.last_attempt_time = now;
+  queue.receiver.Started({.start_time = now, .is_retry = task.dispatch_count > 0});
   ++task.dispatch_count;
   if (!task.first_dispatch_time.has_value()) task.first_dispatch_time = now;
   ++task.open_attempts;
@@ -316,6 +326,9 @@ void TaskModel::Finished(const StartAttempt& attempt, bool is_forced, const Atte
   ModelQueue* queue = Find(queue_of_task_.at(sequence));
   if (queue == nullptr) return;
   --queue->open_attempts;
+  const bool is_retry = attempt.task.progress.dispatch_count > 1;
+  queue->receiver.Ended({.start_time = now, .is_retry = is_retry},
+                        Is2xx(outcome) ? RequestEnd::kSuccess : RequestEnd::kFailure, now);
   const auto it = queue->live.find(sequence);
   if (it == queue->live.end()) return;
 
@@ -325,7 +338,7 @@ void TaskModel::Finished(const StartAttempt& attempt, bool is_forced, const Atte
     task.is_latest_open = false;
     task.last_attempt_time = now;
   }
-  UpdateThrottle(*queue, outcome, now);
+  UpdateThrottle(*queue, is_retry, outcome, now);
   const bool is_response = outcome.kind == AttemptOutcome::Kind::kResponse;
   if (is_response && outcome.http_status / 100 == 2) return ExpectEnd(sequence, TaskEnd::kDone);
   if (queue->IsExpired(task, now)) return ExpectEnd(sequence, TaskEnd::kExpired);
@@ -355,6 +368,7 @@ void TaskModel::Restarted(Time now) {
     queue.tokens_time = now;
     queue.share = 1;
     queue.overloads = {};
+    queue.receiver = {};
     queue.halved_at = queue.raised_at = queue.stopped_until = absl::InfinitePast();
     for (auto& [sequence, task] : queue.live) task.open_attempts = 0;
   }
@@ -371,7 +385,7 @@ void TaskModel::CheckIdle(Time now) {
           queue.stopped_until > now || queue.tokens < 1 + kTokenSlack ||
           open_attempts_ >= limits_.in_flight_max ||
           (queue.open_attempts > 0 &&
-           open_attempts_ >= limits_.in_flight_max - limits_.in_flight_max / 10) ||
+           open_attempts_ >= limits_.in_flight_max - limits_.in_flight_max / 5) ||
           queue.open_attempts > 8 * (limits_.in_flight_max - open_attempts_) ||
           queue.open_attempts >= queue.config.rate.max_concurrent_dispatches;
       if (!is_blocked) ReportError(Name(task) + " should have been sent");

@@ -14,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "core/responsiveness.h"
 #include "core/tasks/attempts/throttle.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/machine.h"
@@ -54,7 +55,9 @@ struct ModelQueue {
   Time halved_at = absl::InfinitePast();
   Time raised_at = absl::InfinitePast();
   Time stopped_until = absl::InfinitePast();
-  Throttle overloads;  // only to count them; throttle_test.cc has that rule
+  Time restored_at = absl::InfiniteFuture();  // from then on, a success restores the whole rate
+  Throttle overloads;                         // only to count them; throttle_test.cc has that rule
+  Responsiveness receiver;                    // only for has_few_failures
 
   [[nodiscard]] double Rate() const;
   [[nodiscard]] double Burst() const { return share < 1 ? 1 : config.rate.max_burst_size; }
@@ -108,7 +111,7 @@ class TaskModel {
  private:
   ModelQueue* Find(Incarnation queue);
   void ReportError(std::string text);
-  void UpdateThrottle(ModelQueue& queue, const AttemptOutcome& outcome, Time now);
+  void UpdateThrottle(ModelQueue& queue, bool is_retry, const AttemptOutcome& outcome, Time now);
   void Refill(ModelQueue& queue, Time now);
   static bool IsExhausted(const RetryConfig& retry, const ModelTask& task, Time now);
 

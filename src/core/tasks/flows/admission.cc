@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/tasks/flows/admission.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/tasks/flows/task_key.h"
+
+namespace sluice::core {
+namespace {
+
+/// How soon a flow tries again that waits for the slots of others, or for tasks without a key.
+constexpr Duration kAdmissionRetry = absl::Milliseconds(200);
+constexpr std::size_t kWaitingFlowsMax = 1024;  // of a destination
+/// While a destination is throttled, one release in this many is that of a key that has failed.
+constexpr std::uint32_t kReleasesPerFailedKey = 4;
+
+/// Null if the key is the destination, whose health is then that of the flow.
+std::shared_ptr<Destination> DestinationOf(MachineState& state, const QueueRuntime& queue,
+                                           const TaskBody& task) {
+  if (!queue.uses_flow_control() || CustomKey(task.request).empty()) return nullptr;
+  std::shared_ptr<Destination> destination = state.destinations.Find(
+      queue.incarnation(), DestinationKey(task.request, queue.queue.config.targets));
+  const std::uint64_t generation = queue.turns.backoff_generation;
+  if (std::exchange(destination->backoff_generation, generation) != generation)
+    destination->throttle = {};
+  destination->throttle.Expire(state.now);
+  return destination;
+}
+
+Flow& FirstOf(const Line& line) { return *line.begin()->second; }
+Flow& LastOf(const Line& line) { return *line.rbegin()->second; }
+
+/// Requires: a flow is waiting. If a throttled host has a healthy key, it is most likely the one
+/// that came last among those with the fewest failures.
+Flow& NextToRelease(Destination& destination) {
+  const bool is_turn_of_failed = ++destination.releases % kReleasesPerFailedKey == 0;
+  if (destination.untried.empty() || (is_turn_of_failed && !destination.failed.empty())) {
+    const Line& failed = destination.failed;
+    const Time fewest_failures = failed.begin()->first.time;
+    return *std::prev(failed.lower_bound({fewest_failures + absl::Microseconds(1), 0}))->second;
+  }
+  return destination.throttle.is_active() ? LastOf(destination.untried)
+                                          : FirstOf(destination.untried);
+}
+
+void WaitFor(const std::shared_ptr<Destination>& destination, QueueRuntime& queue, Flow& flow,
+             Time now) {
+  QueueTurns& turns = queue.turns;
+  const bool is_throttled = destination->throttle.is_active();
+  const bool is_full = destination->waiting() >= kWaitingFlowsMax;
+  if (is_full && !is_throttled && !destination->probes.IsStalled(now) &&
+      flow.line == &turns.line(Lane::kUntried)) {
+    // The keys of a backlog that may be moving keep their order, and stay on disk.
+    turns.untried_paused_until = now + kAdmissionRetry;
+    return;
+  }
+  // The turn is before all real ones, so that the flow leads its lane when it is released.
+  const Time rank = absl::UnixEpoch() + absl::Microseconds(flow.attempts.failures_in_row());
+  turns.Set(flow, ScheduleKey{rank, flow.turn->sequence},
+            flow.attempts.has_failed() ? destination->failed : destination->untried);
+  flow.aside = is_throttled ? Aside::kThrottled : Aside::kNoSlot;
+  if (is_full) {
+    Flow& least_urgent = !destination->failed.empty() ? LastOf(destination->failed)
+                         : is_throttled               ? FirstOf(destination->untried)
+                                                      : flow;
+    destination->has_deferred = true;
+    turns.Defer(least_urgent, now + kDeferral, queue.queue.config.rate, now);
+  }
+  if (turns.releases.contains(destination->release)) return;
+  WakeDestination(queue, destination,
+                  destination->throttle.next_send() > now ? now : now + kAdmissionRetry);
+}
+
+}  // namespace
+
+Capacities CapacitiesOf(const MachineState& state, const QueueRuntime& queue) {
+  return {.server = state.attempts.capacity(),
+          .queue = queue.uses_flow_control() ? &queue.capacity : nullptr,
+          .is_idle = queue.attempts.open() == 0};
+}
+
+bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
+  const Capacity& server = state.attempts.capacity();
+  // The hanging keys of a queue must not use up the share of its healthy ones.
+  const std::int64_t share = Capacity::kShare * (queue.uses_flow_control() ? Capacity::kShare : 1);
+  if (!server.has_room() || !server.IsWithinShare(queue.attempts.load(), share)) return false;
+  return queue.takes_turns() ||
+         CapacitiesOf(state, queue).ClaimOf(queue.flows.only().attempts, state.now).has_value();
+}
+
+Admission ForceAdmission(MachineState& state, const QueueRuntime& queue, const Flow& flow,
+                         const TaskBody& task) {
+  return {.destination = DestinationOf(state, queue, task),
+          .is_probe_of_key = IsProbing(flow.attempts, state.now)};
+}
+
+std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& flow,
+                               const Task& task) {
+  const Time now = state.now;
+  QueueTurns& turns = queue.turns;
+  if (queue.flows.MayOvertakeOwnKey(flow, task.progress.schedule_time, now)) {
+    turns.Defer(flow, now + kAdmissionRetry, queue.queue.config.rate, now);
+    flow.aside = Aside::kBehind;
+    return std::nullopt;
+  }
+  Admission admission = ForceAdmission(state, queue, flow, *task.body);
+  const std::shared_ptr<Destination>& destination = admission.destination;
+  const Capacities capacities = CapacitiesOf(state, queue);
+  const std::optional<Claim> claim =
+      capacities.ClaimOf(flow.attempts, now, destination ? &destination->probes : nullptr);
+  if (!claim && (!admission.is_probe_of_key || !capacities.AllowProbe())) {
+    const Lane probes = flow.attempts.IsFailing(now) ? Lane::kFailing : Lane::kUntried;
+    turns.Set(flow, flow.turn, turns.line(admission.is_probe_of_key ? probes : Lane::kHeld));
+    return std::nullopt;
+  }
+  const bool was_released = std::exchange(flow.is_released, false);
+  if (destination &&
+      (!flow.attempts.HasRecentSuccess(now) || flow.attempts.IsFailing(now) || !claim)) {
+    if (!claim || destination->throttle.next_send() > now ||
+        (destination->waiting() > 0 && !was_released)) {
+      WaitFor(destination, queue, flow, now);
+      if (claim && !was_released) WakeDestination(queue, destination, now);
+      return std::nullopt;
+    }
+    destination->throttle.Sent(now);
+    WakeDestination(queue, destination, now);
+  }
+  admission.claim = *claim;
+  return admission;
+}
+
+void WakeDestination(QueueRuntime& queue, const std::shared_ptr<Destination>& destination,
+                     Time earliest) {
+  if (destination->waiting() == 0) return;
+  QueueTurns& turns = queue.turns;
+  turns.releases.erase(destination->release);
+  destination->release = {std::max(earliest, destination->throttle.next_send()),
+                          ++turns.last_release};
+  turns.releases.emplace(destination->release, destination);
+}
+
+void ReleaseWaitingFlows(QueueRuntime& queue, Time now) {
+  QueueTurns& turns = queue.turns;
+  while (turns.NextRelease() <= now) {
+    const std::shared_ptr<Destination> destination = turns.releases.begin()->second;
+    turns.releases.erase(turns.releases.begin());
+    if (destination->waiting() == 0) continue;
+    Flow& flow = NextToRelease(*destination);
+    const Lane lane = destination->probes.IsResponding(now) ? Lane::kBacklog
+                      : flow.attempts.IsFailing(now)        ? Lane::kFailing
+                                                            : Lane::kUntried;
+    turns.Set(flow, flow.turn, turns.line(lane));
+    flow.is_released = true;
+    // The next one follows sooner if this one sends.
+    WakeDestination(queue, destination, now + kAdmissionRetry);
+  }
+}
+
+}  // namespace sluice::core
