@@ -31,6 +31,7 @@ class Check {
         index_(index),
         receiver_(world.receivers[index]),
         queue_(world.queues[receiver_.queue]),
+        all_(full),
         full_(full.receivers[index]),
         quiet_(quiet.receivers[index]),
         suspended_at_(full.suspended_at[receiver_.queue]),
@@ -122,8 +123,21 @@ class Check {
     const auto tried =
         std::ranges::count_if(full_.items, [](const Item& item) { return item.started != kNever; });
     const auto wanted = receiver_.keys == 0 ? receiver_.hosts : 1;
-    Expect(tried >= wanted && std::ssize(full_.attempts) > wanted, "capacity",
-           "is starved: {} attempts for {} items", full_.attempts.size(), tried);
+    Expect(tried >= wanted && (std::ssize(full_.attempts) > wanted || IsInRoundOfFailingKeys()),
+           "capacity", "is starved: {} attempts for {} items", full_.attempts.size(), tried);
+  }
+
+  /// Failing keys take turns, and one round of many can outlast the world. Requires: an attempt.
+  [[nodiscard]] bool IsInRoundOfFailingKeys() const {
+    int keys = 0;
+    int attempts = 0;
+    for (std::size_t index = 0; index < world_.receivers.size(); ++index) {
+      const Receiver& other = world_.receivers[index];
+      if (other.fault != Fault::kRefuses || other.queue != receiver_.queue) continue;
+      keys += other.keys == 0 ? other.hosts : std::min(other.keys, other.backlog);
+      attempts += CountBetween(all_.receivers[index].attempts, full_.attempts.back(), kNever);
+    }
+    return attempts > keys / 2 && attempts <= keys;
   }
 
   void CheckLimitsAreUsed() {
@@ -213,6 +227,7 @@ class Check {
   const std::size_t index_;
   const Receiver& receiver_;
   const Queue& queue_;
+  const Record& all_;
   const ReceiverRecord& full_;
   const ReceiverRecord& quiet_;
   const Duration suspended_at_;
