@@ -7,6 +7,7 @@
 #include <array>
 #include <map>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "base/text_encoding.h"
@@ -242,6 +243,11 @@ class ConfigReader {
       if (!declaration.ok()) {
         reader_.AddError(position, fmt::format("{}: {}", path, Message(declaration.status())));
         continue;
+      }
+      if constexpr (std::is_same_v<Declaration, JobDeclaration>) {
+        if (const auto* request = declaration->definition.request()) {
+          notes_.AddUnknownHeaders(position, request->headers);
+        }
       }
       const auto [earlier, is_new] = names.emplace(declaration->name.ToString(), position);
       if (is_new) {

@@ -9,6 +9,7 @@
 #include <sstream>
 #include <string>
 
+#include "config/header_options.h"
 #include "config/option_table.h"
 #include "config/queue_settings.h"
 
@@ -53,6 +54,13 @@ queues:
     tombstone_ttl: 2h
     http_target: {uri_override: {host: shop.example, port: 8080}, http_method: PUT}
     app_engine_routing_override: {service: worker}
+    flow_control: {mode: on, rate: 5/s, burst: 2, concurrency: 1, ordered: true, throttle: queue}
+    dispatch_deadline: 30s
+    history: full
+    events: hook-events
+    no_retry: [410, 422]
+    user_agent: Shop/1.0
+    sign: hooks
 )",
                                               kFile);
   ASSERT_TRUE(config.ok()) << config.status();
@@ -76,6 +84,7 @@ queues:
   EXPECT_EQ(queue.settings.targets->port, std::optional<std::int64_t>(8080));
   EXPECT_EQ(queue.settings.targets->method, core::HttpMethod::kPut);
   EXPECT_EQ(queue.settings.targets->service, "worker");
+  EXPECT_EQ(queue.options.size(), HeaderOptions().size());
   EXPECT_EQ(queue.positions.size(), QueueSettings().size());
 }
 

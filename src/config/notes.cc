@@ -3,11 +3,21 @@
 
 #include <fmt/format.h>
 
+#include "config/header_options.h"
+
 namespace sluice::config {
 
 void NoteCollector::AddIgnored(const FilePosition& position, const std::string& reason) {
   if (!seen_.insert(reason).second) return;
   notes_.push_back({Note::Kind::kIgnored, {}, fmt::format("{}: {}", position.ToString(), reason)});
+}
+
+void NoteCollector::AddUnknownHeaders(const FilePosition& position,
+                                      const std::vector<core::Header>& headers) {
+  for (const core::Header& header : headers) {
+    const std::string warning = UnknownHeaderWarning(header.name);
+    if (!warning.empty()) AddIgnored(position, warning);
+  }
 }
 
 void NoteCollector::OnWouldRefuse(std::string_view rule, std::string_view reason) {

@@ -14,6 +14,7 @@
 
 #include "base/compatibility.h"
 #include "config/file_position.h"
+#include "core/tasks/target.h"
 
 namespace sluice::config {
 
@@ -30,6 +31,8 @@ class NoteCollector final : public Compatibility::Observer {
   explicit NoteCollector(std::vector<Note>* notes) : notes_(*notes) {}
 
   void AddIgnored(const FilePosition& position, const std::string& reason);
+  /// Notes each `Sluice-*` header that is not one of Sluice's.
+  void AddUnknownHeaders(const FilePosition& position, const std::vector<core::Header>& headers);
 
   /// Sets the position for the following calls of the observer.
   void BeginEntry(const FilePosition& position) { entry_ = position; }

@@ -2,12 +2,14 @@
 #include "config/queue_apply.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <span>
 #include <utility>
 
 #include "base/value_text.h"
 #include "config/engine_call.h"
+#include "config/header_options.h"
 #include "config/queue_settings.h"
 #include "config/target_changes.h"
 #include "core/tasks/commands/target_config.h"
@@ -51,6 +53,18 @@ struct Work {
   bool is_failed = false;
 };
 
+/// The declared settings, with the options as header overrides.
+core::QueuePatch DeclaredPatch(const QueueDeclaration& declaration,
+                               const core::QueueTargets& current) {
+  core::QueuePatch patch = declaration.settings;
+  if (declaration.options.empty()) return patch;
+  core::TargetPatch targets = patch.targets == nullptr ? core::TargetPatch() : *patch.targets;
+  targets.headers =
+      WithHeaderOptions(targets.headers.value_or(current.http().headers), declaration.options);
+  patch.targets = std::make_shared<const core::TargetPatch>(std::move(targets));
+  return patch;
+}
+
 /// Targets are compared as a whole, not setting by setting.
 void DropSameTargets(const QueueDeclaration& declaration, const core::QueueTargets& current,
                      core::QueuePatch* patch, Work* work) {
@@ -68,7 +82,7 @@ void DropSameTargets(const QueueDeclaration& declaration, const core::QueueTarge
 /// The necessary update, if any. Adds its changes to `work`.
 std::optional<engine::UpdateQueue> Difference(const core::Queue& current, Work* work) {
   const QueueDeclaration& declaration = *work->declaration;
-  core::QueuePatch patch = declaration.settings;
+  core::QueuePatch patch = DeclaredPatch(declaration, current.config.targets);
   ForEachSetting(patch, current.config,
                  [&](std::string_view name, auto& declared, const auto& value) {
                    if (!declared.has_value()) return;
@@ -107,7 +121,7 @@ class QueueApplier {
       if (absl::IsNotFound(found[i].status())) {
         work.change.kind = QueueChange::Kind::kCreated;
         commands.emplace_back(
-            engine::CreateQueue{work.declaration->name, work.declaration->settings});
+            engine::CreateQueue{work.declaration->name, DeclaredPatch(*work.declaration, {})});
         owners.push_back(i);
       } else if (!found[i].ok()) {
         Fail(&work, found[i].status());

@@ -8,9 +8,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/names.h"
 #include "config/file_position.h"
+#include "config/header_options.h"
 #include "core/tasks/types.h"
 
 namespace sluice::config {
@@ -21,6 +23,8 @@ struct QueueDeclaration {
   QueueName name;
   FilePosition position;
   core::QueuePatch settings;
+  /// They change the header overrides of `settings`, or else those that the queue has.
+  HeaderOptionValues options;
   std::optional<core::QueueState> state;  // kRunning or kPaused
   /// Where the value of each declared setting is, by the setting's key.
   std::map<std::string, FilePosition, std::less<>> positions;
@@ -29,6 +33,12 @@ struct QueueDeclaration {
   bool is_implied = false;
   /// The file has resume_paused_queues, so every reload applies the state RUNNING.
   bool always_resumes = false;
+
+  /// Those of `http_target`, without `options`.
+  [[nodiscard]] std::vector<core::Header> header_overrides() const {
+    if (settings.targets == nullptr) return {};
+    return settings.targets->headers.value_or(std::vector<core::Header>());
+  }
 
   /// The position of the entry if the setting is not in it.
   [[nodiscard]] const FilePosition& PositionOf(std::string_view key) const {

@@ -71,9 +71,7 @@ class QueueReader {
       return reader_.AddError(position, fmt::format("{}: {} is already set at {}", path,
                                                     setting.sets, earlier->second.ToString()));
     }
-    const std::optional<std::string> text =
-        setting.type == nullptr ? reader_.ReadScalar(value, path, setting.value_form)
-                                : reader_.ReadResource(value, *setting.type, path);
+    const std::optional<std::string> text = ReadText(setting, path, value);
     if (!text.has_value()) return;
     const FilePosition value_position = reader_.PositionOf(value.Mark());
     if (is_app_engine_ && setting.key == "mode" && (*text == "pull" || *text == "PULL")) {
@@ -82,6 +80,22 @@ class QueueReader {
       return reader_.AddError(value_position, fmt::format("{}: {}", path, Message(status)));
     }
     positions.emplace(setting.sets, value_position);
+  }
+
+  /// What the `set` of the setting takes; nothing after an error.
+  std::optional<std::string> ReadText(const QueueSetting& setting, const std::string& path,
+                                      const YAML::Node& value) {
+    if (setting.type != nullptr) return reader_.ReadResource(value, *setting.type, path);
+    if (setting.kind != OptionKind::kList || !value.IsSequence()) {
+      return reader_.ReadScalar(value, path, setting.value_form);
+    }
+    std::string text;
+    for (const auto& item : value) {
+      const std::optional<std::string> part = reader_.ReadScalar(item, path, setting.value_form);
+      if (!part.has_value()) return std::nullopt;
+      text += text.empty() ? *part : "," + *part;
+    }
+    return text;
   }
 
   const std::string path_;
@@ -144,6 +158,7 @@ void QueueListReader::ReadEntry(const YAML::Node& entry, const std::string& path
   FinishQueue(&queue, [&](std::string_view key, const std::string& text) {
     reader_.AddError(queue.PositionOf(key), fmt::format("{}.{}: {}", path, key, text));
   });
+  notes_.AddUnknownHeaders(queue.PositionOf("http_target"), queue.header_overrides());
   queue.always_resumes = resumes_;
   if (is_app_engine) AddAppEngineDefaults(options_.limits, resumes_, &queue);
   const Duration retry_duration = queue.settings.max_retry_duration.value_or(absl::ZeroDuration());

@@ -10,8 +10,10 @@
 
 #include "base/value_text.h"
 #include "config/full_name.h"
+#include "config/header_options.h"
 #include "config/key_text.h"
 #include "core/tasks/commands/target_config.h"
+#include "core/tasks/flows/queue_options.h"
 #include "front/rest/json_text.h"
 #include "front/tasks/target_codec.h"
 
@@ -178,11 +180,41 @@ QueueSetting Map(std::string_view key, std::string_view help, std::string_view s
   return {{key, OptionKind::kValue, "MAP", help, std::move(set), {}}, sets, type};
 }
 
+QueueSetting SettingFor(const HeaderOption& option) {
+  QueueSetting setting =
+      Setting(option.key, option.form, option.help,
+              [&option](QueueDraft& draft, std::string_view text) -> Status {
+                SLUICE_ASSIGN_OR_RETURN(std::string value, ParseHeaderOption(option, text));
+                draft.queue.options[&option] = std::move(value);
+                return {};
+              });
+  if (option.kind == HeaderOption::Kind::kList) setting.kind = OptionKind::kList;
+  return setting;
+}
+
+/// Reports the first option that contradicts `http_target` or the options before it.
+void CheckHeaderOptions(const QueueDeclaration& queue,
+                        const std::function<void(std::string_view key, std::string text)>& report) {
+  std::vector<core::Header> overrides = queue.header_overrides();
+  const HeaderOptionValues in_target = ReadHeaderOptions(overrides);
+  // If they are invalid by themselves, the engine refuses them with the reason.
+  const bool was_valid = core::ParseQueueOptions(overrides).ok();
+  for (const auto& [option, value] : queue.options) {
+    if (in_target.contains(option)) {
+      return report(option->key, fmt::format("is already set by {} at {}", option->header,
+                                             queue.PositionOf(kHttpTarget).ToString()));
+    }
+    overrides = WithHeaderOptions(std::move(overrides), {{option, value}});
+    const Status status = core::ParseQueueOptions(overrides).status();
+    if (was_valid && !status.ok()) return report(option->key, std::string(Message(status)));
+  }
+}
+
 // CheckQueues checks rates and concurrency against `limits`, which may be set after this is read.
 std::vector<QueueSetting> MakeSettings() {
   using namespace front::tasks_v2;
   constexpr Duration kZero = absl::ZeroDuration();
-  return {
+  std::vector<QueueSetting> settings = {
       Setting(kQueueNameKey, "Q or projects/P/locations/L/queues/Q",
               "Required, and unique in the file.", SetName),
       Setting(kRate, "NUMBER", "Rate limit: attempts per second, including retries.",
@@ -222,6 +254,8 @@ std::vector<QueueSetting> MakeSettings() {
       Map(kRouting, "Routing of the queue's App Engine tasks: service, version, instance.",
           kRouting, AppEngineRouting::descriptor(), SetRoutingOverride),
   };
+  for (const HeaderOption& option : HeaderOptions()) settings.push_back(SettingFor(option));
+  return settings;
 }
 
 std::vector<QueueSetting> MakeSynonyms() {
@@ -313,6 +347,7 @@ void FinishQueue(QueueDeclaration* queue,
            fmt::format("{} is above max_backoff {}", DurationText(*settings.min_backoff),
                        DurationText(*settings.max_backoff)));
   }
+  CheckHeaderOptions(*queue, report);
   if (settings.targets == nullptr) return;
   const auto targets = core::MergeTargets("the queue", queue->name.location, {}, *settings.targets);
   if (targets.ok()) return;

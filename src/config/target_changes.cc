@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/target_changes.h"
 
+#include <algorithm>
 #include <map>
 #include <variant>
 #include <vector>
 
 #include "absl/strings/str_join.h"
+#include "base/http_headers.h"
+#include "base/sluice_headers.h"
+#include "config/header_options.h"
 #include "fmt/format.h"
 
 namespace sluice::config {
@@ -36,8 +40,16 @@ std::map<std::string, TargetSetting> TargetSettingsOf(const core::QueueTargets& 
         mode == core::UriEnforceMode::kAlways ? "ALWAYS" : "IF_NOT_EXISTS"};
   }
   if (method) settings["http_target.method"] = {core::MethodName(*method)};
-  for (const auto& [name, value] : headers)
-    settings["http_target.headers." + name] = {value, kSecret};
+  const HeaderOptionValues options = ReadHeaderOptions(headers);
+  for (const auto& [option, value] : options) {
+    // It may be a secret that was pasted in place of its name.
+    settings[std::string(option->key)] = {value, option->header == kSignHeader};
+  }
+  for (const core::Header& header : headers) {
+    const bool has_options = std::ranges::any_of(
+        options, [&](const auto& each) { return IsSameHeader(each.first->header, header.name); });
+    if (!has_options) settings["http_target.headers." + header.name] = {header.value, kSecret};
+  }
   if (const auto* oauth = std::get_if<core::OAuthToken>(&token)) {
     settings["http_target.oauth_token.account"] = {oauth->service_account_email};
     settings["http_target.oauth_token.scope"] = {oauth->scope};

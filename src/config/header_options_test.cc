@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/header_options.h"
+
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/sluice_headers.h"
+#include "config/config.h"
+#include "config/engine_call.h"
+#include "config/queue_apply.h"
+#include "front/tasks/testing/machine_engine.h"
+
+namespace sluice::config::header_options_test {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ElementsAre;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::Not;
+using Overrides = std::vector<core::Header>;
+
+constexpr std::string_view kHooks = "projects/p/locations/l/queues/hooks";
+
+const HeaderOption* Row(std::string_view key) {
+  return &*std::ranges::find(HeaderOptions(), key, &HeaderOption::key);
+}
+
+std::vector<std::string> Lines(const Overrides& overrides) {
+  std::vector<std::string> lines;
+  for (const core::Header& header : overrides) lines.push_back(header.name + ": " + header.value);
+  return lines;
+}
+
+std::vector<std::string> With(Overrides overrides, std::string_view key, std::string value) {
+  return Lines(WithHeaderOptions(std::move(overrides), {{Row(key), std::move(value)}}));
+}
+
+StatusOr<Config> Entry(std::string_view keys) {
+  return ParseConfig(fmt::format("queues:\n- name: {}\n{}\n", kHooks, keys), "f.yaml");
+}
+
+std::string ErrorOf(std::string_view keys) { return std::string(Message(Entry(keys).status())); }
+
+TEST(HeaderOptions, OneOptionChangesAndAllOtherWordsAndHeadersStay) {
+  const Overrides stored = {{"sluice-queue", "later=1  deadline=20s\thistory=full"}, {"X-A", "b"}};
+  EXPECT_THAT(With(stored, "dispatch_deadline", "30s"),
+              ElementsAre("sluice-queue: later=1 deadline=30s history=full", "X-A: b"));
+  EXPECT_THAT(With(stored, "history", ""),
+              ElementsAre("sluice-queue: later=1 deadline=20s", "X-A: b"));
+  EXPECT_EQ(With(stored, "history", "full"), Lines(stored));
+  EXPECT_EQ(With(stored, "flow_control.rate", ""), Lines(stored));
+}
+
+TEST(HeaderOptions, AHeaderIsRemovedWithItsLastWordAndNoEarlierOneTakesItsPlace) {
+  const Overrides stored = {{"Sluice-Queue", "deadline=20s"}, {"Sluice-Queue", "history=full"}};
+  EXPECT_THAT(With(stored, "history", ""), IsEmpty());
+  EXPECT_THAT(With(stored, "history", "basic"),
+              ElementsAre("Sluice-Queue: deadline=20s", "Sluice-Queue: history=basic"));
+}
+
+TEST(HeaderOptions, EveryKindIsReadAsItWasWritten) {
+  const HeaderOptionValues values = {{Row("flow_control.mode"), "on"},
+                                     {Row("flow_control.ordered"), "true"},
+                                     {Row("no_retry"), "410,422"},
+                                     {Row("user_agent"), "a=b"},
+                                     {Row("sign"), "new/a old/a"}};
+  const Overrides stored = WithHeaderOptions({}, values);
+  EXPECT_THAT(Lines(stored), ElementsAre("Sluice-Flow-Control: on ordered",
+                                         "Sluice-Queue: no-retry=410,422 user-agent=a=b",
+                                         "Sluice-Sign: new/a old/a"));
+  EXPECT_EQ(ReadHeaderOptions(stored), values);
+}
+
+TEST(HeaderOptions, DefaultClearsAnOptionUnlessItCanNameASecret) {
+  for (const HeaderOption& option : HeaderOptions()) {
+    EXPECT_EQ(ParseHeaderOption(option, "default").value(), option.key == "sign" ? "default" : "");
+    EXPECT_EQ(ParseHeaderOption(option, "").value(), "");
+  }
+  EXPECT_EQ(ParseHeaderOption(*Row("flow_control.ordered"), "False").value(), "");
+}
+
+TEST(HeaderOptions, OnlyWordsWithoutANewValueCountAsRemoved) {
+  const auto removed = [](std::string_view name, const char* before, const char* after) {
+    return RemovedWords(name, {{std::string(name), before}}, {{std::string(name), after}});
+  };
+  EXPECT_THAT(removed(kQueueOptionsHeader, "deadline=20s history=full later", "deadline=30s"),
+              ElementsAre("history=full", "later"));
+  EXPECT_THAT(removed(kFlowControlHeader, "on rate=1/s", "ordered"), ElementsAre("rate=1/s"));
+  EXPECT_THAT(removed(kFlowControlHeader, "off", ""), ElementsAre("off"));
+}
+
+TEST(HeaderOptions, AnUnknownHeaderOfSluiceGetsASuggestion) {
+  for (const std::string_view name : kSluiceHeaders) EXPECT_EQ(UnknownHeaderWarning(name), "");
+  for (const char* name : {"", "Sluice", "sluice-key", "X-Sluice-Signature"}) {
+    EXPECT_EQ(UnknownHeaderWarning(name), "") << name;
+  }
+  EXPECT_THAT(UnknownHeaderWarning("Sluice-Signature"), EndsWith("did you mean Sluice-Sign?"));
+  EXPECT_THAT(UnknownHeaderWarning("sluice-key-limit"), EndsWith("mean Sluice-Key-Limits?"));
+  EXPECT_THAT(UnknownHeaderWarning("Sluice-Customer"), HasSubstr("Sluice's headers are Sluice-"));
+}
+
+TEST(HeaderOptions, AnInvalidValueInTheFileIsRefusedWithItsKeyAndPosition) {
+  EXPECT_THAT(ErrorOf("  history: all"),
+              AllOf(HasSubstr("f.yaml:3:12: queues[0].history: "), HasSubstr("basic or full")));
+  EXPECT_THAT(ErrorOf("  user_agent: a history=full"), HasSubstr("must not contain spaces"));
+  EXPECT_THAT(ErrorOf("  no_retry: [410, [422]]"), HasSubstr("no_retry: is a list or a map"));
+  EXPECT_THAT(ErrorOf("  flow_control: {mode: ordered}"), HasSubstr("is not one of on|off"));
+  EXPECT_THAT(ErrorOf("  flow_control: {mode: off, rate: 1/s}"),
+              AllOf(HasSubstr("flow_control.rate: "), HasSubstr("off cannot be combined")));
+  EXPECT_THAT(ErrorOf("  concurrency: 2"), HasSubstr("did you mean flow_control.concurrency?"));
+  EXPECT_THAT(ErrorOf("  sign: whsec_c2VjcmV0"),
+              AllOf(HasSubstr("queues[0].sign: "), Not(HasSubstr("c2VjcmV0"))));
+  EXPECT_THAT(ErrorOf("  history: basic\n  http_target:\n"
+                      "    header_overrides: [{header: {key: Sluice-Queue, value: history=full}}]"),
+              HasSubstr("history: is already set by Sluice-Queue at f.yaml:5:5"));
+}
+
+TEST(HeaderOptions, AnUnknownHeaderOfAQueueOrJobInTheFileIsNoted) {
+  const StatusOr<Config> config = Entry(
+      "  http_target: {header_overrides: [{header: {key: Sluice-Queues, value: a}}]}\n"
+      "jobs:\n- name: report\n  schedule: 0 6 * * *\n"
+      "  http_target: {uri: 'https://shop.example/', headers: {Sluice-Signature: hooks}}");
+  ASSERT_TRUE(config.ok()) << config.status();
+  std::vector<std::string> texts;
+  for (const Note& note : config->notes) texts.push_back(note.text);
+  EXPECT_THAT(texts, ElementsAre(HasSubstr("f.yaml:3:16: Sluice-Queues is not"),
+                                 HasSubstr("f.yaml:5:3: Sluice-Signature is not")));
+}
+
+TEST(HeaderOptions, TheFileChangesOnlyTheOptionsThatItDeclares) {
+  front::testing::MachineEngine engine;
+  const auto apply = [&engine](std::string_view keys) {
+    const ApplyReport report = ApplyQueues(Entry(keys).value(), engine);
+    EXPECT_THAT(report.failures, IsEmpty());
+    return report.changes;
+  };
+  const auto stored = [&engine] {
+    const engine::Reply reply =
+        Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
+    return Lines(std::get<core::Queue>(*reply).config.targets.http().headers);
+  };
+  const std::string first =
+      "  history: full\n  flowControl: {rate: 5/s}\n"
+      "  http_target: {header_overrides: [{header: {key: X-A, value: b}}]}";
+  apply(first);
+  EXPECT_THAT(stored(),
+              ElementsAre("X-A: b", "Sluice-Flow-Control: rate=5/s", "Sluice-Queue: history=full"));
+  EXPECT_THAT(apply(first), IsEmpty());
+
+  const std::string second = "  dispatch_deadline: 30s\n  flow_control: {rate: default}";
+  const std::vector<QueueChange> changes = apply(second);
+  ASSERT_EQ(changes.size(), 1u);
+  EXPECT_THAT(changes[0].details,
+              ElementsAre("dispatch_deadline unset -> 30s, flow_control.rate 5/s -> unset"));
+  EXPECT_THAT(stored(), ElementsAre("X-A: b", "Sluice-Queue: history=full deadline=30s"));
+  EXPECT_THAT(apply(second), IsEmpty());
+}
+
+}  // namespace
+}  // namespace sluice::config::header_options_test
