@@ -7,7 +7,6 @@
 
 #include "admin/overview.h"
 #include "base/counted.h"
-#include "base/http_headers.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"
 #include "cli/common/display.h"
@@ -53,29 +52,11 @@ constexpr SettingFlag kQueueFlags[] = {
     {"log-sampling-ratio", "stackdriverLoggingConfig.samplingRatio", SettingFlag::Kind::kNumber,
      "Share of attempts that are logged, 0 to 1"},
     {"flow-control", kFlowControlHeader.data(), SettingFlag::Kind::kHeader,
-     "Limits for each key, such as \"rate=5/s concurrency=2\" or \"ordered\"; or on, off or "
+     "Replace all limits for each key: \"rate=5/s concurrency=2\", \"ordered\", on, off or "
      "default"},
     {"options", kQueueOptionsHeader.data(), SettingFlag::Kind::kHeader,
-     "Further settings, such as \"deadline=30s\" for tasks without a dispatch deadline; or "
-     "default"},
+     "Replace all options of Sluice-Queue: \"deadline=30s history=full\", or default"},
 };
-
-/// Adds the header overrides of `patch` to its resource, together with the other ones of `queue`.
-ResourcePatch WithHeaderOverrides(ResourcePatch patch, const Json& queue) {
-  if (patch.headers.empty()) return patch;
-  const Json::json_pointer place("/httpTarget/headerOverrides");
-  Json::array_t overrides = queue.value(place, Json::array_t());
-  for (const auto& header : patch.headers) {
-    std::erase_if(overrides, [&header](const Json& each) {
-      return IsSameHeader(ValueText(each, "/header/key", ""), header.first);
-    });
-    if (header.second.empty()) continue;
-    overrides.push_back({{"header", {{"key", header.first}, {"value", header.second}}}});
-  }
-  if (!overrides.empty()) patch.resource[place] = std::move(overrides);
-  patch.mask += fmt::format("{}httpTarget.headerOverrides", patch.mask.empty() ? "" : ",");
-  return patch;
-}
 
 double NumberAt(const Json& queue, const char* pointer) {
   const Json::json_pointer place(pointer);
@@ -146,8 +127,9 @@ void QueueCommands::AddTo(CLI::App* app) {
   list_->add_option("PARENT", parent_, "A project, or projects/P/locations/L [default: --project]");
   AddLimitOption(list_, &limit_);
   show_ = command_->add_subcommand("show", "Show all settings and statistics of a queue.");
-  update_ = command_->add_subcommand("update", "Change the limits and retry settings of queues.");
+  update_ = command_->add_subcommand("update", "Change the settings of queues.");
   settings_.AddTo(create_, update_, kQueueFlags);
+  options_.AddTo(create_, update_);
   std::vector<CLI::App*> commands = {create_, update_};
   for (const auto& [verb, help] :
        {std::pair("pause", "Stop dispatching tasks. New tasks are still accepted."),
@@ -203,28 +185,33 @@ CommandResult QueueCommands::Run() const {
 }
 
 CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
-  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
-  Json queue = WithHeaderOverrides(patch, Json::object()).resource;
+  SLUICE_ASSIGN_OR_RETURN(QueueEdit edit, options_.Edit(settings_, names_));
+  Json queue = edit.For(Json::object()).resource;
   const PublicApi service(server_);
   return ForEachName(queues, [&](const std::string& name) -> Status {
     queue["name"] = name;
     const std::string collection = name.substr(0, name.rfind('/'));
     SLUICE_ASSIGN_OR_RETURN(const Json created, service.Create(collection, queue));
     PrintName(created, is_json_);
+    // Once, and on standard error, because scripts read the names.
+    if (!edit.preset_note.empty()) PrintError("{}", std::exchange(edit.preset_note, ""));
     return absl::OkStatus();
   });
 }
 
 CommandResult QueueCommands::Update(const std::vector<std::string>& queues) const {
-  SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
+  SLUICE_ASSIGN_OR_RETURN(const QueueEdit edit, options_.Edit(settings_, names_));
   const PublicApi service(server_);
   return ForEachName(queues, [&](const std::string& name) -> Status {
     // UpdateQueue would create a queue whose name is mistyped.
     SLUICE_ASSIGN_OR_RETURN(const Json before, service.Get(name, ""));
-    const ResourcePatch merged = WithHeaderOverrides(patch, before);
+    const ResourcePatch merged = edit.For(before);
     SLUICE_ASSIGN_OR_RETURN(const Json updated,
                             service.Patch(name, "updateMask=" + merged.mask, merged.resource));
     PrintChange(updated, "updated", is_json_);
+    for (const std::string& warning : edit.Warnings(before)) {
+      PrintError("warning: {}: {}", name, warning);
+    }
     return absl::OkStatus();
   });
 }
@@ -254,7 +241,7 @@ CommandResult QueueCommands::List() const {
 
 CommandResult QueueCommands::Show(const std::string& queue) const {
   SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queue, kWithStats));
-  PrintResource(found, is_json_);
+  PrintResource(is_json_ ? found : WithOptionFields(found), is_json_);
   return ExitCode::kOk;
 }
 

@@ -14,6 +14,7 @@
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/short_names.h"
+#include "cli/remote/queue_option_flags.h"
 #include "cli/remote/setting_flags.h"
 
 namespace sluice::cli {
@@ -49,6 +50,7 @@ class QueueCommands {
   bool requires_empty_ = false;
   bool cancels_attempts_ = false;
   SettingFlags settings_;
+  QueueOptionFlags options_;
   std::uint64_t limit_ = kUnlimited;
   bool is_json_ = false;
 };

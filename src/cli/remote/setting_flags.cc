@@ -123,6 +123,7 @@ bool IsInsidePath(const std::string& path, const std::string& outer) {
 
 void SettingFlags::AddTo(CLI::App* create, CLI::App* update, std::span<const SettingFlag> table) {
   update_ = update;
+  table_ = table;
   for (const SettingFlag& flag : table) {
     if (flag.traits != SettingFlag::kUpdateOnly) Add(create, flag);
     if (flag.traits != SettingFlag::kCreateOnly) Add(update, flag);
@@ -154,6 +155,20 @@ void SettingFlags::Add(CLI::App* command, const SettingFlag& flag) {
     option->type_name(TypeNameOf(flag.kind));
   }
   option->group("Settings");
+}
+
+std::optional<std::string> SettingFlags::ValueOf(std::string_view name) const {
+  for (const Given& given : given_) {
+    if (given.flag->name == name) return given.value;
+  }
+  return std::nullopt;
+}
+
+void SettingFlags::Set(std::string_view name, std::string value) {
+  const auto flag =
+      std::ranges::find_if(table_, [name](const SettingFlag& each) { return each.name == name; });
+  SLUICE_CHECK(flag != table_.end(), "the table has no such flag");
+  given_.push_back({&*flag, std::move(value)});
 }
 
 StatusOr<ResourcePatch> SettingFlags::Patch(const ShortNames& names) const {

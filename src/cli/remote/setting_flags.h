@@ -9,8 +9,10 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/common/short_names.h"
@@ -65,6 +67,12 @@ class SettingFlags {
   /// The settings that were given. `update` needs at least one.
   [[nodiscard]] StatusOr<ResourcePatch> Patch(const ShortNames& names) const;
 
+  [[nodiscard]] bool empty() const { return given_.empty(); }
+  /// What was given for the flag `name`, without dashes.
+  [[nodiscard]] std::optional<std::string> ValueOf(std::string_view name) const;
+  /// As if the flag had been given. Requires: the table has it, and it was not given.
+  void Set(std::string_view name, std::string value);
+
  private:
   struct Given {
     const SettingFlag* flag;
@@ -74,6 +82,7 @@ class SettingFlags {
   void Add(CLI::App* command, const SettingFlag& flag);
 
   CLI::App* update_ = nullptr;
+  std::span<const SettingFlag> table_;
   std::vector<Given> given_;
 };
 

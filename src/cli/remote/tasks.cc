@@ -20,6 +20,7 @@
 #include "cli/remote/explain.h"
 #include "cli/remote/failure_text.h"
 #include "cli/remote/public_api.h"
+#include "config/header_options.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -68,7 +69,10 @@ StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queu
     }
     std::string value = header.substr(colon + 1);
     absl::StripAsciiWhitespace(&value);
-    request["headers"][header.substr(0, colon)] = value;
+    const std::string name = header.substr(0, colon);
+    request["headers"][name] = value;
+    const std::string warning = config::UnknownHeaderWarning(name);
+    if (!warning.empty()) PrintError("warning: {}", warning);
   }
   if (!task.oidc_account.empty()) {
     request["oidcToken"] = {{"serviceAccountEmail", task.oidc_account},

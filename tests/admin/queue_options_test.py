@@ -1,0 +1,119 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sluice's own options of a queue have flags and keys, and none is lost without a warning."""
+
+import json
+
+from commands import NOWHERE, QUEUES, CommandTest
+from pubsub import SOON
+from server import wait_until
+
+FLOW, QUEUE, SIGN = "Sluice-Flow-Control", "Sluice-Queue", "Sluice-Sign"
+
+
+class QueueOptions(CommandTest):
+    def stored(self, name="hooks"):
+        return self.call("GET", f"/v2/{QUEUES}/{name}")
+
+    def overrides(self, name="hooks"):
+        found = self.stored(name).get("httpTarget", {}).get("headerOverrides", [])
+        return {each["header"]["key"]: each["header"]["value"] for each in found}
+
+    def create_with(self, headers):
+        overrides = [{"header": {"key": key, "value": value}} for key, value in headers.items()]
+        self.call("POST", f"/v2/{QUEUES}", {"name": f"{QUEUES}/hooks", "httpTarget": {"headerOverrides": overrides}})
+
+    def update(self, *flags, code=0):
+        return self.sluice("queues", "update", "hooks", *flags, code=code).stderr
+
+    def test_each_flag_changes_one_option(self):
+        secrets = self.write("secrets", "default * " + self.sluice("secret", "create").stdout)
+        self.serve("--dispatch-signing-secrets", secrets, "--topics", "hook-events")
+        self.create_with({"X-Team": "billing"})
+        for flags in ("--key-rate 5/s", "--key-burst 2", "--key-concurrency 1", "--ordered", "--throttle queue",
+                      "--flow-control-mode on", "--history full", "--dispatch-deadline 20s", "--events hook-events",
+                      "--no-retry 410,422", "--user-agent Shop/1.0", "--sign default", "--dispatch-deadline 30s"):
+            self.assertEqual(self.update(*flags.split()), "")
+        self.assertEqual(self.overrides(), {
+            "X-Team": "billing", FLOW: "rate=5/s burst=2 concurrency=1 ordered throttle=queue on", SIGN: "default",
+            QUEUE: "history=full deadline=30s events=hook-events no-retry=410,422 user-agent=Shop/1.0"})
+
+        shown = dict(line.split(None, 1) for line in self.sluice("queues", "show", "hooks").stdout.splitlines())
+        self.assertEqual([shown[key] for key in ("flow_control.rate", "flow_control.ordered", "no_retry", "sign")],
+                         ["5/s", "true", "410,422", "default"])
+        self.assertNotIn("history", self.rows("queues", "show", "hooks")[0])
+
+        self.assertEqual(self.update("--no-sign", "--no-ordered", "--key-rate", "default", "--events", "default"), "")
+        self.assertEqual(self.overrides(), {"X-Team": "billing", FLOW: "burst=2 concurrency=1 throttle=queue on",
+                                            QUEUE: "history=full deadline=30s no-retry=410,422 user-agent=Shop/1.0"})
+
+    def test_an_invalid_option_is_refused_and_changes_nothing(self):
+        self.serve()
+        self.create_with({FLOW: "concurrency=2"})
+        for flags, message in [(["--key-rate", "5"], "--key-rate: "), (["--history", ""], "the value is empty"),
+                               (["--user-agent", "a history=full"], "must not contain spaces"),
+                               (["--no-retry", "gone"], "--no-retry: "), (["--ordered"], "ordered cannot be combined"),
+                               (["--sign", "a", "--no-sign"], "excludes"), (["--preset", "webhooks"], "--preset")]:
+            with self.subTest(flags):
+                self.assertIn(message, self.update("--dispatch-deadline", "30s", *flags, code=2))
+        self.assertIn("nothing to update", self.update(code=2))
+        self.assertEqual(self.overrides(), {FLOW: "concurrency=2"})
+
+    def test_unknown_words_are_kept(self):
+        self.serve("--strict")  # which stores any words
+        self.create_with({QUEUE: "later=1 history=full"})
+        self.update("--history", "default", "--dispatch-deadline", "30s")
+        self.assertEqual(self.overrides(), {QUEUE: "later=1 deadline=30s"})
+
+    def test_replacing_a_header_names_the_options_that_are_removed(self):
+        self.serve()
+        self.create_with({QUEUE: "deadline=20s history=full", FLOW: "rate=5/s burst=2"})
+        self.assertIn("replacing Sluice-Queue has removed history=full;", self.update("--options", "deadline=30s"))
+        self.assertEqual(self.overrides()[QUEUE], "deadline=30s")
+        self.assertEqual(self.update("--history", "full", "--options", "deadline=40s"), "")
+        self.assertEqual(self.overrides()[QUEUE], "deadline=40s history=full")
+        self.assertIn("has removed rate=5/s burst=2;", self.update("--flow-control", "default"))
+
+    def test_an_unknown_header_gives_a_warning(self):
+        self.serve()
+        self.create_with({"Sluice-Flow-Controll": "on"})
+        self.assertIn("did you mean Sluice-Flow-Control?", self.update("--max-attempts", "3"))
+        self.sluice("queues", "pause", "hooks")
+        create = ["tasks", "create", "hooks", NOWHERE, "--header"]
+        self.assertIn("did you mean Sluice-Sign?", self.sluice(*create, "Sluice-Signature: hooks").stderr)
+        self.assertEqual(self.sluice(*create, "sluice-key: acme").stderr, "")
+
+    def test_the_preset_prints_what_it_chose(self):
+        self.serve()
+        done = self.sluice("queues", "create", "hooks", "more", "--preset", "webhooks")
+        self.assertEqual(done.stdout.split(), [f"{QUEUES}/hooks", f"{QUEUES}/more"])
+        self.assertEqual(done.stderr, "sluice: the preset webhooks chose --max-attempts 18 --min-backoff 5s --max-backoff 4h "
+                                      "--key-concurrency 10 --dispatch-deadline 30s --history full\n")
+        self.assertEqual(self.overrides("more"), {FLOW: "concurrency=10", QUEUE: "deadline=30s history=full"})
+        retry = self.stored()["retryConfig"]
+        self.assertEqual((retry["maxAttempts"], retry["minBackoff"], retry["maxBackoff"]), (18, "5s", "14400s"))
+        self.assertIn("webhooks", self.sluice("queues", "create", "other", "--preset", "mail", code=2).stderr)
+
+    def test_other_flags_take_precedence_over_the_preset(self):
+        self.serve()
+        cases = [("--key-concurrency 2 --history default", {FLOW: "concurrency=2", QUEUE: "deadline=30s"}),
+                 ("--ordered --options deadline=1m", {FLOW: "ordered", QUEUE: "deadline=1m history=full"}),
+                 ("--flow-control off --options default", {FLOW: "off"})]
+        for number, (flags, expected) in enumerate(cases):
+            with self.subTest(flags):
+                done = self.sluice("queues", "create", f"q{number}", *flags.split(), "--preset", "webhooks")
+                self.assertNotIn("--key-concurrency", done.stderr)
+                self.assertEqual(self.overrides(f"q{number}"), expected)
+        self.sluice("queues", "create", "hooks", "--preset", "webhooks", "--max-attempts", "3", "--max-backoff", "2s")
+        retry = self.stored()["retryConfig"]
+        self.assertEqual((retry["maxAttempts"], retry["minBackoff"], retry["maxBackoff"]), (3, "2s", "2s"))
+
+    def test_the_file_keeps_the_options_that_it_omits(self):
+        config = {"topics": [{"name": "hook-events"}],
+                  "queues": [{"name": "hooks", "history": "full", "events": "hook-events", "no_retry": [410, 422]},
+                             {"name": "typo", "http_target": {"header_overrides": [{"header": {"key": "Sluice-Sing", "value": "a"}}]}}]}
+        file = self.write("sluice.yaml", json.dumps(config))
+        self.serve("--config", str(file))
+        wait_until(lambda: "did you mean Sluice-Sign?" in self.server.output(), SOON, self.server.output)
+        self.update("--history", "basic", "--dispatch-deadline", "30s")
+        self.serve("--config", str(file))
+        self.assertEqual(self.overrides(), {QUEUE: "history=full events=hook-events no-retry=410,422 deadline=30s"})
