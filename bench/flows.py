@@ -3,10 +3,12 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import functools
 import json
 import pathlib
+import socket
 import statistics
 import subprocess
 import time
@@ -111,6 +113,41 @@ def bench_purge(rig: Rig, judge: Judge) -> None:
     judge("added p99, ms", results[1] - results[0], 25, at_most=True)
 
 
+def store_keys(address: str, numbers: range) -> None:
+    host, port = address.split(":")
+    with socket.create_connection((host, int(port))) as connection:
+        for number in numbers:
+            body = json.dumps({"queue": QUEUE, "key": f"customer-{number * 2654435761 % 2**32}", "url": f"https://{number}.example/hook"})
+            connection.sendall(f"POST /admin/v1/keys:update HTTP/1.1\r\nHost: {address}\r\nContent-Type: application/json\r\n"
+                               f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
+            response = connection.recv(4096)
+            while response.count(b"{") != response.count(b"}") or b"{" not in response:
+                response += connection.recv(4096)
+            assert response.startswith(b"HTTP/1.1 200"), response
+
+
+def bench_stored_keys(rig: Rig, judge: Judge) -> None:
+    count = int(1_000_000 * rig.b.scale)
+    print(f"flow-settings: a restart and the first lookups with {count:,} keys that have settings, beside 1,000")
+    results = []
+    with rig.server(rig.builds[OURS], {"queues": [{"name": QUEUE}]}) as server, concurrent.futures.ThreadPoolExecutor(48) as pool:
+        for first, end in (0, 1000), (1000, count):
+            list(pool.map(functools.partial(store_keys, server.address), (range(first + n, end, 48) for n in range(48))))
+            server.stop()
+            times = [time.monotonic()]
+            server.start()
+            times.append(time.monotonic())
+            for selection in {"key": "customer-0", "idle": True}, {"failing": True}:
+                call(server, "POST", "/admin/v1/keys:list", {"queue": QUEUE, **selection})
+                times.append(time.monotonic())
+            restart, one, failing = (1000 * (b - a) for a, b in zip(times, times[1:]))
+            results.append((restart, peak_mb(server.process.pid), max(one, failing)))
+            print(f"  {end:,} keys: restart {restart:.0f} ms, {results[-1][1]:.0f} MB, one key {one:.1f} ms, failing keys {failing:.1f} ms")
+    judge("added restart time, ms", results[1][0] - results[0][0], 100, at_most=True)
+    judge("added memory, MB", results[1][1] - results[0][1], 16, at_most=True)
+    judge("slower lookup, ms", results[1][2], 100, at_most=True)
+
+
 def bench_slow_push(rig: Rig, judge: Judge) -> None:
     print("flow-push: 5,000 pushes to an HTTPS handler that takes 2 s")
     with rig.receivers(Load("slow", 0, 1, ["-delay=2s", "-timeout=2m"])) as ([url], wait_for), rig.server(rig.builds[OURS], {}) as server:
@@ -124,7 +161,7 @@ def bench_slow_push(rig: Rig, judge: Judge) -> None:
 
 
 PARTS = {"flow-receivers": bench_bad_receivers, "flow-one": bench_one_destination, "flow-keys": bench_many_keys,
-         "flow-purge": bench_purge, "flow-push": bench_slow_push}
+         "flow-purge": bench_purge, "flow-settings": bench_stored_keys, "flow-push": bench_slow_push}
 
 
 def with_rig(parts: Mapping[str, Callable[[Rig, Judge], None]], judge: Judge,

@@ -152,8 +152,8 @@ endforeach()
 sluice_pytest(conformance_google_sink_here conformance/google/google_sink_test.py LABELS server TIMEOUT 120)
 
 foreach(suite access access_methods audit client_identity commands daily_commands dead_letters deliveries failure_commands
-    flow_control history http_in_practice https jobs operations parser_limits project_hints pubsub_explain pubsub_faults
-    pubsub_settings queue_faults removals reset restarts scheduled_backups signatures unique_ids wrong_server)
+    flow_control history http_in_practice https jobs keys operations parser_limits project_hints pubsub_explain pubsub_faults
+    pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures unique_ids wrong_server)
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
 endforeach()
 sluice_pytest(reverse_proxy admin/reverse_proxy_test.py LABELS browser)
@@ -258,7 +258,8 @@ foreach(name routing lists jobs identity)
   sluice_pytest(shards_${name} shards/${name}_test.py LABELS cluster TIMEOUT 1800)
 endforeach()
 sluice_pytest(shards_failover shards/failover_test.py LABELS cluster soak TIMEOUT 1800)  # SLUICE_SOAK_ROUNDS kills
-set_tests_properties(shards_failover PROPERTIES RUN_SERIAL ON)  # like `cluster`
+sluice_pytest(shards_keys shards/keys_test.py LABELS cluster TIMEOUT 600 PROGRAMS clock_shift)
+set_tests_properties(shards_failover shards_keys PROPERTIES RUN_SERIAL ON)  # like `cluster`
 
 # The suites of the official clients against one address of three shards. SERVED lists the shards that must have served
 # a method. Only QUICK ones are in `make test-clients`.

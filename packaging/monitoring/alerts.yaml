@@ -30,6 +30,19 @@ groups:
         annotations:
           summary: "The next task of {{ $labels.queue }} is ten minutes late; `sluice explain {{ $labels.queue }}` shows why"
 
+      - alert: SluiceKeyFailing
+        expr: sluice_queue_failing_keys > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} keys of {{ $labels.queue }} are failing; `sluice keys list {{ $labels.queue }} --failing` names them"
+
+      - alert: SluiceEventsDropped
+        expr: increase(sluice_events_dropped_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} drops events of its queues; the log event `event_dropped` gives the reason"
+
       - alert: SluiceQueueFailing
         expr: rate(sluice_queue_attempts_failed_total[15m]) > rate(sluice_queue_attempts_succeeded_total[15m])
         for: 30m

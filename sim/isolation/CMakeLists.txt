@@ -20,7 +20,7 @@ if(SLUICE_SANITIZE)
   return()
 endif()
 foreach(run "ignore-keys;service" "blame-receiver;bad items" "hide-overload;relief" "halve-slots;capacity"
-    "replay-as-create;limits and order" "double-bytes;memory")
+    "replay-as-create;limits and order" "double-bytes;memory" "hide-failures;health")
   list(POP_FRONT run rule property)
   add_test(NAME isolation_simulation_notices_${rule}
     COMMAND sh -c "for seed in $(seq 300); do \"$@\" --seed $seed | grep ': ${property}: ' && break; done" sh

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // sluice_isolation_sim: checks that healthy receivers keep their service beside others. Each seed
-// draws one world of tasks and one of pushes. Options: those of seed_runner.h.
+// draws one world of tasks, one of pushes, and one of long outages. Options: those of
+// seed_runner.h.
 
 #include <algorithm>
 #include <map>
@@ -30,7 +31,8 @@ struct Simulation {
         {"hide-overload", Sabotage::kHideOverload},
         {"halve-slots", Sabotage::kHalveSlots},
         {"replay-as-create", Sabotage::kReplayAsCreate},
-        {"double-bytes", Sabotage::kDoubleBytes}};
+        {"double-bytes", Sabotage::kDoubleBytes},
+        {"hide-failures", Sabotage::kHideFailures}};
     return rules;
   }
 
@@ -53,6 +55,11 @@ struct Simulation {
           report.trace_hash = SplitMix(report.trace_hash + item.rank);
       }
     }
+    const World outages = DrawOutages(random);
+    if (options.is_verbose) fmt::print("{}", Describe(outages));
+    const Record health = isolation::Run(outages, false, options.sabotage, options.is_verbose);
+    report.counts["failing keys"] += health.failing_keys;
+    if (!health.wrong_health.empty()) report.failures.push_back("health: " + health.wrong_health);
     return report;
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/isolation/run.h"
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -18,6 +18,8 @@ struct KeyState {
   Duration succeeded_at = -kNever;
   int unfinished = 0;
   bool has_caught_up = false;
+  Duration last_success = -kNever;  // unlike `succeeded_at`, it survives a restart
+  Duration failures_since = kNever;
 };
 
 struct ReceiverState {
@@ -69,6 +71,7 @@ class Runner {
       loop_.RunOne(absl::UnixEpoch() + std::min(world_.length, service_->NextDeadline()));
       service_->SkipTo(now());
       for (const Request& request : service_->Advance()) Serve(request);
+      if (world_.checks_health) CheckHealth();
     }
     return std::move(record_);
   }
@@ -189,13 +192,37 @@ class Runner {
                             (now() < succeeded_at + kRecentSuccess ||
                              (!world_.is_push && senders_[receiver.queue] == 1));
     Count(receiver, 1, is_excused);
-    At(now() + response.latency, [=, this, index = index, number = number, process = process_] {
-      if (process != process_) return;
-      Count(world_.receivers[index], -1, is_excused);
-      --receivers_[index].open;
-      if (response.status == 200) Succeeded(index, record_.receivers[index].items[number]);
-      service_->Finish(request, response);
-    });
+    At(now() + response.latency,
+       [=, this, index = index, number = number, process = process_, start = now()] {
+         if (process != process_) return;
+         Count(world_.receivers[index], -1, is_excused);
+         --receivers_[index].open;
+         if (response.status == 200) Succeeded(index, record_.receivers[index].items[number]);
+         if (world_.checks_health) NoteHealth(index, number, response.status == 200, start);
+         service_->Finish(request, response);
+       });
+  }
+
+  void NoteHealth(std::size_t index, int number, bool is_success, Duration start) {
+    const int key_number = record_.receivers[index].items[number].key;
+    KeyState& key = receivers_[index].keys[key_number];
+    const std::string name = KeyName(world_, index, key_number);
+    if (is_success) {
+      key.last_success = now();
+      key.failures_since = kNever;
+      failing_.erase(name);
+      return;
+    }
+    if (key.failures_since == kNever) key.failures_since = std::max(start, key.last_success);
+    if (key.failures_since + absl::Minutes(10) <= now() && failing_.insert(name).second)
+      ++record_.failing_keys;
+  }
+
+  void CheckHealth() {
+    const std::set<std::string> reported = service_->FailingKeys();
+    if (reported == failing_ || !record_.wrong_health.empty()) return;
+    record_.wrong_health = fmt::format("at {} s, {} are failing, but {} are reported",
+                                       absl::ToDoubleSeconds(now()), failing_, reported);
   }
 
   void Succeeded(std::size_t index, Item& item) {
@@ -233,6 +260,7 @@ class Runner {
   Use slots_;
   Use bytes_;
   int process_ = 0;
+  std::set<std::string> failing_;
 };
 
 }  // namespace

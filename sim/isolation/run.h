@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "sim/isolation/service.h"
@@ -45,6 +46,8 @@ struct Record {
   std::vector<Duration> suspended_at;
   std::size_t bytes_max = 0;  // of the bodies in flight
   std::uint64_t attempts = 0;
+  std::uint64_t failing_keys = 0;  // how often a key has begun to fail
+  std::string wrong_health;        // the first report that differs from what the receivers saw
 };
 
 /// `is_quiet` omits the traffic of the receivers that disturb, and the bad items of the others.

@@ -36,8 +36,7 @@ class TaskService final : public Service {
     task.request.body.resize(receiver.body_bytes);
     auto& headers = task.request.headers;
     if (receiver.keys > 0) {
-      headers.push_back(
-          {std::string(kKeyHeader), fmt::format("{}-{}", index, number % receiver.keys)});
+      headers.push_back({std::string(kKeyHeader), KeyName(world_, index, number % receiver.keys)});
     }
     // The first task predates the limit.
     if (receiver.role == Role::kLimited && number > 0) {
@@ -55,7 +54,22 @@ class TaskService final : public Service {
       outcome.kind = response.is_timeout ? Kind::kTimedOut : Kind::kConnectionFailed;
     if (sabotage_ == Sabotage::kBlameReceiver && response.status != 200)
       outcome = {.http_status = 503, .retry_after = absl::Seconds(1)};
+    harness_.machine().AllowKeyRecords(sabotage_ != Sabotage::kHideFailures);
     harness_.machine().AttemptFinished(request.id, outcome, harness_.now());
+  }
+
+  /// The events name them, and the statistics must agree.
+  std::set<std::string> FailingKeys() override {
+    for (const core::QueueEvent& event : std::exchange(harness_.events(), {})) {
+      if (event.type == core::QueueEvent::Type::kKeyFailing) failing_.insert(event.key);
+      if (event.type == core::QueueEvent::Type::kKeyRecovered) failing_.erase(event.key);
+    }
+    const core::KeyStats keys =
+        harness_.machine().Stats(core::testing::TestQueue("0"), harness_.now())->keys;
+    std::set<std::string> all = failing_;
+    for (const auto& [key, health] : keys.some_failing) all.insert(key);
+    if (keys.failing != all.size()) all.insert(fmt::format("a count of {}", keys.failing));
+    return all;
   }
 
   void Apply(const Operation& operation) override {
@@ -120,6 +134,7 @@ class TaskService final : public Service {
   const World& world_;
   const Sabotage sabotage_;
   core::testing::MachineHarness harness_;
+  std::set<std::string> failing_;
   std::optional<core::NewTask> first_task_;
 };
 
@@ -186,6 +201,12 @@ class PushService final : public Service {
 };
 
 }  // namespace
+
+std::string KeyName(const World& world, std::size_t receiver, int key) {
+  const Receiver& of = world.receivers[receiver];
+  return of.keys > 0 ? fmt::format("{}-{}", receiver, key)
+                     : fmt::format("h{}:80", of.first_host + key);
+}
 
 std::unique_ptr<Service> MakeService(const World& world, Sabotage sabotage) {
   if (world.is_push) return std::make_unique<PushService>(world);

@@ -7,6 +7,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "sim/isolation/world.h"
@@ -22,6 +24,7 @@ enum class Sabotage : std::uint8_t {
   kHalveSlots,      // queues have half of their concurrency
   kReplayAsCreate,  // a replay is an ordinary create
   kDoubleBytes,     // the byte budget is twice as large
+  kHideFailures,    // the server may not store the health of keys
 };
 
 struct Request {
@@ -45,11 +48,17 @@ class Service {
   virtual void Finish(const Request& request, const Response& response) = 0;
   virtual void Apply(const Operation& operation) = 0;
 
+  /// The keys that are reported as failing now.
+  virtual std::set<std::string> FailingKeys() { return {}; }
+
   virtual void SkipTo(Duration time) = 0;
   /// Does all that is due, and returns the requests that have started.
   virtual std::vector<Request> Advance() = 0;
   virtual Duration NextDeadline() = 0;
 };
+
+/// The name by which the server knows a key of a receiver.
+[[nodiscard]] std::string KeyName(const World& world, std::size_t receiver, int key);
 
 std::unique_ptr<Service> MakeService(const World& world, Sabotage sabotage);
 

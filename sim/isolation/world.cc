@@ -289,6 +289,34 @@ class WorldDrawer {
 
 World DrawWorld(Random& random, bool is_push) { return WorldDrawer(random, is_push).Draw(); }
 
+World DrawOutages(Random& random) {
+  World world{.checks_health = true,
+              .deadline = absl::Seconds(random.Pick(15, 600)),
+              .length = absl::Minutes(40)};
+  world.queues.push_back({.max_attempts = random.Pick(1, 5, 100),
+                          .flow_control = random.Pick("", "ordered", "concurrency=2")});
+  for (int n = random.Pick(1, 3, 6); n > 0; --n) {
+    const int keys = random.Pick(0, 1, 3);
+    const Duration from = random.UpTo(absl::Minutes(15));
+    world.receivers.push_back(
+        {.keys = keys,
+         .first_host = keys == 0 ? n : 0,
+         .latency = absl::Milliseconds(random.Pick(20, 8000)),
+         .fault = random.Pick(Fault::kNone, Fault::kRefuses, Fault::kRefuses, Fault::kHangs,
+                              Fault::kBadItems, Fault::kBadFirst),
+         .fault_from = from,
+         .fault_until = from + random.UpTo(absl::Minutes(30)),
+         .status = random.Pick(0, 404, 500, 503),
+         .period = absl::Seconds(random.Pick(30, 200, 900)),
+         .batch = 1});
+  }
+  for (int n = random.Pick(0, 1, 4); n > 0; --n) {
+    world.operations.push_back({random.Pick(Operation::Kind::kRestart, Operation::Kind::kRedrive),
+                                random.UpTo(world.length)});
+  }
+  return world;
+}
+
 std::string Describe(const World& world) {
   const auto seconds = [](Duration span) { return absl::ToDoubleSeconds(span); };
   std::string text =

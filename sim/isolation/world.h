@@ -78,7 +78,8 @@ struct Operation {
 };
 
 struct World {
-  bool is_push = false;  // then `queues` has one entry, which stands for the server
+  bool is_push = false;        // then `queues` has one entry, which stands for the server
+  bool checks_health = false;  // of keys, and no other property
   int slots = 5000;
   std::size_t bytes = 256u << 20;
   Duration deadline = absl::Minutes(10);
@@ -90,6 +91,9 @@ struct World {
 
 /// Draws a world that stays within the bounds of docs/reference/flow-control.md.
 [[nodiscard]] World DrawWorld(Random& random, bool is_push);
+
+/// Draws a long world with little traffic, in which keys fail and recover.
+[[nodiscard]] World DrawOutages(Random& random);
 
 [[nodiscard]] std::string Describe(const World& world);
 

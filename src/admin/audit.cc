@@ -2,7 +2,9 @@
 #include "admin/audit.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
+#include "admin/json_response.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
 #include "telemetry/audit_log.h"
@@ -26,6 +28,12 @@ std::string AuditAction(const net::HttpRequest& request) {
   constexpr std::string_view kPrefix = "/admin/v1/";
   return request.path.substr(request.path.starts_with(kPrefix) ? kPrefix.size() : 1) +
          (request.method == "DELETE" ? ":delete" : "");
+}
+
+std::string AuditedKey(const net::HttpRequest& request) {
+  if (!request.path.starts_with("/admin/v1/keys:")) return {};
+  const StatusOr<nlohmann::json> json = ParseBody(request.body);
+  return json.ok() && json->is_object() ? OptionalText(*json, "key").value_or("") : "";
 }
 
 class AuditedResponse final : public net::HttpResponder::Target {
@@ -64,7 +72,8 @@ net::HttpResponder Audited(const net::HttpRequest& request, const access::RouteR
       .caller = telemetry::CallerName(front::CallerFrom(request.caller).get()),
       .address = front::ClientAddress::Of(request),
       .action = AuditAction(request),
-      .resource = front::ResourceOfRoute(request, rule)};
+      .resource = front::ResourceOfRoute(request, rule),
+      .key = AuditedKey(request)};
   return net::HttpResponder(
       std::make_shared<AuditedResponse>(std::move(event), log, std::move(responder)));
 }

@@ -67,6 +67,7 @@ Status ReadFilters(const Json& json, DeadLetterRequest* request) {
     }
     selection.last_status = status.get<std::int32_t>();
   }
+  SLUICE_ASSIGN_OR_RETURN(selection.key, OptionalText(json, "key"));
   SLUICE_RETURN_IF_ERROR(ReadTaskIds(json, request));
   SLUICE_ASSIGN_OR_RETURN(std::string filter, OptionalText(json, "filter"));
   request->filter = TextFilter(std::move(filter));
@@ -109,7 +110,7 @@ StatusOr<Json> ParseLetterMembers(Verb verb, std::string_view body) {
   }
   if (verb == Verb::kList) {
     return ParseObject(body, {"queue", "ids", "ended_from", "ended_before", "last_status", "tasks",
-                              "filter", "cause", "page_size", "page_token", "view"});
+                              "filter", "cause", "key", "page_size", "page_token", "view"});
   }
   return ParseObject(body, {"queue", "ids", "ended_from", "ended_before", "last_status", "tasks",
                             "filter", "cause", "all"});
@@ -152,7 +153,7 @@ StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::s
   SLUICE_RETURN_IF_ERROR(ReadIds(json, &selection.sequences));
   SLUICE_RETURN_IF_ERROR(ReadFilters(json, &request));
   const bool has_filter = selection.ended_from || selection.ended_before || selection.last_status ||
-                          request.selects_by_content();
+                          !selection.key.empty() || request.selects_by_content();
   const bool has_page = json.contains("page_size") || json.contains("page_token");
   if (!selection.sequences.empty() && (has_filter || has_page)) {
     return InvalidArgument("ids: cannot be combined with a filter or paging");

@@ -233,7 +233,8 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
   }
   const StatusOr<TaskName> task = TaskName::Parse(*decoded);
   if (!task.ok()) return respond(ErrorResponse(task.status()));
-  FindAndExplainTask(*task, responses, *api.parts.engine, *api.parts.worker, respond);
+  FindAndExplainTask(*task, responses, Allows(api, request, "cloudtasks.tasks.fullView", *decoded),
+                     *api.parts.engine, *api.parts.worker, respond);
 }
 
 void GetOverview(Context& api, const Request& request, const Respond& respond) {

@@ -74,6 +74,7 @@ struct Dependencies {
   bool allows_remote_reset = false;
   /// Access control is off. Otherwise a request without a caller has no permission.
   bool is_open_to_all = false;
+  bool requires_act_as = false;
   bool has_policies = false;  // stored IAM policies are enforced
 };
 

@@ -10,7 +10,4 @@ namespace sluice::admin::handlers {
 /// `tasks:history`
 void ListHistory(Context& api, const Request& request, const Respond& respond);
 
-/// `tasks:find`: waiting and finished tasks with an id, in all queues that the caller may read.
-void FindTasks(Context& api, const Request& request, const Respond& respond);
-
 }  // namespace sluice::admin::handlers

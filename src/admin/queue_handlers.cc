@@ -7,29 +7,12 @@
 #include <vector>
 
 #include "admin/audit.h"
-#include "admin/explain/key.h"
 #include "admin/submit_all.h"
+#include "base/text.h"
 #include "base/value_text.h"
 
 namespace sluice::admin::handlers {
 namespace {
-
-constexpr std::size_t kKeyPageDefault = 50;
-constexpr std::size_t kKeyPageMax = 1000;
-
-StatusOr<engine::ListKeys> ParseListKeys(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
-                          ParseObject(body, {"queue", "key", "page_size", "page_token"}));
-  engine::ListKeys list;
-  SLUICE_ASSIGN_OR_RETURN(list.queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.key, OptionalText(json, "key"));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.after, OptionalText(json, "page_token"));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.count_max, PageSize(json, kKeyPageDefault, kKeyPageMax));
-  if (!list.selection.key.empty() && !list.selection.after.empty()) {
-    return InvalidArgument("page_token cannot be combined with key");
-  }
-  return list;
-}
 
 StatusOr<engine::PurgeQueue> ParsePurgeQueue(std::string_view body) {
   SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
@@ -40,27 +23,16 @@ StatusOr<engine::PurgeQueue> ParsePurgeQueue(std::string_view body) {
   return purge;
 }
 
-responses::KeyPage KeyPageResponse(const core::KeyPage& page, const std::string& queue, Time now) {
-  responses::KeyPage result{.now = TimeText(now), .flow_control = page.uses_flow_control};
-  for (const core::KeyStatus& key : page.keys) result.keys.push_back(KeyResponse(key, queue, now));
-  if (!page.next_after.empty()) result.next_page_token = page.next_after;
-  return result;
+StatusOr<engine::RedriveDeadLetters> ParseFreeName(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"queue", "id"}));
+  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(const std::string id, OptionalText(json, "id"));
+  const auto sequence = ParseNumber<core::Sequence>(id);
+  if (!sequence) return InvalidArgument("id: must be the id of a dead letter");
+  return engine::RedriveDeadLetters{queue, {.sequences = {*sequence}, .only_frees_names = true}};
 }
 
 }  // namespace
-
-void ListKeys(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<engine::ListKeys> list = ParseListKeys(request.body);
-  if (!list.ok()) return respond(ErrorResponse(list.status()));
-  engine::Engine& engine = *api.parts.engine;
-  SubmitAll(engine, *api.parts.worker, Commands(*list),
-            [&engine, respond,
-             queue = list->queue.ToString()](const std::vector<engine::Reply>& replies) {
-              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
-              respond(OkResponse(
-                  KeyPageResponse(std::get<core::KeyPage>(*replies[0]), queue, engine.now())));
-            });
-}
 
 void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond) {
   const StatusOr<nlohmann::json> json = ParseObject(request.body, {"queue"});
@@ -72,6 +44,18 @@ void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respo
                 const std::vector<engine::Reply>& replies) {
               respond(replies[0].ok() ? OkResponse(deleted) : ErrorResponse(replies[0].status()));
             });
+}
+
+void FreeDeadLetterName(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<engine::RedriveDeadLetters> command = ParseFreeName(request.body);
+  if (!command.ok()) return respond(ErrorResponse(command.status()));
+  SubmitOne<core::DeadLetterStep>(
+      api, *command, respond, [respond](const core::DeadLetterStep& step) {
+        if (!step.not_found.empty())
+          return respond(ErrorResponse(NotFound("the dead letter is gone")));
+        respond(step.taken.empty() ? JsonResponse(200, nlohmann::json::object())
+                                   : ErrorResponse(AlreadyExists("another task has its name now")));
+      });
 }
 
 void PurgeQueue(Context& api, const Request& request, const Respond& respond) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The routes that list the keys of a queue, and that purge a queue and cancel its attempts.
+// The routes that purge or delete a queue, and that free the name of one of its dead letters.
 //
 // Threading, ownership and failure: as in handlers.h.
 
@@ -9,7 +9,8 @@
 
 namespace sluice::admin::handlers {
 
-void ListKeys(Context& api, const Request& request, const Respond& respond);
+/// Ends the reservation of a dead letter's name, so that an edited task can be created with it.
+void FreeDeadLetterName(Context& api, const Request& request, const Respond& respond);
 void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond);
 void PurgeQueue(Context& api, const Request& request, const Respond& respond);
 

@@ -4,7 +4,9 @@
 #include "access/permission.h"
 #include "admin/bulk/bulk_handlers.h"
 #include "admin/history_handlers.h"
+#include "admin/id_search.h"
 #include "admin/job_handlers.h"
+#include "admin/keys/key_handlers.h"
 #include "admin/message_handlers.h"
 #include "admin/queue_handlers.h"
 #include "admin/shard_check.h"
@@ -41,6 +43,11 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/tasks:expedite",       P("cloudtasks.tasks.run"), kBody, "queue"},           &ExpediteTasks, kAudited},
       {{"POST",   "/admin/v1/tasks:replay",         P("sluice.history.replay"), kBody, "queue"},          &ReplayTasks, kAudited},
       {{"POST",   "/admin/v1/keys:list",            P("cloudtasks.tasks.list"), kBody, "queue"},          &ListKeys},
+      {{"POST",   "/admin/v1/keys:update",          P("cloudtasks.queues.update"), kBody, "queue"},      &ActOnKey, kAudited},
+      {{"POST",   "/admin/v1/keys:pause",           P("cloudtasks.queues.pause"), kBody, "queue"},       &ActOnKey, kAudited},
+      {{"POST",   "/admin/v1/keys:resume",          P("cloudtasks.queues.resume"), kBody, "queue"},      &ActOnKey, kAudited},
+      {{"POST",   "/admin/v1/keys:retry",           P("cloudtasks.tasks.run"), kBody, "queue"},          &ActOnKey, kAudited},
+      {{"POST",   "/admin/v1/keys:erase",           P("cloudtasks.tasks.delete"), kBody, "queue"},       &ActOnKey, kAudited},
       {{"POST",   "/admin/v1/jobs:list",            P("cloudscheduler.jobs.list"), kProject, "project"},  &ListJobs, kNone, &ShardApi::ListJobs},
       {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue, kAudited},
       {{"POST",   "/admin/v1/queues:delete-empty",  P("cloudtasks.queues.delete"), kBody, "queue"},       &DeleteEmptyQueue, kAudited},
@@ -53,6 +60,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/dead-letters:groups",  P("sluice.deadLetters.list"), kBody, "queue"},        &HandleDeadLetters},
       {{"POST",   "/admin/v1/dead-letters:redrive", P("sluice.deadLetters.redrive"), kBody, "queue"},     &HandleDeadLetters, kAudited},
       {{"POST",   "/admin/v1/dead-letters:delete",  P("sluice.deadLetters.delete"), kBody, "queue"},      &HandleDeadLetters, kAudited},
+      {{"POST",   "/admin/v1/dead-letters:unlock",  P("sluice.deadLetters.redrive"), kBody, "queue"},    &FreeDeadLetterName, kAudited},
       {{"POST",   "/admin/v1/wait",                 P("sluice.resources.overview"), kProject, "project"}, &WaitUntilIdle, kNone, &ShardApi::WaitUntilIdle},
       {{"GET",    "/admin/v1/time",                 P("sluice.time.get")},                                &GetTime},
       {{"POST",   "/admin/v1/time:advance",         P("sluice.time.advance")},                            &AdvanceClock, kAudited, &ShardApi::Broadcast},

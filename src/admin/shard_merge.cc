@@ -188,8 +188,15 @@ responses::Nodes MergeNodes(const ByShard<responses::Nodes>& nodes) {
 
 responses::FoundTasks MergeFoundTasks(const ByShard<responses::FoundTasks>& found) {
   responses::FoundTasks merged{.now = found.begin()->second.now};
-  for (const auto& [shard, each] : found)
+  auto& copies = merged.copies.emplace();
+  for (const auto& [shard, each] : found) {
     merged.tasks.insert(merged.tasks.end(), each.tasks.begin(), each.tasks.end());
+    std::ranges::copy(OrEmpty(each.copies), std::back_inserter(copies));
+    // The search is complete only as far back as the shortest history.
+    merged.kept_since = std::max(merged.kept_since, each.kept_since);
+    if (each.history_enabled)
+      merged.history_enabled = *each.history_enabled && merged.history_enabled.value_or(true);
+  }
   return merged;
 }
 

@@ -12,6 +12,7 @@
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
+#include "core/tasks/flows/task_key.h"
 
 namespace sluice::admin {
 namespace {
@@ -22,6 +23,9 @@ constexpr std::size_t kTasksPerStep = 500;
 
 bool IsSelected(const TaskListRequest& request, const core::Task& task, Time now) {
   if (request.state && StateOf(task, now) != *request.state) return false;
+  if (!request.key.empty() &&
+      core::NamedKeyOf(task.body->request, task.queue_targets) != request.key)
+    return false;
   return request.filter.Matches(task.body->task_id) ||
          request.filter.Matches(task.body->request.url);
 }
@@ -33,6 +37,7 @@ responses::TaskPage CompletedPage(const TaskListRequest& request,
   std::size_t position = 0;  // among those that match
   for (const core::CompletedTask& task : tasks) {
     if (!request.filter.Matches(task.task_id) && !request.filter.Matches(task.url)) continue;
+    if (!request.key.empty() && task.key != request.key) continue;
     if (result.tasks.size() == request.page_size) {
       result.next_page_token = std::to_string(position);
       break;
@@ -128,13 +133,14 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
 }  // namespace
 
 StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(
-      const Json json, ParseObject(body, {"queue", "filter", "state", "page_size", "page_token"}));
+  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"queue", "filter", "key", "state",
+                                                              "page_size", "page_token"}));
   TaskListRequest request;
   SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
   SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(queue));
   SLUICE_ASSIGN_OR_RETURN(std::string filter, OptionalText(json, "filter"));
   request.filter = TextFilter(std::move(filter));
+  SLUICE_ASSIGN_OR_RETURN(request.key, OptionalText(json, "key"));
   SLUICE_ASSIGN_OR_RETURN(const std::string state, OptionalText(json, "state"));
   if (!state.empty()) {
     const StatusOr<std::size_t> index = ParseChoice(state, kTaskStates);

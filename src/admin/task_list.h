@@ -35,6 +35,7 @@ struct TaskListRequest {
   QueueName queue;
   TextFilter filter;  // of the id or the URL
   std::optional<TaskState> state;
+  std::string key;  // empty: any
   std::size_t page_size = kTaskPageDefault;
   core::Sequence after = 0;  // for completed tasks, the number of rows on earlier pages
   ResponseAccess responses = ResponseAccess::kDenied;

@@ -20,10 +20,11 @@ namespace {
 /// A running search, whose steps are defined in order. Its callbacks keep it alive.
 class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
  public:
-  TaskSearch(TaskName name, ResponseAccess responses, engine::Engine& engine, env::Executor& worker,
-             Respond respond)
+  TaskSearch(TaskName name, ResponseAccess responses, bool shows_request, engine::Engine& engine,
+             env::Executor& worker, Respond respond)
       : name_(std::move(name)),
         responses_(responses),
+        shows_request_(shows_request),
         engine_(engine),
         worker_(worker),
         respond_(std::move(respond)) {}
@@ -56,6 +57,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     const auto found = std::ranges::find(tasks, name_.task_id, &core::CompletedTask::task_id);
     core::DeadLetterSelection selection;
     selection.count_max = kLettersPerScanStep;
+    selection.task_id = name_.task_id;
     if (found != tasks.end() && (!finished_ || finished_->entry.end == core::TaskEnd::kDone)) {
       completed_ = *found;
       selection.ended_from = found->end_time;
@@ -83,11 +85,14 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     const Time now = engine_.now();
     if (letter_) {
       responses::Task task = ExplainDeadLetter(name_.queue, *letter_, now, responses_);
-      if (finished_) task.key = finished_->entry.key();
+      if (finished_) {
+        task.key = finished_->entry.key();
+        task.webhook_id = FinishedTaskResponse(*finished_).webhook_id;
+      }
       return respond_(OkResponse(task));
     }
     if (!completed_ && !finished_) return respond_(ErrorResponse(NotInHistory()));
-    responses::Task task = finished_ ? FinishedTaskResponse(*finished_)
+    responses::Task task = finished_ ? FinishedTaskResponse(*finished_, shows_request_)
                                      : CompletedTaskResponse(name_.queue, *completed_);
     if (completed_ && task.url == "") {
       task.method = core::MethodName(completed_->method);
@@ -113,6 +118,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
 
   const TaskName name_;
   const ResponseAccess responses_;
+  const bool shows_request_;
   engine::Engine& engine_;
   env::Executor& worker_;
   const Respond respond_;
@@ -125,9 +131,9 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
 
 }  // namespace
 
-void FindAndExplainTask(const TaskName& name, ResponseAccess responses, engine::Engine& engine,
-                        env::Executor& worker, const Respond& respond) {
-  std::make_shared<TaskSearch>(name, responses, engine, worker, respond)->Begin();
+void FindAndExplainTask(const TaskName& name, ResponseAccess responses, bool shows_request,
+                        engine::Engine& engine, env::Executor& worker, const Respond& respond) {
+  std::make_shared<TaskSearch>(name, responses, shows_request, engine, worker, respond)->Begin();
 }
 
 }  // namespace sluice::admin

@@ -15,7 +15,7 @@
 
 namespace sluice::admin {
 
-void FindAndExplainTask(const TaskName& name, ResponseAccess responses, engine::Engine& engine,
-                        env::Executor& worker, const Respond& respond);
+void FindAndExplainTask(const TaskName& name, ResponseAccess responses, bool shows_request,
+                        engine::Engine& engine, env::Executor& worker, const Respond& respond);
 
 }  // namespace sluice::admin

@@ -35,9 +35,7 @@ StatusOr<TaskSelection> TaskSelection::Parse(const nlohmann::json& json) {
 bool TaskSelection::Selects(const core::TaskBody& task, const core::QueueTargets& targets,
                             Time time) const {
   if (time < from || time >= before) return false;
-  if (key.empty()) return true;
-  const std::string_view custom = core::CustomKey(task.request);
-  return custom.empty() ? core::DestinationKey(task.request, targets) == key : custom == key;
+  return key.empty() || core::NamedKeyOf(task.request, targets) == key;
 }
 
 StatusOr<std::uint64_t> TaskSelection::Position(std::uint64_t initial) const {

@@ -24,6 +24,10 @@ inline constexpr std::string_view kSignHeader = "Sluice-Sign";
 inline constexpr std::array kQueueSettingHeaders = {kFlowControlHeader, kQueueOptionsHeader,
                                                     kSignHeader};
 
+/// All of the above. Any other name that begins with `Sluice-` is probably a mistake.
+inline constexpr std::array kSluiceHeaders = {kKeyHeader, kKeyLimitsHeader, kFlowControlHeader,
+                                              kQueueOptionsHeader, kSignHeader};
+
 // Standard Webhooks defines these.
 inline constexpr std::string_view kWebhookIdHeader = "webhook-id";
 inline constexpr std::string_view kWebhookTimestampHeader = "webhook-timestamp";

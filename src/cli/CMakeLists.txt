@@ -26,7 +26,8 @@ sluice_library(sluice_cli
     remote/admin_client.cc remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
       remote/dead_message_store.cc remote/dead_messages.cc remote/explain.cc remote/failure_text.cc remote/messages.cc
       remote/public_api.cc remote/queue_keys.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
-      remote/selection_flags.cc remote/task_bulk.cc remote/task_history.cc
+      remote/queue_option_flags.cc
+      remote/keys.cc remote/selection_flags.cc remote/task_bulk.cc remote/task_history.cc
       remote/jobs.cc remote/project_hint.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
     consume/consume.cc consume/consume_watch.cc
     work/work.cc work/work_command.cc work/work_delete.cc work/work_dispatch.cc work/work_dispatcher.cc

@@ -29,6 +29,7 @@
 #include "cli/remote/dead_letters.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/jobs.h"
+#include "cli/remote/keys.h"
 #include "cli/remote/messages.h"
 #include "cli/remote/queues.h"
 #include "cli/remote/shards.h"
@@ -159,6 +160,7 @@ class Commands {
     history_.AddTo(tasks);
     bulk_.AddTo(tasks);
     dead_letters_.AddTo(tasks);
+    keys_.AddTo(app);
     jobs_.AddTo(app);
     topics_.AddTo(app);
     subscriptions_.AddTo(app);
@@ -186,6 +188,7 @@ class Commands {
     if (history_.is_chosen()) return history_.Run();
     if (bulk_.is_chosen()) return bulk_.Run();
     if (dead_letters_.is_chosen()) return dead_letters_.Run();
+    if (keys_.is_chosen()) return keys_.Run();
     if (jobs_.is_chosen()) return jobs_.Run();
     if (topics_.is_chosen()) return topics_.Run();
     if (subscriptions_.is_chosen()) return subscriptions_.Run();
@@ -220,6 +223,7 @@ class Commands {
   HistoryCommands history_;
   BulkCommands bulk_;
   DeadLetterCommands dead_letters_;
+  KeyCommands keys_;
   JobCommands jobs_;
   TopicCommands topics_;
   SubscriptionCommands subscriptions_;

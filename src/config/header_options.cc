@@ -150,6 +150,16 @@ HeaderOptionValues ReadHeaderOptions(const std::vector<core::Header>& overrides)
 
 std::vector<core::Header> WithHeaderOptions(std::vector<core::Header> overrides,
                                             const HeaderOptionValues& values) {
+  // `off` excludes all other words of flow control, so whichever is given replaces what is stored.
+  const bool is_off =
+      WordsOfHeader(overrides, kFlowControlHeader) == std::vector<std::string>{"off"};
+  for (const auto& [option, value] : values) {
+    const bool turns_off = option->kind == StoredAs::kMode && value == "off";
+    if (option->header != kFlowControlHeader || value.empty() || is_off == turns_off) continue;
+    std::erase_if(overrides, [](const core::Header& each) {
+      return IsSameHeader(each.name, kFlowControlHeader);
+    });
+  }
   for (const auto& [option, value] : values) SetHeaderOption(*option, value, &overrides);
   return overrides;
 }

@@ -195,16 +195,17 @@ QueueSetting SettingFor(const HeaderOption& option) {
 /// Reports the first option that contradicts `http_target` or the options before it.
 void CheckHeaderOptions(const QueueDeclaration& queue,
                         const std::function<void(std::string_view key, std::string text)>& report) {
-  std::vector<core::Header> overrides = queue.header_overrides();
-  const HeaderOptionValues in_target = ReadHeaderOptions(overrides);
+  const HeaderOptionValues in_target = ReadHeaderOptions(queue.header_overrides());
+  HeaderOptionValues so_far = in_target;  // applied together, none of them replaces another
   // If they are invalid by themselves, the engine refuses them with the reason.
-  const bool was_valid = core::ParseQueueOptions(overrides).ok();
+  const bool was_valid = core::ParseQueueOptions(queue.header_overrides()).ok();
   for (const auto& [option, value] : queue.options) {
     if (in_target.contains(option)) {
       return report(option->key, fmt::format("is already set by {} at {}", option->header,
                                              queue.PositionOf(kHttpTarget).ToString()));
     }
-    overrides = WithHeaderOptions(std::move(overrides), {{option, value}});
+    so_far[option] = value;
+    const std::vector<core::Header> overrides = WithHeaderOptions({}, so_far);
     const Status status = core::ParseQueueOptions(overrides).status();
     if (was_valid && !status.ok()) return report(option->key, std::string(Message(status)));
   }

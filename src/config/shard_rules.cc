@@ -5,6 +5,7 @@
 
 #include <string>
 #include <vector>
+#include "core/tasks/flows/queue_options.h"
 
 namespace sluice::config {
 namespace {
@@ -31,6 +32,10 @@ Status CheckShardAddresses(const shards::ShardList& list, const ServerOptions& o
 Status CheckDeclaredReferences(const shards::ShardList& list, const Config& config) {
   const MessagingDeclarations& declared = config.messaging;
   Status status;
+  for (const QueueDeclaration& queue : config.queues) {
+    status.Update(CheckReferences(list, queue.name,
+                                  WithHeaderOptions(queue.header_overrides(), queue.options)));
+  }
   for (const JobDeclaration& job : config.jobs.list) {
     status.Update(CheckReferences(list, job.name.ToString(), job.definition));
   }
@@ -109,6 +114,12 @@ Status CheckReferences(const shards::ShardList& list, const std::string& name,
                        const core::JobDefinition& job) {
   return job.message() == nullptr ? Status()
                                   : list.CheckReference(name, "topic", job.message()->topic);
+}
+
+Status CheckReferences(const shards::ShardList& list, const QueueName& name,
+                       const std::vector<core::Header>& overrides) {
+  const std::string topic = core::EventsTopicIn(name.location.project, overrides);
+  return topic.empty() ? Status() : list.CheckReference(name.ToString(), "events topic", topic);
 }
 
 }  // namespace sluice::config

@@ -29,5 +29,7 @@ Status CheckReferences(const shards::ShardList& list, const SubscriptionName& na
                        const core::SubscriptionConfig& config);
 Status CheckReferences(const shards::ShardList& list, const std::string& name,
                        const core::JobDefinition& job);
+Status CheckReferences(const shards::ShardList& list, const QueueName& name,
+                       const std::vector<core::Header>& overrides);
 
 }  // namespace sluice::config

@@ -7,6 +7,7 @@
 // Threading: one thread. Failure: none.
 
 #include <cstdint>
+#include <optional>
 
 #include "sluice/time.h"
 
@@ -35,12 +36,20 @@ class Responsiveness {
   void Ended(const SentRequest& request, RequestEnd end, Time now);
   /// The part of Ended that also applies to a request which was not passed to Started.
   void Observed(const SentRequest& request, RequestEnd end, Time now);
+  /// Keeps only the open requests.
+  void ForgetOutcomes() {
+    succeeded_at_ = absl::InfinitePast();
+    failures_in_row_ = 0;
+  }
 
   [[nodiscard]] std::int32_t open() const { return static_cast<std::int32_t>(load_.slots); }
   [[nodiscard]] const Load& load() const { return load_; }
   /// The open requests that have started since the last response.
   [[nodiscard]] const Load& unanswered() const { return unanswered_; }
 
+  [[nodiscard]] std::optional<Time> last_success() const {
+    return succeeded_at_ == absl::InfinitePast() ? std::nullopt : std::optional(succeeded_at_);
+  }
   [[nodiscard]] bool HasRecentSuccess(Time now) const;
   /// Whether it has had a recent success, and its open requests are not overdue.
   [[nodiscard]] bool IsResponding(Time now) const;

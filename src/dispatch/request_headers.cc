@@ -185,8 +185,9 @@ Status AddAttemptHeaders(const core::StartAttempt& attempt, HeaderLines* headers
   }
   // Stored with the caller's headers.
   const core::Header* stored = is_app_engine ? Find(body.request.headers, kUserAgent) : nullptr;
-  SLUICE_RETURN_IF_ERROR(headers->Add(
-      kUserAgent, stored != nullptr ? std::string_view(stored->value) : kTaskUserAgent));
+  const std::string_view agent = attempt.user_agent.empty() ? kTaskUserAgent : attempt.user_agent;
+  SLUICE_RETURN_IF_ERROR(
+      headers->Add(kUserAgent, stored != nullptr ? std::string_view(stored->value) : agent));
   SLUICE_RETURN_IF_ERROR(headers->Add(family.queue_name, attempt.queue.queue_id));
   SLUICE_RETURN_IF_ERROR(headers->Add(family.task_name, body.task_id));
   const std::int32_t retry_count = std::max(progress.dispatch_count - 1, 0);

@@ -8,9 +8,8 @@
 #include "base/sluice_headers.h"
 
 namespace sluice::dispatch {
-namespace {
 
-std::string DefaultWebhookId(std::string_view queue, const core::TaskBody& task) {
+std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& task) {
   constexpr std::size_t kIdBytes = 16;
   static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   const std::string text =
@@ -22,8 +21,6 @@ std::string DefaultWebhookId(std::string_view queue, const core::TaskBody& task)
   return "msg_" + absl::BytesToHexString({digest.data(), kIdBytes});
 }
 
-}  // namespace
-
 Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
                    HttpRequestParts* request) {
   HeaderLines& headers = request->headers;
@@ -31,8 +28,10 @@ Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secr
                           core::ParseSignHeader(headers.Find(kSignHeader).value_or("")));
   const std::string resource = attempt.job.empty() ? attempt.queue.ToString() : attempt.job;
   const std::optional<std::string_view> own_id = headers.Find(kWebhookIdHeader);
-  const std::string id =
-      own_id ? std::string(*own_id) : DefaultWebhookId(resource, *attempt.task.body);
+  const core::TaskBody& task = *attempt.task.body;
+  const std::string id = own_id ? std::string(*own_id)
+                                : DefaultWebhookId(resource, task.origin.value_or(core::TaskOrigin{
+                                                                 task.task_id, task.create_time}));
   SLUICE_RETURN_IF_ERROR(core::CheckWebhookId(id));
   const std::string timestamp = std::to_string(absl::ToUnixSeconds(now));
   const std::string_view body = HasBody(request->method) ? request->body : "";

@@ -11,6 +11,9 @@
 
 namespace sluice::dispatch {
 
+/// The `webhook-id` of a task or job that does not set one. `queue` is its full name.
+[[nodiscard]] std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& task);
+
 /// Replaces the request's Sluice-Sign with the three headers of a signature. Method, body and the
 /// other headers must be final. `secrets` may be null. After an error, the request must not be
 /// sent.

@@ -96,6 +96,7 @@ struct ExpediteTask {
 struct AddTasks {
   QueueName queue;
   std::vector<core::BatchTask> tasks;
+  bool is_dry_run = false;
 };
 struct ReadHistory {
   HistoryQuery query;
@@ -113,6 +114,25 @@ struct ListTasks {
 struct ListKeys {
   QueueName queue;
   core::KeySelection selection;
+};
+/// These three are as in core::TaskMachine.
+struct UpdateKey {
+  core::KeyName name;
+  core::KeyPatch patch;
+};
+struct ForgetKey {
+  core::KeyName name;
+};
+struct ChangeKeyTasks {
+  core::KeyName name;
+  core::KeyTaskChange change;
+};
+/// Returns a page of the schedule that core::TaskMachine::PlanKeyScan names.
+struct ScanKey {
+  core::KeyName name;
+  bool of_unattributed = false;
+  core::ScheduleKey after;
+  std::size_t count_max = 0;
 };
 /// As core::TaskMachine::CompletedTasks.
 struct ListCompletedTasks {
@@ -143,9 +163,9 @@ using AnyCommand =
     std::variant<CreateQueue, UpdateQueue, GetQueue, ListQueues, DeleteQueue, PauseQueue,
                  ResumeQueue, DisableQueue, PurgeQueue, SetAccessPolicy, CreateTask, CreateTasks,
                  RecordOperation, GetOperation, GetTask, DeleteTask, RunTask, ExpediteTask,
-                 AddTasks, ReadHistory, ExplainTask, ListTasks, ListKeys, ListCompletedTasks,
-                 ListDeadLetters, RedriveDeadLetters, DeleteDeadLetters, CollectStats,
-                 MessageCommand, JobCommand>;
+                 AddTasks, ReadHistory, ExplainTask, ListTasks, ListKeys, UpdateKey, ForgetKey,
+                 ChangeKeyTasks, ScanKey, ListCompletedTasks, ListDeadLetters, RedriveDeadLetters,
+                 DeleteDeadLetters, CollectStats, MessageCommand, JobCommand>;
 struct Command : AnyCommand {
   using AnyCommand::AnyCommand;
   Command(const Command&);
@@ -157,6 +177,10 @@ struct Command : AnyCommand {
 struct TaskPage {
   std::vector<core::Task> tasks;
   core::Sequence next_after = 0;  // zero: the listing is complete
+};
+struct SchedulePage {
+  std::vector<core::ScheduleKey> entries;
+  bool is_complete = true;
 };
 struct NamedStats {
   QueueName name;
@@ -170,8 +194,8 @@ using AnyResult =
     std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
                  std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,
                  std::vector<core::CompletedTask>, core::BatchResult, core::Operation,
-                 core::KeyPage, HistoryPage, std::vector<Status>, MessageResult, core::Job,
-                 std::vector<core::Job>>;
+                 core::KeyPage, core::KeyUpdate, core::KeyTasksChanged, SchedulePage, HistoryPage,
+                 std::vector<Status>, MessageResult, core::Job, std::vector<core::Job>>;
 struct Result : AnyResult {
   using AnyResult::AnyResult;
   Result(const Result&);

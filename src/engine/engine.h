@@ -98,6 +98,7 @@ class EngineListener {
   virtual void OnUnreadableMessages(const UnreadableMessages& messages) = 0;
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& expired) = 0;
   virtual void OnQueueWarning(const core::QueueWarning& warning) = 0;
+  virtual void OnKeyHealthChanged(const core::QueueEvent& /*event*/) {}
   virtual void OnJobWarning(const core::JobWarning& warning) = 0;
   /// The clock is ahead of the engine's time, or behind it when negative (docs/adr/0017). Zero:
   /// they agree again.
@@ -120,6 +121,8 @@ struct EngineMetrics {
   std::uint64_t attempts_succeeded = 0;
   std::uint64_t attempts_failed = 0;
   std::uint64_t tasks_created = 0;
+  std::uint64_t events_published = 0;  // by the option `events` of queues
+  std::uint64_t events_dropped = 0;
   std::uint64_t tasks_ended[6] = {};  // by core::TaskEnd
   core::DeadLetterStats dead_letters;
   MessageStats messages;

@@ -35,6 +35,10 @@ struct HistoryQuery {
   // The page of a listing.
   HistoryNumber first = kHistoryNumberMax;
   std::size_t count_max = std::numeric_limits<std::size_t>::max();
+
+  bool finds_copies = false;  // of `task_ids`
+  bool erases = false;        // removes the entries that it returns, with their requests
+  bool notes_copies = false;  // passes them to core::TaskMachine::NoteEarlierCopy
 };
 
 struct HistoryRow {
@@ -43,8 +47,11 @@ struct HistoryRow {
   core::HistoryEntry entry;
 };
 
+inline constexpr std::size_t kCopiesFoundMax = 100;
+
 struct HistoryPage {
   std::vector<HistoryRow> rows;
+  std::vector<TaskName> copies;  // the latest first, and at most kCopiesFoundMax
   /// The first entry that was not read, or zero. The work for a page is bounded, so a page may be
   /// empty without being the last one.
   HistoryNumber next = 0;

@@ -47,6 +47,21 @@ class CallFlow {
     });
   }
 
+  /// Runs `work(context)` if the caller may publish to `topic` or that is empty, and otherwise ends
+  /// the call.
+  template <typename Work>
+  void IfMayPublish(const Context& context, std::string topic, Work work) {
+    if (access_ == nullptr || topic.empty()) return work(context);
+    const AccessQuestion question{context.method, context.resource, context.call->caller(), nullptr,
+                                  std::move(topic)};
+    auto go_on = [this, context, work = std::move(work)](Status status) mutable {
+      status.ok() ? work(context) : End(context, std::move(status));
+    };
+    if (std::optional<Status> verdict = access_->Decide(question))
+      return go_on(*std::move(verdict));
+    access_->DecideLater(question, std::move(go_on));
+  }
+
   /// Ends a call with its result. Request and response may be destroyed when it returns.
   void End(const Context& context, Status status) {
     if (access_ != nullptr) access_->Ended(*context.method);

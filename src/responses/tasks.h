@@ -62,6 +62,32 @@ struct DeadLetter {
                          dispatch_deadline, body);
 };
 
+struct KeySettings {
+  bool paused = false;
+  std::optional<std::string> url;
+  std::optional<std::string> sign;
+  std::optional<std::string> rate;
+  std::optional<std::int64_t> burst;
+  std::optional<std::int64_t> concurrency;
+  SLUICE_RESPONSE_FIELDS(paused, url, sign, rate, burst, concurrency);
+};
+
+struct KeyError {
+  std::string time;
+  std::string text;
+  std::optional<std::int64_t> http_status;
+  SLUICE_RESPONSE_FIELDS(time, text, http_status);
+};
+
+struct KeyHealth {
+  bool failing = false;
+  std::optional<std::string> failing_since;  // also before the ten minutes have passed
+  std::optional<std::string> blocked_since;
+  std::optional<std::string> last_success;
+  std::optional<KeyError> last_error;
+  SLUICE_RESPONSE_FIELDS(failing, failing_since, blocked_since, last_success, last_error);
+};
+
 /// A row of `keys:list`.
 struct Key {
   std::string key;
@@ -74,8 +100,13 @@ struct Key {
   std::int64_t concurrency = 0;
   bool ordered = false;
   std::vector<Reason> waits;
+  Added<std::string> status;
+  Added<std::uint64_t> dead_letters;
+  Added<KeySettings> settings;
+  Added<KeyHealth> health;
   SLUICE_RESPONSE_FIELDS(key, tasks, in_flight, in_flight_seconds, configured_rate, effective_rate,
-                         burst, concurrency, ordered, waits);
+                         burst, concurrency, ordered, waits, status, dead_letters, settings,
+                         health);
 };
 
 /// `keys:list`
@@ -84,7 +115,29 @@ struct KeyPage {
   bool flow_control = false;
   std::vector<Key> keys;
   std::optional<std::string> next_page_token;
-  SLUICE_RESPONSE_FIELDS(now, flow_control, keys, next_page_token);
+  Added<std::uint64_t> failing_count;
+  Added<std::uint64_t> unattributed;
+  SLUICE_RESPONSE_FIELDS(now, flow_control, keys, next_page_token, failing_count, unattributed);
+};
+
+/// `keys:update`, `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`
+struct KeyChanged {
+  std::string now;
+  Key key;
+  std::uint64_t made_due = 0;
+  std::uint64_t redriven = 0;
+  std::uint64_t erased_tasks = 0;
+  std::uint64_t erased_dead_letters = 0;
+  std::uint64_t erased_history = 0;
+  // What the action has left out.
+  std::uint64_t name_taken = 0;
+  std::uint64_t already_replayed = 0;
+  std::uint64_t unattributed = 0;
+  std::vector<std::string> notes;
+  std::optional<std::string> next_page_token;
+  SLUICE_RESPONSE_FIELDS(now, key, made_due, redriven, erased_tasks, erased_dead_letters,
+                         erased_history, name_taken, already_replayed, unattributed, notes,
+                         next_page_token);
 };
 
 /// `queues:purge`
@@ -98,6 +151,13 @@ struct QueuePurged {
 struct QueueDeleted {
   std::string name;
   SLUICE_RESPONSE_FIELDS(name);
+};
+
+/// The request of a finished task, as it was created.
+struct KeptRequest {
+  std::map<std::string, std::string> headers;
+  std::string body;
+  SLUICE_RESPONSE_FIELDS(headers, body);
 };
 
 /// `explain` of a task, and a row of `tasks:list`.
@@ -128,11 +188,13 @@ struct Task {
   std::optional<std::string> destination;
   std::optional<bool> replayable;
   std::optional<std::uint64_t> purged_tasks;
+  std::optional<std::string> webhook_id;
+  std::optional<KeptRequest> request;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
-                         purged_tasks);
+                         purged_tasks, webhook_id, request);
 };
 
 /// `tasks:list`
@@ -158,7 +220,10 @@ struct FoundTasks {
   std::string now;
   std::vector<Task> tasks;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
-  SLUICE_RESPONSE_FIELDS(now, tasks, unavailable_shards);
+  Added<std::vector<Task>> copies;  // oldest first
+  std::optional<bool> history_enabled;
+  std::optional<std::string> kept_since;
+  SLUICE_RESPONSE_FIELDS(now, tasks, unavailable_shards, copies, history_enabled, kept_since);
 };
 
 /// `tasks:select`
@@ -168,7 +233,13 @@ struct SelectedTasks {
   std::uint64_t without_request = 0;
   std::uint64_t earlier_replays = 0;
   std::optional<std::string> next_page_token;
-  SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token);
+  std::optional<std::uint64_t> failed;    // exhausted or expired, without an `outcome`
+  std::optional<std::string> kept_since;  // if the history begins within the range
+  // Tasks among the `ids`.
+  std::optional<std::uint64_t> will_be_skipped;
+  std::optional<std::uint64_t> never_attempted;  // of an expedite
+  SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token, failed, kept_since,
+                         will_be_skipped, never_attempted);
 };
 
 /// `tasks:delete`, `tasks:expedite` and `tasks:replay`
@@ -186,7 +257,8 @@ struct QueueFailure {
   std::string text;
   std::optional<std::int64_t> http_status;
   std::optional<TargetResponse> response;
-  SLUICE_RESPONSE_FIELDS(task, time, message, text, http_status, response);
+  std::optional<std::string> key;
+  SLUICE_RESPONSE_FIELDS(task, time, message, text, http_status, response, key);
 };
 
 /// `explain` of a queue, and a row of `overview` and `wait`.
@@ -210,6 +282,8 @@ struct Queue {
   std::optional<QueueFailure> last_failure;
   std::optional<std::uint64_t> key_count;
   std::optional<std::vector<Key>> limited_keys;
+  std::optional<std::uint64_t> failing_key_count;
+  std::optional<std::vector<std::string>> failing_keys;  // some of them
   // A shard sends its sort key and row number, which the merged overview replaces with its name.
   std::optional<std::uint64_t> rank;
   std::optional<std::uint64_t> position;
@@ -217,8 +291,8 @@ struct Queue {
   SLUICE_RESPONSE_FIELDS(name, state, now, summary, waits, tasks, in_flight,
                          max_dispatches_per_second, max_concurrent_dispatches, effective_rate,
                          executed_last_minute, dead_letters, status, warnings, configured_rate,
-                         next_schedule_time, last_failure, key_count, limited_keys, rank, position,
-                         shard);
+                         next_schedule_time, last_failure, key_count, limited_keys,
+                         failing_key_count, failing_keys, rank, position, shard);
 };
 
 /// `dead-letters:list`

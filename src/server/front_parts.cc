@@ -181,6 +181,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
     api.request_stop = context.host.request_stop;
   }
   api.allows_remote_reset = context.options.allow_remote_reset;
+  api.requires_act_as = context.options.access.require_act_as;
   api.has_policies = context.options.access.iam_policies;
   api.is_open_to_all = !context.settings.is_access_controlled();
   context.admin_api = objects.Make<admin::HttpApi>(std::move(api));

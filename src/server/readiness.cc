@@ -3,6 +3,7 @@
 
 #include "admin/explain/messages.h"
 #include "admin/explain/response.h"
+#include "base/value_text.h"
 #include "telemetry/attempt_log.h"
 
 namespace sluice::server {
@@ -99,8 +100,25 @@ void Readiness::OnSubscriptionExpired(const core::SubscriptionExpired& expired) 
 }
 
 void Readiness::OnQueueWarning(const core::QueueWarning& warning) {
-  writer_.Post([this, warning] {
-    log_.Warn(warning.event, {{"queue", warning.queue.ToString()}, {"reason", warning.message}});
+  const auto write = [warning](telemetry::Logger& log) {
+    log.Warn(warning.event, {{"queue", warning.queue.ToString()}, {"reason", warning.message}});
+  };
+  if (warning.event == core::kEventDropped)
+    return dropped_events_.Warn(warning.queue.ToString(), write);
+  writer_.Post([this, write] { write(log_); });
+}
+
+void Readiness::OnKeyHealthChanged(const core::QueueEvent& event) {
+  const std::string queue = event.queue.ToString();
+  keys_.Warn(fmt::format("{} in {}", event.key, queue), [event, queue](telemetry::Logger& log) {
+    const std::string since = TimeText(event.failing_since);
+    if (event.type == core::QueueEvent::Type::kKeyRecovered)
+      return log.Info("key_recovered",
+                      {{"queue", queue}, {"key", event.key}, {"failing_since", since}});
+    log.Warn("key_failing", {{"queue", queue},
+                             {"key", event.key},
+                             {"failing_since", since},
+                             {"last_error", event.last.message}});
   });
 }
 
@@ -166,6 +184,8 @@ void Readiness::EndWarnings() {
   tasks_.Stop();
   expiries_.Stop();
   pushes_.Stop();
+  keys_.Stop();
+  dropped_events_.Stop();
   jobs_.Stop();
   removals_.Stop();
 }

@@ -27,6 +27,8 @@ class Readiness final : public engine::EngineListener {
         tasks_("tasks_gave_up", "queue", &log, &writer),
         expiries_("tasks_expired", "queue", &log, &writer),
         pushes_("pushes_failed", "subscription", &log, &writer),
+        keys_("key_health_changes", "key", &log, &writer),
+        dropped_events_("events_dropped", "queue", &log, &writer),
         jobs_("job_warnings", "job", &log, &writer),
         removals_(&log, &writer, &clock) {}
 
@@ -53,6 +55,7 @@ class Readiness final : public engine::EngineListener {
   void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
   void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override;
   void OnQueueWarning(const core::QueueWarning& warning) override;
+  void OnKeyHealthChanged(const core::QueueEvent& event) override;
   void OnJobWarning(const core::JobWarning& warning) override;
   void OnClockSkew(Duration clock_ahead) override;
   void OnTaskGaveUp(const core::TaskGaveUp& task) override;
@@ -67,6 +70,8 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter tasks_;
   telemetry::WarningLimiter expiries_;
   telemetry::WarningLimiter pushes_;
+  telemetry::WarningLimiter keys_;
+  telemetry::WarningLimiter dropped_events_;
   telemetry::WarningLimiter jobs_;
   telemetry::RemovalLog removals_;
   env::Mutex mutex_;

@@ -21,11 +21,12 @@ concept NeedsNoGuard = kIsAnyOf<
     engine::ResumeQueue, engine::DisableQueue, engine::PurgeQueue, engine::SetAccessPolicy,
     engine::CreateTask, engine::CreateTasks, engine::RecordOperation, engine::GetOperation,
     engine::GetTask, engine::DeleteTask, engine::RunTask, engine::ExplainTask, engine::ListTasks,
-    engine::ListKeys, engine::ExpediteTask, engine::AddTasks, engine::ReadHistory,
-    engine::ListCompletedTasks, engine::ListDeadLetters, engine::RedriveDeadLetters,
-    engine::DeleteDeadLetters, engine::CollectStats, engine::GetTopic, engine::ListTopics,
-    engine::DeleteTopic, engine::ListTopicSubscriptions, engine::ListTopicSnapshots,
-    engine::Publish, engine::GetSubscription, engine::ListSubscriptions, engine::DeleteSubscription,
+    engine::ListKeys, engine::UpdateKey, engine::ForgetKey, engine::ChangeKeyTasks, engine::ScanKey,
+    engine::ExpediteTask, engine::AddTasks, engine::ReadHistory, engine::ListCompletedTasks,
+    engine::ListDeadLetters, engine::RedriveDeadLetters, engine::DeleteDeadLetters,
+    engine::CollectStats, engine::GetTopic, engine::ListTopics, engine::DeleteTopic,
+    engine::ListTopicSubscriptions, engine::ListTopicSnapshots, engine::Publish,
+    engine::GetSubscription, engine::ListSubscriptions, engine::DeleteSubscription,
     engine::DetachSubscription, engine::Pull, engine::Acknowledge, engine::ModifyAckDeadlines,
     engine::ReturnMessages, engine::OpenStream, engine::SetStreamLease, engine::StreamWritten,
     engine::CloseStream, engine::UpdateSnapshot, engine::GetSnapshot, engine::ListSnapshots,
@@ -58,8 +59,8 @@ class CommandInspector {
         config::CheckReferences(ownership_.state()->list, c.name, *c.definition));
     return "";
   }
-  Created operator()(engine::CreateQueue& c) const { return c.name.ToString(); }
-  Created operator()(engine::UpdateQueue& c) const { return c.name.ToString(); }
+  Created operator()(engine::CreateQueue& c) const { return CheckQueue(c.name, c.settings); }
+  Created operator()(engine::UpdateQueue& c) const { return CheckQueue(c.name, c.patch); }
   Created operator()(engine::CreateSchema& c) const { return c.name.ToString(); }
   Created operator()(engine::CreateTopic& c) const {
     SLUICE_RETURN_IF_ERROR(config::CheckReferences(ownership_.state()->list, c.name, c.config));
@@ -87,6 +88,14 @@ class CommandInspector {
  private:
   Status CheckReference(const auto& name, std::string_view role, const auto& target) const {
     return ownership_.state()->list.CheckReference(name.ToString(), role, target.ToString());
+  }
+
+  [[nodiscard]] Created CheckQueue(const QueueName& name, const core::QueuePatch& patch) const {
+    if (patch.targets != nullptr && patch.targets->headers) {
+      SLUICE_RETURN_IF_ERROR(
+          config::CheckReferences(ownership_.state()->list, name, *patch.targets->headers));
+    }
+    return name.ToString();
   }
 
   /// The new settings of an update are known only on the lane.

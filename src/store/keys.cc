@@ -144,9 +144,11 @@ std::string FlowScheduleKey(std::uint64_t incarnation, std::string_view flow,
 }
 
 std::string FlowKey(std::uint64_t incarnation, std::string_view flow) {
-  std::string key = OfIncarnation(Family::kFlow, incarnation);
-  key.append(flow);
-  return key;
+  return QueueKeyKey(Family::kFlow, incarnation, flow);
+}
+
+std::string QueueKeyKey(Family family, std::uint64_t incarnation, std::string_view key) {
+  return OfIncarnation(family, incarnation).append(key);
 }
 
 std::string TurnKey(std::uint64_t incarnation, std::int64_t turn_us, std::uint64_t ticket) {
@@ -291,9 +293,11 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
     case Family::kDelivery:
     case Family::kDone:
     case Family::kExtent:
+    case Family::kFailingKey:
     case Family::kFlow:
     case Family::kFlowSchedule:
     case Family::kIdBlock:
+    case Family::kKeyRecord:
     case Family::kMessages:
     case Family::kName:
     case Family::kProgress:
@@ -318,7 +322,7 @@ KeyRange IncarnationRange(Family family, std::uint64_t incarnation) {
   CheckFailed(__FILE__, __LINE__, "family", "keys of this family do not begin with an incarnation");
 }
 
-std::array<KeyRange, 10> IncarnationRanges(std::uint64_t incarnation) {
+std::array<KeyRange, 12> IncarnationRanges(std::uint64_t incarnation) {
   return {IncarnationRange(Family::kBody, incarnation),
           IncarnationRange(Family::kCounters, incarnation),
           IncarnationRange(Family::kDeadLetter, incarnation),
@@ -328,7 +332,9 @@ std::array<KeyRange, 10> IncarnationRanges(std::uint64_t incarnation) {
           IncarnationRange(Family::kSchedule, incarnation),
           IncarnationRange(Family::kFlow, incarnation),
           IncarnationRange(Family::kFlowSchedule, incarnation),
-          IncarnationRange(Family::kTurn, incarnation)};
+          IncarnationRange(Family::kTurn, incarnation),
+          IncarnationRange(Family::kKeyRecord, incarnation),
+          IncarnationRange(Family::kFailingKey, incarnation)};
 }
 
 KeyRange QueueRange(std::string_view name_prefix) { return PrefixRange(QueueKey(name_prefix)); }

@@ -45,7 +45,9 @@ enum class Family : char {
   kExpiry = 'X',        // time, incarnation, task id: when a tombstone ends
   kHistory = 'Y',       // finished tasks; engine/records/history_records.h has the fields
   kSnapshot = 'Z',      // snapshot name
+  kFailingKey = 'f',    // incarnation, key: the index of failing keys
   kJob = 'j',           // job name: its settings
+  kKeyRecord = 'k',     // incarnation, key: the settings and the health of a key
   kJobProgress = 'p',   // job name: its state, runs and outcomes
 };
 
@@ -64,6 +66,9 @@ inline constexpr std::string_view kNeededSegmentsKey = "Ms";
 [[nodiscard]] std::string FlowScheduleKey(std::uint64_t incarnation, std::string_view flow,
                                           std::int64_t schedule_us, std::uint64_t sequence);
 [[nodiscard]] std::string FlowKey(std::uint64_t incarnation, std::string_view flow);
+/// For the families kFlow, kKeyRecord and kFailingKey.
+[[nodiscard]] std::string QueueKeyKey(Family family, std::uint64_t incarnation,
+                                      std::string_view key);
 [[nodiscard]] std::string TurnKey(std::uint64_t incarnation, std::int64_t turn_us,
                                   std::uint64_t ticket);
 [[nodiscard]] std::string NameKey(std::uint64_t incarnation, std::string_view task_id);
@@ -136,7 +141,7 @@ struct KeyRange {
 [[nodiscard]] KeyRange IncarnationRange(Family family, std::uint64_t incarnation);
 /// All records of a queue's incarnation, for DeleteRange when the queue is deleted. Without kExpiry
 /// entries, which are ordered by time and removed when due.
-[[nodiscard]] std::array<KeyRange, 10> IncarnationRanges(std::uint64_t incarnation);
+[[nodiscard]] std::array<KeyRange, 12> IncarnationRanges(std::uint64_t incarnation);
 
 /// Queues whose name begins with `name_prefix`, such as "projects/p/locations/l/queues/".
 [[nodiscard]] KeyRange QueueRange(std::string_view name_prefix);

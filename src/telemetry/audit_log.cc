@@ -40,13 +40,17 @@ void AuditLog::Record(AuditEvent event) {
 }
 
 void AuditLog::Write(const AuditEvent& event) {
-  log_.Info("audit", {{"caller", event.caller},
-                      {"address", event.address.peer},
-                      {"action", event.action},
-                      {"resource", event.resource},
-                      {"removed", event.removed},
-                      {"queued", event.queued},
-                      {"forwarded_for", event.address.forwarded_for}});
+  const auto write = [&](const auto&... more) {
+    log_.Info("audit", {{"caller", event.caller},
+                        {"address", event.address.peer},
+                        {"action", event.action},
+                        {"resource", event.resource},
+                        {"removed", event.removed},
+                        {"queued", event.queued},
+                        {"forwarded_for", event.address.forwarded_for},
+                        {"key", more}...});
+  };
+  event.key.empty() ? write() : write(event.key);
   --waiting_;
   if (const std::uint64_t dropped = dropped_.exchange(0); dropped > 0) {
     log_.Error("audit_events_dropped", {{"count", dropped}});

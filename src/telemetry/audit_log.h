@@ -24,6 +24,7 @@ struct AuditEvent {
   std::string resource;  // empty: the server
   std::uint64_t removed = 0;
   std::uint64_t queued = 0;  // redriven, replayed or made due
+  std::string key = {};      // of the queue, for an action on one key
 };
 
 /// The member, or `anonymous`. `caller` is null without access control.

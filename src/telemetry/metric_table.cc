@@ -114,6 +114,10 @@ const std::vector<MetricDescription>& MetricTable() {
        "Messages forwarded to a dead letter topic that had no subscription."},
 
       // Queues.
+      {"sluice_events_published_total", kCounter, "events", "",
+       "Events that queues with the option events have published."},
+      {"sluice_events_dropped_total", kCounter, "events", "",
+       "Events of queues that were dropped, for example because the topic is missing."},
       {"sluice_queues", kGauge, "queues", "", "Queues that exist."},
       {"sluice_queues_not_shown", kGauge, "queues", "",
        "Queues beyond the first 1000 in name order, which have no metrics of their own."},
@@ -121,6 +125,8 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_queue_dead_letters", kGauge, "tasks", "queue", "Dead letters in the queue."},
       {"sluice_queue_dead_letter_bytes", kGauge, "bytes", "queue",
        "Size of the queue's dead letters."},
+      {"sluice_queue_failing_keys", kGauge, "keys", "queue",
+       "Keys whose attempts have failed for ten minutes without a success."},
       {"sluice_queue_attempts_succeeded_total", kCounter, "attempts", "queue",
        "Attempts that completed their task."},
       {"sluice_queue_attempts_failed_total", kCounter, "attempts", "queue",
@@ -136,8 +142,8 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_queue_running", kGauge, "0 or 1", "queue",
        "1 while the queue is neither paused nor disabled."},
       {"sluice_queue_next_schedule_timestamp_seconds", kGauge, "seconds since 1970", "queue",
-       "Schedule time of the queue's next task, or the time since which a failing task has blocked "
-       "an ordered key; absent when it has none in memory."},
+       "Schedule time of the queue's next task, or the time since which tasks have waited behind "
+       "an ordered one; absent when it has none in memory."},
 
       // What leaves the process.
       {"sluice_dispatch_duration_seconds", kHistogram, "seconds", "outcome",

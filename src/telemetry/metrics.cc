@@ -40,6 +40,8 @@ void AddEngine(const engine::EngineMetrics& engine, Page* page) {
   page->Set("sluice_disk_space_low", engine.is_space_low ? 1 : 0);
   page->Set("sluice_clock_ahead_seconds", absl::ToDoubleSeconds(engine.clock_ahead));
   page->Set("sluice_tasks_created_total", engine.tasks_created);
+  page->Set("sluice_events_published_total", engine.events_published);
+  page->Set("sluice_events_dropped_total", engine.events_dropped);
   page->Set("sluice_attempts_started_total", engine.attempts_started);
   page->Set("sluice_attempts_finished_total", engine.attempts_succeeded, {{"result", "success"}});
   page->Set("sluice_attempts_finished_total", engine.attempts_failed, {{"result", "failure"}});
@@ -86,6 +88,7 @@ void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
     page->Set("sluice_queue_tasks", queue.stats.task_count, labels);
     page->Set("sluice_queue_dead_letters", queue.stats.dead_letter_count, labels);
     page->Set("sluice_queue_dead_letter_bytes", queue.stats.dead_letter_bytes, labels);
+    page->Set("sluice_queue_failing_keys", queue.stats.keys.failing, labels);
     page->Set("sluice_queue_attempts_in_flight", queue.stats.in_flight, labels);
     page->Set("sluice_queue_attempts_succeeded_total", queue.stats.activity.succeeded, labels);
     page->Set("sluice_queue_attempts_failed_total", queue.stats.activity.failed, labels);

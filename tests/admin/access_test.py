@@ -495,6 +495,33 @@ class ServiceAccounts(OwnServer):
     def token(account):
         return {"serviceAccountEmail": account, "audience": "handlers"}
 
+    def test_the_url_of_a_key_needs_the_permissions_of_a_uri_override(self):
+        def update(queue, **settings):
+            return "POST", "/admin/v1/keys:update", {"queue": queue, "key": "acme", **settings}
+
+        plain, mine, theirs = self.queue("q"), self.queue("m", oidcToken=self.token(MINE)), self.queue("t", oidcToken=self.token(THEIRS))
+        for who, queue, status in (("manager", plain, 403), ("manager", theirs, 403), ("manager", mine, 200), ("root", plain, 200),
+                                   ("shop", mine, 403)):
+            self.expect(status, who, *update(queue, url=self.target.url))
+        self.expect(200, "manager", *update(plain, rate="1/s"))
+        for action in "retry", "erase":
+            call = "POST", f"/admin/v1/keys:{action}", {"queue": plain, "key": "acme"}
+            self.assertIn("sluice.deadLetters", self.expect(403, "manager", *call))
+            self.expect(200, "operator", *call)
+
+    def test_events_need_the_permission_to_publish(self):
+        self.settings["access"]["bindings"].append({"role": "roles/cloudtasks.queueAdmin", "members": "serviceAccount:shop"})
+        self.settings["access"]["bindings"][1]["resources"] = "projects/p/topics/open"
+        self.server.stop()
+        self.start(self.settings)
+        for prefix, topic, status in ("/v2", "closed", 403), ("/v2beta2", "closed", 403), ("/v2beta3", "closed", 403), ("/v2", "open", 200):
+            queue = {"name": f"{QUEUES}/q", "httpTarget": {"headerOverrides": [{"header": {"key": "sluice-queue", "value": f"events={topic}"}}]}}
+            self.expect(status, "shop", "POST", f"{prefix}/{QUEUES}", queue)
+            self.expect(status, "shop", "PATCH", f"{prefix}/{QUEUES}/q?updateMask=httpTarget.headerOverrides", queue)
+        queue["httpTarget"]["headerOverrides"][0]["header"]["value"] = "events=closed"
+        for who in "root", "shop":  # an unchanged topic needs no permission
+            self.expect(200, who, "PATCH", f"/v2/{QUEUES}/q?updateMask=httpTarget.headerOverrides", queue)
+
     def test_a_task_needs_the_permission_for_its_account(self):
         queue = self.queue("q")
         for prefix in ("/v2", "/v2beta3", ""):  # the last is the route of Firebase's libraries

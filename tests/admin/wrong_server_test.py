@@ -24,6 +24,9 @@ COMMANDS = [
         f"create --topic {TOPIC}", "peek", "show", "update --ack-deadline 20s", "purge", "seek --time 2026-01-01T00:00:00Z", "delete")),
     *(f"{group} dead-letters {verb} {name} {rest}" for group, name in (("tasks", QUEUE), ("subscriptions", SUBSCRIPTION))
       for verb, rest in (("list", ""), ("groups", ""), ("show", "1"), ("redrive", "--all"), ("delete", "--all"))),
+    f"keys list {QUEUE}", f"tasks replay {QUEUE}/tasks/a",
+    *(f"keys {verb} {QUEUE} a {rest}" for verb, rest in (
+        ("show", ""), ("update", "--rate 1/s"), ("pause", ""), ("resume", ""), ("retry", ""), ("erase", "--yes"))),
     "jobs list", "explain jobs/a",
     *(f"jobs {verb} a" for verb in ("create --topic events", "update --description b", "show", "pause", "resume", "run", "delete")),
     f"publish {TOPIC} hello", f"pull {SUBSCRIPTION}", "consume worker -- true",

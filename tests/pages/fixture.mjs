@@ -74,6 +74,16 @@ export async function startShards(layout) {
   return Object.fromEntries(list.map(({name}, i) => [name, nodes[i]]));
 }
 
+// Checks that the page fits in light, dark and at phone width. With --screenshots FOLDER, it saves each.
+export async function look({page}, name) {
+  for (const [kind, colorScheme, width] of [['phone', 'light', 390], ['dark', 'dark', 1280], ['light', 'light', 1280]]) {
+    await page.emulateMedia({colorScheme});
+    await page.setViewportSize({width, height: 1100});
+    await page.waitForFunction('document.documentElement.scrollWidth <= innerWidth');
+    if (options.screenshots) await page.screenshot({path: path.join(options.screenshots, `${name}-${kind}.png`), fullPage: true});
+  }
+}
+
 export const shell = (command) => promisify(execFile)('sh', ['-c', command], {env: {...process.env, no_proxy: '*'}});
 
 before(() => Promise.all([browser.start(options.modules), target.start(), server.start()]));

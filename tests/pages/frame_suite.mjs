@@ -42,8 +42,8 @@ test('a hostile name in the address is text on each page, and any text is one wo
   const tab = await open(`#/?project=${encodeURIComponent(HOSTILE)}`);
   tab.expectErrors(/status of 40[04]/);
   assert.ok((await tab.choice('Project').textContent()).includes(HOSTILE_SHOWN));
-  for (const page of ['queue', 'task', 'dead-letters', 'subscription', 'topic', 'message']) {
-    await tab.go(pageOf(page, data.queue(HOSTILE), `&id=${encodeURIComponent(HOSTILE)}`));
+  for (const page of ['queue', 'key', 'task', 'dead-letters', 'subscription', 'topic', 'message']) {
+    await tab.go(pageOf(page, data.queue(HOSTILE), `&id=${encodeURIComponent(HOSTILE)}&key=${encodeURIComponent(HOSTILE)}`));
     await tab.page.getByRole('alert').waitFor();
     assert.doesNotMatch(await tab.text(), /[\u202e\u0007]|Internal error/);
     assert.equal(await tab.page.locator('main img, main script').count(), 0);
@@ -119,6 +119,21 @@ test('read-only pages have no actions, and there can be none at all', async () =
   const none = await startServer('--ui', 'off');
   assert.equal((await fetch(`http://${none.address}/ui/`)).status, 404);
   assert.equal(await (await fetch(`http://${none.address}/`, {headers: {Accept: 'text/html'}})).text(), 'Ok');
+});
+
+test('opening the log-in is not a refused access, but a wrong token is', async (t) => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-pages-'));
+  t.after(() => fs.rmSync(folder, {recursive: true}));
+  const [tokens, config] = ['tokens', 'config.json'].map((name) => path.join(folder, name));
+  execFileSync(options.server, ['token', 'create', 'guest', '--file', tokens], {stdio: 'pipe'});
+  fs.writeFileSync(config, JSON.stringify({access: {tokens, bindings: [{role: 'reader', members: ['serviceAccount:guest']}]}}));
+  const guarded = await startServer('--config', config);
+  const tab = await open('', guarded.address);
+  tab.expectErrors(/status of 401/);
+  await tab.page.getByLabel('Token').fill('wrong');
+  await tab.page.keyboard.press('Enter');
+  await waitUntil(() => guarded.log.includes('access_refused'), () => guarded.log);
+  assert.doesNotMatch(guarded.log, /there are no credentials/);
 });
 
 test('the log-in reports a wrong token, opens the project of a reader, and logs out', async (t) => {

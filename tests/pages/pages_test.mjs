@@ -8,6 +8,7 @@
 // The suites run in this order: the last one looks at the resources of the others.
 import './story_suite.mjs';
 import './webhooks_suite.mjs';
+import './keys_suite.mjs';
 import './queues_suite.mjs';
 import './pubsub_suite.mjs';
 import './jobs_suite.mjs';

@@ -46,8 +46,8 @@ test('the keys of a queue are limited, listed and freed', async () => {
   tab.expectErrors(/status of 400/);
   await tab.follow('customers');
   await tab.press('Edit');
-  await tab.submit('Save', {'Limits for each key': 'rate=1'}, /write a rate as/);
-  await tab.submit('Save', {'Limits for each key': 'rate=1/h', 'Options': 'deadline=5m'});
+  await tab.submit('Save', {'Rate of each key': '1'}, /write a rate as/);
+  await tab.submit('Save', {'Rate of each key': '1/h', 'Dispatch deadline': '5m'});
   const {httpTarget} = await data.call('GET', `/v2/${queue}`);
   assert.deepEqual(httpTarget.headerOverrides.map(({header}) => header.value), ['1', 'rate=1/h', 'deadline=5m']);
 

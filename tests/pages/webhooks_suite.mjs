@@ -13,7 +13,7 @@ import {fileURLToPath} from 'node:url';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data} from './data.mjs';
-import {freePorts, newTab, open, options, pageOf, responses, startServer, target} from './fixture.mjs';
+import {freePorts, look, newTab, open, options, pageOf, responses, startServer, target} from './fixture.mjs';
 
 const {Webhook} = createRequire(path.join(options.modules, 'anchor.js'))('standardwebhooks');
 const sluice = (...words) => execFileSync(options.server, words, {encoding: 'utf8'}).trim();
@@ -50,15 +50,6 @@ async function behindNginx(server, context) {
   context.after(() => nginx.kill('SIGKILL'));
   await waitUntil(() => fetch(`http://127.0.0.1:${port}/healthz`).catch(() => false), () => 'nginx did not start');
   return `127.0.0.1:${port}/sluice`;
-}
-
-async function look({page}, name) {
-  for (const [kind, colorScheme, width] of [['phone', 'light', 390], ['dark', 'dark', 1280], ['light', 'light', 1280]]) {
-    await page.emulateMedia({colorScheme});
-    await page.setViewportSize({width, height: 1100});
-    await page.waitForFunction('document.documentElement.scrollWidth <= innerWidth');
-    if (options.screenshots) await page.screenshot({path: path.join(options.screenshots, `${name}-${kind}.png`), fullPage: true});
-  }
 }
 
 test('one customer is down: the operator finds it, redrives what failed and replays what it lost', async (context) => {
@@ -110,6 +101,8 @@ test('one customer is down: the operator finds it, redrives what failed and repl
   await tab.follow('invoice-12');
   await tab.says('database is being restored');
   await tab.follow('acme');
+  await tab.heading('acme');
+  await tab.press('History');
   await tab.row('invoice-0').waitFor();
   assert.equal(await tab.row('invoice-').count(), 7);
   await tab.checkAccessibility();
@@ -118,6 +111,7 @@ test('one customer is down: the operator finds it, redrives what failed and repl
   await tab.row('invoice-0').waitFor({state: 'detached'});
 
   responses.delete('acme');
+  await tab.follow('hooks');
   await tab.press('Dead letters 3');
   await tab.press('Redrive by key or time');
   await tab.submit('Count', {Key: 'acne'}, 'No dead letter is selected');
@@ -134,14 +128,14 @@ test('one customer is down: the operator finds it, redrives what failed and repl
   await tab.press('Any time');
   await tab.submit('Apply', {'Ended from': '1h', 'Ended before': outage});
   await waitUntil(async () => (await tab.row('invoice-').count()) === 4, () => 'the history is not filtered');
-  for (const result of ['Replayed 4 finished tasks.', 'Skipped 4: already replayed']) {
-    await tab.press('Replay by key or time');
-    await look(tab, 'replay');
-    await tab.press('Count');
-    await tab.heading('Replay 4 finished tasks of acme?');
-    await tab.submit('Replay 4 finished tasks');
-    await tab.says(result);
-  }
+  await tab.press('Replay by key or time');
+  await look(tab, 'replay');
+  await tab.press('Count');
+  await tab.heading('Replay 4 finished tasks of acme?');
+  await tab.submit('Replay 4 finished tasks');
+  await tab.says('Replayed 4 finished tasks.');
+  await tab.press('Replay by key or time');
+  await tab.submit('Count', {}, 'No finished task is selected. This leaves out 4 finished tasks already replayed');
   await drained();
 
   assert.deepEqual(target.to('/acme').slice(7).map((each) => Number(each.body)).sort((a, b) => a - b), [0, 3, 6, 9, 12, 15, 18]);
@@ -187,6 +181,7 @@ test('credentials are masked until the viewer asks, and waiting tasks are expedi
     await tab.press(`${verb} by key or time`);
     await tab.page.getByLabel('Key', {exact: true}).fill('k0');
     await tab.press('Count');
+    if (verb === 'Expedite') await tab.says('This includes 600 tasks scheduled for later.');
     await tab.press(`${verb} 600 ${noun} tasks`);
     await tab.says(`${verb}d 600 ${noun} tasks.`);
   }

@@ -294,6 +294,26 @@ def make_history(api, expected):
     expected["history"] = [{field: value for field, value in row.items() if field != "summary"} for row in rows]
 
 
+def make_key_records(api, expected):
+    """A failing key with a replayed dead letter and a redriven one, and a paused key with settings."""
+    target = Target(lambda request: 410)
+    override = {"header": {"key": "Sluice-Queue", "value": "history=full no-retry=410"}}
+    queue = api.tasks.create_queue(parent=PARENT, queue={"name": queue_name("customers"), "http_target": {"header_overrides": [override]}}).name
+    for count, name in enumerate(("replayed", "redriven"), 1):
+        api.advance(by="600s")
+        request = {"url": target.url, "headers": {"Sluice-Key": "acme", "webhook-id": name}}
+        api.tasks.create_task(parent=queue, task={"name": f"{queue}/tasks/{name}", "http_request": request})
+        wait_until(lambda count=count: len(api.letters(queue)) == count, 30, str)
+    api.tasks.pause_queue(name=queue)
+    [replayed] = api.http("POST", "/admin/v1/tasks:find", {"id": "replayed"})["tasks"]
+    api.http("POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [replayed["history_id"]], "replay_id": "1"})
+    api.http("POST", "/admin/v1/dead-letters:redrive", {"queue": queue, "tasks": ["redriven"]})
+    api.http("POST", "/admin/v1/keys:update", {"queue": queue, "key": "globex", "url": "http://paused.test/new", "rate": "2/m", "burst": 3})
+    api.http("POST", "/admin/v1/keys:pause", {"queue": queue, "key": "globex"})
+    keys = api.http("POST", "/admin/v1/keys:list", {"queue": queue, "idle": True})["keys"]
+    expected["key_records"] = [{field: key[field] for field in ("key", "tasks", "status", "settings", "health")} for key in keys]
+
+
 def half_a_sink(binary, api, folder, mode):
     """A run that is killed when some of its tasks are there and some are not."""
     queue = queue_name(f"sink-{mode}")
@@ -331,6 +351,7 @@ def main():
                 "taken": [], "leases": {}}
 
     life = Life(binary, folder, BEGIN)
+    make_key_records(life.api, expected)
     make_queues(life.api, expected)
     make_tasks(life.api, expected)
     make_keys(life.api, expected)

@@ -97,7 +97,7 @@ class Check:
         self.everything_there()
         # The stored task names the ephemeral port of a former receiver, which another test may be using now.
         self.redirect(f"{PARENT}/queues/retried", CLOSED_PORT)
-        for part in (self.history, self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks, self.sinks,
+        for part in (self.key_records, self.history, self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks, self.sinks,
                      self.pushes, self.dead_letters, self.sending, self.keys):
             try:
                 part()
@@ -201,6 +201,18 @@ class Check:
         self.api.http("POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [deleted["history_id"]], "replay_id": "1"})
         [copy] = self.api.tasks.list_tasks(request={"parent": queue, "response_view": "FULL"})
         self.that("the replayed body", holds(copy.http_request.body, b"kept"))
+
+    def key_records(self):
+        """Keys keep their settings and their health, and tasks their copies."""
+        if "key_records" not in self.expected:  # the version had none
+            return
+        queue = f"{PARENT}/queues/customers"
+        for members, keys in ({"idle": True}, self.expected["key_records"]), ({"failing": True}, self.expected["key_records"][:1]):
+            self.that("records of keys", holds(self.api.http("POST", "/admin/v1/keys:list", {"queue": queue, **members})["keys"], keys))
+        found = self.api.http("POST", "/admin/v1/tasks:find", {"id": "replayed"})
+        self.that("a copy", holds([found["tasks"][0]["webhook_id"], len(found["copies"])], ["replayed", 1]))
+        self.that("a copied dead letter", holds(self.api.http("POST", "/admin/v1/keys:retry", {"queue": queue, "key": "acme"}),
+                                                {"already_replayed": 1, "redriven": 0}))
 
     def keys(self):
         """Keys keep their tasks, limits and order."""

@@ -14,4 +14,9 @@ void DeleteTasks(Context& api, const Request& request, const Respond& respond);
 void ExpediteTasks(Context& api, const Request& request, const Respond& respond);
 void ReplayTasks(Context& api, const Request& request, const Respond& respond);
 
+/// Tells how many of these entries a replay with this id would skip, and changes nothing.
+void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
+                         const std::vector<std::string>& ids, const Respond& respond,
+                         std::function<void(std::uint64_t)> then);
+
 }  // namespace sluice::admin::handlers

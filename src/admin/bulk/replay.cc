@@ -58,14 +58,18 @@ core::NewTask ReplayedTask(const core::TaskBody& original, std::string_view repl
 /// A running request, which takes the oldest entries first. Its callbacks keep it alive.
 class Replay : public std::enable_shared_from_this<Replay> {
  public:
-  Replay(const Context& api, ReplayRequest request, Respond respond)
+  /// With `counted`, it only counts the tasks that it would skip.
+  Replay(const Context& api, ReplayRequest request, Respond respond,
+         std::function<void(std::uint64_t)> counted = nullptr)
       : api_(api),
         request_(std::move(request)),
         requested_(request_.numbers.size()),
-        respond_(std::move(respond)) {}
+        respond_(std::move(respond)),
+        counted_(std::move(counted)) {}
 
   void Step() {
     if (request_.numbers.empty()) {
+      if (counted_) return counted_(result_.skipped);
       result_.missing = requested_ - result_.changed - result_.skipped;
       return Finish(OkResponse(result_));
     }
@@ -95,12 +99,17 @@ class Replay : public std::enable_shared_from_this<Replay> {
         return each.task.task_id == row.entry.task_id;
       });
     }
-    Submit(engine::AddTasks{request_.queue, std::exchange(tasks_, {})}, &Replay::OnAdded);
+    Submit(engine::AddTasks{request_.queue, std::exchange(tasks_, {}), counted_ != nullptr},
+           &Replay::OnAdded);
   }
 
   void OnAdded(const std::vector<Status>& outcomes) {
     Status error;
     for (const Status& outcome : outcomes) {
+      if (counted_) {
+        if (absl::IsAlreadyExists(outcome)) ++result_.skipped;
+        continue;
+      }
       ++(outcome.ok() ? result_.changed : result_.skipped);
       if (!absl::IsAlreadyExists(outcome)) error.Update(outcome);
     }
@@ -121,11 +130,21 @@ class Replay : public std::enable_shared_from_this<Replay> {
   ReplayRequest request_;  // with the numbers that are left
   const std::uint64_t requested_;
   const Respond respond_;
+  const std::function<void(std::uint64_t)> counted_;
   std::vector<core::BatchTask> tasks_;  // of the current step
   responses::TasksChanged result_;
 };
 
 }  // namespace
+
+void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
+                         const std::vector<std::string>& ids, const Respond& respond,
+                         std::function<void(std::uint64_t)> then) {
+  const nlohmann::json body = {{"queue", queue.ToString()}, {"replay_id", replay_id}, {"ids", ids}};
+  StatusOr<ReplayRequest> parsed = ParseReplayRequest(body.dump());
+  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  std::make_shared<Replay>(api, *std::move(parsed), respond, std::move(then))->Step();
+}
 
 void ReplayTasks(Context& api, const Request& request, const Respond& respond) {
   StatusOr<ReplayRequest> parsed = ParseReplayRequest(request.body);

@@ -3,6 +3,8 @@
 // `tasks:select`. Each call makes one bounded read, so its page may be empty without being the
 // last.
 
+#include <set>
+
 #include "admin/bulk/batch.h"
 #include "admin/bulk/bulk_handlers.h"
 #include "admin/dead_letter_request.h"
@@ -29,6 +31,8 @@ responses::SelectedTasks WaitingIds(const TaskSelection& selection, const engine
     if (task.progress.schedule_time <= due_after) continue;
     if (!selection.Selects(body, task.queue_targets, body.create_time)) continue;
     result.ids.push_back(body.task_id);
+    if (due_after != absl::InfinitePast() && task.progress.dispatch_count == 0)
+      result.never_attempted = result.never_attempted.value_or(0) + 1;
     bytes += body.task_id.size();
     if (result.ids.size() == kBatchIdsMax || bytes > kBatchIdBytesMax) {
       next = body.sequence;
@@ -52,16 +56,32 @@ Status SelectWaiting(const Context& api, const TaskSelection& selection, Time du
   return {};
 }
 
-responses::SelectedTasks DeadLetterIds(const TaskSelection& selection,
-                                       const core::QueueTargets& targets,
-                                       const core::DeadLetterStep& step) {
-  responses::SelectedTasks result;
+/// A redrive skips a dead letter whose name a task has, also one that it has just created.
+void RespondWithDeadLetters(const Context& api, const TaskSelection& selection,
+                            const core::QueueTargets& targets, const core::DeadLetterStep& step,
+                            const Respond& respond) {
+  responses::SelectedTasks result{.will_be_skipped = 0};
+  std::set<std::string> names;
+  std::vector<engine::Command> lookups = Commands(engine::GetQueue{selection.queue});
   for (const core::DeadLetter& letter : step.letters) {
-    if (!selection.Selects(*letter.task.body, targets, letter.end_time)) continue;
-    result.ids.push_back(std::to_string(letter.task.body->sequence));
+    const core::TaskBody& body = *letter.task.body;
+    if (!selection.Selects(body, targets, letter.end_time)) continue;
+    result.ids.push_back(std::to_string(body.sequence));
+    if (!names.insert(body.task_id).second) {
+      ++*result.will_be_skipped;
+    } else if (!body.is_generated_id) {
+      lookups.emplace_back(engine::GetTask{{selection.queue, body.task_id}});
+    }
   }
   if (step.next) result.next_page_token = PageTokenOf(*step.next);
-  return result;
+  SubmitAll(*api.parts.engine, *api.parts.worker, std::move(lookups),
+            [result, respond](const std::vector<engine::Reply>& replies) mutable {
+              for (const engine::Reply& reply : std::span(replies).subspan(1)) {
+                if (reply.ok()) ++*result.will_be_skipped;
+              }
+              const Status error = FirstErrorExceptNotFound(replies);
+              respond(error.ok() ? OkResponse(result) : ErrorResponse(error));
+            });
 }
 
 Status SelectDeadLetters(const Context& api, const TaskSelection& selection,
@@ -74,21 +94,23 @@ Status SelectDeadLetters(const Context& api, const TaskSelection& selection,
   }
   SubmitOne<core::Queue>(
       api, engine::GetQueue{selection.queue}, respond, [=, &api](const core::Queue& queue) {
-        SubmitOne<core::DeadLetterStep>(api, list, respond, [=](const core::DeadLetterStep& step) {
-          respond(OkResponse(DeadLetterIds(selection, queue.config.targets, step)));
-        });
+        SubmitOne<core::DeadLetterStep>(
+            api, list, respond, [=, &api](const core::DeadLetterStep& step) {
+              RespondWithDeadLetters(api, selection, queue.config.targets, step, respond);
+            });
       });
   return {};
 }
 
-Response ReplayableIds(const engine::HistoryPage& page) {
-  if (!page.is_enabled) {
-    return ErrorResponse(FailedPrecondition(
-        "this server keeps no history: it is turned off, or the cluster's format is below 5"));
-  }
-  responses::SelectedTasks result;
+responses::SelectedTasks ReplayableIds(const TaskSelection& selection,
+                                       const engine::HistoryPage& page) {
+  responses::SelectedTasks result{.failed = 0};
   for (const engine::HistoryRow& row : page.rows) {
-    if (row.entry.is_copy()) {
+    const core::TaskEnd end = row.entry.end;
+    if (end != selection.outcome.value_or(core::TaskEnd::kDone)) {
+      const bool has_failed = end == core::TaskEnd::kExhausted || end == core::TaskEnd::kExpired;
+      if (has_failed && !row.entry.is_copy()) ++*result.failed;
+    } else if (row.entry.is_copy()) {
       ++result.earlier_replays;
     } else if (row.entry.body == nullptr) {
       ++result.without_request;
@@ -96,33 +118,49 @@ Response ReplayableIds(const engine::HistoryPage& page) {
       result.ids.push_back(std::to_string(row.number));
     }
   }
+  if (page.kept_since > selection.from) result.kept_since = TimeText(*page.kept_since);
   if (page.next != 0) result.next_page_token = std::to_string(page.next);
-  return OkResponse(result);
+  return result;
 }
 
-Status SelectFinished(const Context& api, const TaskSelection& selection, const Respond& respond) {
+Status SelectFinished(const Context& api, const TaskSelection& selection,
+                      const std::string& replay_id, const Respond& respond) {
   SLUICE_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(kBatchIdsMax));
   if (query.end == core::TaskEnd::kPurged) {
     return InvalidArgument(
         "outcome: purged tasks cannot be replayed, because the history keeps only their number");
   }
-  query.end = query.end.value_or(core::TaskEnd::kDone);
-  SubmitOne<engine::HistoryPage>(
-      api, engine::ReadHistory{std::move(query)}, respond,
-      [respond](const engine::HistoryPage& page) { respond(ReplayableIds(page)); });
+  // Without this filter, the page also shows which failed tasks are left out.
+  if (query.end == core::TaskEnd::kDone) query.end.reset();
+  const auto on_page = [=, &api](const engine::HistoryPage& page) {
+    if (!page.is_enabled) {
+      return respond(ErrorResponse(FailedPrecondition(
+          "this server keeps no history: it is turned off, or the cluster's format is below 5")));
+    }
+    responses::SelectedTasks result = ReplayableIds(selection, page);
+    if (replay_id.empty() || result.ids.empty()) return respond(OkResponse(result));
+    CountEarlierReplays(api, selection.queue, replay_id, result.ids, respond,
+                        [result, respond](std::uint64_t count) mutable {
+                          result.will_be_skipped = count;
+                          respond(OkResponse(result));
+                        });
+  };
+  SubmitOne<engine::HistoryPage>(api, engine::ReadHistory{std::move(query)}, respond, on_page);
   return {};
 }
 
 Status BeginSelection(const Context& api, const Request& request, const Respond& respond) {
   SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
                           ParseObject(request.body, {"queue", "action", "key", "outcome", "from",
-                                                     "before", "page_token"}));
+                                                     "before", "page_token", "replay_id"}));
   SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(json));
   SLUICE_ASSIGN_OR_RETURN(const std::string name, OptionalText(json, "action"));
   const StatusOr<std::size_t> index = ParseChoice(name, kBulkActions);
   if (!index.ok()) return InvalidArgument("action: {}", Message(index.status()));
   const auto action = static_cast<BulkAction>(*index);
-  if (action == BulkAction::kReplay) return SelectFinished(api, selection, respond);
+  SLUICE_ASSIGN_OR_RETURN(const std::string replay_id, OptionalText(json, "replay_id"));
+  if (action == BulkAction::kReplay) return SelectFinished(api, selection, replay_id, respond);
+  if (!replay_id.empty()) return InvalidArgument("replay_id: only a replay has one");
   if (selection.outcome) return InvalidArgument("outcome: only a replay selects by outcome");
   if (action != BulkAction::kRedrive) {
     const Time due_after =

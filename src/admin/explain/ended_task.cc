@@ -11,6 +11,8 @@
 #include "admin/explain/task.h"
 #include "base/counted.h"
 #include "base/value_text.h"
+#include "core/tasks/flows/queue_options.h"
+#include "dispatch/webhook_signature.h"
 
 namespace sluice::admin {
 namespace {
@@ -34,6 +36,19 @@ std::string DescribeEnd(const core::HistoryEntry& entry) {
   return entry.code == 0
              ? end
              : fmt::format("{}; last failure: {}", end, is_timeout ? "timeout" : "no connection");
+}
+
+std::optional<std::string> WebhookIdOf(const engine::HistoryRow& row) {
+  const core::HistoryEntry& entry = row.entry;
+  if (!entry.own_webhook_id.empty()) return entry.own_webhook_id;
+  // An entry of an earlier release has these two only in its request.
+  const auto find_kept = [&entry](std::string_view name) {
+    return entry.body == nullptr ? nullptr : core::FindHeader(entry.body->request.headers, name);
+  };
+  if (const core::Header* own = find_kept(kWebhookIdHeader)) return own->value;
+  if (!entry.is_signed && find_kept(kSignHeader) == nullptr) return std::nullopt;
+  return dispatch::DefaultWebhookId(row.queue.ToString(), entry.origin.value_or(core::TaskOrigin{
+                                                              entry.task_id, entry.create_time}));
 }
 
 }  // namespace
@@ -102,7 +117,7 @@ responses::Task CompletedTaskResponse(const QueueName& queue, const core::Comple
   return result;
 }
 
-responses::Task FinishedTaskResponse(const engine::HistoryRow& row) {
+responses::Task FinishedTaskResponse(const engine::HistoryRow& row, bool is_full) {
   const core::HistoryEntry& entry = row.entry;
   responses::Task result;
   result.history_id = std::to_string(row.number);
@@ -127,6 +142,11 @@ responses::Task FinishedTaskResponse(const engine::HistoryRow& row) {
   if (entry.http_status != 0) result.http_status = entry.http_status;
   if (entry.http_status != 0 || entry.code != 0)
     result.latency_seconds = absl::ToDoubleSeconds(entry.latency);
+  result.webhook_id = WebhookIdOf(row);
+  if (!is_full || entry.body == nullptr) return result;
+  result.request = {.body = absl::Base64Escape(entry.body->request.body)};
+  for (const core::Header& header : entry.body->request.headers)
+    result.request->headers[header.name] = header.value;
   return result;
 }
 

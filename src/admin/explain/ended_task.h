@@ -31,6 +31,8 @@ namespace sluice::admin {
 /// In the order of core::TaskEnd.
 inline constexpr std::string_view kTaskOutcomes = "COMPLETED|DELETED|PURGED|EXPIRED|EXHAUSTED";
 
-[[nodiscard]] responses::Task FinishedTaskResponse(const engine::HistoryRow& row);
+/// `is_full`: with the headers and the body of a kept request.
+[[nodiscard]] responses::Task FinishedTaskResponse(const engine::HistoryRow& row,
+                                                   bool is_full = false);
 
 }  // namespace sluice::admin

@@ -1,9 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/explain/key.h"
 
+#include <fmt/ranges.h>
+
+#include <vector>
+
 #include "admin/explain/task.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
+namespace {
+
+constexpr std::size_t kFailingKeysInSummary = 3;
+
+/// As it is written in a setting, with the shortest unit that gives at least one.
+std::string KeyRateText(double rate) {
+  if (rate >= 1) return fmt::format("{:.10g}/s", rate);
+  return rate * 60 >= 1 ? fmt::format("{:.10g}/m", rate * 60)
+                        : fmt::format("{:.10g}/h", rate * 3600);
+}
+
+responses::KeySettings KeySettingsResponse(const core::KeySettings& settings) {
+  responses::KeySettings result{.paused = settings.is_paused};
+  if (!settings.url.empty()) result.url = settings.url;
+  if (!settings.sign.empty()) result.sign = settings.sign;
+  if (settings.limits.rate > 0) result.rate = KeyRateText(settings.limits.rate);
+  if (settings.limits.burst > 0) result.burst = settings.limits.burst;
+  if (settings.limits.concurrency > 0) result.concurrency = settings.limits.concurrency;
+  return result;
+}
+
+std::string KeyErrorText(const core::KeyError& error) {
+  if (error.http_status != 0) return fmt::format("HTTP {}", error.http_status);
+  const std::string& message = error.status.message;  // begins with the code, as in `NAME(14): `
+  const std::size_t colon = message.find("): ");
+  return colon == std::string::npos ? message : message.substr(colon + 3);
+}
+
+responses::KeyHealth KeyHealthResponse(const core::KeyStatus& key) {
+  const core::KeyHealth& health = key.health;
+  responses::KeyHealth result{.failing = health.is_failing && !key.settings.is_paused};
+  if (health.failures_since) result.failing_since = TimeText(*health.failures_since);
+  if (key.block) result.blocked_since = TimeText(key.block->since);
+  if (health.last_success) result.last_success = TimeText(*health.last_success);
+  if (const auto& error = health.last_error) {
+    result.last_error = {.time = TimeText(error->time), .text = KeyErrorText(*error)};
+    if (error->http_status != 0) result.last_error->http_status = error->http_status;
+  }
+  return result;
+}
+
+std::string_view KeyStatusName(const core::KeyStatus& key) {
+  if (key.settings.is_paused) return "PAUSED";
+  if (key.health.is_failing) return "FAILING";
+  if (key.block) return "BLOCKED";
+  return key.health.failures_since ? "ERRORS" : "HEALTHY";
+}
+
+}  // namespace
 
 responses::Key KeyResponse(const core::KeyStatus& key, const std::string& queue, Time now) {
   responses::Key result;
@@ -16,11 +70,31 @@ responses::Key KeyResponse(const core::KeyStatus& key, const std::string& queue,
   result.burst = key.limits.burst;
   result.concurrency = key.limits.concurrency;
   result.ordered = key.is_ordered;
+  result.status = KeyStatusName(key);
+  result.dead_letters = key.dead_letter_count;
+  result.settings = KeySettingsResponse(key.settings);
+  result.health = KeyHealthResponse(key);
   if (key.wait) {
     result.waits.push_back(MakeReason(NameOf(key.wait->reason),
                                       DescribeWait(*key.wait, queue, now, key), key.wait->until));
   }
   return result;
+}
+
+std::string DescribeFailingKeys(const core::KeyStats& keys) {
+  std::vector<std::string> names;
+  for (const auto& [key, health] : keys.some_failing) {
+    if (keys.failing == 1) {
+      return fmt::format("the key {} has been failing since {} ({})", key,
+                         TimeText(*health.failures_since), KeyErrorText(*health.last_error));
+    }
+    if (names.size() < kFailingKeysInSummary) names.push_back(key);
+  }
+  const std::string count =
+      keys.failing == 1 ? "1 key is failing" : fmt::format("{} keys are failing", keys.failing);
+  if (names.size() == keys.failing) return fmt::format("{}: {}", count, fmt::join(names, ", "));
+  return fmt::format("{}{}{}; `sluice keys list --failing` names all", count,
+                     names.empty() ? "" : ", including ", fmt::join(names, ", "));
 }
 
 }  // namespace sluice::admin

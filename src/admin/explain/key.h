@@ -17,4 +17,7 @@ namespace sluice::admin {
 [[nodiscard]] responses::Key KeyResponse(const core::KeyStatus& key, const std::string& queue,
                                          Time now);
 
+/// One sentence that names the failing keys, or some of them. Requires: there is one.
+[[nodiscard]] std::string DescribeFailingKeys(const core::KeyStats& keys);
+
 }  // namespace sluice::admin

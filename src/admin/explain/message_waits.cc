@@ -27,6 +27,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "KEYS_TAKEN";
     case MessageReason::kPushPaused:
       return "PUSH_PAUSED";
+    case MessageReason::kPushHeld:
+      return "HELD";
     case MessageReason::kPushBusy:
       return "PUSH_BUSY";
     case MessageReason::kReading:
@@ -87,6 +89,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kPushPaused:
       return fmt::format("the push endpoint failed; the next request is due at {}",
                          TimeAndDelay(wait.until, now));
+    case MessageReason::kPushHeld:
+      return std::string(kDeliveriesAreHeld);
     case MessageReason::kPushBusy:
       return "the push endpoint has the maximum number of requests in flight";
     case MessageReason::kReading:

@@ -76,6 +76,7 @@ std::vector<responses::Reason> WaitsOfQueue(const core::Queue& queue, const core
                                                                  : DescribeWait(wait, name, now),
                                wait.until));
   };
+  if (stats.is_held) add({Reason::kHeld, std::nullopt});
   if (queue.state == core::QueueState::kPaused) add({Reason::kQueuePaused, std::nullopt});
   if (queue.state == core::QueueState::kDisabled) add({Reason::kQueueDisabled, std::nullopt});
   if (stats.task_count == 0) {
@@ -98,6 +99,7 @@ responses::QueueFailure QueueFailureOf(const core::QueueFailure& failure,
                                        ResponseAccess responses) {
   responses::QueueFailure result;
   result.task = failure.task_id;
+  if (!failure.key.empty()) result.key = failure.key;
   result.time = TimeText(failure.attempt.end_time);
   result.message = failure.message;
   result.text = FailureOf(failure).Describe(responses);
@@ -138,13 +140,24 @@ void AddLimitedKeys(const core::KeyStats& keys, Time now, responses::Queue* queu
   (queue->waits.empty() ? queue->waits : *queue->warnings).push_back(std::move(reason));
 }
 
+void AddFailingKeys(const core::KeyStats& keys, responses::Queue* queue) {
+  if (keys.failing == 0) return;
+  queue->failing_key_count = keys.failing;
+  queue->failing_keys.emplace();
+  for (const auto& [key, health] : keys.some_failing) queue->failing_keys->push_back(key);
+  queue->warnings->insert(queue->warnings->begin(),
+                          MakeReason("KEYS_FAILING", DescribeFailingKeys(keys)));
+}
+
 bool IsThrottleWait(const responses::Reason& wait) { return wait.reason == "THROTTLED"; }
 
 std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
-                           const core::ActivityStats& activity) {
+                           const core::QueueStats& stats) {
+  const core::ActivityStats& activity = stats.activity;
   std::vector<std::string> parts;
+  if (stats.keys.failing > 0) parts.push_back(DescribeFailingKeys(stats.keys));
   const std::string failure = queue.last_failure ? queue.last_failure->text : "";
-  if (status == QueueStatus::kFailing) {
+  if (status == QueueStatus::kFailing && stats.keys.failing == 0) {
     parts.push_back(activity.recent_attempts == 1
                         ? fmt::format("its last attempt failed ({})", failure)
                         : fmt::format("{} of its last {} attempts failed ({})",
@@ -196,7 +209,8 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
     result.warnings->push_back(
         MakeReason(NameOf(Reason::kThrottled), DescribeThrottle(queue, stats)));
   }
-  result.summary = SummaryOfQueue(result, status, stats.activity);
+  result.summary = SummaryOfQueue(result, status, stats);
+  AddFailingKeys(stats.keys, &result);
   return result;
 }
 

@@ -31,7 +31,8 @@ bool IsThrottled(const core::QueueStats& stats) {
 }
 
 QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats, Time now) {
-  if (state != core::QueueState::kRunning) return QueueStatus::kPaused;
+  if (state != core::QueueState::kRunning || stats.is_held) return QueueStatus::kPaused;
+  if (stats.keys.failing > 0) return QueueStatus::kFailing;
   const core::ActivityStats& activity = stats.activity;
   const bool is_throttled = IsThrottled(stats);
   if (HasCurrentFailure(stats, now) && !HasEndedWell(stats)) {

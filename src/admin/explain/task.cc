@@ -6,6 +6,7 @@
 
 #include "admin/explain/failure.h"
 #include "base/value_text.h"
+#include "core/tasks/keys/key_request.h"
 
 namespace sluice::admin {
 namespace {
@@ -130,6 +131,10 @@ std::string_view NameOf(core::Wait::Reason reason) {
       return "KEY_ORDER";
     case Reason::kTurn:
       return "TURN";
+    case Reason::kKeyPaused:
+      return "KEY_PAUSED";
+    case Reason::kHeld:
+      return "HELD";
   }
   return "UNKNOWN";
 }
@@ -228,6 +233,10 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           wait.until ? "is due at " + TimeAndDelay(wait.until, now) : "has not finished");
     case Reason::kTurn:
       return fmt::format("its key waits for its turn within the limits of {}", queue);
+    case Reason::kKeyPaused:
+      return fmt::format("the key {} is paused; `sluice keys resume` continues it", key.key);
+    case Reason::kHeld:
+      return std::string(kDeliveriesAreHeld);
   }
   return "";
 }
@@ -246,7 +255,8 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
   result.attempts = FailedAttemptsOf(progress.past, responses);
   if (explanation.task.body != nullptr) {
     result.method = core::MethodName(explanation.task.body->request.method);
-    result.url = explanation.task.body->request.url;
+    result.url = core::CurrentUrl(explanation.task.body->request,
+                                  explanation.key.value_or(core::KeyStatus{}).settings);
     result.create_time = TimeText(explanation.task.body->create_time);
     result.dispatch_deadline = DurationText(explanation.task.body->dispatch_deadline);
   }

@@ -27,6 +27,9 @@ inline constexpr std::size_t kRepeatedResponsesShownMax = 10;
 inline constexpr std::string_view kThrottleAdvice =
     "the setting dispatch.throttle turns throttling off (--dispatch-throttle=false)";
 
+inline constexpr std::string_view kDeliveriesAreHeld =
+    "deliveries are held; the server sends nothing until it is started without --hold-deliveries";
+
 enum class TaskState : std::uint8_t {
   kScheduled,  // its first attempt is due in the future
   kDue,        // waits for its first attempt

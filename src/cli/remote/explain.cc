@@ -57,6 +57,7 @@ void PrintTask(const responses::Task& response) {
   }
   if (response.destination) PrintLine("  destination {}", *response.destination);
   if (response.key) PrintLine("  key {}", *response.key);
+  PrintSentRequest(response);
   const std::string state = response.state.value_or("");
   if (response.dead_letter) {
     PrintLine("  dead letter {}, ended {}", response.dead_letter->id,
@@ -135,7 +136,7 @@ void PrintQueue(const responses::Queue& response) {
   PrintLine("  rate {} per second",
             RateText(response.effective_rate, response.max_dispatches_per_second));
   if (response.key_count)
-    PrintLine("  {} (see `sluice queues keys`)", Counted(*response.key_count, "key"));
+    PrintLine("  {} (see `sluice keys list`)", Counted(*response.key_count, "key"));
   for (const responses::Key& key : OrEmpty(response.limited_keys)) {
     for (const responses::Reason& wait : key.waits) {
       PrintLine("    {}: {}, {} in flight, rate {}; {}{}", key.key, Counted(key.tasks, "task"),
@@ -194,6 +195,13 @@ Status CheckName(const std::string& name) {
 }
 
 }  // namespace
+
+void PrintSentRequest(const responses::Task& task) {
+  if (task.webhook_id) PrintLine("  webhook-id {}", *task.webhook_id);
+  if (!task.request) return;
+  for (const auto& [name, value] : task.request->headers) PrintLine("  header {}: {}", name, value);
+  if (!task.request->body.empty()) PrintLine("  body {}", DataText(task.request->body));
+}
 
 AdminRequest ExplainRequest(const std::string& server, std::string_view name,
                             std::string_view message) {

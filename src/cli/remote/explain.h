@@ -10,6 +10,7 @@
 
 #include "cli/common/exit_code.h"
 #include "cli/remote/admin_client.h"
+#include "responses/tasks.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
@@ -22,5 +23,8 @@ namespace sluice::cli {
 /// Prints the explanation.
 CommandResult Explain(const std::string& server, const std::string& name,
                       const std::string& message, bool is_json = false);
+
+/// The `webhook-id` and the kept request of a finished task, as far as the response has them.
+void PrintSentRequest(const responses::Task& task);
 
 }  // namespace sluice::cli

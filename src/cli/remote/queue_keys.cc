@@ -12,8 +12,6 @@ namespace sluice::cli {
 namespace {
 
 constexpr std::string_view kKeyRow = "{:>9} {:>9} {:>12}  {:<16}  {:<27}  {}";
-constexpr PagedMethod<responses::KeyPage, responses::Key> kListKeys{
-    "keys:list", &responses::KeyPage::keys, kPageMax, &responses::KeyPage::next_page_token};
 
 void PrintKeyRow(const responses::Key& key) {
   const responses::Reason wait = key.waits.empty() ? responses::Reason{"-", ""} : key.waits.front();
@@ -23,6 +21,10 @@ void PrintKeyRow(const responses::Key& key) {
 
 void PrintKeyWithReason(const responses::Key& key) {
   PrintKeyRow(key);
+  const responses::KeyHealth& health = OrEmpty(key.health);
+  if (health.failing_since && health.last_error)
+    PrintLine("  every attempt has failed since {} ({})", *health.failing_since,
+              health.last_error->text);
   for (const responses::Reason& wait : key.waits) PrintLine("  {}", wait.text);
 }
 

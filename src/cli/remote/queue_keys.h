@@ -8,9 +8,14 @@
 #include <cstdint>
 #include <string>
 
+#include "cli/remote/admin_listing.h"
+#include "responses/tasks.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
+
+inline constexpr PagedMethod<responses::KeyPage, responses::Key> kListKeys{
+    "keys:list", &responses::KeyPage::keys, kPageMax, &responses::KeyPage::next_page_token};
 
 /// Prints one key with the full reason why it waits or, if `key` is empty, up to `limit` keys.
 Status PrintQueueKeys(const std::string& server, const std::string& queue, const std::string& key,

@@ -87,10 +87,10 @@ void AddPresetOptions(QueueEdit* edit, std::vector<std::string>* chosen) {
       continue;
     }
     const std::string value(preset.value);
-    if (core::ParseQueueOptions(given).ok() &&
-        !core::ParseQueueOptions(config::WithHeaderOptions(given, {{option, value}})).ok()) {
-      continue;
-    }
+    const HeaderOverrides with = config::WithHeaderOptions(given, {{option, value}});
+    // A preset neither contradicts nor replaces what was given.
+    if (core::ParseQueueOptions(given).ok() && !core::ParseQueueOptions(with).ok()) continue;
+    if (config::ReadHeaderOptions(with).size() <= config::ReadHeaderOptions(given).size()) continue;
     edit->options[option] = value;
     chosen->push_back(fmt::format("--{} {}", preset.flag, value));
   }

@@ -16,6 +16,7 @@
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/queue_keys.h"
+#include "core/tasks/flows/queue_options.h"
 #include "responses/overview.h"
 
 namespace sluice::cli {
@@ -116,6 +117,21 @@ StatusOr<std::vector<std::string>> Locations(const PublicApi& service, const std
   return locations;
 }
 
+void WarnOfMissingEventsTopic(const std::string& server, const Json& queue) {
+  const StatusOr<QueueName> name = QueueName::Parse(queue.value("name", ""));
+  if (!name.ok()) return;
+  std::vector<core::Header> overrides;
+  for (const Json& each :
+       queue.value(Json::json_pointer("/httpTarget/headerOverrides"), Json::array())) {
+    const Json header = each.value("header", Json::object());
+    overrides.push_back({header.value("key", ""), header.value("value", "")});
+  }
+  const std::string topic = core::EventsTopicIn(name->location.project, overrides);
+  if (!topic.empty() &&
+      absl::IsNotFound(PublicApi(server, PublicApi::kPubsub).Get(topic, "").status()))
+    PrintError("warning: the topic {} does not exist; events are dropped until it does", topic);
+}
+
 }  // namespace
 
 void QueueCommands::AddTo(CLI::App* app) {
@@ -193,6 +209,7 @@ CommandResult QueueCommands::Create(const std::vector<std::string>& queues) cons
     const std::string collection = name.substr(0, name.rfind('/'));
     SLUICE_ASSIGN_OR_RETURN(const Json created, service.Create(collection, queue));
     PrintName(created, is_json_);
+    WarnOfMissingEventsTopic(server_, created);
     // Once, and on standard error, because scripts read the names.
     if (!edit.preset_note.empty()) PrintError("{}", std::exchange(edit.preset_note, ""));
     return absl::OkStatus();
@@ -209,6 +226,7 @@ CommandResult QueueCommands::Update(const std::vector<std::string>& queues) cons
     SLUICE_ASSIGN_OR_RETURN(const Json updated,
                             service.Patch(name, "updateMask=" + merged.mask, merged.resource));
     PrintChange(updated, "updated", is_json_);
+    WarnOfMissingEventsTopic(server_, updated);
     for (const std::string& warning : edit.Warnings(before)) {
       PrintError("warning: {}: {}", name, warning);
     }

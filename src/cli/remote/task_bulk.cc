@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/remote/task_bulk.h"
 
-#include <unistd.h>
-
 #include <atomic>
-#include <iostream>
 
-#include "absl/strings/ascii.h"
 #include "base/counted.h"
+#include "cli/common/confirmation.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
@@ -76,29 +73,38 @@ CommandResult BulkCommands::Run() const {
     return InvalidArgument("select tasks with --key, --from or --before, or with --all");
   SLUICE_ASSIGN_OR_RETURN(const Batches batches, Select(request));
   if (!is_json_) PrintLine("{} selected", Counted(batches.count, action_->noun));
+  if (!is_json_ && batches.skipped > 0 && (is_dry_run_ || !is_confirmed_))
+    PrintLine("{} of them will be skipped: {}", batches.skipped, action_->why_skipped);
   FlushOutput();
-  responses::TasksChanged total;
+  responses::TasksChanged total{.skipped = is_dry_run_ ? batches.skipped : 0};
   Status status;
   if (!is_dry_run_ && batches.count > 0) {
-    SLUICE_RETURN_IF_ERROR(Confirm());
+    if (!is_confirmed_)
+      SLUICE_RETURN_IF_ERROR(AskToConfirm(fmt::format("{} them", action_->name), !is_json_));
     status = Apply(request["queue"], batches, &total);
   }
   Report(batches.count, total);
+  if (absl::IsPermissionDenied(status) || absl::IsUnauthenticated(status)) return status;
   if (!status.ok())
     return Status(status.code(),
                   fmt::format("{}; run the command again to continue", Message(status)));
+  if (is_dry_run_) return ExitCode::kOk;
   const bool is_incomplete = total.missing > 0 || (action_ == &kBulkRedrive && total.skipped > 0);
   return is_incomplete ? ExitCode::kFailure : ExitCode::kOk;
 }
 
 StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) const {
   request["action"] = action_->name;
+  if (action_ == &kBulkReplay) request["replay_id"] = replay_id_;
   Batches batches;
   std::atomic<std::uint64_t> shown = 0;
   const StatusLine progress(
       {.text = [&shown] { return fmt::format("counting: {}", shown.load()); }});
   std::uint64_t without_request = 0;
   std::uint64_t earlier_replays = 0;
+  std::uint64_t failed = 0;
+  std::uint64_t never_attempted = 0;
+  std::optional<std::string> kept_since;
   for (bool has_more = true; has_more;) {
     SLUICE_ASSIGN_OR_RETURN(auto page,
                             PostAdmin<responses::SelectedTasks>(server_, "tasks:select", request));
@@ -106,12 +112,28 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) con
     if (!page.ids.empty()) batches.ids.push_back(std::move(page.ids));
     without_request += page.without_request;
     earlier_replays += page.earlier_replays;
+    failed += page.failed.value_or(0);
+    never_attempted += page.never_attempted.value_or(0);
+    batches.skipped += page.will_be_skipped.value_or(0);
+    kept_since = page.kept_since;
     has_more = page.next_page_token.has_value();
     request["page_token"] = page.next_page_token.value_or("");
   }
   if (action_ == &kBulkReplay) std::ranges::reverse(batches.ids);  // the history is newest first
   if (earlier_replays > 0)
     PrintError("leaving out {} that a replay created", Counted(earlier_replays, "task"));
+  if (failed > 0) {
+    PrintError(
+        "leaving out {} that ended as exhausted or expired; `sluice keys retry` or a redrive "
+        "sends those that are still dead letters",
+        Counted(failed, "task"));
+  }
+  if (kept_since)
+    PrintError("leaving out what ended before {}, where the history begins", *kept_since);
+  if (never_attempted > 0) {
+    PrintError("this includes {} scheduled for later; `sluice keys retry` sends only failed ones",
+               Counted(never_attempted, "task"));
+  }
   if (without_request == 0) return batches;
   Status problem = FailedPrecondition(
       "{} cannot be replayed, because the queue did not have the header override Sluice-Queue: "
@@ -120,17 +142,6 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) con
   if (batches.count == 0) return problem;
   PrintError("{}", Message(problem));
   return batches;
-}
-
-Status BulkCommands::Confirm() const {
-  if (is_confirmed_) return {};
-  if (is_json_ || ::isatty(STDIN_FILENO) == 0)
-    return InvalidArgument("nothing was changed; add --yes to {} them", action_->name);
-  fmt::print(stderr, "Do you want to {} them? [y/N] ", action_->name);
-  std::string answer;
-  std::getline(std::cin, answer);
-  answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(answer));
-  return answer == "y" || answer == "yes" ? Status() : Cancelled("nothing was changed");
 }
 
 Status BulkCommands::Apply(const std::string& queue, const Batches& batches,

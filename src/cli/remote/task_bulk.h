@@ -25,10 +25,10 @@ class BulkCommands {
   struct Batches {
     std::vector<std::vector<std::string>> ids;
     std::uint64_t count = 0;
+    std::uint64_t skipped = 0;  // of these, as far as the server can tell in advance
   };
 
   StatusOr<Batches> Select(nlohmann::json request) const;
-  Status Confirm() const;
   /// `total` has what was done, also after an error.
   Status Apply(const std::string& queue, const Batches& batches,
                responses::TasksChanged* total) const;

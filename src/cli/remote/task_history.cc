@@ -2,9 +2,11 @@
 #include "cli/remote/task_history.h"
 
 #include "base/counted.h"
+#include "base/names.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/explain.h"
 #include "responses/tasks.h"
 
 namespace sluice::cli {
@@ -27,6 +29,48 @@ void PrintHistoryRow(const responses::Task& task) {
 void PrintFoundTask(const responses::Task& task) {
   PrintLine("{}", task.name);
   PrintLine("  {}: {}", task.state.value_or("-"), task.summary);
+  if (task.key) PrintLine("  key {}", *task.key);
+  PrintSentRequest(task);
+}
+
+std::string_view QueueOfFoundTask(const responses::Task& task) {
+  return std::string_view(task.name).substr(0, task.name.rfind("/tasks/"));
+}
+
+/// Each task is followed by its copies. A copy whose original is gone is printed like a task.
+void PrintFoundTasks(const responses::FoundTasks& found, bool is_json) {
+  std::vector<responses::Task> others = OrEmpty(found.copies);
+  for (const responses::Task& task : found.tasks) {
+    std::vector<responses::Task> copies;
+    std::erase_if(others, [&](const responses::Task& copy) {
+      if (QueueOfFoundTask(copy) != QueueOfFoundTask(task)) return false;
+      copies.push_back(copy);
+      return true;
+    });
+    if (is_json) {
+      nlohmann::json json = responses::ToJson(task);
+      if (!copies.empty()) json["copies"] = responses::ToJson(copies);
+      PrintJson(json);
+      continue;
+    }
+    PrintFoundTask(task);
+    for (const responses::Task& copy : copies) {
+      PrintLine("  copied as {}", copy.name.substr(copy.name.rfind('/') + 1));
+      PrintLine("    {}: {}", copy.state.value_or("-"), copy.summary);
+      if (copy.webhook_id) PrintLine("    webhook-id {}", *copy.webhook_id);
+    }
+    if (task.replayable.value_or(false) && !task.dead_letter)
+      PrintLine("  `sluice tasks replay {}` sends it again", task.name);
+  }
+  for (const responses::Task& copy : others) is_json ? PrintJson(copy) : PrintFoundTask(copy);
+}
+
+std::string ExtentOfSearch(const responses::FoundTasks& found) {
+  if (!found.history_enabled) return "no queue";
+  if (found.kept_since)
+    return fmt::format("waiting tasks, dead letters, and the history since {}", *found.kept_since);
+  return fmt::format("waiting tasks and dead letters; the history is {}",
+                     *found.history_enabled ? "empty" : "turned off");
 }
 
 }  // namespace
@@ -36,9 +80,17 @@ void HistoryCommands::AddTo(CLI::App* tasks) {
   selection_.AddTo(list_, "ended");
   selection_.AddOutcomeTo(list_, "Only completed, exhausted, expired, deleted or purged tasks");
   AddLimitOption(list_, &limit_);
-  find_ = tasks->add_subcommand("find", "Find a waiting or finished task in all queues.");
+  find_ = tasks->add_subcommand("find",
+                                "Find a task and its copies in all queues, whatever its state.");
   find_->add_option("ID", id_, "The last part of the task's name")->required();
-  for (CLI::App* command : {list_, find_}) {
+  replay_ = tasks->add_subcommand("replay", "Send one finished task again, as a new task.");
+  replay_->add_option("TASK", id_, "QUEUE/ID or a full name")->required();
+  replay_
+      ->add_option("--replay-id", replay_id_,
+                   "Repeating the command creates no duplicate; use a new ID to replay it again")
+      ->capture_default_str();
+  names_.AddLocationOptions(replay_);
+  for (CLI::App* command : {list_, find_, replay_}) {
     AddJsonFlag(command, &is_json_);
     AddServerOption(command, &server_);
   }
@@ -69,14 +121,46 @@ CommandResult HistoryCommands::List() const {
 CommandResult HistoryCommands::Find() const {
   SLUICE_ASSIGN_OR_RETURN(const auto found,
                           PostAdmin<responses::FoundTasks>(server_, "tasks:find", {{"id", id_}}));
-  for (const responses::Task& task : found.tasks) is_json_ ? PrintJson(task) : PrintFoundTask(task);
+  PrintFoundTasks(found, is_json_);
   if (found.unavailable_shards) {
     return Unavailable("{} could not be searched; see `sluice shards`",
                        Counted(found.unavailable_shards->size(), "shard"));
   }
-  if (!found.tasks.empty()) return ExitCode::kOk;
-  return NotFound("no queue that you may read has a task {}, either waiting or in its history",
-                  id_);
+  if (found.tasks.empty() && OrEmpty(found.copies).empty()) {
+    return NotFound("no queue that you may read has a task {}; the search covered {}", id_,
+                    ExtentOfSearch(found));
+  }
+  if (!is_json_) PrintLine("The search covered {}.", ExtentOfSearch(found));
+  return ExitCode::kOk;
+}
+
+CommandResult HistoryCommands::Replay() const {
+  SLUICE_ASSIGN_OR_RETURN(const TaskName name, TaskName::Parse(names_.Task(id_)));
+  SLUICE_ASSIGN_OR_RETURN(const auto task,
+                          CallAdmin<responses::Task>(ExplainRequest(server_, name.ToString())));
+  if (task.dead_letter) {
+    return FailedPrecondition(
+        "task {} is a dead letter; `sluice tasks dead-letters redrive` sends it again", task.name);
+  }
+  if (!task.end_time)
+    return FailedPrecondition("task {} has not finished: {}", task.name, task.summary);
+  if (!task.replayable.value_or(false)) {
+    return FailedPrecondition(
+        "the history has not kept the request of task {}; that needs history=full", task.name);
+  }
+  SLUICE_ASSIGN_OR_RETURN(const auto result,
+                          PostAdmin<responses::TasksChanged>(
+                              server_, "tasks:replay",
+                              {{"queue", name.queue.ToString()},
+                               {"ids", nlohmann::json::array({task.history_id.value_or("")})},
+                               {"replay_id", replay_id_}}));
+  if (result.missing > 0) return NotFound("task {} is no longer in the history", task.name);
+  if (result.skipped > 0) {
+    return AlreadyExists(
+        "task {} was already replayed with this --replay-id; another id sends it again", task.name);
+  }
+  is_json_ ? PrintJson(result) : PrintLine("1 replayed");
+  return ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

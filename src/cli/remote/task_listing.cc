@@ -93,6 +93,11 @@ Status TaskListing::Print(const std::string& server, const std::string& queue, b
     return listing.End(
         service.List(queue, "tasks", "", &left, [&](const Json& task) { listing.Add(task); }));
   }
+  if (!search_.empty() && body.value("state", "") == "COMPLETED") {
+    PrintError(
+        "this searches only the last 100 tasks that completed since the server started; `sluice "
+        "tasks find ID` and `sluice tasks history` cover the history");
+  }
   Listing listing(is_json, headings, &PrintSelectedTask);
   return listing.End(ListAdmin(server, kListTasks, body, &left, [&](const responses::Task& task) {
     if (!is_json || task.end_time) return listing.Add(task);

@@ -77,6 +77,7 @@ bool HasCredit(const MessageState& s, const Receiver& receiver) {
 /// Why receivers do not get messages that are ready.
 MessageWait ReceiverWait(const MessageState& s, const SubscriptionState& sub) {
   if (sub.resource.config.push) {
+    if (!s.is_pushing) return {MessageReason::kPushHeld};
     if (sub.window.paused_until() > s.now)
       return {MessageReason::kPushPaused, sub.window.paused_until()};
     if (sub.is_waiting_to_push || sub.pushes.open() >= sub.window.Allowed(s.now))

@@ -32,6 +32,7 @@ struct MessageWait {
     kKeysTaken,   // the remaining messages belong to ordering keys of other receivers
     kPushPaused,  // the endpoint failed; `until`
     kPushBusy,    // the endpoint has as many open requests as allowed
+    kPushHeld,    // the server sends no pushes
     kReading,     // the next messages are being read from disk
     // Of a message that the subscription is done with.
     kDone,          // acknowledged, or skipped by a seek, or older than the subscription

@@ -39,6 +39,7 @@ struct StartAttempt {
   bool omits_option_headers = false;
   /// Not empty: the attempt belongs to this job, has no queue, and has only the body of a task.
   std::string job = {};
+  std::string user_agent = {};  // empty: that of the service
 };
 
 /// Read the next entries of a flow's schedule, in order, from `after`
@@ -60,7 +61,8 @@ struct LoadTurns {
   std::uint64_t review = 0;
 };
 
-/// Read these tasks and flows into memory. Answer: TaskMachine::TasksLoaded.
+/// Read these tasks and flows, with the records of their keys, into memory.
+/// Answer: TaskMachine::TasksLoaded.
 struct LoadTasks {
   Incarnation queue = 0;
   std::vector<Sequence> sequences;
@@ -118,6 +120,29 @@ struct QueueWarning {
   std::string message;
 };
 
+/// The warning that the engine gives for an event which it cannot publish.
+inline constexpr std::string_view kEventDropped = "event_dropped";
+
+/// What an application may want to react to. The engine logs changes of health, and publishes the
+/// event in the frame of its cause.
+struct QueueEvent {
+  enum class Type : std::uint8_t { kKeyFailing, kKeyRecovered, kKeyForgotten, kDeadLetter };
+  Type type = Type::kKeyFailing;
+  QueueName queue;
+  std::string topic;  // as in QueueOptions
+  std::string key;
+  Time time;
+  Time failing_since = {};  // of a key
+  // The last failure. Its message may name a host, so it is not published.
+  std::int32_t http_status = 0;
+  AttemptStatus last;
+  // Of a dead letter.
+  std::string task_id = {};
+  Sequence sequence = 0;  // zero: it was not kept
+  std::int32_t dispatch_count = 0;
+  TaskEnd end = TaskEnd::kExhausted;
+};
+
 /// The machine adds effects; the engine takes them after every call.
 struct Effects {
   std::vector<StartAttempt> attempts;
@@ -130,9 +155,11 @@ struct Effects {
   std::vector<TaskEnded> ended;
   std::vector<TaskGaveUp> gave_up;
   std::vector<QueueWarning> warnings;
-  /// The engine writes these two to the frame that has the changes which caused them.
+  /// The engine writes these four to the frame that has the changes which caused them.
   std::vector<HistoryEntry> history;
+  std::vector<TaskCopy> copies;
   std::vector<Incarnation> erased_queues;
+  std::vector<QueueEvent> events;
   Removals removals;
 
   void Clear() {
@@ -147,7 +174,9 @@ struct Effects {
     gave_up.clear();
     warnings.clear();
     history.clear();
+    copies.clear();
     erased_queues.clear();
+    events.clear();
     removals = {};
   }
 };

@@ -17,7 +17,7 @@
 #include <string_view>
 
 #include "core/cold_read.h"
-#include "core/tasks/flows/flow_record.h"
+#include "core/tasks/flows/key_record.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 
@@ -59,9 +59,16 @@ class Ledger {
   virtual void PutTurn(Incarnation queue, ScheduleKey turn, std::string_view key) = 0;
   virtual void EraseTurn(Incarnation queue, ScheduleKey turn) = 0;
 
+  virtual Lookup FindKey(Incarnation queue, std::string_view key, KeyRecord* record) = 0;
+  /// These two also maintain the index of failing keys.
+  virtual void PutKey(Incarnation queue, const KeyRecord& record, bool was_failing) = 0;
+  virtual void EraseKey(Incarnation queue, const KeyRecord& record) = 0;
+
   virtual Lookup FindDeadLetter(Incarnation queue, Sequence sequence, DeadLetter* letter) = 0;
   virtual void PutDeadLetter(Incarnation queue, const DeadLetter& letter,
                              const DeadLetterHead& head) = 0;
+  virtual void PutDeadLetterHead(Incarnation queue, Sequence sequence,
+                                 const DeadLetterHead& head) = 0;
   virtual void EraseDeadLetter(Incarnation queue, Sequence sequence) = 0;
 
   virtual Lookup FindOperation(const OperationName& name, Operation* operation) = 0;

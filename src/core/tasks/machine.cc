@@ -14,7 +14,10 @@
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_status.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/keys/key_commands.h"
+#include "core/tasks/keys/key_records.h"
 #include "core/tasks/lifecycle/expiry.h"
+#include "core/tasks/lifecycle/lifecycle.h"
 #include "core/tasks/lifecycle/purge.h"
 #include "core/tasks/names/task_lookup.h"
 #include "core/tasks/state/queue_change.h"
@@ -66,6 +69,11 @@ void TaskMachine::AddIdBlock(const IdBlock& block) { impl_->state.id_numbers.Add
 void TaskMachine::RestoreQueue(const Queue& queue, const QueueCounters& counters,
                                const FlowRecord& first_flow, Time now) {
   core::RestoreQueue(impl_->state, queue, counters, first_flow, impl_->Tick(now));
+}
+
+void TaskMachine::RestoreKey(Incarnation queue, const KeyRecord& record) {
+  MachineState& state = impl_->state;
+  core::RestoreKey(*QueueChange(state, *state.catalogue.Find(queue)), record);
 }
 
 void TaskMachine::RestoreQueueReservation(const QueueName& name, Time until) {
@@ -121,6 +129,7 @@ std::uint64_t TaskMachine::CountDeadLetters() const {
 Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor(); }
 
 void TaskMachine::AllowFlowRecords(bool is_allowed) { impl_->state.can_store_flows = is_allowed; }
+void TaskMachine::AllowKeyRecords(bool is_allowed) { impl_->state.can_store_keys = is_allowed; }
 
 // --- Queues ---
 
@@ -183,8 +192,9 @@ Status TaskMachine::ExpediteTask(const TaskName& name, Time now) {
   return core::ExpediteTask(impl_->state, name, impl_->Tick(now));
 }
 StatusOr<std::vector<Status>> TaskMachine::AddTasks(const QueueName& queue,
-                                                    const std::vector<BatchTask>& tasks, Time now) {
-  return core::AddTasks(impl_->state, queue, tasks, impl_->Tick(now));
+                                                    const std::vector<BatchTask>& tasks, Time now,
+                                                    bool is_dry_run) {
+  return core::AddTasks(impl_->state, queue, tasks, impl_->Tick(now), is_dry_run);
 }
 StatusOr<BatchResult> TaskMachine::CreateTasks(const Operation& call,
                                                const std::vector<BatchTask>& tasks, Time now) {
@@ -194,7 +204,10 @@ StatusOr<Operation> TaskMachine::RecordOperation(const Operation& operation, Tim
   return core::RecordOperation(impl_->state, operation, impl_->Tick(now));
 }
 StatusOr<Operation> TaskMachine::GetOperation(const OperationName& name) const {
-  return core::GetOperation(impl_->state, name);
+  SLUICE_ASSIGN_OR_RETURN(Operation operation, core::GetOperation(impl_->state, name));
+  const QueueRuntime* const queue = impl_->state.catalogue.Find(operation.queue);
+  operation.precedes_erasure = queue != nullptr && operation.end_time <= queue->key_erased_at;
+  return operation;
 }
 StatusOr<Explanation> TaskMachine::ExplainTask(const TaskName& name, Time now) {
   return core::ExplainTask(impl_->state, name, impl_->Tick(now));
@@ -216,6 +229,10 @@ StatusOr<DeadLetterStep> TaskMachine::DeleteDeadLetters(const QueueName& queue,
   impl_->Tick(now);
   return core::DeleteDeadLetters(impl_->state, queue, selection);
 }
+void TaskMachine::NoteEarlierCopy(const HistoryEntry& entry) {
+  NoteCopyState(impl_->state, entry.queue, entry.task_id, entry.sequence,
+                entry.end == TaskEnd::kDone ? CopyState::kDelivered : CopyState::kEnded);
+}
 const DeadLetterStats& TaskMachine::dead_letter_stats() const {
   return impl_->state.dead_letters.stats;
 }
@@ -226,12 +243,30 @@ StatusOr<TaskMachine::Listing> TaskMachine::BeginListing(const QueueName& queue,
 }
 
 StatusOr<KeyPage> TaskMachine::DescribeKeys(Incarnation queue, const KeySelection& selection,
-                                            std::vector<FlowRecord> records, bool is_complete,
+                                            std::vector<StoredKey> records, bool is_complete,
                                             Time now) {
   const QueueRuntime* found = impl_->state.catalogue.Find(queue);
   if (found == nullptr) return NotFound("the queue was deleted while its keys were read");
   return core::DescribeKeys(impl_->state, *found, selection, std::move(records), is_complete,
                             impl_->Tick(now));
+}
+
+StatusOr<KeyUpdate> TaskMachine::UpdateKey(const KeyName& name, const KeyPatch& patch, Time now) {
+  impl_->Tick(now);
+  return core::UpdateKey(impl_->state, name, patch);
+}
+Status TaskMachine::ForgetKey(const KeyName& name, Time now) {
+  impl_->Tick(now);
+  return core::ForgetKey(impl_->state, name);
+}
+StatusOr<std::optional<LoadWindow>> TaskMachine::PlanKeyScan(const KeyName& name,
+                                                             bool of_unattributed) const {
+  return core::PlanKeyScan(impl_->state, name, of_unattributed);
+}
+StatusOr<KeyTasksChanged> TaskMachine::ChangeKeyTasks(const KeyName& name,
+                                                      const KeyTaskChange& change, Time now) {
+  impl_->Tick(now);
+  return core::ChangeKeyTasks(impl_->state, name, change);
 }
 
 // --- Answers to effects ---
@@ -318,6 +353,8 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
     stats.dead_letter_count = letters->heads.size();
     stats.dead_letter_bytes = letters->bytes;
   }
+  stats.keys.failing = queue->counters.failing_key_count;
+  stats.keys.some_failing.assign(queue->failing_keys.begin(), queue->failing_keys.end());
   if (queue->takes_turns()) {
     AddFlowStats(impl_->state, *queue, now, &stats);
   } else if (const Window& window = queue->flows.only().window; !window.empty()) {

@@ -48,6 +48,8 @@ class TaskMachine {
   void AddIdBlock(const IdBlock& block);
   void RestoreQueue(const Queue& queue, const QueueCounters& counters, const FlowRecord& first_flow,
                     Time now);
+  /// After its queue: for the key of its first flow, and for up to kFailingKeysShown failing keys.
+  void RestoreKey(Incarnation queue, const KeyRecord& record);
   void RestoreQueueReservation(const QueueName& name, Time until);
   /// After its queue.
   void RestoreDeadLetter(Incarnation queue, Sequence sequence, const DeadLetterHead& head);
@@ -70,6 +72,8 @@ class TaskMachine {
   /// feature, the history and signatures are off. It can be allowed at any time, but forbidden only
   /// before Start.
   void AllowFlowRecords(bool is_allowed);
+  /// The same for the records of keys, and for what else cluster format 6 adds.
+  void AllowKeyRecords(bool is_allowed);
 
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;
@@ -120,7 +124,8 @@ class TaskMachine {
   /// For a replay: creates tasks in their order, without an operation, and returns the outcome of
   /// each. They do not change the limits of a key that has tasks.
   StatusOr<std::vector<Status>> AddTasks(const QueueName& queue,
-                                         const std::vector<BatchTask>& tasks, Time now);
+                                         const std::vector<BatchTask>& tasks, Time now,
+                                         bool is_dry_run = false);
   /// Stores the operation of a batch whose tasks had a command each; repeated calls are as above.
   StatusOr<Operation> RecordOperation(const Operation& operation, Time now);
   /// Errors: NOT_FOUND.
@@ -135,16 +140,31 @@ class TaskMachine {
                                               const DeadLetterSelection& selection, Time now);
   StatusOr<DeadLetterStep> DeleteDeadLetters(const QueueName& queue,
                                              const DeadLetterSelection& selection, Time now);
+  /// Tells a dead letter with CopyState::kUnknown how a copy of it has ended.
+  void NoteEarlierCopy(const HistoryEntry& entry);
   [[nodiscard]] const DeadLetterStats& dead_letter_stats() const;
 
   using Listing = TaskListing;
   /// Errors: NOT_FOUND.
   StatusOr<Listing> BeginListing(const QueueName& queue, Time now) const;
 
-  /// The state of the selected keys. `records` are their stored flows, in order and at most
+  /// The state of the selected keys. `records` are what is stored of them, in order and at most
   /// `selection.count_max`; `is_complete` tells that no more follow. Errors: NOT_FOUND.
   StatusOr<KeyPage> DescribeKeys(Incarnation queue, const KeySelection& selection,
-                                 std::vector<FlowRecord> records, bool is_complete, Time now);
+                                 std::vector<StoredKey> records, bool is_complete, Time now);
+
+  // --- Actions on one key. Errors: NOT_FOUND; FAILED_PRECONDITION if the queue ignores keys. ---
+  /// The caller has validated the URL and the limits. Errors also: those of a secret that the queue
+  /// may not use; RESOURCE_EXHAUSTED at configured_keys_max; ColdRead().
+  StatusOr<KeyUpdate> UpdateKey(const KeyName& name, const KeyPatch& patch, Time now);
+  /// Erases its settings, its health, and its part of the queue's activity. May return ColdRead().
+  Status ForgetKey(const KeyName& name, Time now);
+  /// Which schedule lists the tasks of the key, or those of the queue whose key is not known. Unset
+  /// if there is none.
+  StatusOr<std::optional<LoadWindow>> PlanKeyScan(const KeyName& name, bool of_unattributed) const;
+  /// May return ColdRead().
+  StatusOr<KeyTasksChanged> ChangeKeyTasks(const KeyName& name, const KeyTaskChange& change,
+                                           Time now);
 
   // --- Answers to effects. Those for unknown queues and attempts are ignored. ---
   void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now);

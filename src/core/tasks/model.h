@@ -103,6 +103,12 @@ struct HttpRequest {
 /// The size of a request in memory and in a dead letter.
 [[nodiscard]] std::size_t BytesOf(const HttpRequest& request);
 
+/// What identifies a task for its receiver, which computes the default `webhook-id` from it.
+struct TaskOrigin {
+  std::string task_id;
+  Time create_time;
+};
+
 /// The part of a task that never changes.
 struct TaskBody {
   Sequence sequence = 0;
@@ -117,6 +123,7 @@ struct TaskBody {
   bool is_generated_id = false;
   bool is_ordered = false;    // its flow sends in the order of creation
   std::string flow_key = {};  // empty: the task belongs to the queue's first flow
+  std::optional<TaskOrigin> origin = std::nullopt;  // of a redriven task: as it was first created
 };
 
 struct AttemptStatus {
@@ -193,12 +200,26 @@ struct DeadLetter {
   Task task;
 };
 
+/// What has become of the latest copy that a replay or an edit has made of a dead letter.
+enum class CopyState : std::uint8_t {
+  kNone,
+  kUnknown,  // an earlier release has stored the letter; only the history can tell
+  kWaiting,  // unless it has been purged
+  kEnded,    // without a success; it may be a dead letter itself
+  kDelivered,
+};
+
 /// The part of a dead letter that is in memory.
 struct DeadLetterHead {
   Time end_time;
   std::uint64_t bytes = 0;       // of request, id and attempts
   std::int32_t last_status = 0;  // HTTP status of the last response; zero: none
   std::string key;               // Sluice-Key, or else the destination; empty: unknown
+  // HashOfTaskId of its id and of its OriginalId; zero: unknown.
+  std::uint32_t id_hash = 0;
+  std::uint32_t original_id_hash = 0;
+  CopyState copy = CopyState::kNone;
+  Sequence copy_sequence = 0;
   friend bool operator==(const DeadLetterHead&, const DeadLetterHead&) = default;
 };
 
@@ -241,6 +262,11 @@ struct QueueCounters {
   std::uint64_t flow_task_count = 0;
   std::uint64_t delayed_flow_count = 0;  // see FlowRecord::is_delayed
   std::uint64_t last_ticket = 0;         // see Turn
+
+  // The keys that have a KeyRecord.
+  std::uint64_t key_record_count = 0;
+  std::uint64_t configured_key_count = 0;
+  std::uint64_t failing_key_count = 0;
   friend bool operator==(const QueueCounters&, const QueueCounters&) = default;
 };
 

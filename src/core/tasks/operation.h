@@ -43,6 +43,8 @@ struct Operation {
   std::uint32_t request_count = 0;
   std::vector<Created> created;   // in the order of the requests; kCreateTasks
   std::vector<Failure> failures;  // by index
+  /// Not stored: a key of its queue has been erased since, so no cached response may be returned.
+  bool precedes_erasure = false;
   friend bool operator==(const Operation&, const Operation&) = default;
 
   [[nodiscard]] OperationName name() const { return {queue.location, operation_id}; }

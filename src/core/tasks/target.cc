@@ -72,6 +72,12 @@ const char* MethodName(HttpMethod method) {
   CheckFailed(__FILE__, __LINE__, "method", "not one of the seven");
 }
 
+std::string_view AccountOfToken(const Token& token) {
+  if (const auto* oauth = std::get_if<OAuthToken>(&token)) return oauth->service_account_email;
+  if (const auto* oidc = std::get_if<OidcToken>(&token)) return oidc->service_account_email;
+  return {};
+}
+
 std::string AppEngineHost(const LocationName& location, const AppEngineRouting& routing) {
   std::string host;
   for (const std::string_view part :

@@ -55,6 +55,9 @@ struct OidcToken {
 
 using Token = std::variant<std::monostate, OAuthToken, OidcToken>;
 
+/// Empty without a token.
+[[nodiscard]] std::string_view AccountOfToken(const Token& token);
+
 /// A part of an App Engine application; empty members mean the default.
 struct AppEngineRouting {
   std::string service;

@@ -16,9 +16,11 @@
 #include "base/compatibility.h"
 #include "core/kept_response.h"
 #include "core/tasks/flows/flow_record.h"
+#include "core/tasks/flows/key_status.h"
 #include "core/tasks/model.h"
 #include "core/tasks/operation.h"
 #include "core/tasks/state/activity.h"
+#include "core/tasks/wait.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -42,10 +44,11 @@ struct TaskLimits {
   /// A derived burst is what accrues at the rate in this time, at least 10.
   Duration derived_burst_span = absl::Milliseconds(200);
   std::size_t queues_max = 10'000;
-  std::size_t window_rows_max = 1024;  // schedule entries in memory, per queue
-  std::size_t window_rows_low = 256;   // below this, more entries are loaded
-  std::size_t prefetch_rows_max = 32;  // bodies loaded ahead, per queue
-  std::int32_t in_flight_max = 5000;   // attempts of all queues
+  std::size_t configured_keys_max = 10'000'000;  // keys with settings, per queue
+  std::size_t window_rows_max = 1024;            // schedule entries in memory, per queue
+  std::size_t window_rows_low = 256;             // below this, more entries are loaded
+  std::size_t prefetch_rows_max = 32;            // bodies loaded ahead, per queue
+  std::int32_t in_flight_max = 5000;             // attempts of all queues
   // Bodies of those attempts; from here on no attempt starts.
   std::size_t in_flight_bytes_max = 256u << 20;
   std::size_t flow_cache_bytes = 32u << 20;  // for flows without open attempts
@@ -150,77 +153,6 @@ struct AttemptOutcome {
   SharedResponse response = nullptr;  // of a failure
 };
 
-/// What a task is waiting for. It may be several things at once.
-struct Wait {
-  enum class Reason : std::uint8_t {
-    kScheduled,  // for its schedule time; `until`
-    kBackoff,    // for its next attempt after a failure; `until`
-    kQueuePaused,
-    kQueueDisabled,
-    kRate,             // for a token; `until` is when the next one accrues
-    kThrottled,        // the target is overloaded (throttle.h); `until`
-    kConcurrency,      // max_concurrent_dispatches is reached
-    kServerCapacity,   // in_flight_max or in_flight_bytes_max is reached
-    kInFlight,         // an attempt is in flight
-    kBehind,           // earlier tasks of the queue are sent first
-    kLoading,          // its record is being read from disk
-    kKeyRate,          // for a token of its key; `until`
-    kKeyThrottled,     // the receiver of its key is overloaded; `until`
-    kKeyConcurrency,   // its key has reached its limit of open attempts
-    kKeyUnresponsive,  // its key may not use the reserve of slots (core/sharing.h)
-    kKeyOrder,         // an earlier task of its ordered key has not ended
-    kTurn,             // for the turn of its key
-  };
-  Reason reason;
-  std::optional<Time> until;
-};
-
-/// The oldest task of an ordered key has failed, so that the later ones wait.
-struct KeyBlock {
-  std::string task_id;
-  Time since;  // its first attempt
-};
-
-struct KeyStatus {
-  std::string key;
-  std::uint64_t task_count = 0;
-  std::int32_t in_flight = 0;
-  Duration in_flight_age;  // on average
-  KeyLimits limits;
-  double effective_rate = 0;  // below `limits.rate` while the key is throttled
-  bool is_ordered = false;
-  std::optional<Wait> wait = std::nullopt;  // unset: no task is waiting
-  std::optional<KeyBlock> block = std::nullopt;
-};
-
-/// Selects one key of a queue or, if `key` is empty, the keys that follow `after`.
-struct KeySelection {
-  std::string key;
-  std::string after;
-  std::size_t count_max = 1;
-};
-
-struct KeyPage {
-  bool uses_flow_control = false;
-  std::vector<KeyStatus> keys;
-  std::string next_after;  // empty: this is the last page
-};
-
-inline constexpr std::size_t kLimitedKeysShown = 5;
-
-/// The keys of a queue that takes turns. Only `count` includes those that are not in memory.
-struct KeyStats {
-  std::uint64_t count = 0;
-  // Keys with due tasks.
-  std::uint64_t limited = 0;  // held back by their own limits, backoff or open attempts
-  std::uint64_t throttled = 0;
-  std::uint64_t held = 0;     // without a claim on the reserve
-  std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
-  bool are_all_throttled = false;
-  std::optional<Time> blocked_since;  // the earliest KeyBlock
-  std::vector<KeyStatus> most_limited;
-};
-
 struct Explanation {
   Task task;
   std::vector<Wait> waits;
@@ -244,6 +176,7 @@ struct QueueStats {
   bool lacks_server_capacity = false;
   bool is_stalled = false;  // due tasks wait for slots whose attempts are overdue
   KeyStats keys = {};
+  bool is_held = false;  // as Wait::Reason::kHeld
 };
 
 /// A position in a queue's dead letters, which are ordered by end time.
@@ -262,6 +195,12 @@ struct DeadLetterSelection {
   std::optional<DeadLetterCursor> after;  // exclusive
   Sequence sequence_before = 0;           // zero: no bound
   std::size_t count_max = 1;              // of one step, which also ends at 4 MiB
+  std::string key = {};                   // empty: any
+  /// Not empty: the task and its copies. Only hashes are compared, so there may be others.
+  std::string task_id = {};
+  bool skips_copied = false;
+  /// For a redrive: only ends the reservation of their names, so that edited tasks can take them.
+  bool only_frees_names = false;
 };
 
 /// The result of one command on a selection of dead letters.
@@ -277,7 +216,8 @@ struct DeadLetterStep {
   std::vector<Sequence> not_found;       // selected by sequence, but absent
   std::vector<Sequence> taken;           // not redriven: a live task has the name
   std::optional<DeadLetterCursor> next;  // where to continue; unset: at the end
-  Sequence sequence_end = 0;             // later tasks have this sequence or a higher one
+  std::uint64_t skipped_copied = 0;
+  Sequence sequence_end = 0;  // later tasks have this sequence or a higher one
 };
 
 /// Dead letters of all queues since the start of the process.

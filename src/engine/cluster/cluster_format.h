@@ -23,6 +23,7 @@ inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
 // Released ranges, moved messages and gaps in the log (docs/adr/0032) begin with the id blocks.
 inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
 inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
+inline constexpr std::uint32_t kFormatWithKeyRecords = 6;  // see core::TaskMachine::AllowKeyRecords
 static_assert(kFormatWithSeparateRequests == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.

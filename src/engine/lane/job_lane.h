@@ -26,6 +26,8 @@ class JobLane final : private core::JobHost {
   /// Also loads the time zones. Errors: those of the records.
   Status Recover(const store::Store& store);
   Reply Run(const JobCommand& command);
+  /// Publishes in the open frame. The events of queues use this too.
+  Status Publish(const core::JobMessage& message) override;
 
   [[nodiscard]] core::JobMachine& machine() { return machine_; }
   [[nodiscard]] const core::JobMachine& machine() const { return machine_; }
@@ -37,7 +39,6 @@ class JobLane final : private core::JobHost {
   void PutProgress(const core::Job& job) override;
   void Delete(const std::string& name) override;
   void Send(core::StartAttempt attempt) override { context_.outbox.AddAttempt(std::move(attempt)); }
-  Status Publish(const core::JobMessage& message) override;
   void OnRunFailed(const core::Job& job) override;
 
   const JobOptions& options_;

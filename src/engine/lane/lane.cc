@@ -23,7 +23,10 @@ bool NeedsSpace(const Command& command) {
   }
   if (const auto* job = std::get_if<JobCommand>(&command))
     return IsOneOf<CreateJob, UpdateJob>(*job);
-  return IsOneOf<CreateTask, CreateTasks, AddTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
+  if (const auto* add = std::get_if<AddTasks>(&command)) return !add->is_dry_run;
+  // A full disk must not keep an operator from pausing or erasing a key, or from replacing a
+  // secret.
+  return IsOneOf<CreateTask, CreateTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
                  RedriveDeadLetters>(command);
 }
 
@@ -41,7 +44,12 @@ Lane::Lane(const LaneOptions& options, const store::Store& store, LaneHost& host
       tasks_(options.limits, ledger_, {overlay_, time_, reads_, outbox_, host}),
       messages_(options.message_limits, options.message_cache_bytes,
                 {overlay_, time_, reads_, outbox_, host}),
-      jobs_(options_.jobs, options_.limits, messages_, {overlay_, time_, reads_, outbox_, host}) {}
+      jobs_(options_.jobs, options_.limits, messages_, {overlay_, time_, reads_, outbox_, host}) {
+  tasks_.set_publisher([this](const core::JobMessage& message) {
+    if (is_space_low_) return ResourceExhausted("the disk of the data directory is full");
+    return jobs_.Publish(message);
+  });
+}
 
 Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& clock) {
   time_.Start({.last = checkpoint.time, .ended_by = checkpoint.tombstone_floor}, clock);

@@ -41,6 +41,7 @@ class LaneHost {
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& /*expired*/) {}
   virtual void OnTaskGaveUp(const core::TaskGaveUp& /*task*/) {}
   virtual void OnQueueWarning(const core::QueueWarning& /*warning*/) {}
+  virtual void OnKeyHealthChanged(const core::QueueEvent& /*event*/) {}
   virtual void OnJobWarning(const core::JobWarning& /*warning*/) {}
   virtual void OnPushFailed(const core::FailedPush& /*push*/) {}
   virtual void OnWorkRemoved(const core::Removal& /*removal*/) {}

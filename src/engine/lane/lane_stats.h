@@ -13,6 +13,8 @@ struct TaskStats {
   std::uint64_t attempts_succeeded = 0;
   std::uint64_t attempts_failed = 0;
   std::uint64_t tasks_created = 0;
+  std::uint64_t events_published = 0;
+  std::uint64_t events_dropped = 0;
   std::uint64_t tasks_ended[6] = {};  // by core::TaskEnd
 };
 

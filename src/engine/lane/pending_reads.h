@@ -31,13 +31,19 @@ struct PendingKeyList {
   FlowRead read;
   Done done;
 };
-struct PendingHistory {
+struct PendingKeyScan {
   Done done;
 };
+struct PendingHistory {
+  Done done;
+  bool erases = false;
+  bool notes_copies = false;
+};
 
-using PendingTaskRead = std::variant<ColdCommand, PendingList, PendingKeyList, PendingHistory,
-                                     core::LoadWindow, core::LoadTurns, core::LoadTasks,
-                                     core::FindOldest, core::FindPurged, core::FindTombstones>;
+using PendingTaskRead =
+    std::variant<ColdCommand, PendingList, PendingKeyList, PendingKeyScan, PendingHistory,
+                 core::LoadWindow, core::LoadTurns, core::LoadTasks, core::FindOldest,
+                 core::FindPurged, core::FindTombstones>;
 using PendingRead = std::variant<PendingTaskRead, MessageRead>;
 
 class PendingReads {

@@ -10,6 +10,7 @@
 #include "base/counted.h"
 #include "core/cold_read.h"
 #include "engine/cluster/cluster_format.h"
+#include "engine/lane/queue_events.h"
 #include "engine/recovery/restore_tasks.h"
 
 namespace sluice::engine {
@@ -46,8 +47,8 @@ TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const La
 
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
-  machine_.Start(now());
   ObserveFormat();
+  machine_.Start(now());
   return history_.Recover(store);
 }
 
@@ -55,6 +56,7 @@ void TaskLane::ObserveFormat() {
   const std::uint32_t format = context_.host.format();
   history_.set_separates_requests(format >= kFormatWithSeparateRequests);
   ledger_.set_stores_dead_letter_keys(format >= kFormatWithDeadLetterKeys);
+  machine_.AllowKeyRecords(format >= kFormatWithKeyRecords);
 }
 
 // --- Commands ---
@@ -117,12 +119,24 @@ class TaskLane::CommandRunner {
   Reply operator()(const RunTask& c) { return ToReply(m_.RunTask(c.name, now_)); }
   Reply operator()(const ExpediteTask& c) { return ToReply(m_.ExpediteTask(c.name, now_)); }
   Reply operator()(const AddTasks& c) {
-    SLUICE_ASSIGN_OR_RETURN(std::vector<Status> outcomes, m_.AddTasks(c.queue, c.tasks, now_));
+    SLUICE_ASSIGN_OR_RETURN(std::vector<Status> outcomes,
+                            m_.AddTasks(c.queue, c.tasks, now_, c.is_dry_run));
+    if (c.is_dry_run) return Result(std::move(outcomes));
     lane_.stats_.tasks_created +=
         static_cast<std::uint64_t>(std::ranges::count_if(outcomes, &Status::ok));
     return Result(std::move(outcomes));
   }
-  Reply operator()(const ExplainTask& c) { return ToReply(m_.ExplainTask(c.name, now_)); }
+  Reply operator()(const ExplainTask& c) {
+    SLUICE_ASSIGN_OR_RETURN(core::Explanation explanation, m_.ExplainTask(c.name, now_));
+    if (lane_.is_held())
+      explanation.waits.insert(explanation.waits.begin(), {core::Wait::Reason::kHeld, {}});
+    return Result(std::move(explanation));
+  }
+  Reply operator()(const UpdateKey& c) { return ToReply(m_.UpdateKey(c.name, c.patch, now_)); }
+  Reply operator()(const ForgetKey& c) { return ToReply(m_.ForgetKey(c.name, now_)); }
+  Reply operator()(const ChangeKeyTasks& c) {
+    return ToReply(m_.ChangeKeyTasks(c.name, c.change, now_));
+  }
   Reply operator()(const ListCompletedTasks& c) { return ToReply(m_.CompletedTasks(c.queue)); }
   Reply operator()(const ListDeadLetters& c) {
     return ToReply(m_.ListDeadLetters(c.queue, c.selection, now_));
@@ -139,12 +153,14 @@ class TaskLane::CommandRunner {
       const StatusOr<core::Queue> queue = m_.GetQueue(name);
       if (!queue.ok()) continue;  // the caller's list may name deleted queues
       SLUICE_ASSIGN_OR_RETURN(core::QueueStats stats, m_.Stats(name, now_));
+      stats.is_held = lane_.is_held();
       all.push_back({name, queue->state, stats});
     }
     return Result(std::move(all));
   }
   Reply operator()(const ListTasks&) { return Internal("a listing runs as a read"); }
   Reply operator()(const ListKeys&) { return Internal("a listing runs as a read"); }
+  Reply operator()(const ScanKey&) { return Internal("a listing runs as a read"); }
   Reply operator()(const ReadHistory&) { return Internal("a listing runs as a read"); }
   Reply operator()(const MessageCommand&) { return Internal("runs in the message lane"); }
   Reply operator()(const JobCommand&) { return Internal("runs in the job lane"); }
@@ -156,8 +172,10 @@ class TaskLane::CommandRunner {
 };
 
 void TaskLane::Handle(Command&& command, Done&& done) {
+  ObserveFormat();
   if (const auto* list = std::get_if<ListTasks>(&command)) return BeginList(*list, std::move(done));
   if (const auto* list = std::get_if<ListKeys>(&command)) return BeginList(*list, std::move(done));
+  if (const auto* scan = std::get_if<ScanKey>(&command)) return BeginList(*scan, std::move(done));
   if (auto* read = std::get_if<ReadHistory>(&command)) {
     return BeginHistoryRead(std::move(read->query), std::move(done));
   }
@@ -224,6 +242,16 @@ void TaskLane::BeginList(const ListKeys& list, Done done) {
   context_.reads.Request(read, PendingKeyList{read, std::move(done)});
 }
 
+void TaskLane::BeginList(const ScanKey& scan, Done done) {
+  const auto plan = machine_.PlanKeyScan(scan.name, scan.of_unattributed);
+  if (!plan.ok()) return context_.outbox.AddReply(std::move(done), plan.status());
+  std::optional<core::LoadWindow> load = *plan;
+  if (!load) return context_.outbox.AddReply(std::move(done), Result(SchedulePage{}));
+  load->after = scan.after;
+  load->rows_max = scan.count_max;
+  context_.reads.Request(*load, PendingKeyScan{std::move(done)});
+}
+
 void TaskLane::BeginHistoryRead(HistoryQuery query, Done done) {
   WriteHistory();
   HistoryRead read{std::move(query)};
@@ -234,9 +262,12 @@ void TaskLane::BeginHistoryRead(HistoryQuery query, Done done) {
     missing = queue.status();
   }
   if (read.queues.empty()) return context_.outbox.AddReply(std::move(done), missing);
-  read.query.from = std::max(read.query.from, history_.KeptSince(sure_now()).value_or(now()));
+  // Entries past the retention are hidden, but stay on disk until their bucket ends.
+  PendingHistory pending{std::move(done), read.query.erases, read.query.notes_copies};
+  if (!pending.erases && !pending.notes_copies)
+    read.query.from = std::max(read.query.from, history_.KeptSince(sure_now()).value_or(now()));
   PlanHistoryRead(history_.buckets(), &read);
-  context_.reads.Request(std::move(read), PendingHistory{std::move(done)});
+  context_.reads.Request(std::move(read), std::move(pending));
 }
 
 void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
@@ -247,6 +278,17 @@ void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
     page.next_after = page.tasks.empty() ? list.read.after : page.tasks.back().body->sequence;
   }
   context_.outbox.AddReply(std::move(list.done), Result(std::move(page)));
+}
+
+void TaskLane::ReplyWithKeys(PendingKeyList& list, ReadResult& result) {
+  StatusOr<core::KeyPage> page = machine_.DescribeKeys(
+      list.read.queue, list.read.selection, std::move(result.keys), result.is_complete, now());
+  if (page.ok() && is_held()) {
+    for (core::KeyStatus& key : page->keys) {
+      if (key.wait) key.wait = {core::Wait::Reason::kHeld, std::nullopt};
+    }
+  }
+  context_.outbox.AddReply(std::move(list.done), ToReply(std::move(page)));
 }
 
 // --- Reads and attempts ---
@@ -263,14 +305,18 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
       Overloaded{
           [&](ColdCommand& work) { Run(work.command, work.done, work.tries); },
           [&](PendingList& list) { ReplyWithPage(list, result); },
-          [&](PendingKeyList& list) {
+          [&](PendingKeyList& list) { ReplyWithKeys(list, result); },
+          [&](PendingKeyScan& scan) {
             context_.outbox.AddReply(
-                std::move(list.done),
-                ToReply(machine_.DescribeKeys(list.read.queue, list.read.selection,
-                                              std::move(result.flows), result.is_complete, now())));
+                std::move(scan.done),
+                Result(SchedulePage{std::move(result.schedule), result.is_complete}));
           },
           [&](PendingHistory& search) {
             HistoryPage& page = result.history;
+            for (const HistoryRow& row : page.rows) {
+              if (search.erases) history_.Erase(row);
+              if (search.notes_copies) machine_.NoteEarlierCopy(row.entry);
+            }
             page.is_enabled = history_.is_enabled() && context_.host.format() >= kFormatWithHistory;
             page.kept_since = history_.KeptSince(sure_now());
             context_.outbox.AddReply(std::move(search.done), Result(std::move(page)));
@@ -334,8 +380,25 @@ void TaskLane::RequestReads(std::vector<T>& requests) {
 void TaskLane::WriteHistory() {
   history_.Append(effects_.history);
   effects_.history.clear();
+  history_.Append(effects_.copies);
+  effects_.copies.clear();
   for (const core::Incarnation queue : effects_.erased_queues) history_.EraseQueue(queue);
   effects_.erased_queues.clear();
+  for (core::QueueEvent& event : std::exchange(effects_.events, {})) HandleEvent(std::move(event));
+}
+
+void TaskLane::HandleEvent(core::QueueEvent event) {
+  if (!event.topic.empty()) {
+    const StatusOr<core::JobMessage> message = MessageOfEvent(event);
+    const Status status = message.ok() ? publish_(*message) : message.status();
+    ++(status.ok() ? stats_.events_published : stats_.events_dropped);
+    if (!status.ok())
+      effects_.warnings.push_back({core::kEventDropped, event.queue, std::string(Message(status))});
+  }
+  using enum core::QueueEvent::Type;
+  if (event.type != kKeyFailing && event.type != kKeyRecovered) return;
+  context_.outbox.AddAction(
+      [&host = context_.host, event = std::move(event)] { host.OnKeyHealthChanged(event); });
 }
 
 void TaskLane::DrainEffects() {

@@ -21,6 +21,8 @@ namespace sluice::engine {
 /// Gets every end of a task as it is computed; for the simulator.
 using EndObserver = std::function<void(const core::TaskEnded&)>;
 
+using EventPublisher = std::function<Status(const core::JobMessage&)>;
+
 class TaskLane {
  public:
   TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const LaneContext& context);
@@ -46,6 +48,7 @@ class TaskLane {
   void BeginIds(std::uint64_t first) { machine_.AddIdBlock({machine_.next_sequence(), first}); }
   void AllowFlowRecords(bool is_allowed) { machine_.AllowFlowRecords(is_allowed); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
+  void set_publisher(EventPublisher publish) { publish_ = std::move(publish); }
   void set_end_observer(EndObserver observer) { end_observer_ = std::move(observer); }
 
   [[nodiscard]] Time NextDeadline() const {
@@ -65,8 +68,10 @@ class TaskLane {
   void Run(Command& command, Done& done, int tries);
   void BeginList(const ListTasks& list, Done done);
   void BeginList(const ListKeys& list, Done done);
+  void BeginList(const ScanKey& scan, Done done);
   void BeginHistoryRead(HistoryQuery query, Done done);
   void ReplyWithPage(PendingList& list, ReadResult& result);
+  void ReplyWithKeys(PendingKeyList& list, ReadResult& result);
   /// Takes the task over unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);
@@ -79,7 +84,10 @@ class TaskLane {
   /// Begins to write the records that a raised format of the cluster allows.
   void ObserveFormat();
   void DrainEffects();
+  /// Writes the effects that belong in the frame of their cause.
   void WriteHistory();
+  void HandleEvent(core::QueueEvent event);
+  [[nodiscard]] bool is_held() const { return !is_dispatching_ && !is_stopping_; }
   template <typename T>
   void RequestReads(std::vector<T>& requests);
 
@@ -92,6 +100,7 @@ class TaskLane {
   bool is_stopping_ = false;
   TaskStats stats_;
   EndObserver end_observer_;
+  EventPublisher publish_;
 };
 
 }  // namespace sluice::engine

@@ -50,10 +50,21 @@ class HistoryReader {
     for (const store::KeyRange& range : read_.ranges) {
       if (!MergedScan(store_, overlay_, range, std::bind_front(&HistoryReader::Visit, this))) break;
     }
+    for (const store::KeyRange& range : read_.copy_ranges)
+      MergedScan(store_, overlay_, range, std::bind_front(&HistoryReader::VisitCopy, this));
     return std::move(page_);
   }
 
  private:
+  bool VisitCopy(std::string_view key, std::string_view value) {
+    if (page_.copies.size() == kCopiesFoundMax) return false;
+    const auto queue = read_.queues.find(AddressInHistoryKey(key).queue);
+    core::TaskCopy copy = Require(DecodeTaskCopy(value), "decoding a copy of a task");
+    if (queue != read_.queues.end() && std::ranges::count(query_.task_ids, copy.original_id) > 0)
+      page_.copies.push_back({queue->second, std::move(copy.copy_id)});
+    return true;
+  }
+
   bool Visit(std::string_view key, std::string_view value) {
     const HistoryAddress address = AddressInHistoryKey(key);
     const auto queue = read_.queues.find(address.queue);
@@ -133,6 +144,8 @@ void PlanHistoryRead(std::span<const HistoryBucket> all, HistoryRead* read) {
     if (query.task_ids.empty()) PlanListing(bucket, read);
     for (const std::string& id : query.task_ids) {
       read->ranges.push_back(store::PrefixRange(NameIndexPrefix(bucket.first, id)));
+      if (query.finds_copies)
+        read->copy_ranges.push_back(store::PrefixRange(CopyIndexPrefix(bucket.first, id)));
     }
   }
 }
@@ -149,6 +162,7 @@ void CaptureHistory(const Overlay& overlay, const HistoryRead& read, Capture* ou
     std::ranges::for_each(RequestKeys(read, AddressInHistoryKey(key)), capture);
   }
   out->merge(related);
+  for (const store::KeyRange& range : read.copy_ranges) overlay.CaptureRange(range, out);
 }
 
 HistoryPage RunHistoryRead(const store::Store& store, const Capture& overlay,

@@ -19,6 +19,7 @@ struct HistoryRead {
   HistoryQuery query;
   std::map<core::Incarnation, QueueName> queues;
   std::vector<store::KeyRange> ranges;  // of entries or an index, in the order of the result
+  std::vector<store::KeyRange> copy_ranges;
   std::vector<HistoryBucket> request_buckets;
 };
 

@@ -28,11 +28,6 @@ store::KeyRange RangeOf(const core::LoadTurns& r) {
   return {store::KeyAfter(TurnKeyOf(r.queue, r.after)),
           store::IncarnationRange(store::Family::kTurn, r.queue).to};
 }
-store::KeyRange RangeOf(const FlowRead& r) {
-  if (r.selection.key.empty()) return store::FlowRange(r.queue, r.selection.after);
-  const std::string key = store::FlowKey(r.queue, r.selection.key);
-  return {key, store::KeyAfter(key)};
-}
 store::KeyRange RangeOf(const ListRead& r) {
   return store::BodyRange(r.listing.queue, std::max(r.listing.first, r.after + 1));
 }
@@ -75,6 +70,11 @@ class Runner {
     for (const std::string& key : read.keys) Warm(store_, key);
   }
 
+  void WarmFlow(core::Incarnation queue, std::string_view key) {
+    Warm(store_, store::FlowKey(queue, key));
+    Warm(store_, store::QueueKeyKey(store::Family::kKeyRecord, queue, key));
+  }
+
   void WarmTasks(core::Incarnation queue, std::span<const core::Sequence> sequences) {
     for (const core::Sequence sequence : sequences) {
       Warm(store_, store::BodyKey(queue, sequence));
@@ -83,7 +83,7 @@ class Runner {
   }
 
   void Run(const core::LoadTasks& read) {
-    for (const std::string& key : read.flow_keys) Warm(store_, store::FlowKey(read.queue, key));
+    for (const std::string& key : read.flow_keys) WarmFlow(read.queue, key);
     const std::span<const core::Sequence> wanted = read.sequences;
     std::size_t next = 0;
     std::size_t bytes = 0;
@@ -138,16 +138,11 @@ class Runner {
           return true;
         });
     if (read.review == 0) return;
-    for (const core::Turn& turn : result_.turns) Warm(store_, store::FlowKey(read.queue, turn.key));
+    for (const core::Turn& turn : result_.turns) WarmFlow(read.queue, turn.key);
   }
 
   void Run(const FlowRead& read) {
-    result_.is_complete =
-        MergedScan(store_, overlay_, RangeOf(read), [&](std::string_view, std::string_view value) {
-          if (result_.flows.size() == read.selection.count_max) return false;
-          result_.flows.push_back(Require(DecodeFlow(value), "decoding a flow"));
-          return true;
-        });
+    result_.is_complete = RunFlowRead(store_, overlay_, read, &result_.keys);
   }
 
   void Run(const ListRead& read) {
@@ -222,6 +217,8 @@ void CaptureFor(const Overlay& overlay, ReadRequest* request) {
         using What = std::decay_t<decltype(what)>;
         if constexpr (std::is_same_v<What, HistoryRead>) {
           CaptureHistory(overlay, what, &request->overlay);
+        } else if constexpr (std::is_same_v<What, FlowRead>) {
+          CaptureKeys(overlay, what, &request->overlay);
         } else if constexpr (!std::is_same_v<What, WarmRead> &&
                              !std::is_same_v<What, core::LoadTasks> &&
                              !std::is_same_v<What, MessageRead>) {

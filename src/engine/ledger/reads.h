@@ -19,6 +19,7 @@
 #include "core/tasks/effects.h"
 #include "core/tasks/machine.h"
 #include "engine/ledger/history_reads.h"
+#include "engine/ledger/key_reads.h"
 #include "engine/ledger/message_reads.h"
 #include "engine/ledger/overlay.h"
 #include "log/log.h"
@@ -31,11 +32,6 @@ struct ListRead {
   core::TaskMachine::Listing listing;
   core::Sequence after = 0;
   std::size_t count_max = 0;
-};
-/// Reads the records of a page of flows.
-struct FlowRead {
-  core::Incarnation queue = 0;
-  core::KeySelection selection;
 };
 
 /// Reads records that a command found cold, which brings them into the cache of the store.
@@ -57,7 +53,7 @@ struct ReadResult {
   bool is_complete = true;                  // the range was read to its end
   std::vector<core::ScheduleKey> schedule;  // LoadWindow
   std::vector<core::Turn> turns;            // LoadTurns
-  std::vector<core::FlowRecord> flows;      // FlowRead
+  std::vector<core::StoredKey> keys;        // FlowRead
   std::vector<core::Task> tasks;            // ListRead; for LoadTasks, some or all of its tasks
   std::optional<core::TaskMachine::Oldest> oldest;
   std::vector<core::Sequence> sequences;  // FindPurged

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "engine/records/key_records.h"
 #include "engine/records/task_records.h"
 #include "engine/require.h"
 #include "sluice/time.h"
@@ -193,6 +194,29 @@ void StoreLedger::EraseTurn(core::Incarnation queue, core::ScheduleKey turn) {
   overlay_.Delete(TurnKeyOf(queue, turn));
 }
 
+core::Lookup StoreLedger::FindKey(core::Incarnation queue, std::string_view key,
+                                  core::KeyRecord* record) {
+  const core::Lookup lookup =
+      Read(store::QueueKeyKey(store::Family::kKeyRecord, queue, key), &scratch_);
+  if (lookup == core::Lookup::kFound)
+    *record = Require(DecodeKeyRecord(scratch_), "decoding a key");
+  return lookup;
+}
+
+void StoreLedger::PutKey(core::Incarnation queue, const core::KeyRecord& record, bool was_failing) {
+  overlay_.Put(store::QueueKeyKey(store::Family::kKeyRecord, queue, record.key),
+               EncodeKeyRecord(record));
+  if (record.is_reported() == was_failing) return;
+  std::string index = store::QueueKeyKey(store::Family::kFailingKey, queue, record.key);
+  was_failing ? overlay_.Delete(std::move(index)) : overlay_.Put(std::move(index), "");
+}
+
+void StoreLedger::EraseKey(core::Incarnation queue, const core::KeyRecord& record) {
+  overlay_.Delete(store::QueueKeyKey(store::Family::kKeyRecord, queue, record.key));
+  if (record.is_reported())
+    overlay_.Delete(store::QueueKeyKey(store::Family::kFailingKey, queue, record.key));
+}
+
 core::Lookup StoreLedger::FindDeadLetter(core::Incarnation queue, core::Sequence sequence,
                                          core::DeadLetter* letter) {
   const core::Lookup lookup = Read(store::DeadLetterKey(queue, sequence), &scratch_);
@@ -206,6 +230,11 @@ void StoreLedger::PutDeadLetter(core::Incarnation queue, const core::DeadLetter&
                                 const core::DeadLetterHead& head) {
   const core::Sequence sequence = letter.task.body->sequence;
   overlay_.Put(store::DeadLetterKey(queue, sequence), EncodeDeadLetter(letter));
+  PutDeadLetterHead(queue, sequence, head);
+}
+
+void StoreLedger::PutDeadLetterHead(core::Incarnation queue, core::Sequence sequence,
+                                    const core::DeadLetterHead& head) {
   core::DeadLetterHead stored = head;
   if (!stores_dead_letter_keys_) stored.key.clear();
   overlay_.Put(store::DeadHeadKey(queue, sequence), EncodeDeadLetterHead(stored));

@@ -54,11 +54,17 @@ class StoreLedger final : public core::Ledger {
   void PutFirstFlow(core::Incarnation queue, const core::FlowRecord& flow) override;
   void PutTurn(core::Incarnation queue, core::ScheduleKey turn, std::string_view key) override;
   void EraseTurn(core::Incarnation queue, core::ScheduleKey turn) override;
+  core::Lookup FindKey(core::Incarnation queue, std::string_view key,
+                       core::KeyRecord* record) override;
+  void PutKey(core::Incarnation queue, const core::KeyRecord& record, bool was_failing) override;
+  void EraseKey(core::Incarnation queue, const core::KeyRecord& record) override;
 
   core::Lookup FindDeadLetter(core::Incarnation queue, core::Sequence sequence,
                               core::DeadLetter* letter) override;
   void PutDeadLetter(core::Incarnation queue, const core::DeadLetter& letter,
                      const core::DeadLetterHead& head) override;
+  void PutDeadLetterHead(core::Incarnation queue, core::Sequence sequence,
+                         const core::DeadLetterHead& head) override;
   void EraseDeadLetter(core::Incarnation queue, core::Sequence sequence) override;
   core::Lookup FindOperation(const OperationName& name, core::Operation* operation) override;
   void PutOperation(const core::Operation& operation) override;

@@ -44,10 +44,37 @@ void TaskHistory::Append(std::span<const core::HistoryEntry> entries) {
   }
 }
 
+void TaskHistory::Append(std::span<const core::TaskCopy> copies) {
+  if (!separates_requests_) return;
+  for (const core::TaskCopy& copy : copies) {
+    last_number_ = std::max(last_number_ + 1, HistoryNumberAt(copy.time));
+    HistoryBucket& bucket = BucketFor(Kind::kEntries, copy.time);
+    Put(bucket, CopyIndexPrefix(bucket.first, copy.original_id), copy.queue, EncodeTaskCopy(copy));
+    overlay_.Put(BucketKey(bucket), EncodeBucket(bucket));
+  }
+}
+
+void TaskHistory::Erase(const HistoryRow& row) {
+  const core::HistoryEntry& entry = row.entry;
+  const auto erase = [&](std::string prefix) {
+    overlay_.Delete(HistoryKey(std::move(prefix), {entry.queue, row.number}));
+  };
+  for (const HistoryBucket& bucket : buckets_) {
+    if (row.number < bucket.first || row.number > bucket.last) continue;
+    if (!bucket.has_entries()) {
+      erase(RequestPrefix(bucket.first));
+      continue;
+    }
+    erase(EntryPrefix(bucket.first));
+    erase(KeyIndexPrefix(bucket.first, entry.key()));
+    erase(NameIndexPrefix(bucket.first, entry.task_id));
+  }
+}
+
 void TaskHistory::AppendEntry(const core::HistoryEntry& entry, Kind kind,
                               std::string_view request) {
   HistoryBucket& bucket = BucketFor(kind, entry.end_time);
-  Put(bucket, EntryPrefix(bucket.first), entry.queue, EncodeHistoryEntry(entry, request));
+  Put(bucket, EntryPrefix(bucket.first), entry.queue, EncodeHistoryEntry(entry, kind, request));
   if (entry.end != core::TaskEnd::kPurged) {
     Put(bucket, KeyIndexPrefix(bucket.first, entry.key()), entry.queue, {});
     Put(bucket, NameIndexPrefix(bucket.first, entry.task_id), entry.queue, {});

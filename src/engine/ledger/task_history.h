@@ -33,6 +33,9 @@ class TaskHistory {
   void set_separates_requests(bool separates) { separates_requests_ = separates; }
 
   void Append(std::span<const core::HistoryEntry> entries);
+  void Append(std::span<const core::TaskCopy> copies);
+  /// Erases an entry with its request. It too counts towards the size until its buckets end.
+  void Erase(const HistoryRow& row);
   /// Erases the history of a deleted queue. It counts towards the size until its buckets end.
   void EraseQueue(core::Incarnation queue);
   /// Removes the buckets that exceed the age or the size.

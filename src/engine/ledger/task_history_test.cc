@@ -194,7 +194,7 @@ TEST(HistoryRecords, HaveTheDocumentedBytes) {
   EXPECT_EQ(entry->key(), "k");
   EXPECT_EQ(entry->create_time, FromMicros(6));
   EXPECT_EQ(entry->http_status, 500);
-  EXPECT_EQ(EncodeHistoryEntry(*entry, {}), bytes);
+  EXPECT_EQ(EncodeHistoryEntry(*entry, HistoryBucket::Kind::kEntries, {}), bytes);
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeHistoryEntry(7, bytes.substr(0, size)).status()));
   }

@@ -5,6 +5,7 @@
 
 #include "base/crc32c.h"
 #include "engine/records/record_codec.h"
+#include "engine/records/request_fields.h"
 #include "engine/records/task_records.h"
 
 namespace sluice::engine {
@@ -14,12 +15,15 @@ enum class HistoryTag : std::uint8_t {
   kBucket = 'b',
   kContent = 'c',
   kEntry = 'e',
+  kCopyIndex = 'l',
   kKeyIndex = 'k',
   kNameIndex = 'n',
   kRequest = 'r',
 };
 
 constexpr std::uint8_t kBucketVersionWithKind = 2;
+/// Version 2 of an entry adds what its `webhook-id` was. Combined buckets never have it.
+constexpr std::uint8_t kEntryVersionWithWebhookId = 2;
 constexpr std::size_t kHistoryKeyBytesMax = 31;
 constexpr std::size_t kHistoryAddressBytes = 16;
 constexpr std::size_t kUsualEntryBytes = 128;
@@ -68,6 +72,16 @@ static void Fields(Codec& c, FieldRef<Codec, core::HistoryEntry> entry) {
   c.Int(entry.http_status);
   c.Int(entry.code);
   c.Duration(entry.latency);
+  if (c.version() < kEntryVersionWithWebhookId) return;
+  c.KnownFlags("flags", entry.is_signed, entry.origin);
+  c.Bytes(entry.own_webhook_id);
+  if (entry.origin) Fields(c, *entry.origin);
+}
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, core::TaskCopy> copy) {
+  c.Bytes(copy.original_id);
+  c.Bytes(copy.copy_id);
 }
 
 HistoryNumber HistoryNumberAt(Time time) {
@@ -108,6 +122,10 @@ std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id) {
   return IndexPrefix(HistoryTag::kNameIndex, bucket, task_id);
 }
 
+std::string CopyIndexPrefix(HistoryNumber bucket, std::string_view original_id) {
+  return IndexPrefix(HistoryTag::kCopyIndex, bucket, original_id);
+}
+
 std::string HistoryKey(std::string prefix, HistoryAddress address) {
   ByteWriter writer(&prefix);
   writer.OrderedU64(address.queue);
@@ -141,8 +159,17 @@ StatusOr<HistoryBucket> DecodeBucket(std::string_view value) {
   return DecodeRecord<HistoryBucket>("history bucket", value, kBucketVersionWithKind);
 }
 
-std::string EncodeHistoryEntry(const core::HistoryEntry& entry, std::string_view request) {
-  std::string record = EncodeRecord(entry, kUsualEntryBytes);
+std::string EncodeTaskCopy(const core::TaskCopy& copy) { return EncodeRecord(copy); }
+StatusOr<core::TaskCopy> DecodeTaskCopy(std::string_view value) {
+  return DecodeRecord<core::TaskCopy>("copy of a task", value);
+}
+
+std::string EncodeHistoryEntry(const core::HistoryEntry& entry, HistoryBucket::Kind kind,
+                               std::string_view request) {
+  const bool has_webhook_id =
+      kind != HistoryBucket::Kind::kCombined && (entry.is_signed || !entry.own_webhook_id.empty());
+  std::string record = EncodeRecord(entry, kUsualEntryBytes,
+                                    has_webhook_id ? kEntryVersionWithWebhookId : kRecordVersion);
   ByteWriter(&record).Bytes(request);
   return record;
 }
@@ -150,7 +177,8 @@ std::string EncodeHistoryEntry(const core::HistoryEntry& entry, std::string_view
 StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue, std::string_view value) {
   constexpr std::string_view kKind = "history entry";
   ByteReader reader(value);
-  SLUICE_ASSIGN_OR_RETURN(const std::uint8_t version, ReadRecordVersion(reader, kKind));
+  SLUICE_ASSIGN_OR_RETURN(const std::uint8_t version,
+                          ReadRecordVersion(reader, kKind, kEntryVersionWithWebhookId));
   core::HistoryEntry entry{.queue = queue};
   RecordDecoder decoder(reader, version);
   Fields(decoder, entry);

@@ -48,6 +48,7 @@ struct HistoryBucket {
 [[nodiscard]] std::string RequestPrefix(HistoryNumber bucket);
 [[nodiscard]] std::string KeyIndexPrefix(HistoryNumber bucket, std::string_view key);
 [[nodiscard]] std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id);
+[[nodiscard]] std::string CopyIndexPrefix(HistoryNumber bucket, std::string_view original_id);
 
 /// Within a queue, the newest entry sorts first.
 struct HistoryAddress {
@@ -64,9 +65,13 @@ struct HistoryAddress {
 [[nodiscard]] std::string EncodeBucket(const HistoryBucket& bucket);
 [[nodiscard]] StatusOr<HistoryBucket> DecodeBucket(std::string_view value);
 
+/// Only the two ids are stored.
+[[nodiscard]] std::string EncodeTaskCopy(const core::TaskCopy& copy);
+[[nodiscard]] StatusOr<core::TaskCopy> DecodeTaskCopy(std::string_view value);
+
 /// `request` is the task's record (EncodeBody) in a combined bucket, and otherwise empty.
 [[nodiscard]] std::string EncodeHistoryEntry(const core::HistoryEntry& entry,
-                                             std::string_view request);
+                                             HistoryBucket::Kind kind, std::string_view request);
 [[nodiscard]] StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue,
                                                               std::string_view value);
 

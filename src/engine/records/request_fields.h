@@ -53,4 +53,10 @@ void Fields(Codec& c, FieldRef<Codec, core::KeptResponse> response) {
   c.Bytes(response.body);
 }
 
+template <typename Codec>
+void Fields(Codec& c, FieldRef<Codec, core::TaskOrigin> origin) {
+  c.Bytes(origin.task_id);
+  c.Time(origin.create_time);
+}
+
 }  // namespace sluice::engine

@@ -58,6 +58,10 @@ static void Fields(RecordDecoder& c, core::QueueTargets& targets) {
 /// Version 2 of a queue and of its counters adds flow control. A queue that has never used it is
 /// written as version 1.
 constexpr std::uint8_t kQueueWithFlowsVersion = 2;
+/// Version 3 of the counters is for a queue that has records of keys.
+constexpr std::uint8_t kCountersWithKeysVersion = 3;
+/// Version 2 of a flow adds `is_attributed`, and is written only if that is set.
+constexpr std::uint8_t kAttributedFlowVersion = 2;
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::Queue> queue) {
@@ -93,6 +97,10 @@ static void Fields(Codec& c, FieldRef<Codec, core::QueueCounters> counters) {
   c.Varint(counters.flow_task_count);
   c.Varint(counters.delayed_flow_count);
   c.Varint(counters.last_ticket);
+  if (c.version() < kCountersWithKeysVersion) return;
+  c.Varint(counters.key_record_count);
+  c.Varint(counters.configured_key_count);
+  c.Varint(counters.failing_key_count);
 }
 
 template <typename Codec>
@@ -121,6 +129,7 @@ static void Fields(Codec& c, FieldRef<Codec, core::FlowRecord> flow) {
     c.Double(flow.backoff->rate_share);
     c.Time(flow.backoff->paused_until);
   }
+  if (c.version() >= kAttributedFlowVersion) c.Bool(flow.is_attributed);
 }
 
 struct QueueReservation {
@@ -139,8 +148,11 @@ static void Fields(Codec& c, FieldRef<Codec, QueueReservation> reservation) {
 constexpr std::uint8_t kTracedBodyVersion = 2;
 /// Version 3 adds the flow. A task of an unordered first flow does not need it.
 constexpr std::uint8_t kBodyWithFlowVersion = 3;
+/// Version 4 adds the origin of a redriven task.
+constexpr std::uint8_t kBodyWithOriginVersion = 4;
 
 static std::uint8_t VersionOf(const core::TaskBody& body) {
+  if (body.origin) return kBodyWithOriginVersion;
   if (body.is_ordered || !body.flow_key.empty()) return kBodyWithFlowVersion;
   return body.request.trace_parent.empty() ? kRecordVersion : kTracedBodyVersion;
 }
@@ -164,6 +176,7 @@ static void Fields(Codec& c, FieldRef<Codec, core::TaskBody> body) {
   if (c.version() < kBodyWithFlowVersion) return;
   c.Bytes(body.flow_key);
   c.Bool(body.is_ordered);
+  if (c.version() >= kBodyWithOriginVersion) c.Optional(body.origin);
 }
 
 template <typename Codec>
@@ -267,7 +280,12 @@ static void Fields(Codec& c, FieldRef<Codec, core::DeadLetterHead> head) {
   c.Time(head.end_time);
   c.Varint(head.bytes);
   c.Int(head.last_status);
-  if (c.version() >= kHeadVersionWithKey) c.Bytes(head.key);
+  if (c.version() < kHeadVersionWithKey) return;
+  c.Bytes(head.key);
+  c.U32(head.id_hash);
+  c.U32(head.original_id_hash);
+  c.Enum(head.copy, core::CopyState::kNone, core::CopyState::kDelivered, "state of the copy");
+  c.Varint(head.copy_sequence);
 }
 
 // Operations.
@@ -319,7 +337,7 @@ std::string EncodeBody(const core::TaskBody& body) {
 }
 StatusOr<core::TaskBody> DecodeBody(core::Sequence sequence, std::string_view value) {
   StatusOr<core::TaskBody> body =
-      DecodeRecord<core::TaskBody>("task body", value, kBodyWithFlowVersion);
+      DecodeRecord<core::TaskBody>("task body", value, kBodyWithOriginVersion);
   if (body.ok()) body->sequence = sequence;
   return body;
 }
@@ -341,20 +359,22 @@ StatusOr<core::NameEntry> DecodeNameEntry(std::string_view value) {
 }
 
 std::string EncodeCounters(const core::QueueCounters& counters) {
+  if (counters.key_record_count > 0) return EncodeRecord(counters, 0, kCountersWithKeysVersion);
   // Every stored flow has had a ticket.
   return EncodeRecord(counters, 0,
                       counters.last_ticket > 0 ? kQueueWithFlowsVersion : kRecordVersion);
 }
 StatusOr<core::QueueCounters> DecodeCounters(std::string_view value) {
-  return DecodeRecord<core::QueueCounters>("queue counters", value, kQueueWithFlowsVersion);
+  return DecodeRecord<core::QueueCounters>("queue counters", value, kCountersWithKeysVersion);
 }
 
 std::string EncodeFlow(const core::FlowRecord& flow) {
-  return EncodeRecord(flow, flow.key.size() + 48);
+  return EncodeRecord(flow, flow.key.size() + 48,
+                      flow.is_attributed ? kAttributedFlowVersion : kRecordVersion);
 }
 
 StatusOr<core::FlowRecord> DecodeFlow(std::string_view value) {
-  return DecodeRecord<core::FlowRecord>("flow", value);
+  return DecodeRecord<core::FlowRecord>("flow", value, kAttributedFlowVersion);
 }
 
 std::string ScheduleKeyOf(core::Incarnation queue, const core::TaskBody& body, Time schedule_time) {

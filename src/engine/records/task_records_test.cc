@@ -147,8 +147,13 @@ TEST(TaskRecords, OnlyAHeadWithAKeyIsStoredInVersion2) {
   core::DeadLetterHead head{FromMicros(1), 9, 2};
   EXPECT_EQ(EncodeDeadLetterHead(head), "\1\2\x09\4");
   head.key = "k";
-  EXPECT_EQ(EncodeDeadLetterHead(head), "\2\2\x09\4\1k");
-  EXPECT_EQ(*DecodeDeadLetterHead("\2\2\x09\4\1k"), head);
+  head.id_hash = 3;
+  head.original_id_hash = 5;
+  head.copy = core::CopyState::kDelivered;
+  head.copy_sequence = 7;
+  const std::string record("\2\2\x09\4\1k\3\0\0\0\5\0\0\0\4\7", 16);
+  EXPECT_EQ(EncodeDeadLetterHead(head), record);
+  EXPECT_EQ(*DecodeDeadLetterHead(record), head);
 }
 
 TEST(TaskRecords, AnEmptyHttpTargetIsStoredInVersion1) {
@@ -228,8 +233,8 @@ TEST(Records, ProgressNamesAndCountersReadBackAsWritten) {
 }
 
 TEST(Records, FlowsReadBackAsWritten) {
-  const core::FlowRecord flow{"a",  {0.5, 2, 3}, true, {{7, kTime}},      4, 5, {kTime, 6},
-                              true, {kTime, 8},  true, {{9, 0.25, kTime}}};
+  const core::FlowRecord flow{"a", {0.5, 2, 3}, true, {{7, kTime}}, true, 4,
+                              5,   {kTime, 6},  true, {kTime, 8},   true, {{9, 0.25, kTime}}};
   const std::string record = EncodeFlow(flow);
   EXPECT_EQ(*DecodeFlow(record), flow);
   for (std::size_t size = 0; size < record.size(); ++size)

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "engine/ledger/scan_family.h"
+#include "engine/records/key_records.h"
 #include "engine/records/task_records.h"
 #include "engine/recovery/repair_changes.h"
 #include "store/keys.h"
@@ -30,8 +31,10 @@ class FlowRepair {
     SLUICE_RETURN_IF_ERROR(
         ScanAll(store_, store::FlowRange(queue_.incarnation, ""),
                 [this](std::string_view, std::string_view value) { return Rebuild(value); }));
+    SLUICE_RETURN_IF_ERROR(RecountKeys());
     SLUICE_RETURN_IF_ERROR(changes_.Put(counters_key, EncodeCounters(counters_)));
-    if (!queue_.takes_turns && (counters_.flow_count > 0 || counters_.last_ticket > 0)) {
+    if (!queue_.takes_turns && (counters_.flow_count > 0 || counters_.last_ticket > 0 ||
+                                counters_.configured_key_count > 0)) {
       queue_.takes_turns = true;
       SLUICE_RETURN_IF_ERROR(
           changes_.Put(store::QueueKey(queue_.name.ToString()), EncodeQueue(queue_)));
@@ -61,6 +64,22 @@ class FlowRepair {
                          flow_key,
                          EncodeFlow({.key = previous, .is_ordered = entry.schedule_us == 0}));
                    });
+  }
+
+  Status RecountKeys() {
+    using enum store::Family;
+    counters_.key_record_count = counters_.configured_key_count = counters_.failing_key_count = 0;
+    SLUICE_RETURN_IF_ERROR(changes_.DeleteRange(Range(kFailingKey)));
+    SLUICE_RETURN_IF_ERROR(changes_.Apply());
+    return ScanAll(
+        store_, Range(kKeyRecord), [&](std::string_view, std::string_view value) -> Status {
+          SLUICE_ASSIGN_OR_RETURN(const core::KeyRecord record, DecodeKeyRecord(value));
+          ++counters_.key_record_count;
+          if (!record.settings.empty()) ++counters_.configured_key_count;
+          if (!record.is_reported()) return {};
+          ++counters_.failing_key_count;
+          return changes_.Put(store::QueueKeyKey(kFailingKey, queue_.incarnation, record.key), "");
+        });
   }
 
   /// Whether a record agrees with its schedule, which has `task_count` tasks from `head` on.

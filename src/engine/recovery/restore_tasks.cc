@@ -5,11 +5,13 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 #include "engine/ledger/scan_family.h"
 #include "engine/records/id_blocks.h"
+#include "engine/records/key_records.h"
 #include "engine/records/task_records.h"
 #include "store/keys.h"
 
@@ -39,6 +41,46 @@ StatusOr<std::string> KeyOfOldestTask(const store::Store& store, const core::Que
   return core::DestinationKey(oldest->request, queue.config.targets);
 }
 
+/// Whether the key of a first flow is a Sluice-Key. No release has given such a key to a flow with
+/// tasks of other keys.
+StatusOr<bool> HasExplicitKey(const store::Store& store, core::Incarnation queue,
+                              const core::QueueCounters& counters, const core::FlowRecord& flow) {
+  StatusOr<store::DecodedScheduleKey> next = store::DecodedScheduleKey{};
+  const std::string from = store::ScheduleKey(queue, ToMicros(counters.schedule_floor), 0);
+  const std::string to = store::FlowScheduleRange(queue, "").to;
+  const auto decode = [&next](std::string_view key, std::string_view) {
+    next = store::DecodeScheduleKey(key);
+    return false;
+  };
+  SLUICE_RETURN_IF_ERROR(store.Scan({from, to, 1, 0}, decode).status());
+  SLUICE_RETURN_IF_ERROR(next.status());
+  SLUICE_ASSIGN_OR_RETURN(
+      const core::TaskBody task,
+      ReadOrDefault<core::TaskBody>(store, store::BodyKey(queue, next->sequence),
+                                    [](std::string_view value) { return DecodeBody(0, value); }));
+  return core::CustomKey(task.request) == flow.key;
+}
+
+/// Restores the few records that stay in memory, however many the queue has.
+Status RestoreKeys(const store::Store& store, core::Incarnation queue, const std::string& first_key,
+                   core::TaskMachine* machine) {
+  std::vector<std::string> keys = {first_key};
+  const store::KeyRange failing = store::IncarnationRange(Family::kFailingKey, queue);
+  const auto add = [&](std::string_view key, std::string_view) {
+    keys.emplace_back(key.substr(failing.from.size()));
+    return true;
+  };
+  SLUICE_RETURN_IF_ERROR(
+      store.Scan({failing.from, failing.to, core::kFailingKeysShown}, add).status());
+  for (const std::string& key : keys) {
+    SLUICE_ASSIGN_OR_RETURN(
+        const core::KeyRecord record,
+        ReadOrDefault(store, store::QueueKeyKey(Family::kKeyRecord, queue, key), &DecodeKeyRecord));
+    if (!record.key.empty()) machine->RestoreKey(queue, record);
+  }
+  return absl::OkStatus();
+}
+
 Status RestoreQueue(const store::Store& store, std::string_view record, Time now,
                     core::TaskMachine* machine, TargetsByQueue* targets) {
   SLUICE_ASSIGN_OR_RETURN(const core::Queue queue, DecodeQueue(record));
@@ -48,22 +90,31 @@ Status RestoreQueue(const store::Store& store, std::string_view record, Time now
       ReadOrDefault(store, store::CountersKey(queue.incarnation), &DecodeCounters));
   SLUICE_ASSIGN_OR_RETURN(core::FlowRecord first_flow,
                           ReadOrDefault(store, store::FlowKey(queue.incarnation, ""), &DecodeFlow));
-  if (first_flow.key.empty() && counters.task_count > 0 && counters.flow_count == 0) {
+  if (first_flow.key.empty() && counters.task_count > 0 && counters.flow_count == 0 &&
+      counters.key_record_count == 0) {
     SLUICE_ASSIGN_OR_RETURN(first_flow.key, KeyOfOldestTask(store, queue, counters));
+    first_flow.is_attributed = false;
+  } else if (!first_flow.is_attributed && counters.task_count > counters.flow_task_count) {
+    SLUICE_ASSIGN_OR_RETURN(first_flow.is_attributed,
+                            HasExplicitKey(store, queue.incarnation, counters, first_flow));
   }
   machine->RestoreQueue(queue, counters, first_flow, now);
-  return absl::OkStatus();
+  if (counters.key_record_count == 0) return absl::OkStatus();
+  return RestoreKeys(store, queue.incarnation, first_flow.key, machine);
 }
 
-StatusOr<std::string> ReadKeyOfLetter(const store::Store& store, const store::DecodedTaskKey& at,
-                                      const core::QueueTargets& targets) {
+/// Computes the head again from its letter. Leaves it as it is if that is missing.
+Status CompleteHead(const store::Store& store, const store::DecodedTaskKey& at,
+                    const core::QueueTargets& targets, core::DeadLetterHead* head) {
   std::string value;
   SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
                           store.Get(store::DeadLetterKey(at.incarnation, at.sequence),
                                     store::ReadMode::kBlocking, &value));
-  if (lookup != store::Lookup::kFound) return std::string();
+  if (lookup != store::Lookup::kFound) return absl::OkStatus();
   SLUICE_ASSIGN_OR_RETURN(const core::DeadLetter letter, DecodeDeadLetter(at.sequence, value));
-  return core::DeadLetterKeyOf(letter.task.body->request, targets);
+  *head = core::HeadOf(letter, targets);
+  head->copy = core::CopyState::kUnknown;
+  return absl::OkStatus();
 }
 
 Status RestoreDeadLetters(const store::Store& store, TargetsByQueue& targets,
@@ -78,7 +129,7 @@ Status RestoreDeadLetters(const store::Store& store, TargetsByQueue& targets,
             bytes_read < kLetterBytesReadMax) {
           ++letters_read;
           bytes_read += head.bytes;
-          SLUICE_ASSIGN_OR_RETURN(head.key, ReadKeyOfLetter(store, at, targets[at.incarnation]));
+          SLUICE_RETURN_IF_ERROR(CompleteHead(store, at, targets[at.incarnation], &head));
         }
         machine->RestoreDeadLetter(at.incarnation, at.sequence, head);
         return absl::OkStatus();

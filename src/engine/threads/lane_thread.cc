@@ -187,6 +187,8 @@ void LaneThread::PublishMetrics() {
   metrics_.attempts_succeeded = tasks.attempts_succeeded;
   metrics_.attempts_failed = tasks.attempts_failed;
   metrics_.tasks_created = tasks.tasks_created;
+  metrics_.events_published = tasks.events_published;
+  metrics_.events_dropped = tasks.events_dropped;
   std::copy(std::begin(tasks.tasks_ended), std::end(tasks.tasks_ended), metrics_.tasks_ended);
   metrics_.dead_letters = lane_.dead_letter_stats();
   metrics_.messages = lane_.message_stats();

@@ -204,6 +204,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
   void OnQueueWarning(const core::QueueWarning& warning) override {
     if (listener_ != nullptr) listener_->OnQueueWarning(warning);
   }
+  void OnKeyHealthChanged(const core::QueueEvent& event) override {
+    if (listener_ != nullptr) listener_->OnKeyHealthChanged(event);
+  }
   void OnJobWarning(const core::JobWarning& warning) override {
     if (listener_ != nullptr) listener_->OnJobWarning(warning);
   }

@@ -34,6 +34,7 @@ struct AccessQuestion {
   std::string_view resource;  // the one that the call is about
   const access::Caller* caller = nullptr;
   const google::protobuf::Message* request = nullptr;  // for other resources that it names
+  std::string events_topic = {};                       // to which the request makes a queue publish
 };
 
 class CallAccess {

@@ -117,7 +117,10 @@ std::optional<net::HttpResponse> EntryGuard::Refuse(net::HttpRequest* request, b
   StatusOr<access::CallerPtr> caller =
       parts_.authenticator->Authenticate(credentials, parts_.clock->Now());
   Status status;
-  if (!caller.ok()) {
+  if (!caller.ok() && credentials.empty() && request->path == "/admin/v1/whoami") {
+    // This is how the console finds out that it needs a login, so it is not a refusal to report.
+    status = Refusals::UnauthenticatedStatus(false, request->path);
+  } else if (!caller.ok()) {
     status = Unknown(caller.status(), credentials, request->peer, request->path);
   } else if (!is_api) {
     status = CheckRoute(*request, **caller, rule);

@@ -52,8 +52,7 @@ bool IsPubsub(std::string_view call) {
 
 }  // namespace
 
-Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
-  unauthenticated_.fetch_add(1, std::memory_order_relaxed);
+Status Refusals::UnauthenticatedStatus(bool has_credentials, const std::string& call) {
   Status status(
       absl::StatusCode::kUnauthenticated,
       fmt::format("{} {} {}",
@@ -62,7 +61,13 @@ Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
                   kExpected, has_credentials ? kInvalidAdvice : kMissingAdvice));
   api::AddErrorInfo(&status,
                     has_credentials ? "ACCESS_TOKEN_TYPE_UNSUPPORTED" : "CREDENTIALS_MISSING",
-                    "googleapis.com", {{"method", refusal.call}});
+                    "googleapis.com", {{"method", call}});
+  return status;
+}
+
+Status Refusals::Unauthenticated(bool has_credentials, Refusal refusal) {
+  unauthenticated_.fetch_add(1, std::memory_order_relaxed);
+  Status status = UnauthenticatedStatus(has_credentials, refusal.call);
   if (report_) report_(std::move(refusal));
   return status;
 }

@@ -46,6 +46,8 @@ class Refusals {
 
   /// UNAUTHENTICATED. `has_credentials`: the client has sent some, and they are not valid.
   Status Unauthenticated(bool has_credentials, Refusal refusal);
+  /// The same error, without counting or reporting it.
+  [[nodiscard]] static Status UnauthenticatedStatus(bool has_credentials, const std::string& call);
   /// PERMISSION_DENIED, or UNAUTHENTICATED for an anonymous caller, who may have forgotten its
   /// credentials. `permission` may be empty. `call`: the name of a method with its service, or a
   /// path. `explanation`: a sentence on why the call needs the permission.

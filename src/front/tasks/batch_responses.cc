@@ -20,7 +20,7 @@ void BatchResponses::Add(const core::Operation& operation,
 
 void BatchResponses::Complete(const core::Operation& operation,
                               google::longrunning::Operation* encoded) const {
-  if (operation.created.empty()) return;
+  if (operation.created.empty() || operation.precedes_erasure) return;
   const OperationName name = operation.name();
   const env::MutexLock lock(mutex_);
   // From the newest: a request id may be used again once its operation has expired.

@@ -9,17 +9,12 @@
 #include "base/server_address.h"
 #include "base/url.h"
 #include "core/tasks/commands/target_config.h"
+#include "core/tasks/flows/queue_options.h"
 
 namespace sluice::front {
 namespace {
 
-/// Empty without a token.
-std::string_view AccountOfToken(const core::Token& token) {
-  if (const auto* oauth = std::get_if<core::OAuthToken>(&token))
-    return oauth->service_account_email;
-  if (const auto* oidc = std::get_if<core::OidcToken>(&token)) return oidc->service_account_email;
-  return {};
-}
+using core::AccountOfToken;
 
 /// Whether a task for `url` goes to the origin that the override names, by default with HTTPS and
 /// the port of the scheme.
@@ -51,6 +46,14 @@ bool SetsUriOrToken(const core::TargetPatch* patch) {
   return patch != nullptr && (patch->scheme || patch->host || patch->port || patch->path ||
                               patch->query || patch->mode || patch->oauth_email ||
                               patch->oauth_scope || patch->oidc_email || patch->oidc_audience);
+}
+
+std::string NewEventsTopic(const QueueName& queue, const core::QueueTargets& present,
+                           const core::TargetPatch* patch) {
+  if (patch == nullptr || !patch->headers) return {};
+  const std::string& project = queue.location.project;
+  const std::string topic = core::EventsTopicIn(project, *patch->headers);
+  return topic == core::EventsTopicIn(project, present.http().headers) ? "" : topic;
 }
 
 bool ServiceAccounts::IsRestricted(const Context& context) const {

@@ -221,13 +221,18 @@ void TasksService<Api>::CreateQueue(typename Api::CreateQueueRequest& request,
         Status status = accounts_.Check(context, patch.get());
         if (status.ok()) status = accounts_.CheckQueueChange(context, command->name, {}, &patch);
         if (!status.ok()) return flow_.End(context, std::move(status));
-        SubmitCommand(
-            *engine_, flow_, context, *std::move(command),
-            [&request](absl::StatusCode) { return Subject{kQueueType, request.queue().name()}; },
-            [this, &response](const Context& last_context, engine::Result& result) {
-              EncodeQueue(Expect<core::Queue>(result), &response);
-              flow_.End(last_context, absl::OkStatus());
-            });
+        std::string topic = NewEventsTopic(command->name, {}, patch.get());
+        auto submit = [this, &request, &response,
+                       create = *std::move(command)](const Context& next_context) mutable {
+          SubmitCommand(
+              *engine_, flow_, next_context, std::move(create),
+              [&request](absl::StatusCode) { return Subject{kQueueType, request.queue().name()}; },
+              [this, &response](const Context& last_context, engine::Result& result) {
+                EncodeQueue(Expect<core::Queue>(result), &response);
+                flow_.End(last_context, absl::OkStatus());
+              });
+        };
+        flow_.IfMayPublish(context, std::move(topic), std::move(submit));
       });
 }
 
@@ -241,7 +246,10 @@ void TasksService<Api>::UpdateQueue(typename Api::UpdateQueueRequest& request,
     if (Status status = accounts_.Check(context, command->patch.targets.get()); !status.ok()) {
       return flow_.End(context, std::move(status));
     }
-    if (!SetsUriOrToken(command->patch.targets.get()) || !accounts_.IsRestricted(context)) {
+    const core::TargetPatch* const patch = command->patch.targets.get();
+    const bool checks_topic =
+        access_ != nullptr && !NewEventsTopic(command->name, {}, patch).empty();
+    if (!checks_topic && (!SetsUriOrToken(patch) || !accounts_.IsRestricted(context))) {
       return SubmitForQueue(context, *std::move(command), response);
     }
     QueueName queue = command->name;
@@ -253,7 +261,12 @@ void TasksService<Api>::UpdateQueue(typename Api::UpdateQueueRequest& request,
       Status status =
           accounts_.CheckQueueChange(next_context, update.name, *present, &update.patch.targets);
       if (!status.ok()) return flow_.End(next_context, std::move(status));
-      SubmitForQueue(next_context, std::move(update), response);
+      std::string topic = NewEventsTopic(update.name, *present, update.patch.targets.get());
+      flow_.IfMayPublish(
+          next_context, std::move(topic),
+          [this, &response, update = std::move(update)](const Context& last_context) mutable {
+            SubmitForQueue(last_context, std::move(update), response);
+          });
     };
     WithTargets(context, std::move(queue), std::move(check_and_submit));
   };

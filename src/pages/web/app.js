@@ -6,6 +6,7 @@ import {deadLetters, findLetters} from './dead_letters.js';
 import {errorView} from './dialogs.js';
 import {h, part, render} from './dom.js';
 import {job, jobs} from './jobs.js';
+import {key} from './key.js';
 import {queues, subscriptions, topics} from './lists.js';
 import {address, cache, clearNotices, here, live, messageOf, remember} from './live.js';
 import {LogIn} from './login.js';
@@ -27,6 +28,7 @@ const PAGES = {
   '': overview,
   queues,
   queue,
+  key,
   task,
   'find-task': taskFinder,
   topics,

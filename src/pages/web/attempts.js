@@ -15,6 +15,11 @@ import {ago, badge, button, card, clipped, facts} from './widgets.js';
  * @typedef {import('./dom.js').Child} Child
  */
 
+const UNSIGNED = 'The server signs each attempt. The curl command is unsigned, and omits the Sluice-* headers.';
+
+/** @param {Record<string, string> | undefined} headers @param {string} name */
+export const headerOf = (headers, name) => Object.entries(headers ?? {}).find(([each]) => each.toLowerCase() === name.toLowerCase())?.[1];
+
 /** @param {number | undefined} status */
 export const httpBadge = (status) =>
   h('span', {class: `http ${status && status < 300 ? 'good' : 'bad'}`}, status || 'No response');
@@ -105,14 +110,17 @@ export function attemptsView(attempts, now, otherwise) {
 /** @param {string} method @param {string} url */
 export const requestLine = (method, url) => h('p', {class: 'request'}, h('b', {}, method), ' ', shownUrl(url));
 
-/** @param {import('./curl.js').Request} original @param {(string | false | undefined)[]} notes what the server adds or changes */
-export function requestCard(original, notes) {
+/** @param {import('./curl.js').Request} original @param {(string | false | undefined)[]} notes what the server adds or changes
+ * @param {boolean} [isSignedElsewhere] it is signed even without a header that asks for it */
+export function requestCard(original, notes, isSignedElsewhere = false) {
   const request = shownRequest(original);
+  const isSigned = isSignedElsewhere || headerOf(request.headers, 'Sluice-Sign') !== undefined;
+  const copyCommand = () => copy(curlCommand(request), isSigned ? 'command, which is unsigned' : 'command');
   return card(
     'Request',
     [
       secretsButton(original, request),
-      /^https?:/i.test(request.url) && button('Copy as curl', () => copy(curlCommand(request), 'command'), {icon: 'copy'}),
+      /^https?:/i.test(request.url) && button('Copy as curl', copyCommand, {icon: 'copy'}),
     ],
     h(
       'div',
@@ -125,7 +133,7 @@ export function requestCard(original, notes) {
       ),
       h('h3', {}, 'Body'),
       payload(request.body),
-      notes.map((note) => note && h('p', {class: 'note'}, icon('info'), note)),
+      [...notes, isSigned && UNSIGNED].map((note) => note && h('p', {class: 'note'}, icon('info'), note)),
     ),
   );
 }

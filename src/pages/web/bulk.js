@@ -4,7 +4,7 @@
 
 import {command, explainQueue, query} from './api.js';
 import {ask} from './dialogs.js';
-import {count, counted, later, parseDuration, Problem} from './text.js';
+import {count, counted, date, later, parseDuration, Problem} from './text.js';
 import {action} from './widgets.js';
 
 /**
@@ -52,6 +52,8 @@ const ACTIONS = {
   },
 };
 
+const COUNTS = /** @type {const} */ (['will_be_skipped', 'without_request', 'earlier_replays', 'failed', 'never_attempted']);
+
 export const OUTCOMES = {COMPLETED: 'Completed', EXHAUSTED: 'Exhausted', EXPIRED: 'Expired', DELETED: 'Deleted'};
 
 /** @param {string} event @param {Values} values @returns {import('./dialogs.js').Field[]} */
@@ -75,27 +77,46 @@ export async function rangeOf(queue, {from, before}) {
   return range;
 }
 
+/** What a selection leaves out, or includes although the user may not expect it.
+ * @param {Kind} kind @param {Record<(typeof COUNTS)[number], number>} sums @param {string} [keptSince] */
+function notesOf(kind, sums, keptSince) {
+  const skipped = kind === 'replay' ? 'already replayed with this replay id' : 'whose name another task has';
+  /** @param {number} n @param {string} which @param {string} [noun] */
+  const leftOut = (n, which, noun = 'task') => (n ? `This leaves out ${counted(n, noun)} ${which}.` : '');
+  return [
+    leftOut(sums.will_be_skipped, skipped, ACTIONS[kind].noun),
+    leftOut(sums.without_request, "whose request was not kept, because the queue's history was not set to full, or had no space"),
+    leftOut(sums.earlier_replays, 'that a replay created'),
+    leftOut(sums.failed, 'that ended as exhausted or expired. Retry the key, or redrive, to send those that are still dead letters'),
+    keptSince ? `This leaves out what ended before ${date(keptSince)}, where the history begins.` : '',
+    sums.never_attempted
+      ? `This includes ${counted(sums.never_attempted, 'task')} scheduled for later. To send only failed ones, retry the key on its page.`
+      : '',
+  ].filter(Boolean);
+}
+
 /** @param {Kind} kind @param {string} queue @param {Values} values @param {Report} report */
 async function select(kind, queue, values, report) {
-  const request = {queue, action: kind, key: values.key, outcome: values.outcome, ...(await rangeOf(queue, values))};
+  // Without an outcome, a replay selects the completed tasks and also counts the failed ones.
+  const outcome = values.outcome === 'COMPLETED' ? '' : values.outcome;
+  const request = {queue, action: kind, key: values.key, outcome, replay_id: values.replay_id, ...(await rangeOf(queue, values))};
   /** @type {string[][]} */
   const batches = [];
-  let [total, withoutRequest, replays, token] = [0, 0, 0, ''];
+  const sums = {will_be_skipped: 0, without_request: 0, earlier_replays: 0, failed: 0, never_attempted: 0};
+  let [total, token, keptSince] = [0, '', ''];
   do {
     const page = await query('tasks:select', {...request, page_token: token});
     if (page.ids.length) batches.push(page.ids);
-    total += page.ids.length;
-    withoutRequest += page.without_request;
-    replays += page.earlier_replays;
+    total += page.ids.length - (page.will_be_skipped ?? 0);
+    for (const name of COUNTS) sums[name] += page[name] ?? 0;
+    keptSince = page.kept_since ?? '';
     token = page.next_page_token ?? '';
     report(`Counted ${count(total)} so far.`);
   } while (token);
   if (kind === 'replay') batches.reverse(); // the history is newest first
-  const remarks =
-    (withoutRequest ? ` ${counted(withoutRequest, 'task')} cannot be replayed, because the queue did not have the option history=full, or the history was full.` : '') +
-    (replays ? ` This leaves out ${counted(replays, 'task')} that a replay created.` : '');
-  if (!total) throw new Problem(`No ${ACTIONS[kind].noun} is selected.${remarks}`);
-  return {batches, total, remarks, key: values.key, replayId: values.replay_id};
+  const notes = notesOf(kind, sums, keptSince);
+  if (!total) throw new Problem([`No ${ACTIONS[kind].noun} is selected.`, ...notes].join(' '));
+  return {batches, total, notes, key: values.key, replayId: values.replay_id};
 }
 
 /** @param {Kind} kind @param {{queue: string, ids: string[], replay_id?: string}} request @returns {Promise<Admin.TasksChanged>} */
@@ -106,7 +127,7 @@ async function applyBatch(kind, request) {
 }
 
 /** @param {Kind} kind @param {string} queue @param {Awaited<ReturnType<typeof select>>} selection */
-function confirmAndApply(kind, queue, {batches, total, remarks, key, replayId}) {
+function confirmAndApply(kind, queue, {batches, total, notes, key, replayId}) {
   const words = ACTIONS[kind];
   const title = `${words.verb} ${counted(total, words.noun)}`;
   let [changed, skipped, missing] = [0, 0, 0];
@@ -114,11 +135,12 @@ function confirmAndApply(kind, queue, {batches, total, remarks, key, replayId}) 
     title: `${title} of ${key || 'all keys'}?`,
     action: title,
     isDangerous: kind === 'delete',
-    text: words.consequence + remarks,
+    text: words.consequence,
+    notes,
     // After an error, submitting again continues with the batch that failed.
     async submit(_values, report) {
       for (; batches.length; batches.shift()) {
-        report(`${count(changed + skipped + missing)} of ${count(total)} done.`);
+        report(`${count(changed)} of ${count(total)} done.`);
         const result = await applyBatch(kind, {queue, ids: batches[0], replay_id: replayId});
         changed += result.changed;
         skipped += result.skipped;
@@ -133,8 +155,8 @@ function confirmAndApply(kind, queue, {batches, total, remarks, key, replayId}) 
   });
 }
 
-/** @param {Kind} kind @param {string} queue @param {Values} preset */
-async function runBulkAction(kind, queue, preset) {
+/** @param {Kind} kind @param {string} queue @param {Values} preset @param {string} key */
+async function runBulkAction(kind, queue, preset, key) {
   const {verb, noun, event} = ACTIONS[kind];
   /** @type {import('./dialogs.js').Field[]} */
   const replayFields = [
@@ -144,21 +166,22 @@ async function runBulkAction(kind, queue, preset) {
   /** @type {Awaited<ReturnType<typeof select>> | undefined} */
   let selection;
   await ask({
-    title: `${verb} ${noun}s`,
+    title: `${verb} ${noun}s${key && ` of ${key}`}`,
     action: 'Count',
     fields: [
-      {name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: 'The Sluice-Key, or else the host and port.'},
+      ...(key ? [] : [{name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: 'The Sluice-Key, or else the host and port.'}]),
       ...rangeFields(event, preset),
       ...(kind === 'replay' ? replayFields : []),
     ],
     async submit(values, report) {
-      selection = await select(kind, queue, values, report);
+      selection = await select(kind, queue, {key, ...values}, report);
       return '';
     },
   });
   return selection && confirmAndApply(kind, queue, selection);
 }
 
-/** @param {Kind} kind @param {string} queue @param {Values} preset the initial values of the form */
-export const bulkButton = (kind, queue, preset) =>
-  action([ACTIONS[kind].permission, queue], `${ACTIONS[kind].verb} by key or time`, () => runBulkAction(kind, queue, preset));
+/** @param {Kind} kind @param {string} queue @param {Values} preset the initial values of the form
+ * @param {string} [key] the only key that the action may touch */
+export const bulkButton = (kind, queue, preset, key = '') =>
+  action([ACTIONS[kind].permission, queue], `${ACTIONS[kind].verb} by ${key ? '' : 'key or '}time`, () => runBulkAction(kind, queue, preset, key));

@@ -22,8 +22,8 @@ export function curlCommand({method, url, headers, body}) {
     `curl ${method === 'HEAD' ? '--head' : `-X ${quote(method)}`}${/[[\]{}]/.test(url) ? ' --globoff' : ''} --url ${quote(url)}`,
   ];
   for (const [name, value] of Object.entries(headers)) {
-    // After "@", curl would read a file.
-    if (name.toLowerCase() !== 'content-length' && !name.startsWith('@'))
+    // Sluice's headers are instructions to the server. After "@", curl would read a file.
+    if (!/^(content-length$|sluice-|@)/i.test(name))
       options.push(`-H ${quote(value ? `${name}: ${value}` : `${name};`)}`);
   }
   let input = '';

@@ -12,8 +12,8 @@ import {messageOf, notice} from './live.js';
  * @typedef {Record<string, string>} Values
  * @typedef {(progress: string) => void} Report
  * `submit` returns the notice of its success.
- * @typedef {{title: string, text?: string, quote?: string, fields?: Field[], action: string, isDangerous?: boolean,
- *   submit: (values: Values, report: Report) => Promise<string>}} Prompt
+ * @typedef {{title: string, text?: string, notes?: string[], quote?: string, fields?: Field[], action: string,
+ *   isDangerous?: boolean, submit: (values: Values, report: Report) => Promise<string>}} Prompt
  */
 
 /** @param {Field} field @param {Record<string, unknown>} attributes */
@@ -84,6 +84,7 @@ export function ask(prompt) {
     'div',
     {class: 'fields'},
     prompt.text && h('p', {}, prompt.text),
+    prompt.notes?.map((note) => h('p', {class: 'note'}, icon('info'), note)),
     prompt.quote && h('code', {class: 'quote'}, prompt.quote),
     fields.map(fieldView),
   );

@@ -7,25 +7,26 @@ import {bulkButton, OUTCOMES, rangeFields, rangeOf} from './bulk.js';
 import {Choice, Pager, Search} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
-import {count, counted, date, latency} from './text.js';
+import {count, counted, date, latency, parentOf} from './text.js';
 import {statusBadge} from './why.js';
-import {ago, button, clipped, empty, link, refused, table} from './widgets.js';
+import {ago, button, clipped, empty, keyLink, link, refused, table} from './widgets.js';
 
-const COLUMNS = [
+/** @param {boolean} showsKey */
+const columnsOf = (showsKey) => [
   {title: 'Task', style: 'name'},
   {title: 'Outcome'},
-  {title: 'Key', style: 'wide'},
+  {title: showsKey ? 'Key' : 'Destination', style: 'wide'},
   {title: 'Response'},
   {title: 'Attempts', style: 'n'},
   {title: 'Latency', style: 'n'},
   {title: 'Ended', style: 'n'},
 ];
 
-/** @param {Admin.Task} task @param {string} now */
-const cellsOf = (task, now) => [
+/** @param {Admin.Task} task @param {string} now @param {boolean} showsKey or else its destination */
+const cellsOf = (task, now, showsKey) => [
   task.purged_tasks ? counted(task.purged_tasks, 'task') : link('task', task.name),
   statusBadge(task.state),
-  task.key ? clipped(task.key) : '–',
+  !task.key ? '–' : showsKey ? keyLink(parentOf(task.name), task.key) : clipped(task.destination ?? ''),
   task.latency_seconds === undefined ? '–' : httpBadge(task.http_status),
   task.purged_tasks ? '–' : count(task.dispatch_count),
   task.latency_seconds === undefined ? '–' : latency(task.latency_seconds),
@@ -40,13 +41,14 @@ export class HistoryList {
   /** @type {import('./api.js').Optional<Admin.TaskHistory>} */
   found = notLoaded();
 
-  /** @param {string} queue */
-  constructor(queue) {
+  /** @param {string} queue @param {string} [key] restricts the list and its replays */
+  constructor(queue, key = '') {
     this.queue = queue;
+    this.key = key;
   }
 
   get filter() {
-    return {key: this.search.value, outcome: this.outcome.value, ...this.range};
+    return {key: this.key || this.search.value, outcome: this.outcome.value, ...this.range};
   }
 
   async load() {
@@ -76,13 +78,14 @@ export class HistoryList {
     if (found.refusal) return refused(found);
     if (!found.enabled) return empty('info', 'This server keeps no history', "It is turned off, or the cluster's format is below 5.");
     if (found.next_page_token) return empty('search', 'Searching…');
-    return Object.values(this.filter).some(Boolean) ? empty('search', 'No finished task matches') : empty('clock', 'No finished tasks');
+    const isFiltered = Object.values({...this.filter, key: this.search.value}).some(Boolean);
+    return isFiltered ? empty('search', 'No finished task matches') : empty('clock', 'No finished tasks');
   }
 
   view() {
     const {now, kept_since: since} = this.found;
     const {from, before} = this.range;
-    const list = rows(this.found.tasks).map((task) => ({key: task.history_id, cells: cellsOf(task, now)}));
+    const list = rows(this.found.tasks).map((task) => ({key: task.history_id, cells: cellsOf(task, now, !this.key)}));
     const range = [from && `from ${date(from)}`, before && `before ${date(before)}`].filter(Boolean).join(' and ');
     return h(
       'div',
@@ -90,16 +93,16 @@ export class HistoryList {
       h(
         'div',
         {class: 'head'},
-        this.search.view(),
+        this.key ? h('h2', {}, 'Finished tasks') : this.search.view(),
         h(
           'div',
           {class: 'actions'},
           this.outcome.list(),
           button(range ? 'Change time range' : 'Any time', this.askForRange, {icon: 'clock'}),
-          bulkButton('replay', this.queue, this.filter),
+          bulkButton('replay', this.queue, this.filter, this.key),
         ),
       ),
-      table('Finished tasks', COLUMNS, list, this.nothing()),
+      table('Finished tasks', columnsOf(!this.key), list, this.nothing()),
       this.pager.view(since && [range && `Showing tasks that ended ${range}. `, `The history begins at ${date(since)}.`]),
     );
   }

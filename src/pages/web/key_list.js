@@ -1,21 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys of a queue, each with its backlog, its pace and the reason why it waits.
+// The keys of a queue, failing ones first, each with its health, its backlog, its pace and the reason why it waits.
 
 import {notLoaded, optional, query, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {count, rate, sentence} from './text.js';
-import {waitOf} from './why.js';
-import {empty, refused, table} from './widgets.js';
+import {between, count, rateLimit, sentence, span} from './text.js';
+import {statusBadge, waitOf} from './why.js';
+import {clipped, empty, keyLink, refused, table} from './widgets.js';
 
-/** @param {Admin.Key} key @param {string} now */
-const cellsOf = (key, now) => [
-  h('code', {}, key.key),
+/** A page token of this list is one of these marks, followed by a token of the API. */
+const AMONG_FAILING = 'f';
+const AMONG_OTHERS = 'o';
+
+/** What matters most about a key, in a few words. @param {Admin.Key} key @param {string} now */
+export function keyHeadline(key, now) {
+  const {failing_since: failing, blocked_since: blocked} = key.health;
+  if (key.status === 'PAUSED') return 'The key is paused';
+  if (key.status === 'FAILING' && failing) return `Failing for ${span(between(failing, now))}`;
+  if (key.status === 'BLOCKED' && blocked) return `Blocked for ${span(between(blocked, now))} by a failing task`;
+  const [wait] = key.waits;
+  if (key.status === 'ERRORS' && (!wait || wait.reason === 'SCHEDULED')) return 'Its last attempt failed';
+  if (wait) return waitOf(key, now);
+  return key.in_flight ? 'Waiting for the response' : 'Nothing to send';
+}
+
+/** @param {Admin.Key} key */
+export const keyRate = ({effective_rate: current, configured_rate: limit}) =>
+  current < limit ? `${rateLimit(current)} of ${rateLimit(limit)}` : rateLimit(limit);
+
+/** @param {string} queue @param {Admin.Key} key @param {string} now */
+const cellsOf = (queue, key, now) => [
+  keyLink(queue, key.key),
+  statusBadge(key.status),
   count(key.tasks),
   `${count(key.in_flight)} of ${count(key.concurrency)}`,
-  key.effective_rate < key.configured_rate ? `${rate(key.effective_rate)} of ${rate(key.configured_rate)}` : rate(key.configured_rate),
-  key.waits.length ? h('span', {title: sentence(key.waits[0].text, now)}, waitOf(key, now)) : 'No task is waiting',
+  keyRate(key),
+  count(key.dead_letters),
+  [
+    h('span', {title: key.waits.length > 0 && sentence(key.waits[0].text, now)}, keyHeadline(key, now)),
+    key.health.failing_since && key.health.last_error && clipped(key.health.last_error.text),
+  ],
 ];
+
+/** The API lists the failing keys or all keys, each by name. The last page of the former is joined with the first of the latter.
+ * @param {string} queue @param {string} token @returns {Promise<Admin.KeyPage>} */
+async function failingFirst(queue, token) {
+  const isPastFailing = token.startsWith(AMONG_OTHERS);
+  /** @type {Admin.Key[]} */
+  let failing = [];
+  if (!isPastFailing) {
+    const page = await query('keys:list', {queue, failing: true, page_token: token.slice(1)});
+    if (page.next_page_token) return {...page, next_page_token: AMONG_FAILING + page.next_page_token};
+    failing = page.keys;
+  }
+  const page = await query('keys:list', {queue, idle: true, page_token: isPastFailing ? token.slice(1) : ''});
+  const others = page.keys.filter(({key, health}) => !health.failing && !failing.some((each) => each.key === key));
+  return {...page, keys: [...failing, ...others], next_page_token: page.next_page_token && AMONG_OTHERS + page.next_page_token};
+}
 
 export class KeyList {
   pager = new Pager();
@@ -29,17 +70,21 @@ export class KeyList {
   }
 
   async load() {
-    const request = {queue: this.queue, key: this.search.value, page_token: this.pager.token};
-    const page = await optional(query('keys:list', request));
-    if (request.key !== this.search.value) return; // the next refresh has the new request
-    this.pager.loaded(request.page_token, page.next_page_token);
+    const {queue} = this;
+    const {token} = this.pager;
+    const key = this.search.value;
+    const page = await optional(key ? query('keys:list', {queue, idle: true, key}) : failingFirst(queue, token));
+    if (key !== this.search.value) return; // the next refresh has the new request
+    this.pager.loaded(token, page.next_page_token);
     this.found = page;
   }
 
   nothing() {
     if (this.found.refusal) return refused(this.found);
-    if (this.search.value) return empty('search', 'No task has this key');
-    return empty('queue', 'No key has tasks', "A task's key is its Sluice-Key header, or else the host and port of its URL.");
+    const key = this.search.value;
+    if (key) return empty('search', 'This key has no tasks, dead letters or settings', keyLink(this.queue, key, 'Open its page'));
+    if (this.pager.token || this.pager.next) return empty('search', 'No other key is on this page');
+    return empty('queue', 'No key has tasks or settings', "A task's key is its Sluice-Key header, or else the host and port of its URL.");
   }
 
   view() {
@@ -53,12 +98,14 @@ export class KeyList {
         'Keys',
         [
           {title: 'Key', style: 'name'},
+          {title: 'Status'},
           {title: 'Tasks', style: 'n'},
           {title: 'In flight', style: 'n'},
           {title: 'Rate', style: 'n'},
+          {title: 'Dead letters', style: 'n'},
           {title: 'Why', style: 'wide'},
         ],
-        keys.map((key) => ({key: key.key, cells: cellsOf(key, this.found.now)})),
+        keys.map((key) => ({key: key.key, cells: cellsOf(this.queue, key, this.found.now)})),
         this.nothing(),
       ),
       this.pager.view(isShared && "Flow control is not in use, so only the queue's limits apply.", !keys.length),

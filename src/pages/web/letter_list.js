@@ -260,8 +260,38 @@ export class LetterList {
     );
   }
 
+  /** @param {string} title @param {Child} [tools] */
+  listCard(title, tools) {
+    const {source, selected} = this;
+    /** @type {Letter[]} */
+    const letters = this.found.letters;
+    return card(
+      title,
+      [
+        selected.size > 0 &&
+          this.bulk(`${count(selected.size)} selected`, {
+            which: {ids: [...selected.keys()]},
+            count: selected.size,
+            names: [...selected.values()],
+          }),
+        tools,
+      ],
+      table(
+        'Dead letters',
+        [
+          {title: 'Select', style: 'box', head: this.checkbox(letters, 'Select this page') || ' '},
+          ...source.columns,
+          {title: 'Actions', style: 'tools'},
+        ],
+        letters.map((letter) => this.row(letter)),
+        empty('search', 'None on this page'),
+      ),
+      this.pager.view(null, !letters.length),
+    );
+  }
+
   view() {
-    const {source, found, selected} = this;
+    const {source, found} = this;
     if (found.refusal) return refused(found);
     if (!found.total)
       return h(
@@ -269,32 +299,10 @@ export class LetterList {
         {class: 'card'},
         empty('check', 'No dead letters', `A ${source.noun} appears here when its retries are exhausted.`),
       );
-    /** @type {Letter[]} */
-    const letters = found.letters;
     const total = rows(found.groups).find((group) => found.cause && group.key === found.cause)?.count ?? found.count;
     return [
       this.causes(),
-      (found.count > 0 || found.next) &&
-        card(
-          `${counted(total, source.noun)}${found.cause && ' with this cause'}`,
-          selected.size > 0 &&
-            this.bulk(`${count(selected.size)} selected`, {
-              which: {ids: [...selected.keys()]},
-              count: selected.size,
-              names: [...selected.values()],
-            }),
-          table(
-            'Dead letters',
-            [
-              {title: 'Select', style: 'box', head: this.checkbox(letters, 'Select this page') || ' '},
-              ...source.columns,
-              {title: 'Actions', style: 'tools'},
-            ],
-            letters.map((letter) => this.row(letter)),
-            empty('search', 'None on this page'),
-          ),
-          this.pager.view(null, !letters.length),
-        ),
+      (found.count > 0 || found.next) && this.listCard(`${counted(total, source.noun)}${found.cause && ' with this cause'}`),
     ];
   }
 }

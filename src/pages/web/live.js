@@ -19,7 +19,7 @@ const NOTICES_MAX = 3;
 export const live = {draw: () => {}, refresh: async () => {}, isPaused: false};
 
 let actionCount = 0;
-/** @type {{key: number, text: string, isError: boolean}[]} */
+/** @type {{key: number, text: string, tone: 'good' | 'warn' | 'bad'}[]} */
 let notices = [];
 let noticeCount = 0;
 
@@ -35,11 +35,11 @@ function showNotices(list) {
   notices = list;
   render(
     part('notices'),
-    notices.map(({key, text, isError}) =>
+    notices.map(({key, text, tone}) =>
       h(
         'p',
-        {key, class: isError ? 'bad' : 'good'},
-        icon(isError ? 'alert' : 'check'),
+        {key, class: tone},
+        icon(tone === 'good' ? 'check' : 'alert'),
         h('span', {}, text),
         h('button', {'aria-label': 'Dismiss', onclick: () => dismiss(key)}, icon('close')),
       ),
@@ -50,12 +50,17 @@ function showNotices(list) {
 /** @param {number} key */
 const dismiss = (key) => showNotices(notices.filter((each) => each.key !== key));
 
-/** Shows a sentence for some seconds; an error until it is dismissed. @param {string} text @param {boolean} [isError] */
-export function notice(text, isError = false) {
+/** @param {string} text @param {(typeof notices)[number]['tone']} tone */
+function addNotice(text, tone) {
   const key = ++noticeCount;
-  showNotices([...notices.filter((each) => each.text !== text), {key, text, isError}].slice(-NOTICES_MAX));
-  if (!isError) setTimeout(() => dismiss(key), NOTICE_MS);
+  showNotices([...notices.filter((each) => each.text !== text), {key, text, tone}].slice(-NOTICES_MAX));
+  if (tone === 'good') setTimeout(() => dismiss(key), NOTICE_MS);
 }
+
+/** Shows a sentence for some seconds; an error until it is dismissed. @param {string} text @param {boolean} [isError] */
+export const notice = (text, isError = false) => addNotice(text, isError ? 'bad' : 'good');
+/** Shows a reservation about a success until it is dismissed. @param {string} text */
+export const warn = (text) => addNotice(text, 'warn');
 
 export const clearNotices = () => showNotices([]);
 

@@ -16,8 +16,8 @@ import {spaceCard} from './space.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
 import {count, counted, idOf, placeOf} from './text.js';
 import {welcome} from './welcome.js';
-import {headlineOf, statusBadge} from './why.js';
-import {action, badge, card, clipped, empty, heading, link} from './widgets.js';
+import {failingKeyLinks, headlineOf, heldBanner, isHeld, statusBadge, statusOf} from './why.js';
+import {action, badge, card, clipped, empty, heading, keyLink, link} from './widgets.js';
 
 const ROWS_MAX = 8;
 const ATTENTION_MAX = 6;
@@ -33,14 +33,19 @@ const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row
 const byUrgency = (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status);
 /** @param {Row} row */
 const isTroubled = (row) =>
-  ['FAILING', 'STALLED', 'THROTTLED'].includes(row.status) || rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
+  ['FAILING', 'STALLED', 'THROTTLED'].includes(row.status) ||
+  Boolean(row.failing_key_count) ||
+  rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
 
 /** @param {Row} row */
 function attentionItem(row) {
   const kind = row.topic ? 'subscription' : 'queue';
   const letters = lettersOf(row);
   const push = rows(row.push_failures)[0];
-  const words = row.last_failure?.text ?? (push && failureText(push));
+  const failure = row.last_failure;
+  // A failure of another key would seem to be the cause.
+  const isRelated = !row.failing_key_count || rows(row.failing_keys).includes(failure?.key ?? '');
+  const words = isRelated && (failure?.text ?? (push && failureText(push)));
   const sources = rows(row.dead_letters_of)
     .map((name) => idOf(String(name)))
     .join(', ');
@@ -48,13 +53,16 @@ function attentionItem(row) {
     'li',
     {key: row.name},
     h('div', {class: 'name'}, link(kind, row.name), h('small', {}, `${kind} in ${placeOf(row.name)}`)),
-    h('div', {}, isTroubled(row) ? statusBadge(row.status) : badge('Dead letters', 'bad')),
+    h('div', {}, isTroubled(row) ? statusBadge(statusOf(row)) : badge('Dead letters', 'bad')),
     h(
       'div',
       {class: 'cause'},
       isTroubled(row)
         ? headlineOf(row)
         : `Retries were exhausted${sources && ` in ${sources}`}${words ? '. The last failure:' : ''}`,
+      row.failing_key_count
+        ? [row.status === 'PAUSED' ? '. Failing: ' : ': ', failingKeyLinks(row)]
+        : row.status === 'FAILING' && failure?.key && [', last for the key ', keyLink(row.name, failure.key)],
       words && clipped(words),
     ),
     h('div', {}, letters > 0 && link('dead-letters', row.name, [counted(letters, 'dead letter'), icon('next')])),
@@ -106,8 +114,9 @@ class Overview {
     const {queues, subscriptions, attention} = this;
     const losses = [queues.losses, subscriptions.losses].flatMap(rows);
     const space = [queues.space, subscriptions.space].flatMap(rows);
+    const areHeld = [queues.queues, subscriptions.subscriptions].some((list) => rows(/** @type {Row[]} */ (list)).some(isHeld));
     // Exhausted tasks need attention only for as long as their dead letters exist.
-    const isFine = !this.isPartial && !this.failingJobs.length && losses.every((loss) => loss.reason === 'exhausted');
+    const isFine = !this.isPartial && !areHeld && !this.failingJobs.length && losses.every((loss) => loss.reason === 'exhausted');
     /** @param {string} page @param {number} n */
     const all = (page, n) => n > 0 && h('a', {href: address(page)}, `All ${page} (${count(n)})`);
     return [
@@ -122,6 +131,7 @@ class Overview {
           action(['pubsub.subscriptions.create'], 'Create subscription', createSubscription, {icon: 'plus'}),
         ],
       }),
+      areHeld && heldBanner(),
       attention.length
         ? card(
             'Needs attention',

@@ -3,7 +3,7 @@
 
 import {session} from './session.js';
 
-/** A permission and its resource. Without a resource, any one will do. @typedef {[string, string?]} Need */
+/** One or more permissions, and their resource. Without a resource, any one will do. @typedef {[string | string[], string?]} Need */
 
 /** As in src/access/resource_pattern.h. @param {string} pattern @param {string} resource */
 function covers(pattern, resource) {
@@ -11,8 +11,9 @@ function covers(pattern, resource) {
   return new RegExp(`^${parts.join('[^/]*')}(/|$)`).test(resource);
 }
 
-/** @param {Need} need */
+/** @param {Need} need @returns {boolean} */
 export function may([permission, resource]) {
+  if (Array.isArray(permission)) return permission.every((each) => may([each, resource]));
   const {viewer} = session;
   if (!viewer?.grants) return true;
   // A stored policy can grant more in Google's APIs, and `whoami` does not list those policies.

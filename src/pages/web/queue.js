@@ -15,12 +15,29 @@ import {settingsTab} from './settings.js';
 import {taskLetters} from './task_letters.js';
 import {TaskList} from './task_list.js';
 import {count, counted, idOf, placeOf, rate} from './text.js';
-import {evidence, headlineOf, reasonsOf, statusBadge, toneOf, whyPanel} from './why.js';
-import {action, ago, heading, link} from './widgets.js';
+import {evidence, failingKeyLinks, headlineOf, reasonsOf, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
+import {action, ago, heading, keyLink, link} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
 const GROUPS_MS = 30_000;
+
+/** A failing queue without the reasons that would point to a healthy key, and without the warning that has its own line.
+ * @param {Admin.Queue} queue @returns {Admin.Queue} */
+function withRelevantReasons(queue) {
+  const [limited] = rows(queue.limited_keys);
+  const harmless = queue.status === 'FAILING' && limited?.status === 'HEALTHY' ? limited.waits[0] : undefined;
+  /** @param {Admin.Reason} each */
+  const isRelevant = ({reason, text}) => reason !== 'KEYS_FAILING' && !(harmless && text.startsWith(harmless.text));
+  const waits = queue.waits.filter(isRelevant);
+  const warnings = queue.warnings.filter(isRelevant);
+  if (queue.failing_key_count) {
+    const keys = queue.failing_key_count === 1 ? 'one key' : `${count(queue.failing_key_count)} keys`;
+    const text = `the attempts of ${keys} have failed for at least ten minutes, without a success`;
+    warnings.unshift({reason: 'KEYS_FAILING', text, until: ''});
+  }
+  return {...queue, waits, warnings};
+}
 
 class Queue {
   section = 'queues';
@@ -60,23 +77,28 @@ class Queue {
   why() {
     const {name, queue, group} = this;
     const failure = queue.last_failure;
-    const isLimited = ['RATE', 'CONCURRENCY', 'KEY_RATE', 'KEY_CONCURRENCY'].includes(queue.waits[0]?.reason);
+    const isKeyInText = queue.status === 'FAILING' && !queue.failing_key_count && Boolean(failure);
+    const isLimited =
+      queue.status !== 'FAILING' && ['RATE', 'CONCURRENCY', 'KEY_RATE', 'KEY_CONCURRENCY'].includes(queue.waits[0]?.reason);
     return whyPanel({
-      tone: toneOf(queue.status),
+      tone: toneOf(statusOf(queue)),
       headline: headlineOf(queue),
       text:
         queue.status === 'HEALTHY' && queue.waits.length === 1 && queue.waits[0].reason === 'RATE'
           ? h('p', {}, `Tasks are due, but max_dispatches_per_second allows only ${rate(queue.configured_rate)}.`)
-          : reasonsOf(queue, queue.now),
+          : [
+              reasonsOf(withRelevantReasons(queue), queue.now),
+              isKeyInText && failure.key && h('p', {}, 'The last failed attempt had the key ', keyLink(name, failure.key), '.'),
+            ],
       remedy: isLimited && action(['cloudtasks.queues.update', name], 'Change limits', () => editQueue(name)),
       evidence: [
+        Boolean(queue.failing_key_count) && h('div', {class: 'evidence'}, h('span', {}, 'Failing keys'), failingKeyLinks(queue)),
         failure &&
           (queue.status !== 'HEALTHY' || failure.text !== group?.text) &&
-          evidence(
-            ['Last failure, ', ago(failure.time, queue.now)],
-            failure.text,
+          evidence(['Last failure, ', ago(failure.time, queue.now)], failure.text, [
+            !isKeyInText && failure.key && keyLink(name, failure.key, `Key ${failure.key}`),
             link('task', `${name}/tasks/${failure.task}`, `Task ${failure.task}`),
-          ),
+          ]),
         group &&
           evidence(
             `${counted(queue.dead_letters, 'dead letter')}${group.count < queue.dead_letters ? ', most often' : ''}`,
@@ -103,7 +125,7 @@ class Queue {
     return [
       heading({
         title: this.title,
-        badge: statusBadge(queue.status),
+        badge: statusBadge(statusOf(queue)),
         trail: [h('a', {href: address('queues')}, 'Queues'), placeOf(name)],
         actions: [
           action(['cloudtasks.tasks.create', name], 'Create task', () => createTask(name), {icon: 'plus', style: !isPaused ? 'primary' : undefined}),

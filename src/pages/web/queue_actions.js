@@ -4,42 +4,15 @@
 import {call, command, explainQueue, get, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
 import {go} from './live.js';
+import {QUEUE_OPTIONS} from './queue_options.js';
 import {defaultProject} from './session.js';
 import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, projectField} from './settings.js';
-import {counted, idOf, later, pairsText, parseDuration, parsePairs, placeOf, Problem, toBase64} from './text.js';
-
-/** A setting that is one of the queue's header overrides. @param {string} key */
-function headerOverride(key) {
-  /** @typedef {{header?: {key?: string, value?: string}}} Override */
-  const isOwn = (/** @type {Override} */ each) => each.header?.key?.toLowerCase() === key.toLowerCase();
-  /** @type {import('./settings.js').Kind} */
-  const kind = {
-    show: (/** @type {Override[]} */ all) => all.filter(isOwn).at(-1)?.header?.value ?? '',
-    parse: String,
-    edit: (/** @type {Override[] | undefined} */ all, value) => [
-      ...(all ?? []).filter((each) => !isOwn(each)),
-      ...(value ? [{header: {key, value}}] : []),
-    ],
-  };
-  return {name: key, path: 'httpTarget.headerOverrides', kind};
-}
+import {counted, idOf, later, originalId, pairsText, parentOf, parseDuration, parsePairs, placeOf, Problem, toBase64} from './text.js';
 
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_SETTINGS = [
   {name: 'rateLimits.maxDispatchesPerSecond', label: 'Attempts per second', kind: NOT_ZERO, placeholder: '500', group: 'Limits'},
   {name: 'rateLimits.maxConcurrentDispatches', label: 'Concurrent attempts', kind: NOT_ZERO, placeholder: '1000'},
-  {
-    ...headerOverride('Sluice-Flow-Control'),
-    label: 'Limits for each key',
-    placeholder: "The queue's",
-    hint: 'Such as "rate=5/s concurrency=2", "ordered" or "off".',
-  },
-  {
-    ...headerOverride('Sluice-Queue'),
-    label: 'Options',
-    placeholder: 'None',
-    hint: 'Such as "deadline=30s" for each attempt, or "history=full" for replays.',
-  },
   {
     name: 'retryConfig.maxAttempts',
     label: 'Maximum attempts',
@@ -58,6 +31,7 @@ export const QUEUE_SETTINGS = [
   {name: 'retryConfig.minBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: '100ms'},
   {name: 'retryConfig.maxBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: '1h'},
   {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: NOT_ZERO, placeholder: '16'},
+  ...QUEUE_OPTIONS,
 ];
 const METHODS = ['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'];
 
@@ -90,12 +64,12 @@ export async function editQueue(name) {
     action: 'Save',
     fields: fieldsOf(QUEUE_SETTINGS, before),
     async submit(values) {
+      const current = await get(tasksPath(name)); // an update would create a queue that was deleted meanwhile
       const {
         resource: {rateLimits, retryConfig, httpTarget},
         paths,
-      } = applyChanges(QUEUE_SETTINGS, values, before);
+      } = applyChanges(QUEUE_SETTINGS, values, before, current);
       if (!paths.length) return 'Nothing was changed.';
-      await get(tasksPath(name)); // an update would create a queue that was deleted meanwhile
       await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig, httpTarget});
       return `Saved the settings of ${idOf(name)}.`;
     },
@@ -189,6 +163,25 @@ export const createTask = (queue) =>
 export async function runTask(name) {
   await post(`${tasksPath(name)}:run`);
   return `Started an attempt of ${idOf(name)}.`;
+}
+
+/** Replays one finished task, and opens the search, which shows it with its copies.
+ * @param {string} name @param {string} historyId */
+export function replayTask(name, historyId) {
+  const id = idOf(name);
+  // One id for the dialog, so that submitting it again after an error creates no second copy.
+  const request = {queue: parentOf(name), ids: [historyId], replay_id: Date.now().toString(36)};
+  return ask({
+    title: `Replay ${id}?`,
+    action: 'Replay task',
+    text: 'This creates a new task with the same request. Unless the request sets its own webhook-id, the receiver gets a new one.',
+    async submit() {
+      const {missing} = await command('tasks:replay', request);
+      if (missing) throw new Problem('The history no longer has this request.');
+      go('find-task', {find: originalId(id)});
+      return `Created a copy of ${id}.`;
+    },
+  });
 }
 
 /** @param {string} name @param {() => void} [then] */

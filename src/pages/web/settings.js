@@ -63,9 +63,10 @@ export const fieldsOf = (settings, resource) =>
     }));
 
 /** Applies the fields that the user has changed, so that other settings stay exactly as they are.
- * @param {Setting[]} settings @param {Values} values @param {Json} [before] */
-export function applyChanges(settings, values, before = {}) {
-  const resource = structuredClone(before);
+ * @param {Setting[]} settings @param {Values} values @param {Json} [before] what the form has shown
+ * @param {Json} [current] the resource, if it may have changed since */
+export function applyChanges(settings, values, before = {}, current = before) {
+  const resource = structuredClone(current);
   const changed = settings.filter((each) => each.name in values && values[each.name] !== textOf(each, before));
   for (const {name, path: fullPath = name, label, kind} of changed) {
     const path = fullPath.split('.');
@@ -92,7 +93,7 @@ function settingsView(settings, original) {
     const text = textOf(each, resource);
     groups[groups.length - 1].list.push([
       each.label,
-      each.kind === FLAG ? (text ? 'Yes' : 'No') : text ? lines(text) : (each.placeholder ?? 'None'),
+      each.kind.type === 'checkbox' ? (text ? 'Yes' : 'No') : (each.choices?.[text] ?? (text ? lines(text) : (each.placeholder ?? 'None'))),
     ]);
   }
   return h(

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The navigation, with the project, the viewer, and the switches for refreshing and the colour scheme.
+// The navigation, with the project, the search for a task, the viewer, and the switches for refreshing and the colour scheme.
 
 import {token} from './api.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
-import {address, live} from './live.js';
+import {address, go, live} from './live.js';
 import {knownProjects, session} from './session.js';
 import {compact} from './text.js';
 import {button} from './widgets.js';
@@ -70,6 +70,21 @@ function projectList(open) {
   );
 }
 
+function taskSearch() {
+  /** @param {any} event */
+  const onsubmit = (event) => {
+    event.preventDefault();
+    go('find-task', {find: event.target.elements.find.value.trim()});
+    event.target.reset();
+  };
+  return h(
+    'form',
+    {class: 'search', role: 'search', onsubmit},
+    icon('search'),
+    h('input', {name: 'find', 'aria-label': 'Find a task by id', placeholder: 'Find a task by id', autocomplete: 'off', spellcheck: 'false', enterkeyhint: 'search'}),
+  );
+}
+
 /** @param {{section: string, letters: number, isOffline: boolean, openProject: (project: string) => void, logOut: () => void}} state */
 export function sidebar({section, letters, isOffline, openProject, logOut}) {
   const viewer = session.viewer;
@@ -80,6 +95,7 @@ export function sidebar({section, letters, isOffline, openProject, logOut}) {
   return [
     h('a', {class: 'brand', href: '#/'}, h('img', {src: 'icon.svg', alt: '', width: 26, height: 26}), 'Sluice'),
     projectList(openProject),
+    taskSearch(),
     h(
       'nav',
       {'aria-label': 'Pages'},

@@ -13,7 +13,7 @@ import {deleteSubscription, editSubscription, purgeSubscription, seek, SUBSCRIPT
 import {settingsTab} from './settings.js';
 import {oldestOf, topicLink} from './tables.js';
 import {count, idOf, placeOf, size} from './text.js';
-import {evidence, headlineOf, reasonsOf, statusBadge, toneOf, whyPanel} from './why.js';
+import {evidence, headlineOf, reasonsOf, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
 import {action, ago, badge, card, empty, heading, link, messageLink, table} from './widgets.js';
 
 const TAIL_MS = 1000;
@@ -99,7 +99,7 @@ class Subscription {
     const {now, failing_message: failing, dead_letters: letters} = subscription;
     const [push] = rows(subscription.push_failures);
     const isUnread = subscription.backlog > 0 && subscription.waits[0]?.reason === 'NO_RECEIVER';
-    const tone = toneOf(subscription.status);
+    const tone = toneOf(statusOf(subscription));
     return whyPanel({
       tone: tone !== 'good' ? tone : subscription.warnings.length ? 'warn' : isUnread ? 'info' : tone,
       headline: headlineOf(subscription),
@@ -130,7 +130,7 @@ class Subscription {
     return [
       heading({
         title: this.title,
-        badge: statusBadge(subscription.status),
+        badge: statusBadge(statusOf(subscription)),
         trail: [
           h('a', {href: address('subscriptions')}, 'Subscriptions'),
           placeOf(name),

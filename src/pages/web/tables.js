@@ -4,7 +4,7 @@
 import {h} from './dom.js';
 import {setRunning} from './queue_actions.js';
 import {between, count, idOf, rate, span} from './text.js';
-import {headlineOf, statusBadge} from './why.js';
+import {headlineOf, statusBadge, statusOf} from './why.js';
 import {action, link, nameCell, table} from './widgets.js';
 
 /**
@@ -37,7 +37,7 @@ export const queueTable = (queues, otherwise) =>
         key: row.name,
         cells: [
           nameCell('queue', row.name, row.shard),
-          statusBadge(row.status),
+          statusBadge(statusOf(row)),
           headlineOf(row),
           figure(row.tasks),
           figure(row.in_flight),
@@ -97,7 +97,7 @@ export const subscriptionTable = (subscriptions, rates, otherwise) =>
       key: row.name,
       cells: [
         nameCell('subscription', row.name, row.shard),
-        statusBadge(row.status),
+        statusBadge(statusOf(row)),
         row.dead_letters_of && row.backlog ? link('dead-letters', row.name, 'Holds dead letters') : headlineOf(row),
         topicLink(row),
         figure(row.backlog),

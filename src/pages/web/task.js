@@ -2,26 +2,31 @@
 // Task: why it waits or how it ended, its request, and the response to each attempt. The parameter `letter` selects one of
 // several dead letters with the same name.
 
-import {explainQueue, explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
-import {attemptsView, failureText, requestCard, requestLine} from './attempts.js';
+import {explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
+import {attemptsView, failureText, headerOf, requestCard, requestLine} from './attempts.js';
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
 import {address, cache, go, parameter} from './live.js';
-import {deleteTask, runTask} from './queue_actions.js';
+import {may} from './permissions.js';
+import {deleteTask, replayTask, runTask} from './queue_actions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {taskLetters} from './task_letters.js';
-import {count, counted, date, idOf, latency, parentOf, relative, sentence} from './text.js';
+import {count, counted, dateAndAge, idOf, latency, originalId, parentOf, sentence} from './text.js';
 import {evidence, reasonsOf, statusBadge, toneOf, waitOf, whyPanel} from './why.js';
-import {action, card, empty, facts, heading, link, refused} from './widgets.js';
+import {action, card, empty, facts, heading, keyLink, link, refused} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
 /** @typedef {Admin.Task & Admin.DeadLetter} Details */
 
 const REQUEST_MS = 60_000;
+const EDIT_PERMISSIONS = ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete', 'cloudtasks.tasks.create'];
 
 /** Whether only a summary of the task is left. @param {Details} task */
 const isFinished = (task) => task.state === 'COMPLETED' || Boolean(task.history_id);
+
+/** @param {string} url */
+const originOf = (url) => (URL.canParse(url) ? new URL(url).origin : url);
 
 /** The attempts that the server knows of, the latest first. @param {Details} task */
 function attemptsOf(task) {
@@ -52,43 +57,62 @@ class Task {
 
   async find() {
     const id = parameter('letter');
-    if (id) {
-      const [
-        {
-          dead_letters: [letter],
-        },
-        {now},
-      ] = await Promise.all([query('dead-letters:list', {queue: this.queue, ids: [id]}), explainQueue(this.queue)]);
-      if (letter?.name === this.name) return /** @type {Details} */ ({...letter, now, state: 'DEAD_LETTER'});
-    }
-    const task = await explainTask(this.name);
-    return {...task, ...task.dead_letter};
+    const [task, page] = await Promise.all([
+      explainTask(this.name),
+      id ? query('dead-letters:list', {queue: this.queue, ids: [id]}) : undefined,
+    ]);
+    const letter = page?.dead_letters[0];
+    if (letter?.name !== this.name || letter.id === task.dead_letter?.id) return {...task, ...task.dead_letter};
+    return /** @type {Details} */ ({...letter, now: task.now, state: 'DEAD_LETTER'});
   }
 
-  /** @param {Details} task @returns {Promise<Json>} */
-  async readRequest(task) {
-    const queue = await optional(get(tasksPath(this.queue)));
-    const isOverridden = Object.keys(queue.httpTarget ?? {}).length > 0;
+  /** The request as it was created. @param {Details} task @returns {Promise<Json>} */
+  async readOwnRequest(task) {
     if (task.state === 'DEAD_LETTER') {
       const {
         dead_letters: [letter],
       } = await query('dead-letters:list', {queue: this.queue, ids: [task.id], view: 'FULL'});
-      return {...letter, headers: letter?.headers ?? {}, isOverridden};
+      return {...letter, headers: letter?.headers ?? {}};
     }
     const full = await get(`${tasksPath(this.name)}?responseView=FULL`);
-    const {headers = {}, body = '', oidcToken, oauthToken} = full.httpRequest ?? full.appEngineHttpRequest;
-    return {headers, body, has_token: Boolean(oidcToken ?? oauthToken), isOverridden};
+    const {url, headers = {}, body = '', oidcToken, oauthToken} = full.httpRequest ?? full.appEngineHttpRequest;
+    return {url, headers, body, has_token: Boolean(oidcToken ?? oauthToken)};
+  }
+
+  /** The same, with what its queue and its key change. @param {Details} task @returns {Promise<Json>} */
+  async readRequest(task) {
+    const [{httpTarget = {}}, request] = await Promise.all([optional(get(tasksPath(this.queue))), this.readOwnRequest(task)]);
+    const key = task.key ?? headerOf(request.headers, 'Sluice-Key');
+    const page = key && may(['cloudtasks.tasks.list', this.queue]) ? await optional(query('keys:list', {queue: this.queue, idle: true, key})) : undefined;
+    const overrides = rows(httpTarget.headerOverrides).map(({header}) => `${header?.key}: ${header?.value}`);
+    return {
+      ...request,
+      key,
+      isOverridden:
+        Object.keys(httpTarget).some((name) => name !== 'headerOverrides') ||
+        overrides.some((line) => !/^sluice-/i.test(line) || line.includes('user-agent=')),
+      isSigned: overrides.some((line) => /^sluice-sign:/i.test(line)) || Boolean(page?.keys?.[0]?.settings.sign),
+    };
   }
 
   async load() {
     const task = await this.find();
-    this.request = isFinished(task) ? {} : await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
+    this.request = isFinished(task)
+      ? {...task.request}
+      : await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
     this.task = task;
   }
 
   actions() {
     const {name, queue, task} = this;
-    if (isFinished(task)) return null;
+    const {history_id: historyId = ''} = task;
+    const copies = h('a', {class: 'button', href: address('find-task', {find: originalId(this.title)})}, 'Find its copies');
+    if (isFinished(task)) {
+      return [
+        copies,
+        task.replayable && action(['sluice.history.replay', queue], 'Replay', () => replayTask(name, historyId), {icon: 'send', style: 'primary'}),
+      ];
+    }
     if (task.state !== 'DEAD_LETTER') {
       return [
         action(['cloudtasks.tasks.run', name], 'Run now', () => runTask(name), {icon: 'play', style: 'primary'}),
@@ -100,8 +124,9 @@ class Task {
     );
     const selection = {which: {ids: [task.id]}, count: 1, names: [this.title]};
     return [
+      copies,
       action(['sluice.deadLetters.redrive', queue], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
-      action(['sluice.deadLetters.redrive', queue], 'Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
+      action([EDIT_PERMISSIONS, queue], 'Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
       action(['sluice.deadLetters.delete', queue], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];
   }
@@ -140,10 +165,19 @@ class Task {
   requestView() {
     const {task, request} = this;
     if (request.headers) {
-      return requestCard({method: task.method, url: task.url, headers: request.headers, body: request.body}, [
-        `Each attempt also has the X-CloudTasks headers${request.has_token ? ' and an Authorization header with a new token' : ''}.`,
-        request.isOverridden && "The queue's HTTP target overrides parts of this request.",
-      ]);
+      // The copied command must not take credentials to a host that the server keeps them from.
+      const isMoved = request.url && originOf(request.url) !== originOf(task.url);
+      const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !(isMoved && /^(authorization|cookie)$/i.test(name))));
+      const notes = isFinished(task)
+        ? ['This is the request as it was created. Settings of its key or queue may have changed what was sent.']
+        : [
+            `Each attempt also has the X-CloudTasks headers${request.has_token ? ' and an Authorization header with a new token' : ''}.`,
+            isMoved && "This is the URL of its key. The task's own Authorization and Cookie headers are not sent there.",
+            request.isOverridden && "The queue's HTTP target overrides parts of this request.",
+          ];
+      // Only signing adds a webhook-id.
+      const isSigned = request.isSigned || Boolean(task.webhook_id && !headerOf(headers, 'webhook-id'));
+      return requestCard({method: task.method, url: task.url, headers, body: request.body}, notes, isSigned);
     }
     return card(
       'Request',
@@ -153,7 +187,7 @@ class Task {
         {class: 'body'},
         task.url && requestLine(task.method, task.url),
         isFinished(task)
-          ? h('p', {class: 'soft'}, task.replayable ? 'The history keeps this request for a replay.' : 'The headers and body are not kept.')
+          ? h('p', {class: 'soft'}, task.replayable ? 'The history keeps this request, but you may not read it.' : 'The headers and body are not kept.')
           : refused(request),
       ),
     );
@@ -162,9 +196,10 @@ class Task {
   view() {
     const {task} = this;
     const attempts = attemptsOf(task);
+    const key = task.key ?? this.request.key;
     const deadline = task.dispatch_deadline ?? this.request.dispatch_deadline;
     /** @param {string | undefined} time */
-    const when = (time) => time && `${date(time)} (${relative(time, task.now)})`;
+    const when = (time) => time && dateAndAge(time, task.now);
     return [
       heading({
         title: this.title,
@@ -193,7 +228,8 @@ class Task {
               ['Due', !task.end_time && when(task.schedule_time)],
               ['Ended', when(task.end_time)],
               ['Attempts', count(task.dispatch_count)],
-              ['Key', task.key && h('a', {href: address('queue', {name: this.queue, tab: 'history', find: task.key})}, task.key)],
+              ['Key', key && keyLink(this.queue, key)],
+              ['webhook-id', task.webhook_id && h('code', {}, task.webhook_id)],
               ['Destination', task.destination],
               ['Dispatch deadline', deadline !== '0s' && deadline],
               ['Dead letter id', task.id],

@@ -10,6 +10,23 @@ import {count, counted, fromBase64, idOf, later, Problem} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
+/** Leaves room for the mark of a copy within the length of a task id. */
+const ORIGINAL_ID_MAX = 400;
+
+/** Creates the task that replaces a dead letter, under the same name. A generated id cannot be used again, so that task gets an
+ * id which the server links to the original.
+ * @param {string} queue @param {Admin.DeadLetter} letter @param {import('./api.js').Json} httpRequest */
+async function createSuccessor(queue, letter, httpRequest) {
+  /** @param {string} name */
+  const create = (name) => post(`${tasksPath(queue)}/tasks`, {task: {name, httpRequest, dispatchDeadline: letter.dispatch_deadline}});
+  await command('dead-letters:unlock', {queue, id: letter.id});
+  try {
+    return await create(letter.name);
+  } catch (error) {
+    if (!(error instanceof Problem && error.status === 409)) throw error;
+    return create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit-${letter.id}`);
+  }
+}
 
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
 async function edit(queue, id, then) {
@@ -24,23 +41,24 @@ async function edit(queue, id, then) {
   return ask({
     title: `Edit and redrive ${idOf(letter.name)}`,
     action: 'Redrive',
-    text: 'This creates a new task and deletes the dead letter.',
+    text: 'This replaces the dead letter with a new task, which keeps its name unless that was generated.',
     fields: requestFields({...letter, text}),
     async submit(values) {
       // A form changes line breaks, so a body that was not edited keeps its bytes.
       const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
       // In this order, a failure in between leaves a duplicate rather than nothing.
-      created ??= await post(`${tasksPath(queue)}/tasks`, {task: {httpRequest, dispatchDeadline: letter.dispatch_deadline}});
+      created ??= await createSuccessor(queue, letter, httpRequest);
       await command('dead-letters:delete', {queue, ids: [id]});
       then?.(created.name);
-      return `Redrove ${idOf(letter.name)} as the task ${idOf(created.name)}.`;
+      return `Redrove ${idOf(letter.name)}${created.name === letter.name ? '' : ` as the task ${idOf(created.name)}`}.`;
     },
   });
 }
 
 /** @param {string} queue @param {(successor?: string) => void} [then] called after a change, with the first new task
+ * @param {string} [key] restricts `list`, but not the groups
  * @returns {import('./letter_list.js').Source} */
-export const taskLetters = (queue, then) => ({
+export const taskLetters = (queue, then, key = '') => ({
   name: queue,
   noun: 'task',
   hint: 'Find in name, URL, body or response',
@@ -61,7 +79,7 @@ export const taskLetters = (queue, then) => ({
     return {...found, groups: rows(found.groups).map((group) => ({...group, key: group.cause, time: group.last_end_time}))};
   },
   async list(filter, cause, token, now) {
-    const found = await query('dead-letters:list', {queue, filter, cause, page_size: PAGE_SIZE, page_token: token});
+    const found = await query('dead-letters:list', {queue, key, filter, cause, page_size: PAGE_SIZE, page_token: token});
     return {
       next: found.next_page_token,
       letters: rows(found.dead_letters).map((letter) => ({

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tasks of a queue by state and text, and why each waits.
+// The tasks of a queue, or of one of its keys, by state and text, and why each waits.
 
 import {notLoaded, optional, query, rows} from './api.js';
 import {httpBadge, responseCell, targetCell} from './attempts.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
+import {address} from './live.js';
 import {commandView} from './payload.js';
 import {deleteTask, runTask} from './queue_actions.js';
 import {count, idOf, latency} from './text.js';
@@ -87,14 +88,17 @@ export class TaskList {
   /** @type {import('./api.js').Optional<Admin.TaskPage> & {filter: string, state: string, page_token: string, isSearching: unknown}} */
   found = notLoaded();
 
-  /** @param {string} queue @param {() => boolean} hasRun whether the queue has sent anything lately */
-  constructor(queue, hasRun) {
+  /** @param {string} queue @param {() => boolean} hasRun whether the queue has sent anything lately
+   * @param {string} [key] */
+  constructor(queue, hasRun, key = '') {
     this.queue = queue;
+    this.key = key;
     this.hasRun = hasRun;
   }
 
   async load() {
-    const request = {queue: this.queue, filter: this.search.value, state: this.state.value, page_token: this.pager.token};
+    const {queue, key} = this;
+    const request = {queue, key, filter: this.search.value, state: this.state.value, page_token: this.pager.token};
     const list = await optional(query('tasks:list', request));
     if (request.filter !== this.search.value || request.state !== this.state.value) return; // the next refresh has the new request
     this.pager.loaded(request.page_token, list.next_page_token);
@@ -104,11 +108,25 @@ export class TaskList {
     this.found = {...list, ...request, isSearching};
   }
 
+  noCompletedTask() {
+    const {queue, key} = this;
+    const {filter} = this.found;
+    return empty(
+      filter || key ? 'search' : 'check',
+      filter || key ? "None of the queue's last 100 completed tasks matches" : 'No task has completed since the server started',
+      'The history has earlier tasks.',
+      [
+        /^[\w-]+$/.test(filter) && h('a', {class: 'button', href: address('find-task', {find: filter})}, 'Search the history for this id'),
+        h('a', {class: 'button', href: address(key ? 'key' : 'queue', {name: queue, key, tab: 'history'})}, 'Open the history'),
+      ],
+    );
+  }
+
   nothing() {
     const {found} = this;
     if (found.refusal) return refused(found);
     if (found.isSearching) return empty('search', 'Searching…');
-    if (found.state === 'COMPLETED' && !found.filter) return empty('check', 'No task has completed since the server started');
+    if (found.state === 'COMPLETED') return this.noCompletedTask();
     if (found.filter || found.state || found.page_token || found.next_page_token) return empty('search', 'No task matches here');
     return this.hasRun()
       ? empty(
@@ -134,7 +152,7 @@ export class TaskList {
       h('div', {class: 'head'}, this.state.buttons(), this.search.view()),
       (state === 'COMPLETED' ? completedTable : backlogTable)(tasks, now, this.nothing()),
       this.pager.view(
-        state === 'COMPLETED' && tasks.length > 0 && 'These are at most the last 100 since the server started. The History tab has more.',
+        state === 'COMPLETED' && tasks.length > 0 && "This covers only the queue's last 100 since the server started. The History tab has more.",
         !tasks.length,
       ),
     );

@@ -42,6 +42,11 @@ export const counted = (n, noun) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 export const compact = (n) => COMPACT.format(n);
 /** `2.5/s` @param {number} n */
 export const rate = (n) => `${n >= 10 ? count(Math.round(n)) : ROUGH.format(n)}/s`;
+/** A limit for each second, in the shortest unit that gives at least one: `20/h`. @param {number} n */
+export function rateLimit(n) {
+  if (n >= 1 || n === 0) return rate(n);
+  return n * 60 >= 1 ? `${ROUGH.format(n * 60)}/m` : `${ROUGH.format(n * 3600)}/h`;
+}
 /** @param {number} n */
 export function size(n) {
   if (n < 1024) return counted(n, 'byte');
@@ -125,8 +130,13 @@ export function relative(time, now) {
   return seconds > 0 ? `in ${span(seconds)}` : `${span(seconds)} ago`;
 }
 
+/** `31 Jan 2030, 10:00:00 (3 min ago)` @param {string} time @param {string} now */
+export const dateAndAge = (time, now) => `${date(time)} (${relative(time, now)})`;
+
 /** The last part of a resource name. @param {string} name */
 export const idOf = (name) => name.slice(name.lastIndexOf('/') + 1);
+/** The id of the task with which a series of copies began (src/core/tasks/lifecycle/copies.h). @param {string} id */
+export const originalId = (id) => id.replace(/-sluice-(replay|edit)-.*/, '');
 /** @param {string} name */
 export const projectOf = (name) => name.split('/')[1] ?? '';
 /** The queue of a task, or the location of a queue. @param {string} name */

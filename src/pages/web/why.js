@@ -4,8 +4,9 @@
 import {rows} from './api.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
-import {between, capitalised, relative, sentence} from './text.js';
-import {badge} from './widgets.js';
+import {address} from './live.js';
+import {between, capitalised, count, counted, relative, sentence} from './text.js';
+import {badge, keyLink} from './widgets.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
@@ -30,6 +31,8 @@ const REASONS = {
   KEY_CONCURRENCY: "At the key's concurrency limit",
   KEY_UNRESPONSIVE: "The key's receiver is not responding",
   KEY_ORDER: 'Behind the oldest task of the key',
+  KEY_PAUSED: 'The key is paused',
+  HELD: 'Deliveries are held',
   TURN: "Waiting for the key's turn",
   NO_TASKS: 'Nothing to send',
   NO_BACKLOG: 'Nothing to deliver',
@@ -56,6 +59,7 @@ const REASONS = {
   BEFORE_SUBSCRIPTION: 'Published before the subscription existed',
 };
 const QUOTED_MAX = 240;
+const FAILING_KEYS_SHOWN = 3;
 /** The reasons whose time is that of the next attempt. */
 const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED', 'KEY_RATE', 'KEY_THROTTLED']);
 
@@ -68,13 +72,16 @@ const CAUSES = {
   FILTER_DROPS_ALL: 'The filter drops every message',
 };
 
-/** Of queues and subscriptions, and of tasks. @type {Record<string, Tone>} */
+/** Of queues, subscriptions, keys and tasks. @type {Record<string, Tone>} */
 const TONES = {
   HEALTHY: 'good',
   THROTTLED: 'warn',
   FAILING: 'bad',
   STALLED: 'bad',
   PAUSED: 'calm',
+  HELD: 'warn',
+  ERRORS: 'warn',
+  BLOCKED: 'bad',
   SCHEDULED: 'calm',
   DUE: 'info',
   IN_FLIGHT: 'info',
@@ -91,8 +98,35 @@ const ICONS = {good: 'check', warn: 'clock', bad: 'alert', calm: 'pause', info: 
 export const toneOf = (status) => TONES[status] ?? 'calm';
 /** @param {string} constant */
 const wordsOf = (constant) => capitalised(constant.toLowerCase().replaceAll('_', ' '));
-/** @param {string} status of a queue or subscription, or the state of a task */
+/** @param {string} status of a queue, subscription or key, or the state of a task */
 export const statusBadge = (status) => badge(wordsOf(status), toneOf(status));
+
+/** Whether the server holds its deliveries. @param {{waits: Admin.Reason[]}} resource */
+export const isHeld = (resource) => rows(resource.waits).some(({reason}) => reason === 'HELD');
+/** The API reports held deliveries as a pause, but resuming does not end them. @param {Admin.Queue | Admin.Subscription} resource */
+export const statusOf = (resource) => (isHeld(resource) ? 'HELD' : resource.status);
+
+export const heldBanner = () =>
+  h(
+    'p',
+    {class: 'banner warn'},
+    icon('alert'),
+    h('span', {}, 'Deliveries are held. The server sends no tasks or pushes until it is started without ', h('code', {}, '--hold-deliveries'), '.'),
+  );
+
+/** Links to the first failing keys of a queue, and to the list of the others. @param {Admin.Queue} queue */
+export function failingKeyLinks({name, failing_keys: some, failing_key_count: total = 0}) {
+  const links = rows(some)
+    .slice(0, FAILING_KEYS_SHOWN)
+    .map((key) => keyLink(name, key));
+  const rest = total - links.length;
+  if (rest > 0) links.push(h('a', {href: address('queue', {name, tab: 'keys'})}, links.length ? `${count(rest)} more` : counted(rest, 'key')));
+  return h(
+    'span',
+    {class: 'keys'},
+    links.map((each, i) => [i > 0 && ', ', each]),
+  );
+}
 
 /** The first reason in a few words. @param {{waits: Admin.Reason[]}} resource @param {string} now */
 export function waitOf(resource, now) {
@@ -102,8 +136,12 @@ export function waitOf(resource, now) {
   return (REASONS[wait.reason] ?? wordsOf(wait.reason)) + (isTimed ? `, due ${relative(wait.until, now)}` : '');
 }
 
-/** What matters most about a queue or subscription, in a few words. @param {(Admin.Queue | Admin.Subscription) & {topic?: string}} resource */
+/** What matters most about a queue or subscription, in a few words.
+ * @param {(Admin.Queue | Admin.Subscription) & {topic?: string, failing_key_count?: number}} resource */
 export function headlineOf(resource) {
+  if (isHeld(resource)) return REASONS.HELD;
+  const keys = resource.failing_key_count;
+  if (keys && resource.status !== 'PAUSED') return `${counted(keys, 'key')} ${keys === 1 ? 'is' : 'are'} failing`;
   const cause = Object.keys(CAUSES).find((reason) => rows(resource.warnings).some((each) => each.reason === reason));
   if (cause && resource.status !== 'PAUSED') return CAUSES[cause];
   if (resource.status === 'FAILING') return resource.topic ? 'Deliveries are failing' : 'Attempts are failing';

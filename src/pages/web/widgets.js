@@ -35,6 +35,9 @@ export const link = (page, name, text = idOf(name)) => h('a', {href: address(pag
 /** @param {string} name of a subscription or topic @param {string} id @param {string} [text] */
 export const messageLink = (name, id, text = id) => h('a', {href: address('message', {name, id})}, text);
 
+/** @param {string} queue @param {string} key @param {string} [text] */
+export const keyLink = (queue, key, text = key) => h('a', {class: 'verbatim', href: address('key', {name: queue, key})}, text);
+
 /** The first cell of a row: the id of a resource, and where it is. @param {string} page @param {string} name @param {string} [shard] */
 export const nameCell = (page, name, shard) => [link(page, name), h('small', {}, placeOf(name), shard && ` · shard ${shard}`)];
 

@@ -33,7 +33,8 @@ struct OpenAttempt {
   bool is_forced = false;  // by RunTask
   SentRequest request;
   Admission admission;
-  Flow* flow = nullptr;  // pinned in memory; valid as long as the queue exists
+  Flow* flow = nullptr;            // pinned in memory; valid as long as the queue exists
+  std::uint32_t redirections = 0;  // of the flow, when the attempt began
 };
 
 class OpenAttempts {

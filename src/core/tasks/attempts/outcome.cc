@@ -11,6 +11,8 @@
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/keys/key_records.h"
+#include "core/tasks/keys/key_request.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 #include "core/tasks/lifecycle/history.h"
 #include "core/tasks/lifecycle/lifecycle.h"
@@ -130,6 +132,11 @@ void CountFailure(const AttemptOutcome& outcome, bool is_app_engine, TaskProgres
   }
 }
 
+std::string_view ShownKey(const OpenAttempt& attempt, const TaskBody& task) {
+  const std::string& key = attempt.flow->record.key;
+  return key.empty() ? CustomKey(task.request) : key;
+}
+
 /// The schedule time after the failure of the only open attempt.
 Time NextScheduleTime(const RetryConfig& retry, const TaskProgress& progress,
                       const OpenAttempt& failed, Duration retry_after, Time now) {
@@ -149,7 +156,14 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
       .http_status = outcome.kind == AttemptOutcome::Kind::kResponse ? outcome.http_status : 0,
       .code = status.code,
       .response = outcome.response};
-  queue.activity.Failed({body.task_id, attempt, status.message});
+  queue.activity.Failed(
+      {body.task_id, attempt, status.message, std::string(ShownKey(failed, body))});
+  // An attempt with an earlier URL or secret says nothing about the present ones.
+  const bool is_outdated = failed.redirections != failed.flow->redirections;
+  if (!is_outdated) {
+    NoteKeyFailure(state, queue, *failed.flow, attempt.dispatch_time,
+                   {.time = now, .http_status = attempt.http_status, .status = status});
+  }
   TaskProgress progress = in_flight.task.progress;
   const bool is_app_engine = body.request.app_engine.has_value();
   CountFailure(outcome, is_app_engine, &progress);
@@ -171,13 +185,16 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
     return;
   }
   const RetryConfig& retry = RetryConfigOf(body, queue.queue.config);
-  if (IsExhausted(retry, progress, state.sure_now(progress))) {
+  const bool is_final =
+      !is_outdated && std::ranges::count(queue.options.final_statuses, attempt.http_status) > 0;
+  if (is_final || IsExhausted(retry, progress, state.sure_now(progress))) {
     MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExhausted, now);
     return;
   }
   const Duration retry_after =
       state.limits.throttles ? RetryAfterOf(outcome, is_app_engine) : absl::ZeroDuration();
-  progress.schedule_time = NextScheduleTime(retry, progress, failed, retry_after, now);
+  progress.schedule_time =
+      is_outdated ? now : NextScheduleTime(retry, progress, failed, retry_after, now);
   ScheduleRetry(state, queue, in_flight.task, progress);
 }
 
@@ -193,7 +210,7 @@ void RaiseRate(Throttle& throttle, Destination* destination, Time now) {
 /// Adapts the throttles of the destination, and of the flow or the queue, to the outcome.
 void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAttempt& attempt,
                     const AttemptOutcome& outcome, bool is_app_engine, Time now) {
-  if (!state.limits.throttles) return;
+  if (!state.limits.throttles || attempt.redirections != attempt.flow->redirections) return;
   const bool is_by_key = queue.throttles_keys();
   Throttle& throttle = is_by_key ? attempt.flow->throttle : queue.throttle;
   const bool is_success = IsSuccess(outcome);
@@ -291,8 +308,11 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
     UpdateThrottle(state, *queue, *finished, outcome,
                    in_flight.task.body->request.app_engine.has_value(), now);
     if (IsSuccess(outcome)) {
-      queue->activity.Succeeded(in_flight.task, outcome.http_status,
-                                finished->attempt.dispatch_time, now);
+      const TaskBody& body = *in_flight.task.body;
+      NoteKeySuccess(state, *queue, *finished->flow);
+      queue->activity.Succeeded(in_flight.task, ShownKey(*finished, body),
+                                CurrentUrl(body.request, finished->flow->settings()),
+                                outcome.http_status, finished->attempt.dispatch_time, now);
       RecordSuccess(state, *queue, in_flight.task, outcome.http_status,
                     now - finished->attempt.dispatch_time);
       EndTask(state, *queue, in_flight.task, TaskEnd::kDone, now);

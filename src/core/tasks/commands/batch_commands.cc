@@ -111,7 +111,8 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
 }
 
 StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& name,
-                                       const std::vector<BatchTask>& tasks, Time now) {
+                                       const std::vector<BatchTask>& tasks, Time now,
+                                       bool is_dry_run) {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
   const QueueChange queue(state, *found);
   Plans plans;
@@ -119,7 +120,7 @@ StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& nam
   std::vector<Status> outcomes;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     outcomes.push_back(plans[i].status());
-    if (!plans[i].ok()) continue;
+    if (!plans[i].ok() || is_dry_run) continue;
     plans[i]->key.is_repeat = true;
     AddPlanned(state, *queue, *std::move(plans[i]), tasks[i].task.request, now);
   }

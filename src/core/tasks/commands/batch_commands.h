@@ -16,6 +16,7 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
                                   const std::vector<BatchTask>& tasks, Time now);
 
 StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& name,
-                                       const std::vector<BatchTask>& tasks, Time now);
+                                       const std::vector<BatchTask>& tasks, Time now,
+                                       bool is_dry_run);
 
 }  // namespace sluice::core

@@ -11,6 +11,7 @@
 
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/lifecycle/dead_letters.h"
+#include "core/tasks/lifecycle/history.h"
 #include "core/tasks/lifecycle/lifecycle.h"
 #include "core/tasks/names/task_lookup.h"
 #include "core/tasks/state/queue_change.h"
@@ -26,7 +27,20 @@ bool Matches(const DeadLetterSelection& selection, Sequence sequence, const Dead
   return !(selection.sequence_before != 0 && sequence >= selection.sequence_before) &&
          !(selection.ended_from && head.end_time < *selection.ended_from) &&
          !(selection.ended_before && head.end_time >= *selection.ended_before) &&
-         !(selection.last_status && head.last_status != *selection.last_status);
+         !(selection.last_status && head.last_status != *selection.last_status) &&
+         (selection.key.empty() || head.key == selection.key);
+}
+
+/// Whether a copy of the letter has been delivered, or still can be.
+bool HasCopy(const QueueRuntime& queue, const DeadLetterIndex::Letters& letters,
+             const DeadLetterHead& head) {
+  return head.copy == CopyState::kDelivered ||
+         (head.copy == CopyState::kWaiting && !queue.IsPurged(head.copy_sequence)) ||
+         (head.copy == CopyState::kEnded && letters.heads.contains(head.copy_sequence));
+}
+
+bool MayBeOfTask(const DeadLetterHead& head, std::uint32_t id_hash) {
+  return head.id_hash == 0 || head.id_hash == id_hash || head.original_id_hash == id_hash;
 }
 
 /// The sequences of the step's dead letters. `step` gets what is known without reads: absent
@@ -50,19 +64,28 @@ std::vector<Sequence> Select(const MachineState& state, const QueueRuntime& queu
     from = std::max(from, {selection.after->end_time, selection.after->sequence + 1});
   }
   std::uint64_t bytes = 0;
+  const std::uint32_t id_hash = HashOfTaskId(selection.task_id);
+  std::uint64_t copied = 0;  // since the last chosen one, where the next step would continue
   for (auto it = letters->by_end.lower_bound(from); it != letters->by_end.end(); ++it) {
     if (selection.ended_before && it->first >= *selection.ended_before) break;
     const DeadLetterHead& head = letters->heads.at(it->second);
     if (!Matches(selection, it->second, head)) continue;
+    if (!selection.task_id.empty() && !MayBeOfTask(head, id_hash)) continue;
+    if (selection.skips_copied && HasCopy(queue, *letters, head)) {
+      ++copied;
+      continue;
+    }
     bytes += head.bytes;
     const bool is_full = chosen.size() >= selection.count_max || bytes > kStepBytesMax;
     if (is_full && !chosen.empty()) {
       const Sequence last = chosen.back();
       step->next = DeadLetterCursor{letters->heads.at(last).end_time, last};
-      break;
+      return chosen;
     }
     chosen.push_back(it->second);
+    step->skipped_copied += std::exchange(copied, 0);
   }
+  step->skipped_copied += copied;
   return chosen;
 }
 
@@ -140,15 +163,15 @@ Status PlanRedrives(MachineState& state, QueueRuntime& queue, std::vector<DeadLe
 
 void RedriveLetter(MachineState& state, QueueRuntime& queue, const Redrive& redrive, Time now) {
   auto body = std::make_shared<TaskBody>(*redrive.old);
+  if (!body->origin && state.can_store_keys) body->origin = {body->task_id, body->create_time};
+  RecordCopy(state, queue, body->task_id, redrive.task_id);
+  if (body->is_generated_id && OriginalId(*body) != body->task_id)
+    RecordCopy(state, queue, OriginalId(*body), redrive.task_id);
   body->task_id = redrive.task_id;
   body->sequence = redrive.sequence;
   body->create_time = now;
   body->schedule_time = now;
   if (!body->is_generated_id) {
-    if (redrive.tombstone) {
-      state.ledger.EraseName(queue.incarnation(), body->task_id, *redrive.tombstone);
-      state.tombstones.Reused(queue.incarnation(), body->task_id);
-    }
     state.ledger.PutName(queue.incarnation(), body->task_id, NameEntry{.sequence = body->sequence});
   }
   AddTask(state, queue, redrive.key, std::move(body));
@@ -177,13 +200,18 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
   SLUICE_RETURN_IF_ERROR(PlanRedrives(state, *queue, letters, &redrives, &step.taken));
 
   for (Redrive& redrive : redrives) {
+    if (redrive.tombstone) {
+      state.ledger.EraseName(queue->incarnation(), redrive.task_id, *redrive.tombstone);
+      state.tombstones.Reused(queue->incarnation(), redrive.task_id);
+    }
+    if (selection.only_frees_names) continue;
     RedriveLetter(state, *queue, redrive, now);
-    EraseDeadLetter(state, queue->incarnation(), redrive.old->sequence);
+    EraseDeadLetter(state, *queue, redrive.old->sequence);
     step.sent.push_back({.sequence = redrive.old->sequence,
                          .old_id = redrive.old->task_id,
                          .new_id = std::move(redrive.task_id)});
   }
-  state.dead_letters.stats.redriven += redrives.size();
+  state.dead_letters.stats.redriven += step.sent.size();
   return step;
 }
 
@@ -192,9 +220,8 @@ StatusOr<DeadLetterStep> DeleteDeadLetters(MachineState& state, const QueueName&
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   DeadLetterStep step;
   step.deleted = Select(state, *queue, selection, &step);
-  for (const Sequence sequence : step.deleted) {
-    EraseDeadLetter(state, queue->incarnation(), sequence);
-  }
+  const QueueChange change(state, *queue);
+  for (const Sequence sequence : step.deleted) EraseDeadLetter(state, *change, sequence);
   state.dead_letters.stats.deleted += step.deleted.size();
   state.effects.removals.Add(RemovalCause::kDeadLetterDeleted, name.ToString(),
                              step.deleted.size());

@@ -80,7 +80,11 @@ StatusOr<Explanation> ExplainTask(MachineState& state, const TaskName& name, Tim
   if (queue.queue.state == QueueState::kDisabled) {
     waits.push_back({Reason::kQueueDisabled, std::nullopt});
   }
-  if (is_due) ExplainDue(state, queue, flow, key, now, &waits);
+  if (flow.settings().is_paused) {
+    waits.push_back({Reason::kKeyPaused, std::nullopt});
+  } else if (is_due) {
+    ExplainDue(state, queue, flow, key, now, &waits);
+  }
   return Explanation{std::move(found.task), std::move(waits), std::move(status)};
 }
 

@@ -8,6 +8,8 @@
 #include "core/tasks/commands/signing.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/header_warnings.h"
+#include "core/tasks/lifecycle/dead_letters.h"
 #include "core/tasks/lifecycle/purge.h"
 #include "core/tasks/names/task_lookup.h"
 #include "core/tasks/state/queue_change.h"
@@ -100,6 +102,7 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
     state.ledger.EraseQueueReservation(name);
   }
   queue.incarnation = state.next_incarnation++;
+  WarnOfOverrides(state, {}, queue);
   AddEmptyQueue(state, queue, now);
   return queue;
 }
@@ -154,7 +157,8 @@ StatusOr<Queue> SetQueueState(MachineState& state, const QueueName& name, QueueS
 
 StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
-  if (state.limits.is_purge_complete) {
+  // The settings of keys belong to the incarnation, and survive every purge.
+  if (state.limits.is_purge_complete && !queue->has_key_settings()) {
     Queue empty = queue->queue;
     empty.incarnation = state.next_incarnation++;
     empty.purge_time = now;
@@ -162,7 +166,13 @@ StatusOr<Queue> PurgeQueue(MachineState& state, const QueueName& name, Time now)
     AddEmptyQueue(state, empty, now);
     return empty;
   }
-  Purge(state, *QueueChange(state, *queue), now);
+  const QueueChange purged(state, *queue);
+  Purge(state, *purged, now);
+  if (!state.limits.is_purge_complete) return queue->queue;
+  while (const auto* letters = state.dead_letters.Find(queue->incarnation())) {
+    EraseDeadLetter(state, *purged, letters->heads.begin()->first);
+    state.effects.removals.Add(RemovalCause::kDeadLetterPurged, name.ToString());
+  }
   return queue->queue;
 }
 

@@ -21,8 +21,15 @@ Status CheckSecrets(const TaskLimits& limits, std::string_view resource,
   return {};
 }
 
-Status CheckSignHeader(const MachineState& state, const QueueName& queue, const Header& header) {
-  SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(header.value));
+Status CheckWebhookIdIn(const std::vector<Header>& headers) {
+  const Header* const id = FindHeader(headers, kWebhookIdHeader);
+  return id == nullptr ? Status() : CheckWebhookId(id->value);
+}
+
+}  // namespace
+
+Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value) {
+  SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(value));
   if (!state.can_store_flows) {
     return FailedPrecondition(
         "{} needs cluster format 5; upgrade all nodes, and then run `sluice cluster raise-format`",
@@ -31,16 +38,9 @@ Status CheckSignHeader(const MachineState& state, const QueueName& queue, const 
   return CheckSecrets(state.limits, queue.ToString(), references);
 }
 
-Status CheckWebhookIdIn(const std::vector<Header>& headers) {
-  const Header* const id = FindHeader(headers, kWebhookIdHeader);
-  return id == nullptr ? Status() : CheckWebhookId(id->value);
-}
-
-}  // namespace
-
 Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request) {
   if (const Header* header = FindHeader(request.headers, kSignHeader)) {
-    SLUICE_RETURN_IF_ERROR(CheckSignHeader(state, queue.name, *header));
+    SLUICE_RETURN_IF_ERROR(CheckSignValue(state, queue.name, header->value));
   } else if (FindHeader(queue.config.targets.http().headers, kSignHeader) == nullptr) {
     return {};
   }
@@ -60,7 +60,7 @@ Status CheckQueueSigning(const MachineState& state, const Queue& queue,
   const std::vector<Header>& overrides = queue.config.targets.http().headers;
   const Header* const header = FindHeader(overrides, kSignHeader);
   if (header == nullptr || overrides == before.http().headers) return {};
-  SLUICE_RETURN_IF_ERROR(CheckSignHeader(state, queue.name, *header));
+  SLUICE_RETURN_IF_ERROR(CheckSignValue(state, queue.name, header->value));
   return CheckWebhookIdIn(overrides);
 }
 

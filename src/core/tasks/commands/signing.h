@@ -10,6 +10,7 @@
 
 namespace sluice::core {
 
+Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value);
 Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request);
 
 Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request);

@@ -91,6 +91,7 @@ Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpReq
     if (name.lookalike != 0 && (floor == 0 || name.lookalike < floor)) floor = name.lookalike;
   }
   WarnOfUnusableUrl(state, queue, *body);
+  if (!name.is_generated) RecordCopy(state, queue, IdBeforeMark(body->task_id), body->task_id);
   Task created{.body = body,
                .progress = TaskProgress{.schedule_time = plan.schedule_time},
                .queue_targets = queue.queue.config.targets};

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/tasks/flows/task_key.h"
+#include "core/tasks/keys/key_request.h"
 
 namespace sluice::core {
 namespace {
@@ -18,10 +19,11 @@ constexpr std::uint32_t kReleasesPerFailedKey = 4;
 
 /// Null if the key is the destination, whose health is then that of the flow.
 std::shared_ptr<Destination> DestinationOf(MachineState& state, const QueueRuntime& queue,
-                                           const TaskBody& task) {
+                                           const Flow& flow, const TaskBody& task) {
   if (!queue.uses_flow_control() || CustomKey(task.request).empty()) return nullptr;
   std::shared_ptr<Destination> destination = state.destinations.Find(
-      queue.incarnation(), DestinationKey(task.request, queue.queue.config.targets));
+      queue.incarnation(),
+      CurrentDestination(task.request, flow.settings(), queue.queue.config.targets));
   const std::uint64_t generation = queue.turns.backoff_generation;
   if (std::exchange(destination->backoff_generation, generation) != generation)
     destination->throttle = {};
@@ -92,7 +94,7 @@ bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
 
 Admission ForceAdmission(MachineState& state, const QueueRuntime& queue, const Flow& flow,
                          const TaskBody& task) {
-  return {.destination = DestinationOf(state, queue, task),
+  return {.destination = DestinationOf(state, queue, flow, task),
           .is_probe_of_key = IsProbing(flow.attempts, state.now)};
 }
 

@@ -19,7 +19,7 @@
 #include "core/responsiveness.h"
 #include "core/tasks/attempts/throttle.h"
 #include "core/tasks/flows/destination.h"
-#include "core/tasks/flows/flow_record.h"
+#include "core/tasks/flows/key_record.h"
 #include "core/tasks/state/window.h"
 #include "core/tasks/types.h"
 
@@ -40,6 +40,8 @@ enum class Aside : std::uint8_t { kNo, kThrottled, kNoSlot, kBehind };
 
 /// The least delay of a flow that cannot wait for its destination in memory.
 inline constexpr Duration kDeferral = absl::Seconds(30);
+/// The turn of a paused key. Every flow that can leave memory needs one, and this one never comes.
+inline constexpr Time kPausedTurn = absl::FromUnixSeconds(200'000'000'000);
 
 struct Flow {
   Flow(Incarnation of_queue, Window empty_window)
@@ -49,6 +51,8 @@ struct Flow {
   FlowRecord record;
   bool is_stored = false;   // an empty flow stays in the cache after its record was erased
   bool is_changed = false;  // the record must be written again
+  std::unique_ptr<KeyRecord> key_record;  // null if its key has none
+  std::uint32_t redirections = 0;         // counts the changes of its key's URL and secret
 
   Window window;
   absl::btree_set<ScheduleKey> in_flight_entries;
@@ -57,6 +61,8 @@ struct Flow {
   /// The schedule of an ordered flow has no times. This is the time and sequence of its oldest
   /// task, once a turn has found that it is not due.
   std::optional<ScheduleKey> oldest_due;
+  /// While that task is not due: the earliest schedule time of those that are known to follow it.
+  Time next_behind_oldest = absl::InfiniteFuture();
 
   /// Set while that task has failed, and blocks the others.
   std::unique_ptr<const KeyBlock> block;
@@ -71,6 +77,11 @@ struct Flow {
 
   std::list<Flow>::iterator position;  // in the cache
   std::size_t cached_bytes = 0;        // zero while the flow is pinned
+
+  [[nodiscard]] const KeySettings& settings() const {
+    static const KeySettings kNone;
+    return key_record ? key_record->settings : kNone;
+  }
 
   /// A lower bound of the time at which the next task that is not in flight is due.
   [[nodiscard]] Time NextTaskTime() const {

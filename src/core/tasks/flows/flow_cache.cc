@@ -12,6 +12,13 @@ constexpr std::size_t kFlowOverheadBytes = 256;
 
 bool MustBePinned(const Flow& flow) { return flow.attempts.open() > 0 || flow.window.is_loading(); }
 
+std::size_t BytesOfKeyRecord(const KeyRecord* record) {
+  if (record == nullptr) return 0;
+  const std::optional<KeyError>& error = record->health.last_error;
+  return sizeof(KeyRecord) + record->key.size() + record->settings.url.size() +
+         record->settings.sign.size() + (error ? error->status.message.size() : 0);
+}
+
 }  // namespace
 
 Flow& FlowCache::Add(Flow flow) {
@@ -34,6 +41,7 @@ void FlowCache::Touch(Flow& flow) {
   evictable_bytes_ -= flow.cached_bytes;
   flow.cached_bytes = is_pinned ? 0
                                 : sizeof(Flow) + kFlowOverheadBytes + flow.record.key.size() +
+                                      BytesOfKeyRecord(flow.key_record.get()) +
                                       2 * sizeof(ScheduleKey) * flow.window.rows_max();
   evictable_bytes_ += flow.cached_bytes;
 }

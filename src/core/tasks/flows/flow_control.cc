@@ -8,21 +8,10 @@
 #include "core/cold_read.h"
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/header_warnings.h"
 
 namespace sluice::core {
 namespace {
-
-constexpr QueueOptions kFlowControlOff{.flow_mode = FlowMode::kOff};
-
-bool HasOptionHeader(const std::vector<Header>& headers) {
-  return FindHeader(headers, kFlowControlHeader) != nullptr ||
-         FindHeader(headers, kQueueOptionsHeader) != nullptr;
-}
-
-bool HasKeyHeader(const std::vector<Header>& headers) {
-  return FindHeader(headers, kKeyHeader) != nullptr ||
-         FindHeader(headers, kKeyLimitsHeader) != nullptr;
-}
 
 void ReportExtension(const MachineState& state) {
   // Strict mode has turned the extension off, so the result is known.
@@ -32,45 +21,33 @@ void ReportExtension(const MachineState& state) {
       "and sends these headers to the target"));
 }
 
-/// Empty if the queue uses the keys of its tasks.
-std::string_view WhyKeysAreIgnored(const MachineState& state, const QueueRuntime& queue) {
-  if (state.limits.compatibility.is_strict()) return "the server runs with --strict";
-  if (!state.CanStoreFlows(queue))
-    return "the cluster's format is too old; run `sluice cluster raise-format`";
-  if (queue.options.flow_mode == FlowMode::kOff) return "the queue has Sluice-Flow-Control: off";
-  if (!queue.allows_flow_control())
-    return "the queue's concurrency limit is 1; set Sluice-Flow-Control: on";
-  return {};
+bool NeedsKeyRecords(const QueueOptions& options) {
+  return !options.events_topic.empty() || !options.final_statuses.empty() ||
+         !options.user_agent.empty();
 }
 
-void WarnOfIgnoredHeaders(MachineState& state, QueueRuntime& queue, const HttpRequest& request,
-                          bool has_key) {
-  if (queue.has_warned_of_headers) return;
-  std::string message;
-  if (HasOptionHeader(request.headers)) {
-    message =
-        "Sluice-Flow-Control and Sluice-Queue have no effect on a task; set them as header "
-        "overrides of the queue";
-  } else if (!has_key && HasKeyHeader(request.headers)) {
-    message = fmt::format("Sluice-Key and Sluice-Key-Limits have no effect, because {}",
-                          WhyKeysAreIgnored(state, queue));
-  } else {
-    return;
+/// The checks of options that depend on the queue or the cluster.
+Status CheckKeyOptions(const MachineState& state, const Queue& queue, const QueueOptions& options,
+                       bool is_changed) {
+  if (!is_changed) return {};
+  const std::string name = queue.name.ToString();
+  if (!options.events_topic.empty()) {
+    const auto topic = EventsTopicName(queue.name.location.project, options.events_topic);
+    if (!topic.ok()) return InvalidArgument("queue {}: {}", name, Message(topic.status()));
   }
-  queue.has_warned_of_headers = true;
-  state.effects.warnings.push_back({"task_header_ignored", queue.queue.name, std::move(message)});
-}
-
-void WarnOfRemovedOptions(MachineState& state, const Queue& before, const Queue& after) {
-  for (const std::string_view name : kQueueSettingHeaders) {
-    const Header* const removed = FindHeader(before.config.targets.http().headers, name);
-    if (removed == nullptr || FindHeader(after.config.targets.http().headers, name) != nullptr)
-      continue;
-    state.effects.warnings.push_back(
-        {"queue_settings_removed", after.name,
-         fmt::format("an update of the queue has removed the header override \"{}: {}\"", name,
-                     removed->value)});
+  if (!state.can_store_keys && NeedsKeyRecords(options)) {
+    return FailedPrecondition(
+        "queue {}: events, no-retry and user-agent need cluster format 6; upgrade all nodes, and "
+        "then run `sluice cluster raise-format`",
+        name);
   }
+  const QueueRuntime* const present = state.catalogue.Find(queue.name);
+  if (options.flow_mode != FlowMode::kOff || present == nullptr || !present->has_key_settings())
+    return {};
+  return FailedPrecondition(
+      "queue {}: flow control cannot be turned off while keys have settings, because tasks would "
+      "escape from them; `sluice keys list` shows these keys",
+      name);
 }
 
 StatusOr<TaskKey> WithFlowLoaded(MachineState& state, QueueRuntime& queue, TaskKey key) {
@@ -95,13 +72,24 @@ bool NeedsTurns(const QueueRuntime& queue, const TaskKey& key, const HttpRequest
   return HasKeyHeader(request.headers) || (!previous.empty() && previous != key.key);
 }
 
+}  // namespace
+
+std::string_view WhyKeysAreIgnored(const MachineState& state, const QueueRuntime& queue) {
+  if (queue.has_key_settings()) return {};
+  if (state.limits.compatibility.is_strict()) return "the server runs with --strict";
+  if (!state.CanStoreFlows(queue))
+    return "the cluster's format is too old; run `sluice cluster raise-format`";
+  if (queue.options.flow_mode == FlowMode::kOff) return "the queue has Sluice-Flow-Control: off";
+  if (!queue.allows_flow_control())
+    return "the queue's concurrency limit is 1; set Sluice-Flow-Control: on";
+  return {};
+}
+
 void BeginTurns(MachineState& state, QueueRuntime& queue) {
   Queue changed = queue.queue;
   changed.takes_turns = true;
   ReplaceSettings(state, queue, std::move(changed));
 }
-
-}  // namespace
 
 Status ActivateOptions(const MachineState& state, const QueueTargets& before, Queue* queue) {
   const std::vector<Header>& overrides = queue->config.targets.http().headers;
@@ -121,12 +109,15 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
     return is_changed ? InvalidArgument("queue {}: {}", name, Message(options.status())) : Status();
   }
   if (!state.can_store_flows) {
-    if (!is_changed || *options == kFlowControlOff) return {};
+    const bool is_only_off = options->flow_mode == FlowMode::kOff && !options->deadline &&
+                             !options->keeps_requests && !NeedsKeyRecords(*options);
+    if (!is_changed || is_only_off) return {};
     return FailedPrecondition(
         "queue {}: {} and {} need cluster format 5; upgrade all nodes, and then run "
         "`sluice cluster raise-format`",
         name, kFlowControlHeader, kQueueOptionsHeader);
   }
+  SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options, is_changed));
   ReportExtension(state);
   queue->has_options = true;
   if (options->flow_mode == FlowMode::kOn) queue->takes_turns = true;
@@ -134,12 +125,13 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
 }
 
 QueueOptions ActiveOptions(const MachineState& state, const Queue& queue) {
-  if (state.limits.compatibility.is_strict()) return kFlowControlOff;
-  const QueueOptions options =
+  if (state.limits.compatibility.is_strict()) return {.flow_mode = FlowMode::kOff};
+  QueueOptions options =
       ParseQueueOptions(queue.config.targets.http().headers).value_or(QueueOptions{});
   if (queue.has_options) return options;
   // `off` can be set before an upgrade, to keep the behaviour of the earlier release.
-  return options.flow_mode == FlowMode::kOff ? kFlowControlOff : QueueOptions{};
+  return options.flow_mode == FlowMode::kOff ? QueueOptions{.flow_mode = FlowMode::kOff}
+                                             : QueueOptions{};
 }
 
 void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
@@ -148,7 +140,7 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   const QueueTargets& targets = queue.queue.config.targets;
   const bool is_redirected = changed.config.targets.http().uri != targets.http().uri ||
                              changed.config.targets.app_engine() != targets.app_engine();
-  WarnOfRemovedOptions(state, queue.queue, changed);
+  WarnOfOverrides(state, targets, changed);
   queue.queue = std::move(changed);
   queue.options = ActiveOptions(state, queue.queue);
   queue.capacity.SetSlots(queue.queue.config.rate.max_concurrent_dispatches);
@@ -193,7 +185,7 @@ StatusOr<TaskKey> PlanRedriveKey(MachineState& state, QueueRuntime& queue,
 
 Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, TaskBody* task) {
   const bool has_key = !key.is_ignored;
-  WarnOfIgnoredHeaders(state, queue, task->request, has_key);
+  WarnOfTaskHeaders(state, queue, task->request, has_key ? "" : WhyKeysAreIgnored(state, queue));
   if (has_key && HasKeyHeader(task->request.headers)) ReportExtension(state);
 
   if (has_key && !queue.takes_turns() && NeedsTurns(queue, key, task->request))

@@ -21,6 +21,13 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
 /// Replaces the settings of a queue, and updates its flows.
 void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed);
 
+/// Empty if the queue uses the keys of its tasks.
+[[nodiscard]] std::string_view WhyKeysAreIgnored(const MachineState& state,
+                                                 const QueueRuntime& queue);
+
+/// Requires: the queue does not take turns yet.
+void BeginTurns(MachineState& state, QueueRuntime& queue);
+
 /// Finds the key of a new task and loads its flow. Writes nothing.
 /// Errors: INVALID_ARGUMENT for the task's headers; ColdRead().
 StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRequest& request);

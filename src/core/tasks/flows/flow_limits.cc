@@ -6,14 +6,15 @@
 namespace sluice::core {
 namespace {
 
-/// The limits that the flow's task or its queue sets explicitly.
+/// The limits that the flow's key, its task or its queue sets explicitly.
 KeyLimits ExplicitLimits(const QueueRuntime& queue, const Flow& flow) {
   if (!queue.applies_key_limits()) return {};
-  KeyLimits limits = flow.record.limits;
-  const KeyLimits& defaults = queue.options.key_limits;
-  if (limits.rate == 0) limits.rate = defaults.rate;
-  if (limits.burst == 0) limits.burst = defaults.burst;
-  if (limits.concurrency == 0) limits.concurrency = defaults.concurrency;
+  KeyLimits limits = flow.settings().limits;
+  for (const KeyLimits* fallback : {&flow.record.limits, &queue.options.key_limits}) {
+    if (limits.rate == 0) limits.rate = fallback->rate;
+    if (limits.burst == 0) limits.burst = fallback->burst;
+    if (limits.concurrency == 0) limits.concurrency = fallback->concurrency;
+  }
   return limits;
 }
 

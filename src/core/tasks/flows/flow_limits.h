@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The limits that apply to a flow, from its latest task, its queue and its throttle.
+// The limits that apply to a flow, from its key, its latest task, its queue and its throttle.
 //
 // Threading: one thread. Failure: none.
 

@@ -45,6 +45,9 @@ struct FlowRecord {
   KeyLimits limits;  // from the latest task
   bool is_ordered = false;
   std::optional<TokenBucket::Level> tokens;  // unset: the bucket is full
+  /// Only for the first flow: all of its tasks were added under `key`. Earlier releases gave that
+  /// flow the key of its oldest task, whatever the others were.
+  bool is_attributed = false;
 
   // The queue's first flow does not use the following members.
   std::uint64_t task_count = 0;

@@ -8,6 +8,7 @@
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/stored_flow.h"
 
 namespace sluice::core {
 namespace {
@@ -15,6 +16,7 @@ namespace {
 double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
   const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
   if (throttle.paused_until() > now || flow.aside == Aside::kThrottled) return 0;
+  if (flow.settings().is_paused) return 0;
   const double limit = LimitsOf(queue, flow).rate;
   if (queue.throttles_keys()) return throttle.RateFor(limit);
   return std::min(limit, throttle.RateFor(queue.queue.config.rate.max_dispatches_per_second));
@@ -33,20 +35,30 @@ bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {
   return flow.block && queue.flows.TaskCount(flow) > 1;
 }
 
+/// Since when tasks have waited behind an ordered one that is failing, or is not due.
+std::optional<Time> BlockedSince(const QueueRuntime& queue, const Flow& flow, Time now) {
+  if (IsBlocked(queue, flow)) return flow.block->since;
+  if (flow.oldest_due && flow.NextTaskTime() > now && flow.next_behind_oldest <= now)
+    return flow.next_behind_oldest;
+  return std::nullopt;
+}
+
 /// A lower bound of the schedule times in the flows that are not in memory.
 Time NextStoredTaskTime(const QueueRuntime& queue, Time now) {
   const TurnWindow& turns = queue.turns.stored;
   const Time next = !turns.empty()  ? turns.front().time
                     : turns.bound() ? now
                                     : absl::InfiniteFuture();
-  return queue.counters.delayed_flow_count > 0 ? std::min(next, now) : next;
+  if (queue.counters.delayed_flow_count > 0) return std::min(next, now);
+  // Keys without tasks have turns too.
+  return next == kPausedTurn || queue.counters.flow_task_count == 0 ? absl::InfiniteFuture() : next;
 }
 
 }  // namespace
 
 void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Flow& flow, Time now,
                   std::vector<Wait>* waits) {
-  if (!queue.takes_turns()) return;
+  if (!queue.takes_turns() || flow.settings().is_paused) return;
   if (const Time permitted = NextPermittedTime(queue, flow, now); permitted > now) {
     waits->push_back(
         {flow.throttle.IsActive(now) ? Wait::Reason::kKeyThrottled : Wait::Reason::kKeyRate,
@@ -67,13 +79,18 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
 
 KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, const Flow& flow,
                        Time now) {
-  KeyStatus status{.key = flow.record.key,
-                   .task_count = queue.flows.TaskCount(flow),
-                   .in_flight = flow.attempts.open(),
-                   .in_flight_age = flow.attempts.MeanAge(now),
-                   .limits = LimitsOf(queue, flow),
-                   .effective_rate = CurrentRate(queue, flow, now),
-                   .is_ordered = flow.record.is_ordered};
+  KeyStatus status{
+      .key = flow.record.key,
+      .task_count = queue.flows.TaskCount(flow),
+      .in_flight = flow.attempts.open(),
+      .in_flight_age = flow.attempts.MeanAge(now),
+      .limits = LimitsOf(queue, flow),
+      .effective_rate = CurrentRate(queue, flow, now),
+      .is_ordered = flow.record.is_ordered,
+      .dead_letter_count = state.dead_letters.CountOfKey(queue.incarnation(), flow.record.key),
+      .settings = flow.settings()};
+  if (flow.key_record) status.health = flow.key_record->health;
+  status.health.last_success = std::max(status.health.last_success, flow.attempts.last_success());
   if (IsBlocked(queue, flow)) status.block = *flow.block;
   const bool has_waiting_task = queue.flows.WaitingTasks(flow) > 0;
   const Time task_time = flow.NextTaskTime();
@@ -83,10 +100,13 @@ KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, con
     const bool is_paused = queue.queue.state == QueueState::kPaused;
     waits.push_back(
         {is_paused ? Wait::Reason::kQueuePaused : Wait::Reason::kQueueDisabled, std::nullopt});
+  } else if (flow.settings().is_paused) {
+    waits.push_back({Wait::Reason::kKeyPaused, std::nullopt});
   } else if (throttle.paused_until() > now) {
     waits.push_back({Wait::Reason::kKeyThrottled, throttle.paused_until()});
   } else if (has_waiting_task && task_time > now) {
-    waits.push_back({status.block ? Wait::Reason::kKeyOrder : Wait::Reason::kScheduled, task_time});
+    const bool is_blocking = status.block || BlockedSince(queue, flow, now);
+    waits.push_back({is_blocking ? Wait::Reason::kKeyOrder : Wait::Reason::kScheduled, task_time});
   } else if (has_waiting_task) {
     AddFlowWaits(state, queue, flow, now, &waits);
     const bool is_queue_full =
@@ -98,14 +118,34 @@ KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, con
   return status;
 }
 
+KeyStatus StatusOfUnknownKey(const MachineState& state, const QueueRuntime& queue,
+                             const std::string& key) {
+  return StatusOfFlow(state, queue, FlowFromRecord(state, queue, {.key = key}), state.now);
+}
+
 KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
-                     const KeySelection& selection, std::vector<FlowRecord> records,
+                     const KeySelection& selection, std::vector<StoredKey> records,
                      bool is_complete, Time now) {
-  KeyPage page{.uses_flow_control = queue.uses_flow_control()};
-  if (!is_complete) page.next_after = records.back().key;
-  queue.flows.ForEachListed(
-      state, selection, std::move(records), is_complete, now,
-      [&](const Flow& flow) { page.keys.push_back(StatusOfFlow(state, queue, flow, now)); });
+  KeyPage page{.uses_flow_control = queue.uses_flow_control(),
+               .failing_count = queue.counters.failing_key_count,
+               .unattributed_tasks = queue.flows.UnattributedTasks()};
+  if (!is_complete) page.next_after = records.back().key();
+  queue.flows.ForEachListed(state, selection, std::move(records), is_complete, now,
+                            [&](const Flow& flow) {
+                              // The flow of a key with dead letters outlives its tasks.
+                              KeyStatus key = StatusOfFlow(state, queue, flow, now);
+                              if (selection.has_idle || key.task_count > 0 || key.in_flight > 0 ||
+                                  IdleTime(queue, flow, now) > now)
+                                page.keys.push_back(std::move(key));
+                            });
+  if (page.keys.empty() && !selection.key.empty() && selection.has_idle &&
+      state.dead_letters.CountOfKey(queue.incarnation(), selection.key) > 0) {
+    page.keys.push_back(StatusOfUnknownKey(state, queue, selection.key));
+  }
+  if (selection.only_failing)
+    std::erase_if(page.keys, [](const KeyStatus& key) {
+      return !key.health.is_failing || key.settings.is_paused;
+    });
   std::ranges::sort(page.keys, std::less<>(), &KeyStatus::key);
   if (page.keys.size() > selection.count_max) {
     page.keys.pop_back();
@@ -124,13 +164,14 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   std::vector<const Flow*> limited;
   const auto add = [&](const Flow& flow) {
     if (queue.flows.WaitingTasks(flow) == 0) return;
+    if (flow.settings().is_paused) return limited.push_back(&flow);
     const Time task_time = flow.NextTaskTime();
     // An ordered flow and a window that is being loaded know only a lower bound.
     const bool is_exact = !flow.record.is_ordered && !flow.window.empty();
     next_task = std::min(next_task, is_exact ? task_time : std::max(task_time, now));
-    const bool is_blocked = IsBlocked(queue, flow);
-    if (is_blocked) {
-      keys.blocked_since = std::min(keys.blocked_since.value_or(now), flow.block->since);
+    const std::optional<Time> blocked_since = BlockedSince(queue, flow, now);
+    if (blocked_since) {
+      keys.blocked_since = std::min(keys.blocked_since.value_or(now), *blocked_since);
       limited.push_back(&flow);
     }
     // A Retry-After also postpones the task that received it.
@@ -147,7 +188,7 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     }
     const bool must_wait =
         lacks_slot || flow.aside != Aside::kNo || NextPermittedTime(queue, flow, now) > now;
-    if (must_wait && !is_blocked) limited.push_back(&flow);
+    if (must_wait && !blocked_since) limited.push_back(&flow);
   };
   queue.flows.ForEach(add);
 

@@ -18,9 +18,13 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
 [[nodiscard]] KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue,
                                      const Flow& flow, Time now);
 
+/// For a key that has no flow.
+[[nodiscard]] KeyStatus StatusOfUnknownKey(const MachineState& state, const QueueRuntime& queue,
+                                           const std::string& key);
+
 /// See TaskMachine::DescribeKeys.
 [[nodiscard]] KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
-                                   const KeySelection& selection, std::vector<FlowRecord> records,
+                                   const KeySelection& selection, std::vector<StoredKey> records,
                                    bool is_complete, Time now);
 
 /// Completes the statistics of a queue that takes turns, from the flows in memory.

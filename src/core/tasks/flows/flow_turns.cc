@@ -7,6 +7,7 @@
 
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
+#include "core/tasks/keys/key_records.h"
 
 namespace sluice::core {
 namespace {
@@ -20,6 +21,8 @@ static_assert(kTurnDelayMax > kRetryAfterMax);
 constexpr std::array<std::uint64_t, kLaneCount> kLaneCosts = {6, 15, 20, 80, 240};
 /// A flow has a backlog if its next task has been due for this long.
 constexpr Duration kBacklogDelay = absl::Seconds(2);
+/// A key's last dead letter may go while its flow is on disk. A turn then erases its health.
+constexpr Duration kDeadLetterCheckInterval = absl::Hours(1);
 
 Lane LaneFor(const QueueRuntime& queue, const Flow& flow, Time now) {
   if (!queue.uses_flow_control()) return Lane::kPrompt;
@@ -93,10 +96,12 @@ Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now) {
       flow.attempts.open() >= LimitsOf(queue, flow).concurrency) {
     return absl::InfiniteFuture();
   }
+  if (flow.settings().is_paused) return kPausedTurn;
   return std::max(flow.NextTaskTime(), NextPermittedTime(queue, flow, now));
 }
 
 void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
+  const bool has_only_dead_letters = ForgetUnusedKey(state, queue, flow);
   if (!queue.takes_turns()) return queue.flows.Save(state, flow);
   const Time now = state.now;
   Time due = NextSendTime(queue, flow, now);
@@ -104,6 +109,7 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
   if (must_have_turn && flow.record.task_count == 0) {
     // The last turn of an empty flow erases it.
     due = IdleTime(queue, flow, now);
+    if (due <= now && has_only_dead_letters) due = now + kDeadLetterCheckInterval;
     if (due <= now) return queue.flows.Erase(state, flow);
   }
   if (due == absl::InfiniteFuture() && !must_have_turn) {

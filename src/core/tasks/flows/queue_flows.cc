@@ -6,6 +6,7 @@
 
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/stored_flow.h"
+#include "core/tasks/keys/key_records.h"
 #include "core/tasks/state/state.h"
 
 namespace sluice::core {
@@ -36,11 +37,24 @@ Flow& QueueFlows::Cache(MachineState& state, FlowRecord record) {
 }
 
 bool QueueFlows::Load(MachineState& state, std::string_view flow_key) {
-  if (queue_.counters.flow_count == 0 || Find(flow_key) != nullptr) return true;
-  FlowRecord record;
-  const Lookup lookup = state.ledger.FindFlow(queue_.incarnation(), flow_key, &record);
-  if (lookup != Lookup::kFound) return lookup == Lookup::kAbsent;
+  const QueueCounters& counters = queue_.counters;
+  if (!queue_.takes_turns() || Find(flow_key) != nullptr) return true;
+  FlowRecord record{.key = std::string(flow_key)};
+  KeyRecord key;
+  const Lookup of_flow = counters.flow_count == 0
+                             ? Lookup::kAbsent
+                             : state.ledger.FindFlow(queue_.incarnation(), flow_key, &record);
+  const Lookup of_key = counters.key_record_count == 0
+                            ? Lookup::kAbsent
+                            : state.ledger.FindKey(queue_.incarnation(), flow_key, &key);
+  if (of_flow == Lookup::kCold || of_key == Lookup::kCold) return false;
+  if (of_flow == Lookup::kAbsent && of_key == Lookup::kAbsent) return true;
   Flow& flow = Cache(state, std::move(record));
+  if (of_key == Lookup::kFound) {
+    flow.key_record = std::make_unique<KeyRecord>(std::move(key));
+    state.flow_cache.Touch(flow);
+  }
+  if (of_flow == Lookup::kAbsent) return true;
   flow.is_stored = true;
   queue_.turns.stored.Erase(Turn{flow.record.turn});
   QueueTurns::Set(flow, flow.record.turn, queue_.turns.line(Lane::kUntried));
@@ -66,14 +80,14 @@ const Flow& QueueFlows::Of(const TaskBody& task) const {
 /// Whether the first flow can take another key without any effect on its present one.
 bool QueueFlows::IsFirstFree(Time now) const {
   if (queue_.counters.task_count > 0 || queue_.counters.flow_count > 0) return false;
+  if (first_.key_record) return false;
   return first_.record.key.empty() ||
          (first_.attempts.open() == 0 && IdleTime(queue_, first_, now) <= now &&
           queue_.throttle.paused_until() <= now);
 }
 
 void QueueFlows::ReuseFirst(std::string key, Time now) {
-  if (key == first_.record.key) return;
-  first_.record = {.key = std::move(key)};
+  first_.record = {.key = std::move(key), .is_attributed = true};
   first_.is_changed = true;
   first_.throttle = {};
   if (first_.attempts.open() == 0) first_.attempts = {};
@@ -89,15 +103,19 @@ bool QueueFlows::LoadForNewTask(MachineState& state, std::string_view key) {
 
 Flow* QueueFlows::Claim(MachineState& state, const TaskKey& key) {
   const Time now = state.now;
-  if (TaskCount(first_) == 0) first_ignores_key_ = key.is_ignored;
+  if (TaskCount(first_) == 0) {
+    first_ignores_key_ = key.is_ignored;
+    if (!std::exchange(first_.record.is_attributed, true)) first_.is_changed = true;
+  }
   if (key.key == first_.record.key) {
-    const bool begins_order = first_ignores_key_ && queue_.options.is_ordered;
+    const bool begins_order =
+        first_ignores_key_ && queue_.options.is_ordered && first_.settings().empty();
     if (!begins_order || Find(key.key) != nullptr) return &first_;
-    MixIntoFirst(key.key);  // the new task must not be as unordered as the earlier ones
+    MixIntoFirst(state, key.key);  // the new task must not be as unordered as the earlier ones
     Save(state, first_);
   }
   Flow* const own = Find(key.key);
-  if (IsFirstFree(now)) {
+  if (IsFirstFree(now) && (own == nullptr || !own->key_record)) {
     // Both keys would lose their record of successes.
     const bool is_known = own != nullptr || first_.attempts.HasRecentSuccess(now);
     if (is_known && queue_.uses_flow_control()) return own;
@@ -108,11 +126,12 @@ Flow* QueueFlows::Claim(MachineState& state, const TaskKey& key) {
   // The order and the limits of the first key must not apply to others, nor be lifted by them.
   const bool has_limits = queue_.applies_key_limits() && first_.record.limits != KeyLimits{};
   if ((first_.record.is_ordered || has_limits) && TaskCount(first_) > 0) return own;
-  MixIntoFirst(key.key);
+  MixIntoFirst(state, key.key);
   return &first_;
 }
 
-void QueueFlows::MixIntoFirst(const std::string& key) {
+void QueueFlows::MixIntoFirst(MachineState& state, const std::string& key) {
+  StoreKey(state, queue_, first_, std::nullopt);
   if (TaskCount(first_) == 0) mixed_keys_.emplace();
   if (!first_.record.key.empty()) {
     if (TaskCount(first_) > 0) mixed_keys_ = {first_.record.key};
@@ -134,6 +153,24 @@ bool QueueFlows::MayOvertakeOwnKey(const Flow& flow, Time schedule_time, Time no
 
 Flow& QueueFlows::Add(MachineState& state, std::string_view key) {
   return Cache(state, {.key = std::string(key)});
+}
+
+Flow* QueueFlows::FindByKey(std::string_view key) {
+  if (key != first_.record.key) return Find(key);
+  return IsAttributed(first_) ? &first_ : nullptr;
+}
+
+Flow& QueueFlows::Attribute(MachineState& state, std::string_view key) {
+  if (Flow* const flow = FindByKey(key)) return *flow;
+  if (key == first_.record.key) {
+    // The first flow may have tasks of other keys, which the settings must not affect.
+    first_.record.key.clear();
+    first_.is_changed = true;
+    mixed_keys_.reset();
+    Save(state, first_);
+  }
+  Flow* const cached = Find(key);
+  return cached != nullptr ? *cached : Add(state, key);
 }
 
 std::string QueueFlows::FlowKey(const Flow& flow) const {
@@ -168,6 +205,7 @@ void QueueFlows::TasksPurged() {
     flow.window.Reset();
     flow.in_flight_entries.clear();
     flow.block.reset();
+    flow.next_behind_oldest = absl::InfiniteFuture();
     flow.record.task_count = 0;
     if (!IsFirst(flow)) flow.record.purged_through = queue_.queue.purged_through;
   });
@@ -182,7 +220,9 @@ void QueueFlows::Save(MachineState& state, Flow& flow) {
     state.flow_cache.Touch(flow);
     StoreFlow(state, queue_, flow);
   } else if (state.CanStoreFlows(queue_) && std::exchange(flow.is_changed, false)) {
-    state.ledger.PutFirstFlow(flow.queue, flow.record);
+    FlowRecord stored = flow.record;
+    stored.is_attributed = stored.is_attributed && state.can_store_keys;
+    state.ledger.PutFirstFlow(flow.queue, stored);
   }
 }
 
@@ -261,19 +301,25 @@ std::uint64_t QueueFlows::ListedCount(Time now) const {
 }
 
 void QueueFlows::ForEachListed(const MachineState& state, const KeySelection& selection,
-                               std::vector<FlowRecord> records, bool is_complete, Time now,
+                               std::vector<StoredKey> records, bool is_complete, Time now,
                                absl::FunctionRef<void(const Flow&)> visit) const {
   const std::string& key = first_.record.key;
-  const bool is_selected = selection.key.empty()
-                               ? key > selection.after && (is_complete || key < records.back().key)
-                               : key == selection.key;
-  if (is_selected && IsFirstListed(now)) visit(first_);
-  for (FlowRecord& record : records) {
-    if (const auto cached = cached_.find(record.key); cached == cached_.end()) {
-      visit(FlowFromRecord(state, queue_, std::move(record)));
-    } else if (cached->second->is_stored) {
-      visit(*cached->second);
+  const bool is_selected =
+      selection.key.empty() ? key > selection.after && (is_complete || key < records.back().key())
+                            : key == selection.key;
+  if (is_selected && (IsFirstListed(now) || (selection.has_idle && first_.key_record)))
+    visit(first_);
+  for (StoredKey& stored : records) {
+    if (stored.key() == key) continue;
+    if (const auto cached = cached_.find(stored.key()); cached != cached_.end()) {
+      const Flow& flow = *cached->second;
+      if (flow.is_stored || (selection.has_idle && flow.key_record)) visit(flow);
+      continue;
     }
+    Flow flow =
+        FlowFromRecord(state, queue_, stored.flow.value_or(FlowRecord{.key = stored.key()}));
+    if (stored.record) flow.key_record = std::make_unique<KeyRecord>(*std::move(stored.record));
+    visit(flow);
   }
 }
 

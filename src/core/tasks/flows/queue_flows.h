@@ -41,8 +41,8 @@ class QueueFlows {
   /// After a restart, once the queue has its counters. `record` is from Ledger::PutFirstFlow.
   void Restore(const FlowRecord& record);
 
-  /// Brings a flow into memory if it is stored. Returns false if its record is cold. Writes
-  /// nothing, so that a command can call it among its reads.
+  /// Brings a flow into memory if it is stored or its key has a record. Returns false if a record
+  /// is cold. Writes nothing, so that a command can call it among its reads.
   [[nodiscard]] bool Load(MachineState& state, std::string_view flow_key);
   /// Null if the flow is not in memory.
   [[nodiscard]] Flow* Find(std::string_view flow_key);
@@ -58,6 +58,20 @@ class QueueFlows {
   /// The flow for a new task, or null if it must be added. Requires: LoadForNewTask has succeeded.
   [[nodiscard]] Flow* Claim(MachineState& state, const TaskKey& key);
   Flow& Add(MachineState& state, std::string_view key);
+
+  /// Whether all tasks of the flow have its key.
+  [[nodiscard]] bool IsAttributed(const Flow& flow) const {
+    return !IsFirst(flow) || (first_.record.is_attributed && !first_.record.key.empty());
+  }
+  /// The tasks in the first flow if it is not. The settings of keys do not apply to them.
+  [[nodiscard]] std::uint64_t UnattributedTasks() const {
+    return IsAttributed(first_) ? 0 : TaskCount(first_);
+  }
+  /// The attributed flow of a key, or null. Requires: LoadForNewTask has succeeded.
+  [[nodiscard]] Flow* FindByKey(std::string_view key);
+  /// The same, but adds a missing one. Requires also: the queue takes turns.
+  Flow& Attribute(MachineState& state, std::string_view key);
+
   /// Whether the first flow may still have an earlier task with the key of `flow`.
   [[nodiscard]] bool MayOvertakeOwnKey(const Flow& flow, Time schedule_time, Time now) const;
   /// The `flow_key` of the flow's tasks and loads.
@@ -96,11 +110,11 @@ class QueueFlows {
   void ForEach(absl::FunctionRef<void(const Flow&)> visit) const;
   [[nodiscard]] std::size_t cached_count() const { return cached_.size(); }
 
-  /// The number of flows that ForEachListed visits on all pages.
+  /// The number of keys that have tasks or a backoff.
   [[nodiscard]] std::uint64_t ListedCount(Time now) const;
   /// Visits the flows of one page in any order. `records` are what the ledger has for `selection`.
   void ForEachListed(const MachineState& state, const KeySelection& selection,
-                     std::vector<FlowRecord> records, bool is_complete, Time now,
+                     std::vector<StoredKey> records, bool is_complete, Time now,
                      absl::FunctionRef<void(const Flow&)> visit) const;
 
  private:
@@ -108,7 +122,7 @@ class QueueFlows {
   [[nodiscard]] bool IsFirstFree(Time now) const;
   [[nodiscard]] bool IsFirstListed(Time now) const;
   void ReuseFirst(std::string key, Time now);
-  void MixIntoFirst(const std::string& key);
+  void MixIntoFirst(MachineState& state, const std::string& key);
   Flow& Cache(MachineState& state, FlowRecord record);
 
   QueueRuntime& queue_;

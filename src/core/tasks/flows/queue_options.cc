@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "base/duration_text.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
@@ -18,6 +19,7 @@ namespace sluice::core {
 namespace {
 
 constexpr std::int32_t kKeyLimitMax = 1'000'000;
+constexpr std::size_t kUserAgentBytesMax = 200;
 constexpr double kKeyRateMin = 1.0 / 3600;
 // The range of the dispatch deadline of an HTTP task.
 constexpr Duration kQueueDeadlineMin = absl::Seconds(15);
@@ -47,7 +49,8 @@ Status ForEachSetting(std::string_view header, std::string_view text,
     const std::size_t end = text.find_first_of(kSpaces, begin);
     const HeaderSetting setting{header, text.substr(begin, end - begin)};
     begin = text.find_first_not_of(kSpaces, end);
-    if (setting.word.find_first_of(",;") != std::string_view::npos) {
+    const bool is_list = setting.name() == "no-retry";
+    if (setting.word.find_first_of(is_list ? ";" : ",;") != std::string_view::npos) {
       return setting.Invalid("separate settings with spaces only");
     }
     if (std::ranges::count(known, setting.name()) == 0) {
@@ -106,7 +109,34 @@ Status ApplyFlowSetting(const HeaderSetting& setting, QueueOptions* options) {
   return setting.Invalid("the value must be key or queue");
 }
 
+Status ApplyFinalStatuses(const HeaderSetting& setting, QueueOptions* options) {
+  const std::vector<std::string> texts = absl::StrSplit(std::string(setting.value()), ',');
+  for (const std::string& text : texts) {
+    const std::int32_t status = ParseNumber<std::int32_t>(text).value_or(0);
+    if (status < 300 || status > 599)
+      return setting.Invalid("write statuses from 300 to 599 without spaces, such as 410,422");
+    options->final_statuses.push_back(status);
+  }
+  return {};
+}
+
 Status ApplyQueueSetting(const HeaderSetting& setting, QueueOptions* options) {
+  if (setting.name() == "no-retry") return ApplyFinalStatuses(setting, options);
+  if (setting.name() == "events") {
+    options->events_topic = setting.value();
+    return setting.value().empty() ? setting.Invalid("the value must be a topic") : Status();
+  }
+  if (setting.name() == "user-agent") {
+    const std::string_view name = setting.value();
+    options->user_agent = name;
+    if (!name.empty() && name.size() <= kUserAgentBytesMax &&
+        std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; })) {
+      return {};
+    }
+    return setting.Invalid(
+        fmt::format("the value must have 1 to {} printable ASCII characters, and no spaces",
+                    kUserAgentBytesMax));
+  }
   if (setting.name() == "history") {
     options->keeps_requests = setting.value() == "full";
     if (options->keeps_requests || setting.value() == "basic") return {};
@@ -146,10 +176,29 @@ StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   }
   if (const Header* header = FindHeader(overrides, kQueueOptionsHeader)) {
     SLUICE_RETURN_IF_ERROR(ForEachSetting(
-        kQueueOptionsHeader, header->value, {"deadline", "history"},
+        kQueueOptionsHeader, header->value,
+        {"deadline", "history", "events", "no-retry", "user-agent"},
         [&](const HeaderSetting& setting) { return ApplyQueueSetting(setting, &options); }));
   }
   return options;
+}
+
+StatusOr<TopicName> EventsTopicName(const std::string& project, std::string_view topic) {
+  StatusOr<TopicName> name = TopicName::Parse(
+      topic.starts_with("projects/") ? std::string(topic)
+                                     : fmt::format("projects/{}/topics/{}", project, topic));
+  if (!name.ok())
+    return InvalidArgument("{}: events: {}", kQueueOptionsHeader, Message(name.status()));
+  if (name->project == project) return name;
+  return InvalidArgument("{}: events: the topic must be in the queue's project, {}",
+                         kQueueOptionsHeader, project);
+}
+
+std::string EventsTopicIn(const std::string& project, const std::vector<Header>& overrides) {
+  const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
+  if (!options.ok() || options->events_topic.empty()) return {};
+  const StatusOr<TopicName> name = EventsTopicName(project, options->events_topic);
+  return name.ok() ? name->ToString() : "";
 }
 
 StatusOr<KeyLimits> ParseKeyLimits(std::string_view text) {

@@ -8,9 +8,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/message_names.h"
 #include "base/sluice_headers.h"
 #include "core/tasks/flows/flow_record.h"
 #include "core/tasks/target.h"
@@ -29,7 +31,10 @@ struct QueueOptions {
   bool throttles_queue = false;
   // From Sluice-Queue.
   std::optional<Duration> deadline;
-  bool keeps_requests = false;  // in the history
+  bool keeps_requests = false;                    // in the history
+  std::string events_topic = {};                  // its id or its full name
+  std::vector<std::int32_t> final_statuses = {};  // after which a task is not retried
+  std::string user_agent = {};
 
   friend bool operator==(const QueueOptions&, const QueueOptions&) = default;
 };
@@ -37,8 +42,25 @@ struct QueueOptions {
 /// The last header with this name, or null.
 [[nodiscard]] const Header* FindHeader(const std::vector<Header>& headers, std::string_view name);
 
+[[nodiscard]] inline bool HasOptionHeader(const std::vector<Header>& headers) {
+  return FindHeader(headers, kFlowControlHeader) != nullptr ||
+         FindHeader(headers, kQueueOptionsHeader) != nullptr;
+}
+
+[[nodiscard]] inline bool HasKeyHeader(const std::vector<Header>& headers) {
+  return FindHeader(headers, kKeyHeader) != nullptr ||
+         FindHeader(headers, kKeyLimitsHeader) != nullptr;
+}
+
 /// Reads the options from a queue's header overrides.
 [[nodiscard]] StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides);
+
+/// The topic of `events=`, for a queue of `project`. Errors: INVALID_ARGUMENT.
+[[nodiscard]] StatusOr<TopicName> EventsTopicName(const std::string& project,
+                                                  std::string_view topic);
+/// The full name of that topic if the overrides have a valid one, and otherwise empty.
+[[nodiscard]] std::string EventsTopicIn(const std::string& project,
+                                        const std::vector<Header>& overrides);
 
 /// Reads the value of a task's Sluice-Key-Limits.
 [[nodiscard]] StatusOr<KeyLimits> ParseKeyLimits(std::string_view text);

@@ -86,8 +86,8 @@ void StoreForEviction(MachineState& state, QueueRuntime& queue, Flow& flow) {
   FlowRecord& record = flow.record;
   if (*flow.turn != record.turn) {
     StoreTurn(state, queue, flow, *flow.turn);
-    record.is_delayed =
-        record.task_count > 0 && record.turn.time > std::max(state.now, flow.NextTaskTime());
+    record.is_delayed = record.task_count > 0 && record.turn.time != kPausedTurn &&
+                        record.turn.time > std::max(state.now, flow.NextTaskTime());
     if (record.is_delayed) ++queue.counters.delayed_flow_count;
   }
   std::optional<StoredBackoff> backoff;

@@ -16,7 +16,11 @@ std::string DestinationKey(const HttpRequest& request, const QueueTargets& targe
         targets.app_engine().names_nothing() ? *request.app_engine : targets.app_engine();
     return routing.service.empty() ? "default" : routing.service;
   }
-  const UrlParts url = SplitUrlLeniently(request.url);
+  return DestinationOfUrl(request.url, targets);
+}
+
+std::string DestinationOfUrl(std::string_view text, const QueueTargets& targets) {
+  const UrlParts url = SplitUrlLeniently(text);
   std::string_view host = url.Host();
   std::string port(url.Port());
   bool is_https = url.prefix.size() == std::string_view("https://").size();
@@ -36,10 +40,24 @@ std::string DestinationKey(const HttpRequest& request, const QueueTargets& targe
   return key;
 }
 
+Status CheckKey(std::string_view field, std::string_view key) {
+  if (key.empty() || key.size() > kFlowKeyBytesMax) {
+    return InvalidArgument("{} has {} bytes; it must have 1 to {}", field, key.size(),
+                           kFlowKeyBytesMax);
+  }
+  if (std::ranges::all_of(key, [](char c) { return c >= ' ' && c <= '~'; })) return {};
+  return InvalidArgument("{} may contain only printable ASCII characters", field);
+}
+
 std::string_view CustomKey(const HttpRequest& request) {
   const Header* const header = FindHeader(request.headers, kKeyHeader);
   if (header == nullptr || header->value.size() > kFlowKeyBytesMax) return {};
   return header->value;
+}
+
+std::string NamedKeyOf(const HttpRequest& request, const QueueTargets& targets) {
+  const std::string_view custom = CustomKey(request);
+  return custom.empty() ? DestinationKey(request, targets) : std::string(custom);
 }
 
 StatusOr<TaskKey> KeyOfRequest(const HttpRequest& request, const QueueTargets& targets) {
@@ -53,13 +71,7 @@ StatusOr<TaskKey> KeyOfRequest(const HttpRequest& request, const QueueTargets& t
     return result;
   }
   result.key = header->value;
-  if (result.key.empty() || result.key.size() > kFlowKeyBytesMax) {
-    return InvalidArgument("{} has {} bytes; it must have 1 to {}", kKeyHeader, result.key.size(),
-                           kFlowKeyBytesMax);
-  }
-  if (!std::ranges::all_of(result.key, [](char c) { return c >= ' ' && c <= '~'; })) {
-    return InvalidArgument("{} may contain only printable ASCII characters", kKeyHeader);
-  }
+  SLUICE_RETURN_IF_ERROR(CheckKey(kKeyHeader, result.key));
   return result;
 }
 

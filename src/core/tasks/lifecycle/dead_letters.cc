@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/dead_letters.h"
 
+#include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/lifecycle/history.h"
 #include "core/tasks/lifecycle/lifecycle.h"
+#include "core/tasks/state/queue_change.h"
 
 namespace sluice::core {
 
@@ -12,15 +14,6 @@ namespace {
 constexpr int kLettersExpiredPerAdvance = 256;
 // What an attempt counts towards dead_letter_bytes_max, besides its response.
 constexpr std::size_t kPastAttemptBytes = 32;
-
-DeadLetterHead HeadOf(const DeadLetter& letter, const QueueTargets& targets) {
-  const TaskProgress& progress = letter.task.progress;
-  return {.end_time = letter.end_time,
-          .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
-                   progress.past.size() * kPastAttemptBytes + ResponseBytesOf(progress),
-          .last_status = progress.past.empty() ? 0 : progress.past.back().http_status,
-          .key = DeadLetterKeyOf(letter.task.body->request, targets)};
-}
 
 bool HasRoom(const MachineState& state, Incarnation queue, const DeadLetterHead& head) {
   const DeadLetterIndex::Letters* letters = state.dead_letters.Find(queue);
@@ -67,14 +60,26 @@ bool Store(MachineState& state, Incarnation queue, const DeadLetter& letter, Tas
 
 }  // namespace
 
-std::string DeadLetterKeyOf(const HttpRequest& request, const QueueTargets& targets) {
-  const std::string_view custom = CustomKey(request);
-  return custom.empty() ? DestinationKey(request, targets) : std::string(custom);
+DeadLetterHead HeadOf(const DeadLetter& letter, const QueueTargets& targets) {
+  const TaskProgress& progress = letter.task.progress;
+  return {.end_time = letter.end_time,
+          .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
+                   progress.past.size() * kPastAttemptBytes + ResponseBytesOf(progress),
+          .last_status = progress.past.empty() ? 0 : progress.past.back().http_status,
+          .key = NamedKeyOf(letter.task.body->request, targets),
+          .id_hash = HashOfTaskId(letter.task.body->task_id),
+          .original_id_hash = HashOfTaskId(OriginalId(*letter.task.body))};
 }
 
-void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence) {
-  state.ledger.EraseDeadLetter(queue, sequence);
-  state.dead_letters.Erase(queue, sequence);
+void EraseDeadLetter(MachineState& state, QueueRuntime& queue, Sequence sequence) {
+  const Incarnation id = queue.incarnation();
+  const std::string key = state.dead_letters.Find(id)->heads.at(sequence).key;
+  state.ledger.EraseDeadLetter(id, sequence);
+  state.dead_letters.Erase(id, sequence);
+  if (queue.counters.key_record_count == 0 || state.dead_letters.CountOfKey(id, key) > 0) return;
+  // The key may lose its health now. If its flow is cold, that happens at its next turn.
+  if (key.empty() || !queue.flows.LoadForNewTask(state, key)) return;
+  if (Flow* const flow = queue.flows.FindByKey(key)) UpdateFlow(state, queue, *flow);
 }
 
 void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& task,
@@ -92,6 +97,21 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
        .end = end,
        .is_kept = is_kept,
        .path_override = fmt::format("/{}?{}", uri.path.value_or(""), uri.query.value_or(""))});
+  if (!queue.options.events_topic.empty() && (is_kept || end == TaskEnd::kExhausted)) {
+    const PastAttempt last = LastKnownFailure(progress);
+    state.effects.events.push_back(
+        {.type = QueueEvent::Type::kDeadLetter,
+         .queue = queue.queue.name,
+         .topic = queue.options.events_topic,
+         .key = NamedKeyOf(task.body->request, queue.queue.config.targets),
+         .time = now,
+         .http_status = last.http_status,
+         .last = {.code = last.code},
+         .task_id = task.body->task_id,
+         .sequence = is_kept ? task.body->sequence : 0,
+         .dispatch_count = progress.dispatch_count,
+         .end = end});
+  }
   if (end == TaskEnd::kExhausted) queue.activity.Exhausted();
   CountRemoval(
       state, queue.incarnation(),
@@ -108,7 +128,8 @@ Time NextDeadLetterExpiry(const MachineState& state) {
 void ExpireDeadLetters(MachineState& state, Time now) {
   for (int n = 0; n < kLettersExpiredPerAdvance && NextDeadLetterExpiry(state) <= now; ++n) {
     const Incarnation queue = state.dead_letters.Oldest()->second;
-    EraseDeadLetter(state, queue, state.dead_letters.Find(queue)->by_end.begin()->second);
+    EraseDeadLetter(state, *QueueChange(state, *state.catalogue.Find(queue)),
+                    state.dead_letters.Find(queue)->by_end.begin()->second);
     ++state.dead_letters.stats.expired;
     CountRemoval(state, queue, RemovalCause::kDeadLetterExpired);
   }

@@ -12,8 +12,7 @@
 
 namespace sluice::core {
 
-/// The key whose share of the limits a letter with this request uses. It is never empty.
-[[nodiscard]] std::string DeadLetterKeyOf(const HttpRequest& request, const QueueTargets& targets);
+[[nodiscard]] DeadLetterHead HeadOf(const DeadLetter& letter, const QueueTargets& targets);
 
 /// Moves a live task to the dead letters of its queue. `end` is kExhausted or kExpired; an expired
 /// task is only kept if there is room. `task` is as stored; the letter gets `progress`, which
@@ -22,7 +21,7 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
                        const TaskProgress& progress, TaskEnd end, Time now);
 
 /// Requires: the letter exists.
-void EraseDeadLetter(MachineState& state, Incarnation queue, Sequence sequence);
+void EraseDeadLetter(MachineState& state, QueueRuntime& queue, Sequence sequence);
 
 /// Erases expired letters, a bounded number in each call.
 void ExpireDeadLetters(MachineState& state, Time now);

@@ -2,6 +2,7 @@
 #include "core/tasks/lifecycle/history.h"
 
 #include "core/tasks/flows/task_key.h"
+#include "core/tasks/keys/key_request.h"
 
 namespace sluice::core {
 namespace {
@@ -13,18 +14,31 @@ bool KeepsHistory(const MachineState& state) {
 HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, const Task& task,
                               TaskEnd end) {
   const TaskBody& body = *task.body;
+  const KeySettings& key = queue.flows.Of(body).settings();
+  const QueueTargets& targets = queue.queue.config.targets;
+  const auto find_sent = [&](std::string_view name) {
+    const Header* const of_queue =
+        body.request.app_engine ? nullptr : FindHeader(targets.http().headers, name);
+    return of_queue != nullptr ? of_queue : FindHeader(body.request.headers, name);
+  };
+  const Header* const own_id = find_sent(kWebhookIdHeader);
   return state.effects.history.emplace_back(
       HistoryEntry{.queue = queue.incarnation(),
                    .end = end,
                    .end_time = state.now,
                    .sequence = body.sequence,
                    .task_id = body.task_id,
-                   .destination = DestinationKey(body.request, queue.queue.config.targets),
+                   .destination = CurrentDestination(body.request, key, targets),
                    .custom_key = std::string(CustomKey(body.request)),
                    .create_time = body.create_time,
                    .dispatch_count = task.progress.dispatch_count,
-                   .body = queue.options.keeps_requests ? task.body : nullptr});
+                   .body = queue.options.keeps_requests ? task.body : nullptr,
+                   .own_webhook_id = own_id == nullptr ? "" : own_id->value,
+                   .is_signed = !key.sign.empty() || find_sent(kSignHeader) != nullptr,
+                   .origin = body.origin});
 }
+
+}  // namespace
 
 PastAttempt LastKnownFailure(const TaskProgress& progress) {
   const std::optional<Attempt>& last = progress.last_attempt;
@@ -38,8 +52,6 @@ PastAttempt LastKnownFailure(const TaskProgress& progress) {
           .http_status = has_response ? progress.previous_response : 0,
           .code = last->status.code};
 }
-
-}  // namespace
 
 void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& task,
                    std::int32_t http_status, Duration latency) {
@@ -56,6 +68,13 @@ void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& t
   entry.http_status = last.http_status;
   entry.code = last.code;
   entry.latency = last.end_time - last.dispatch_time;
+}
+
+void RecordCopy(MachineState& state, const QueueRuntime& queue, std::string_view original_id,
+                const std::string& copy_id) {
+  if (!KeepsHistory(state) || original_id == copy_id) return;
+  state.effects.copies.push_back(
+      {queue.incarnation(), state.now, std::string(original_id), copy_id});
 }
 
 void RecordPurge(MachineState& state, const QueueRuntime& queue) {

@@ -8,9 +8,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/tasks/lifecycle/copies.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {
@@ -18,8 +20,14 @@ namespace sluice::core {
 /// Why a task ended. The history stores these values.
 enum class TaskEnd : std::uint8_t { kDone, kDeleted, kPurged, kExpired, kExhausted, kQueueDeleted };
 
-/// Separates the id of the original task from the rest of a replayed task's id.
-inline constexpr std::string_view kReplayMark = "-sluice-replay-";
+/// A task was replayed or redriven under another id. The history keeps this, so that a search finds
+/// the copy.
+struct TaskCopy {
+  Incarnation queue = 0;
+  Time time;
+  std::string original_id;
+  std::string copy_id;
+};
 
 struct HistoryEntry {
   Incarnation queue = 0;
@@ -39,6 +47,10 @@ struct HistoryEntry {
   std::int32_t code = 0;  // google.rpc.Code
   Duration latency;
   std::shared_ptr<const TaskBody> body;  // null unless the request is kept
+  // What its `webhook-id` was: its own value or, if it was signed, that of its origin.
+  std::string own_webhook_id = {};
+  bool is_signed = false;
+  std::optional<TaskOrigin> origin = std::nullopt;
 
   [[nodiscard]] const std::string& key() const {
     return custom_key.empty() ? destination : custom_key;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/lifecycle.h"
 
+#include <algorithm>
 #include <limits>
 #include <utility>
 
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/keys/key_request.h"
 
 namespace sluice::core {
 
@@ -22,13 +24,34 @@ void RemoveInFlight(QueueRuntime& queue, Flow& flow, ScheduleKey key) {
 
 }  // namespace
 
+void NoteCopyState(MachineState& state, Incarnation queue, std::string_view task_id,
+                   Sequence sequence, CopyState copy) {
+  const DeadLetterIndex::Letters* const letters = state.dead_letters.Find(queue);
+  const std::string_view original_id = letters == nullptr ? task_id : IdBeforeMark(task_id);
+  if (original_id.size() == task_id.size()) return;
+  const auto letter = letters->heads.find(SequenceInCopyId(task_id));
+  if (letter == letters->heads.end()) return;
+  const DeadLetterHead& head = letter->second;
+  const std::uint32_t hash = HashOfTaskId(original_id);
+  if ((head.id_hash != hash && head.original_id_hash != hash) ||
+      head.copy == CopyState::kDelivered ||
+      (sequence < head.copy_sequence && copy != CopyState::kDelivered)) {
+    return;
+  }
+  state.ledger.PutDeadLetterHead(queue, letter->first,
+                                 state.dead_letters.SetCopy(queue, letter->first, copy, sequence));
+}
+
 void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
              std::shared_ptr<TaskBody> body) {
   Flow& flow = JoinFlow(state, queue, key, body.get());
   const ScheduleKey entry = ScheduleEntry(*body, body->schedule_time);
   if (queue.counters.task_count == 0) queue.expiry.RaiseBounds(body->sequence, body->create_time);
+  if (body->is_ordered && queue.flows.TaskCount(flow) > 0)
+    flow.next_behind_oldest = std::min(flow.next_behind_oldest, body->schedule_time);
   queue.flows.TaskAdded(flow);
   queue.activity.Created();
+  NoteCopyState(state, queue.incarnation(), body->task_id, body->sequence, CopyState::kWaiting);
   state.ledger.PutTask(queue.incarnation(), std::move(body));
   flow.window.Insert(entry);
   UpdateFlow(state, queue, flow);
@@ -39,8 +62,11 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   Flow& flow = queue.flows.Of(*task.body);
   const bool is_forced = !admission;
   if (is_forced) admission = ForceAdmission(state, queue, flow, *task.body);
+  std::shared_ptr<const TaskBody> sent =
+      WithKeySettings(task.body, flow.settings(), queue.queue.config.targets);
+  const std::size_t bytes = BytesOf(task.body->request) * (sent == task.body ? 1 : 2);
   const SentRequest request{.start_time = now,
-                            .bytes = static_cast<std::int64_t>(BytesOf(task.body->request)),
+                            .bytes = static_cast<std::int64_t>(bytes),
                             .is_retry = task.progress.dispatch_count > 0};
   queue.capacity.Take(admission->claim, request.bytes);
   queue.attempts.Started(request);
@@ -79,16 +105,19 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                                       .is_forced = is_forced,
                                       .request = request,
                                       .admission = *std::move(admission),
-                                      .flow = &flow});
+                                      .flow = &flow,
+                                      .redirections = flow.redirections});
   ++queue.attempts_of_live_tasks;
   state.effects.attempts.push_back(StartAttempt{
       .id = in_flight.latest,
       .queue = queue.queue.name,
-      .task = in_flight.task,
+      .task = {std::move(sent), in_flight.task.progress},
       .log_sampling_ratio = queue.queue.config.log_sampling_ratio,
       .targets = queue.queue.config.targets,
-      .omits_key_headers = state.CanStoreFlows(queue) && queue.options.flow_mode != FlowMode::kOff,
-      .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict()});
+      .omits_key_headers = queue.has_key_settings() || (state.CanStoreFlows(queue) &&
+                                                        queue.options.flow_mode != FlowMode::kOff),
+      .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict(),
+      .user_agent = queue.options.user_agent});
   Task started = in_flight.task;
   UpdateFlow(state, queue, flow);
   return started;
@@ -126,6 +155,8 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   SLUICE_CHECK(queue.counters.task_count > 0, "more tasks end than were created");
 
   state.ledger.EraseTask(incarnation, ended);
+  NoteCopyState(state, incarnation, ended.body->task_id, sequence,
+                end == TaskEnd::kDone ? CopyState::kDelivered : CopyState::kEnded);
   if (!ended.body->is_generated_id) {
     const Time until = now + queue.queue.config.tombstone_ttl;
     state.ledger.PutName(incarnation, ended.body->task_id,
@@ -136,6 +167,10 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   RemoveInFlight(queue, flow, KeyOf(ended));
   flow.window.Erase(KeyOf(ended));
   if (flow.block && flow.block->task_id == ended.body->task_id) flow.block.reset();
+  if (ended.body->is_ordered) {
+    flow.next_behind_oldest = absl::InfiniteFuture();
+    flow.oldest_due.reset();  // the next turn finds both again
+  }
   queue.flows.TaskRemoved(flow);
   ++queue.expiry.ends_since_query;
   if (queue.counters.task_count == 0) {

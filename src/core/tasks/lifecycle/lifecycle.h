@@ -40,4 +40,9 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   return ScheduleEntry(*task.body, task.progress.schedule_time);
 }
 
+/// If the task is the copy of a dead letter, records its state there. A retry of the key then does
+/// not send both.
+void NoteCopyState(MachineState& state, Incarnation queue, std::string_view task_id,
+                   Sequence sequence, CopyState copy);
+
 }  // namespace sluice::core

@@ -7,8 +7,8 @@
 
 namespace sluice::core {
 
-void QueueActivity::Succeeded(const Task& task, std::int32_t http_status, Time dispatch_time,
-                              Time now) {
+void QueueActivity::Succeeded(const Task& task, std::string_view key, std::string_view url,
+                              std::int32_t http_status, Time dispatch_time, Time now) {
   const std::size_t slot = stats_.succeeded++ % kCompletedTasksMax;
   stats_.latency_total += now - dispatch_time;
   failure_bits_ <<= 1;
@@ -17,7 +17,8 @@ void QueueActivity::Succeeded(const Task& task, std::int32_t http_status, Time d
   const TaskBody& body = *task.body;
   completed.task_id = body.task_id;
   completed.method = body.request.method;
-  completed.url.assign(body.request.url, 0, kCompletedUrlBytesMax);
+  completed.url = url.substr(0, kCompletedUrlBytesMax);
+  completed.key = key;
   completed.create_time = body.create_time;
   completed.end_time = now;
   completed.latency = now - dispatch_time;
@@ -32,6 +33,14 @@ void QueueActivity::Failed(QueueFailure failure) {
   stats_.last_failure = std::make_shared<const QueueFailure>(std::move(failure));
 }
 
+void QueueActivity::Forget(std::string_view key) {
+  if (stats_.last_failure != nullptr && stats_.last_failure->key == key)
+    stats_.last_failure = nullptr;
+  for (CompletedTask& task : completed_) {
+    if (task.key == key) task = {};
+  }
+}
+
 ActivityStats QueueActivity::stats() const {
   ActivityStats stats = stats_;
   stats.recent_attempts = static_cast<std::int32_t>(
@@ -44,7 +53,8 @@ std::vector<CompletedTask> QueueActivity::Completed() const {
   std::vector<CompletedTask> latest_first;
   latest_first.reserve(completed_.size());
   for (std::size_t age = 1; age <= completed_.size(); ++age) {
-    latest_first.push_back(completed_[(stats_.succeeded - age) % kCompletedTasksMax]);
+    const CompletedTask& task = completed_[(stats_.succeeded - age) % kCompletedTasksMax];
+    if (!task.task_id.empty()) latest_first.push_back(task);
   }
   return latest_first;
 }

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/kept_response.h"
@@ -33,12 +34,14 @@ struct CompletedTask {
   Duration latency;  // of the last attempt
   std::int32_t dispatch_count = 0;
   std::int32_t http_status = 0;
+  std::string key = {};
 };
 
 struct QueueFailure {
   std::string task_id;
   PastAttempt attempt;
-  std::string message;  // as in AttemptStatus
+  std::string message;   // as in AttemptStatus
+  std::string key = {};  // empty: the queue ignored it
 };
 
 struct ActivityStats {
@@ -56,8 +59,11 @@ class QueueActivity {
  public:
   void Created() { ++stats_.created; }
   void Exhausted() { ++stats_.exhausted; }
-  void Succeeded(const Task& task, std::int32_t http_status, Time dispatch_time, Time now);
+  void Succeeded(const Task& task, std::string_view key, std::string_view url,
+                 std::int32_t http_status, Time dispatch_time, Time now);
   void Failed(QueueFailure failure);
+  /// Removes what describes the tasks of a key.
+  void Forget(std::string_view key);
 
   [[nodiscard]] ActivityStats stats() const;
   /// The latest first.

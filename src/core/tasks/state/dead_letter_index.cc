@@ -77,6 +77,21 @@ const DeadLetterIndex::Letters* DeadLetterIndex::Find(Incarnation queue) const {
   return it == queues_.end() ? nullptr : &it->second;
 }
 
+const DeadLetterHead& DeadLetterIndex::SetCopy(Incarnation queue, Sequence sequence,
+                                               CopyState state, Sequence copy) {
+  DeadLetterHead& head = queues_.at(queue).heads.at(sequence);
+  head.copy = state;
+  head.copy_sequence = copy;
+  return head;
+}
+
+std::uint64_t DeadLetterIndex::CountOfKey(Incarnation queue, const std::string& key) const {
+  const Letters* const letters = Find(queue);
+  if (letters == nullptr) return 0;
+  const auto share = letters->shares.find(key);
+  return share == letters->shares.end() ? 0 : share->second.by_end.size();
+}
+
 std::optional<std::pair<Time, Incarnation>> DeadLetterIndex::Oldest() const {
   if (oldest_.empty()) return std::nullopt;
   return *oldest_.begin();

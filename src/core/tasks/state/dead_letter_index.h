@@ -42,9 +42,13 @@ class DeadLetterIndex {
   void Insert(Incarnation queue, Sequence sequence, const DeadLetterHead& head);
   void Erase(Incarnation queue, Sequence sequence);
   void EraseQueue(Incarnation queue);
+  /// Requires: the letter exists.
+  const DeadLetterHead& SetCopy(Incarnation queue, Sequence sequence, CopyState state,
+                                Sequence copy);
 
   /// Null when the queue has none.
   [[nodiscard]] const Letters* Find(Incarnation queue) const;
+  [[nodiscard]] std::uint64_t CountOfKey(Incarnation queue, const std::string& key) const;
   /// The end time and the queue of the oldest letter.
   [[nodiscard]] std::optional<std::pair<Time, Incarnation>> Oldest() const;
   /// If the queue exceeds a limit, the oldest letter of the keys that use most of it.

@@ -7,8 +7,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <string>
 
-#include "absl/container/btree_set.h"
+#include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "core/sharing.h"
 #include "core/tasks/attempts/throttle.h"
@@ -97,7 +98,11 @@ struct QueueRuntime {
   MinuteCounter executed;
   QueueActivity activity;
   SchedulerEntry scheduler_entry;
+  /// Up to kFailingKeysShown of them, so that an overview can name some without a read.
+  absl::btree_map<std::string, KeyHealth> failing_keys;
+  Time key_erased_at = absl::InfinitePast();
   bool has_warned_of_headers = false;
+  Time next_unknown_header_warning = absl::InfinitePast();
   Time next_url_warning = absl::InfinitePast();
 
   [[nodiscard]] Incarnation incarnation() const { return queue.incarnation; }
@@ -107,15 +112,18 @@ struct QueueRuntime {
   }
 
   [[nodiscard]] bool takes_turns() const { return queue.takes_turns; }
+  /// Tasks must not escape from the settings of their key, so these keep flow control on.
+  [[nodiscard]] bool has_key_settings() const { return counters.configured_key_count > 0; }
   /// People rely on the order of a queue that sends one task at a time, so it must opt in.
   [[nodiscard]] bool allows_flow_control() const {
-    return options.flow_mode == FlowMode::kOn || (options.flow_mode == FlowMode::kAutomatic &&
-                                                  queue.config.rate.max_concurrent_dispatches > 1);
+    return has_key_settings() || options.flow_mode == FlowMode::kOn ||
+           (options.flow_mode == FlowMode::kAutomatic &&
+            queue.config.rate.max_concurrent_dispatches > 1);
   }
   /// Otherwise, the flows that are left take turns in one lane, and share the queue's throttle.
   [[nodiscard]] bool uses_flow_control() const { return takes_turns() && allows_flow_control(); }
   [[nodiscard]] bool applies_key_limits() const {
-    return takes_turns() && options.flow_mode != FlowMode::kOff;
+    return takes_turns() && (has_key_settings() || options.flow_mode != FlowMode::kOff);
   }
   [[nodiscard]] bool throttles_keys() const {
     return uses_flow_control() && !options.throttles_queue;

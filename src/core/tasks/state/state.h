@@ -59,6 +59,9 @@ struct MachineState {
   [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
     return can_store_flows || queue.takes_turns();
   }
+  /// The same for the records of keys, the origins of redriven tasks, and the options that came
+  /// with them.
+  bool can_store_keys = true;
 
   FlowCache flow_cache;
   Destinations destinations;

@@ -45,6 +45,7 @@ void MachineHarness::StartMachine(bool is_new) {
   if (!is_new) {
     for (const auto& [incarnation, records] : ledger_.queues()) {
       machine_->RestoreQueue(records.queue, records.counters, records.first_flow, now_);
+      for (const auto& [key, record] : records.keys) machine_->RestoreKey(incarnation, record);
       for (const auto& [sequence, letter] : records.dead_letters) {
         machine_->RestoreDeadLetter(incarnation, sequence, letter.second);
       }
@@ -63,6 +64,7 @@ void MachineHarness::StartMachine(bool is_new) {
 }
 
 void MachineHarness::Restart() {
+  events_.insert(events_.end(), effects_.events.begin(), effects_.events.end());
   effects_.Clear();
   open_.clear();
   pending_.clear();
@@ -84,6 +86,7 @@ void MachineHarness::Collect() {
   for (auto& query : effects_.purged_queries) pending_.push_back({.request = query});
   for (auto& query : effects_.tombstone_queries) pending_.push_back({.request = query});
   ended_.insert(ended_.end(), effects_.ended.begin(), effects_.ended.end());
+  events_.insert(events_.end(), effects_.events.begin(), effects_.events.end());
   effects_.Clear();
 
   SLUICE_CHECK(machine_->next_incarnation() >= next_incarnation_, "incarnations go back");
@@ -197,6 +200,32 @@ StatusOr<Task> MachineHarness::RunTask(std::string_view queue_id, std::string_vi
 StatusOr<Explanation> MachineHarness::ExplainTask(std::string_view queue_id,
                                                   std::string_view task_id) {
   return Run([&] { return machine_->ExplainTask(TestTask(queue_id, task_id), now_); });
+}
+
+StatusOr<KeyUpdate> MachineHarness::UpdateKey(std::string_view queue_id, std::string_view key,
+                                              const KeyPatch& patch) {
+  const KeyName name{TestQueue(queue_id), std::string(key)};
+  return Run([&] { return machine_->UpdateKey(name, patch, now_); });
+}
+
+Status MachineHarness::ForgetKey(std::string_view queue_id, std::string_view key) {
+  return Run([&] { return machine_->ForgetKey({TestQueue(queue_id), std::string(key)}, now_); });
+}
+
+StatusOr<KeyTasksChanged> MachineHarness::ChangeKeyTasks(std::string_view queue_id,
+                                                         std::string_view key,
+                                                         KeyTaskChange::Action action) {
+  const KeyName name{TestQueue(queue_id), std::string(key)};
+  KeyTaskChange change{.action = action, .failed_by = now_};
+  for (const bool of_unattributed : {false, true}) {
+    SLUICE_ASSIGN_OR_RETURN(auto load, machine_->PlanKeyScan(name, of_unattributed));
+    if (!load) continue;
+    load->after = {absl::InfinitePast(), 0};
+    load->rows_max = std::numeric_limits<std::size_t>::max();
+    for (const ScheduleKey& entry : ledger_.ReadWindow(*load).entries)
+      change.sequences.push_back(entry.sequence);
+  }
+  return Run([&] { return machine_->ChangeKeyTasks(name, change, now_); });
 }
 
 StatusOr<DeadLetterStep> MachineHarness::ListDeadLetters(std::string_view queue_id,

@@ -90,6 +90,12 @@ class MachineHarness {
   Status DeleteTask(std::string_view queue_id, std::string_view task_id);
   StatusOr<Task> RunTask(std::string_view queue_id, std::string_view task_id);
   StatusOr<Explanation> ExplainTask(std::string_view queue_id, std::string_view task_id);
+  StatusOr<KeyUpdate> UpdateKey(std::string_view queue_id, std::string_view key,
+                                const KeyPatch& patch);
+  Status ForgetKey(std::string_view queue_id, std::string_view key);
+  /// Applies the action to all tasks of the key in one step.
+  StatusOr<KeyTasksChanged> ChangeKeyTasks(std::string_view queue_id, std::string_view key,
+                                           KeyTaskChange::Action action);
   StatusOr<DeadLetterStep> ListDeadLetters(std::string_view queue_id,
                                            const DeadLetterSelection& selection);
   StatusOr<DeadLetterStep> RedriveDeadLetters(std::string_view queue_id,
@@ -126,6 +132,7 @@ class MachineHarness {
   MapLedger& ledger() { return ledger_; }
   /// Tasks that ended since the test cleared it last.
   std::vector<TaskEnded>& ended() { return ended_; }
+  std::vector<QueueEvent>& events() { return events_; }
   /// The number of commands that ran again after a cold read.
   [[nodiscard]] std::size_t cold_commands() const { return cold_commands_; }
 
@@ -150,6 +157,7 @@ class MachineHarness {
   std::deque<StartAttempt> open_;
   std::vector<PendingLoad> pending_;
   std::vector<TaskEnded> ended_;
+  std::vector<QueueEvent> events_;
   std::size_t cold_commands_ = 0;
 };
 

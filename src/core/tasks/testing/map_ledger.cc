@@ -157,6 +157,32 @@ void MapLedger::PutFirstFlow(Incarnation queue, const FlowRecord& flow) {
   Records(queue).first_flow = flow;
 }
 
+Lookup MapLedger::FindKey(Incarnation queue, std::string_view key, KeyRecord* record) {
+  if (FlowRecord flow; FindFlow(queue, key, &flow) == Lookup::kCold) return Lookup::kCold;
+  const auto found = Records(queue).keys.find(key);
+  if (found == Records(queue).keys.end()) return Lookup::kAbsent;
+  *record = found->second;
+  return Lookup::kFound;
+}
+
+void MapLedger::PutKey(Incarnation queue, const KeyRecord& record, bool was_failing) {
+  ++writes_;
+  KeyRecord& stored = Records(queue).keys[record.key];
+  SLUICE_CHECK(stored.is_reported() == was_failing, "a key was changed without its record");
+  stored = record;
+}
+
+void MapLedger::EraseKey(Incarnation queue, const KeyRecord& record) {
+  ++writes_;
+  SLUICE_CHECK(Records(queue).keys.erase(record.key) == 1, "erased a key that is not stored");
+}
+
+void MapLedger::PutDeadLetterHead(Incarnation queue, Sequence sequence,
+                                  const DeadLetterHead& head) {
+  ++writes_;
+  Records(queue).dead_letters.at(sequence).second = head;
+}
+
 void MapLedger::PutTurn(Incarnation queue, ScheduleKey turn, std::string_view key) {
   ++writes_;
   SLUICE_CHECK(Records(queue).turns.insert({turn, std::string(key)}).second,
@@ -312,6 +338,18 @@ void MapLedger::WarmColdReads() {
 }
 
 void MapLedger::CheckFlows(const QueueRecords& records) {
+  QueueCounters keys;
+  for (const auto& [key, record] : records.keys) {
+    if (!record.settings.empty()) ++keys.configured_key_count;
+    if (record.is_reported()) ++keys.failing_key_count;
+    SLUICE_CHECK(
+        !record.settings.empty() || key == records.first_flow.key || records.flows.contains(key),
+        "nothing will ever erase the health of a key");
+  }
+  SLUICE_CHECK(records.counters.key_record_count == records.keys.size() &&
+                   records.counters.configured_key_count == keys.configured_key_count &&
+                   records.counters.failing_key_count == keys.failing_key_count,
+               "the counters of keys are wrong");
   std::map<std::string_view, std::uint64_t> live;
   std::uint64_t tasks = 0;
   for (const ScheduleKey& entry : records.schedule) {

@@ -39,6 +39,7 @@ class MapLedger final : public Ledger {
     FlowRecord first_flow;
     std::map<std::string, FlowRecord, std::less<>> flows;
     std::set<Turn> turns;
+    std::map<std::string, KeyRecord, std::less<>> keys;
     std::map<std::string, NameEntry, std::less<>> names;
     std::map<Sequence, std::pair<DeadLetter, DeadLetterHead>> dead_letters;
   };
@@ -61,10 +62,14 @@ class MapLedger final : public Ledger {
   void PutFirstFlow(Incarnation queue, const FlowRecord& flow) override;
   void PutTurn(Incarnation queue, ScheduleKey turn, std::string_view key) override;
   void EraseTurn(Incarnation queue, ScheduleKey turn) override;
+  Lookup FindKey(Incarnation queue, std::string_view key, KeyRecord* record) override;
+  void PutKey(Incarnation queue, const KeyRecord& record, bool was_failing) override;
+  void EraseKey(Incarnation queue, const KeyRecord& record) override;
 
   Lookup FindDeadLetter(Incarnation queue, Sequence sequence, DeadLetter* letter) override;
   void PutDeadLetter(Incarnation queue, const DeadLetter& letter,
                      const DeadLetterHead& head) override;
+  void PutDeadLetterHead(Incarnation queue, Sequence sequence, const DeadLetterHead& head) override;
   void EraseDeadLetter(Incarnation queue, Sequence sequence) override;
   Lookup FindOperation(const OperationName& name, Operation* operation) override;
   void PutOperation(const Operation& operation) override;

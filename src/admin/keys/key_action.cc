@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// An action on a key changes its record, and then goes through the phases that it needs, one
+// bounded step at a time. Every step can be repeated, so an interrupted action is simply run again.
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "access/act_as.h"
+#include "admin/audit.h"
+#include "admin/explain/key.h"
+#include "admin/keys/key_action_request.h"
+#include "admin/keys/key_handlers.h"
+#include "base/counted.h"
+#include "base/value_text.h"
+#include "core/tasks/flows/queue_options.h"
+#include "front/access/entry_guard.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+constexpr std::size_t kRowsPerKeyStep = 256;
+/// Keeps a call well below the time that a shard waits for another.
+constexpr int kKeyStepsPerCall = 100;
+
+enum class KeyPhase : std::uint8_t {
+  kEarlierCopies,
+  kDeadLetters,
+  kTasks,
+  kUnattributedTasks,
+  kHistory,
+  kRecord
+};
+
+/// A task may move on to the dead letters and the history at any time, so an erasure follows it.
+std::vector<KeyPhase> PhasesOf(const KeyActionRequest& request) {
+  using enum KeyPhase;
+  if (request.action == KeyAction::kErase)
+    return {kTasks, kUnattributedTasks, kDeadLetters, kHistory, kRecord};
+  if (request.action == KeyAction::kRetry)
+    return {kEarlierCopies, kDeadLetters, kTasks, kUnattributedTasks};
+  return request.patch.url || request.patch.sign ? std::vector{kTasks} : std::vector<KeyPhase>();
+}
+
+/// The route has checked the first permission of each action.
+Status CheckFurtherPermissions(const Context& api, const Request& http,
+                               const KeyActionRequest& request) {
+  std::vector<std::string_view> needed;
+  if (request.action == KeyAction::kRetry) needed = {"sluice.deadLetters.redrive"};
+  if (request.action == KeyAction::kErase)
+    needed = {"sluice.deadLetters.delete", "cloudtasks.queues.update"};
+  for (const std::string_view permission : needed) {
+    if (Allows(api, http, permission, request.name.queue.ToString())) continue;
+    return absl::PermissionDeniedError(fmt::format("this also needs the permission {} on {}",
+                                                   permission, request.name.queue.ToString()));
+  }
+  return {};
+}
+
+/// The same rule as for a URI override, in front::ServiceAccounts::CheckQueueChange.
+Status CheckMayRedirect(const access::Caller* caller, const core::Queue& queue, bool sets_url) {
+  const std::string_view account = core::AccountOfToken(queue.config.targets.http().token);
+  const std::string& project = queue.name.location.project;
+  if (account.empty() && !sets_url) return {};
+  if (caller != nullptr && (account.empty() ? access::MayActAsAllOf(caller->grants, project)
+                                            : access::MayActAs(caller->grants, account))) {
+    return {};
+  }
+  return absl::PermissionDeniedError(fmt::format(
+      "url: a key's URL redirects the tokens of its tasks, so this needs the permission {} on {}",
+      access::kActAs.name(),
+      account.empty() ? access::AccountResource(project, access::kAllAccounts)
+                      : access::AccountResource(access::kAnyProject, account)));
+}
+
+/// What the operator might not expect after the first step.
+std::vector<std::string> NotesOnUpdate(const KeyActionRequest& request,
+                                       const core::KeyUpdate& update) {
+  std::vector<std::string> notes;
+  const core::HttpTarget& overrides = update.queue_targets.http();
+  const bool is_erasure = request.action == KeyAction::kErase;
+  if (!update.is_known && !is_erasure)
+    notes.push_back(
+        fmt::format("the key {} had no tasks, dead letters or settings", request.name.key));
+  if (!request.patch.url.value_or("").empty()) {
+    notes.emplace_back(
+        "the URL applies to tasks with this Sluice-Key; their own Authorization and Cookie headers "
+        "are not sent to another origin");
+    if (overrides.uri != core::UriOverride{})
+      notes.emplace_back("the queue's uri_override still replaces parts of this URL");
+  }
+  if (!request.patch.sign.value_or("").empty() &&
+      core::FindHeader(overrides.headers, kSignHeader) != nullptr) {
+    notes.emplace_back(
+        "this secret has no effect while the queue has its own Sluice-Sign override");
+  }
+  if (update.key.settings.is_paused && !request.patch.is_paused)
+    notes.emplace_back("the key is paused, and sends nothing until it is resumed");
+  return notes;
+}
+
+/// A running call. Its callbacks keep it alive.
+class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
+ public:
+  RunningKeyAction(const Context& api, KeyActionRequest request, Respond respond)
+      : api_(api),
+        request_(std::move(request)),
+        phases_(PhasesOf(request_)),
+        progress_(request_.progress.value_or(KeyProgress{.began = api.parts.engine->now()})),
+        respond_(std::move(respond)) {}
+
+  void Begin() {
+    if (request_.progress) return Step();
+    Submit(engine::UpdateKey{request_.name, request_.patch}, &RunningKeyAction::OnUpdated);
+  }
+
+ private:
+  [[nodiscard]] bool is_erasure() const { return request_.action == KeyAction::kErase; }
+
+  void OnUpdated(const core::KeyUpdate& update) {
+    result_.notes = NotesOnUpdate(request_, update);
+    // These two examine each such task, and count only those without a Sluice-Key.
+    const bool examines_tasks = is_erasure() || request_.action == KeyAction::kRetry;
+    result_.unattributed =
+        examines_tasks ? update.unattributed_dead_letters : update.unattributed_tasks;
+    if (request_.action == KeyAction::kRetry && !update.has_old_dead_letters) ++progress_.phase;
+    if (phases_.empty() || update.ignores_keys || (!examines_tasks && update.key.task_count == 0))
+      return OnEnd(update);
+    Step();
+  }
+
+  void Step() {
+    if (progress_.phase >= phases_.size() || ++steps_ > kKeyStepsPerCall) {
+      if (progress_.phase < phases_.size()) result_.next_page_token = progress_.ToToken();
+      return Submit(engine::UpdateKey{request_.name, {}}, &RunningKeyAction::OnEnd);
+    }
+    switch (const KeyPhase phase = phases_[progress_.phase]) {
+      case KeyPhase::kTasks:
+      case KeyPhase::kUnattributedTasks:
+        return Submit(
+            engine::ScanKey{request_.name, phase == KeyPhase::kUnattributedTasks,
+                            progress_.after.value_or(core::ScheduleKey{absl::InfinitePast(), 0}),
+                            kRowsPerKeyStep},
+            &RunningKeyAction::OnSchedule);
+      case KeyPhase::kDeadLetters:
+        return Submit(DeadLetterCommand(), &RunningKeyAction::OnDeadLetters);
+      case KeyPhase::kEarlierCopies:
+      case KeyPhase::kHistory:
+        return Submit(engine::ReadHistory{{.queues = {request_.name.queue},
+                                           .key = request_.name.key,
+                                           .first = progress_.after ? progress_.after->sequence
+                                                                    : engine::kHistoryNumberMax,
+                                           .count_max = 4 * kRowsPerKeyStep,
+                                           .erases = is_erasure(),
+                                           .notes_copies = !is_erasure()}},
+                      &RunningKeyAction::OnHistory);
+      case KeyPhase::kRecord:
+        return Submit(engine::ForgetKey{request_.name}, &RunningKeyAction::OnForgotten);
+    }
+  }
+
+  /// Continues the phase, or begins the next one if `after` is unset.
+  void Continue(std::optional<core::ScheduleKey> after) {
+    progress_.after = after;
+    if (!after) ++progress_.phase;
+    Step();
+  }
+
+  void OnSchedule(const engine::SchedulePage& page) {
+    core::KeyTaskChange change{.action = is_erasure() ? core::KeyTaskChange::Action::kErase
+                                                      : core::KeyTaskChange::Action::kRetry,
+                               .failed_by = progress_.began};
+    const bool counts_all = phases_[progress_.phase] == KeyPhase::kUnattributedTasks;
+    for (const core::ScheduleKey& entry : page.entries) {
+      // The entries of an ordered key have no time.
+      const bool is_due = entry.time > absl::UnixEpoch() && entry.time <= progress_.began;
+      const bool is_new = progress_.sequence_end != 0 && entry.sequence >= progress_.sequence_end;
+      if (is_erasure() || counts_all || !(is_due || is_new))
+        change.sequences.push_back(entry.sequence);
+    }
+    next_ = page.is_complete ? std::nullopt : std::optional(page.entries.back());
+    if (change.sequences.empty()) return Continue(next_);
+    Submit(engine::ChangeKeyTasks{request_.name, std::move(change)}, &RunningKeyAction::OnTasks);
+  }
+
+  void OnTasks(const core::KeyTasksChanged& tasks) {
+    (is_erasure() ? result_.erased_tasks : result_.made_due) += tasks.changed;
+    result_.unattributed += tasks.unattributed;
+    Continue(next_);
+  }
+
+  [[nodiscard]] engine::Command DeadLetterCommand() const {
+    core::DeadLetterSelection selection{.count_max = kRowsPerKeyStep, .key = request_.name.key};
+    if (progress_.after) selection.after = {progress_.after->time, progress_.after->sequence};
+    if (is_erasure()) return engine::DeleteDeadLetters{request_.name.queue, std::move(selection)};
+    selection.sequence_before = progress_.sequence_end;
+    selection.skips_copied = true;
+    return engine::RedriveDeadLetters{request_.name.queue, std::move(selection)};
+  }
+
+  void OnDeadLetters(const core::DeadLetterStep& step) {
+    if (progress_.sequence_end == 0) progress_.sequence_end = step.sequence_end;
+    result_.erased_dead_letters += step.deleted.size();
+    result_.redriven += step.sent.size();
+    result_.name_taken += step.taken.size();
+    result_.already_replayed += step.skipped_copied;
+    if (!step.next) return Continue(std::nullopt);
+    Continue(core::ScheduleKey{step.next->end_time, step.next->sequence});
+  }
+
+  void OnHistory(const engine::HistoryPage& page) {
+    if (is_erasure()) result_.erased_history += page.rows.size();
+    if (page.next == 0) return Continue(std::nullopt);
+    Continue(core::ScheduleKey{absl::UnixEpoch(), page.next});
+  }
+
+  void OnForgotten(const std::monostate& /*nothing*/) {
+    OnEnd({.key = {.key = request_.name.key}});
+  }
+
+  void OnEnd(const core::KeyUpdate& update) {
+    const Time now = api_.parts.engine->now();
+    result_.now = TimeText(now);
+    result_.key = KeyResponse(update.key, request_.name.queue.ToString(), now);
+    Finish(OkResponse(result_));
+  }
+
+  void Finish(Response response) const {
+    respond_(is_erasure() ? WithWorkCount(WorkChange::kRemoved,
+                                          result_.erased_tasks + result_.erased_dead_letters,
+                                          std::move(response))
+                          : WithWorkCount(WorkChange::kQueued, result_.made_due + result_.redriven,
+                                          std::move(response)));
+  }
+
+  template <typename T>
+  void Submit(engine::Command command, void (RunningKeyAction::*next)(const T&)) {
+    SubmitOne<T>(api_, std::move(command),
+                 std::bind_front(&RunningKeyAction::Finish, shared_from_this()),
+                 std::bind_front(next, shared_from_this()));
+  }
+
+  const Context& api_;
+  const KeyActionRequest request_;
+  const std::vector<KeyPhase> phases_;
+  KeyProgress progress_;
+  const Respond respond_;
+  std::optional<core::ScheduleKey> next_;  // after the page whose tasks are being changed
+  int steps_ = 0;
+  responses::KeyChanged result_;
+};
+
+}  // namespace
+
+void ActOnKey(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<KeyActionRequest> parsed = KeyActionRequest::Parse(
+      request.path.substr(request.path.rfind(':') + 1), request.body, api.parts.outbound_policy);
+  const Status status =
+      parsed.ok() ? CheckFurtherPermissions(api, request, *parsed) : parsed.status();
+  if (!status.ok()) return respond(ErrorResponse(status));
+  const auto action = std::make_shared<RunningKeyAction>(api, *parsed, respond);
+  if (!parsed->patch.url || !api.parts.requires_act_as) return action->Begin();
+  SubmitOne<core::Queue>(api, engine::GetQueue{parsed->name.queue}, respond,
+                         [action, respond, caller = front::CallerFrom(request.caller),
+                          sets_url = !parsed->patch.url->empty()](const core::Queue& queue) {
+                           const Status allowed = CheckMayRedirect(caller.get(), queue, sets_url);
+                           allowed.ok() ? action->Begin() : respond(ErrorResponse(allowed));
+                         });
+}
+
+}  // namespace sluice::admin::handlers

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/keys/key_action_request.h"
+
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "absl/strings/str_split.h"
+#include "admin/json_response.h"
+#include "api/http_rules.h"
+#include "base/printable.h"
+#include "base/text.h"
+#include "base/value_text.h"
+#include "core/tasks/flows/queue_options.h"
+#include "core/tasks/flows/task_key.h"
+#include "dispatch/url.h"
+
+namespace sluice::admin {
+namespace {
+
+constexpr std::string_view kKeyActions = "update|pause|resume|retry|erase";
+constexpr std::string_view kKeySettingNames = "url|sign|rate|burst|concurrency";
+
+StatusOr<KeyProgress> ParseKeyProgress(const std::string& token) {
+  const std::vector<std::string> parts = absl::StrSplit(token, ',');
+  std::vector<std::int64_t> numbers;
+  for (const std::string& part : parts) {
+    if (const auto number = ParseNumber<std::int64_t>(part)) numbers.push_back(*number);
+  }
+  if (numbers.size() != parts.size() || (numbers.size() != 3 && numbers.size() != 5))
+    return InvalidArgument("page_token: \"{}\" was not issued by this server", Printable(token));
+  KeyProgress progress{.phase = static_cast<std::size_t>(numbers[0]),
+                       .began = FromMicros(numbers[1]),
+                       .sequence_end = static_cast<core::Sequence>(numbers[2])};
+  if (numbers.size() == 5)
+    progress.after = {FromMicros(numbers[3]), static_cast<core::Sequence>(numbers[4])};
+  return progress;
+}
+
+/// The dispatcher applies the policy to every attempt. This refuses what it is sure to deny.
+Status CheckKeyUrl(const std::string& url, const dispatch::OutboundPolicy& policy) {
+  SLUICE_RETURN_IF_ERROR(api::CheckUrl(url, "url"));
+  const StatusOr<std::string> sent = dispatch::UrlForRequest(url);
+  if (!sent.ok()) return InvalidArgument("url: {}", Message(sent.status()));
+  const std::string endpoint = core::DestinationOfUrl(*sent, {});
+  const std::size_t colon = endpoint.rfind(':');
+  const auto destination =
+      dispatch::Destination::Of(endpoint.substr(0, colon),
+                                ParseNumber<std::uint16_t>(endpoint.substr(colon + 1)).value_or(0));
+  if (!destination.address && policy.AllowsByAddress()) return {};
+  const std::optional<std::string> denial = policy.Denial(destination);
+  return denial ? InvalidArgument("url: {}", *denial) : Status();
+}
+
+/// An empty value clears the setting.
+Status SetKeySetting(const std::string& name, const std::string& value, core::KeyPatch* patch) {
+  if (name == "url" || name == "sign") {
+    (name == "url" ? patch->url : patch->sign) = value;
+    return {};
+  }
+  if (value.find_first_of(" \t\r\n") != std::string::npos)
+    return InvalidArgument("{}: the value cannot contain spaces", name);
+  const StatusOr<core::KeyLimits> limits =
+      core::ParseKeyLimits(value.empty() ? "" : fmt::format("{}={}", name, value));
+  if (!limits.ok())
+    return InvalidArgument("{}{}", name, Message(limits.status()).substr(kKeyLimitsHeader.size()));
+  if (name == "rate") patch->rate = limits->rate;
+  if (name == "burst") patch->burst = limits->burst;
+  if (name == "concurrency") patch->concurrency = limits->concurrency;
+  return {};
+}
+
+StatusOr<core::KeyPatch> ParseKeyPatch(const nlohmann::json& json) {
+  core::KeyPatch patch;
+  const nlohmann::json cleared = json.value("clear", nlohmann::json::array());
+  if (!cleared.is_array()) return InvalidArgument("clear: must be a list of strings");
+  for (const nlohmann::json& each : cleared) {
+    const std::string text = each.is_string() ? each.get<std::string>() : each.dump();
+    const StatusOr<std::size_t> index = ParseChoice(text, kKeySettingNames);
+    if (!index.ok()) return InvalidArgument("clear: {}", Message(index.status()));
+    const std::string name(ChoiceNames(kKeySettingNames)[*index]);
+    if (json.contains(name)) return InvalidArgument("{}: it cannot be both set and cleared", name);
+    SLUICE_RETURN_IF_ERROR(SetKeySetting(name, "", &patch));
+  }
+  bool is_empty = cleared.empty();
+  for (const auto& choice : ChoiceNames(kKeySettingNames)) {
+    const std::string name(choice);
+    if (!json.contains(name)) continue;
+    is_empty = false;
+    const nlohmann::json& value = json[name];
+    const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+    if (text.empty() || !(value.is_string() || value.is_number()))
+      return InvalidArgument("{}: the value is missing; use clear to remove a setting", name);
+    SLUICE_RETURN_IF_ERROR(SetKeySetting(name, text, &patch));
+  }
+  if (is_empty)
+    return InvalidArgument("name a setting to change: url, sign, rate, burst or concurrency");
+  return patch;
+}
+
+}  // namespace
+
+std::string KeyProgress::ToToken() const {
+  const std::string token = fmt::format("{},{},{}", phase, ToMicros(began), sequence_end);
+  return after ? fmt::format("{},{},{}", token, ToMicros(after->time),
+                             static_cast<std::int64_t>(after->sequence))
+               : token;
+}
+
+StatusOr<KeyActionRequest> KeyActionRequest::Parse(std::string_view verb, std::string_view body,
+                                                   const dispatch::OutboundPolicy& policy) {
+  KeyActionRequest request;
+  SLUICE_ASSIGN_OR_RETURN(const std::size_t index, ParseChoice(verb, kKeyActions));
+  request.action = static_cast<KeyAction>(index);
+  const bool is_update = request.action == KeyAction::kUpdate;
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
+                          is_update
+                              ? ParseObject(body, {"queue", "key", "page_token", "url", "sign",
+                                                   "rate", "burst", "concurrency", "clear"})
+                              : ParseObject(body, {"queue", "key", "page_token"}));
+  SLUICE_ASSIGN_OR_RETURN(request.name.queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(request.name.key, OptionalText(json, "key"));
+  SLUICE_RETURN_IF_ERROR(core::CheckKey("key", request.name.key));
+  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
+  if (!token.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(request.progress, ParseKeyProgress(token));
+  }
+  core::KeyPatch& patch = request.patch;
+  if (is_update) {
+    SLUICE_ASSIGN_OR_RETURN(patch, ParseKeyPatch(json));
+    if (!patch.url.value_or("").empty()) SLUICE_RETURN_IF_ERROR(CheckKeyUrl(*patch.url, policy));
+  } else if (request.action != KeyAction::kRetry) {
+    // An erasure pauses the key first, so that nothing is sent while its tasks are removed.
+    patch.is_paused = request.action != KeyAction::kResume;
+  }
+  patch.ends_throttle = request.action == KeyAction::kResume || request.action == KeyAction::kRetry;
+  return request;
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `keys:list`
+
+#include "admin/explain/key.h"
+#include "admin/keys/key_handlers.h"
+#include "base/value_text.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+constexpr std::size_t kKeyPageDefault = 50;
+constexpr std::size_t kKeyPageMax = 1000;
+
+StatusOr<engine::ListKeys> ParseListKeys(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(
+      const nlohmann::json json,
+      ParseObject(body, {"queue", "key", "failing", "idle", "page_size", "page_token"}));
+  engine::ListKeys list;
+  SLUICE_ASSIGN_OR_RETURN(list.queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(list.selection.key, OptionalText(json, "key"));
+  SLUICE_ASSIGN_OR_RETURN(list.selection.after, OptionalText(json, "page_token"));
+  SLUICE_ASSIGN_OR_RETURN(list.selection.count_max, PageSize(json, kKeyPageDefault, kKeyPageMax));
+  SLUICE_ASSIGN_OR_RETURN(list.selection.only_failing, OptionalFlag(json, "failing"));
+  SLUICE_ASSIGN_OR_RETURN(const bool has_idle, OptionalFlag(json, "idle"));
+  list.selection.has_idle = has_idle || list.selection.only_failing;
+  if (!list.selection.key.empty() && !list.selection.after.empty()) {
+    return InvalidArgument("page_token cannot be combined with key");
+  }
+  return list;
+}
+
+responses::KeyPage KeyPageResponse(const core::KeyPage& page, const std::string& queue, Time now) {
+  responses::KeyPage result{.now = TimeText(now),
+                            .flow_control = page.uses_flow_control,
+                            .failing_count = page.failing_count,
+                            .unattributed = page.unattributed_tasks};
+  for (const core::KeyStatus& key : page.keys) result.keys.push_back(KeyResponse(key, queue, now));
+  if (!page.next_after.empty()) result.next_page_token = page.next_after;
+  return result;
+}
+
+}  // namespace
+
+void ListKeys(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<engine::ListKeys> list = ParseListKeys(request.body);
+  if (!list.ok()) return respond(ErrorResponse(list.status()));
+  engine::Engine& engine = *api.parts.engine;
+  SubmitAll(engine, *api.parts.worker, Commands(*list),
+            [&engine, respond,
+             queue = list->queue.ToString()](const std::vector<engine::Reply>& replies) {
+              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
+              respond(OkResponse(
+                  KeyPageResponse(std::get<core::KeyPage>(*replies[0]), queue, engine.now())));
+            });
+}
+
+}  // namespace sluice::admin::handlers

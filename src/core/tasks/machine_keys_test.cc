@@ -1,0 +1,298 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The settings and the health of keys.
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <random>
+#include <string>
+
+#include "core/tasks/flows/queue_options.h"
+#include "core/tasks/flows/task_key.h"
+#include "core/tasks/testing/flow_requests.h"
+#include "core/tasks/testing/machine_harness.h"
+
+namespace sluice::core::keys_test {
+namespace {
+
+using testing::MachineHarness;
+using testing::TaskWithKey;
+using testing::WithFlowControl;
+using Action = KeyTaskChange::Action;
+
+const QueuePatch kSlowRetries{.min_backoff = absl::Hours(1), .max_backoff = absl::Hours(1)};
+
+QueueStats StatsOf(MachineHarness& h) {
+  return *h.machine().Stats(testing::TestQueue("q"), h.now());
+}
+std::size_t KeyRecords(MachineHarness& h) {
+  return h.ledger().queues().begin()->second.keys.size();
+}
+
+/// Creates a task, and fails its first attempt.
+void Fail(MachineHarness& h, const std::string& key, int status = 500) {
+  ASSERT_TRUE(h.CreateTask("q", TaskWithKey(key)).ok());
+  h.RunFor(absl::Seconds(1));
+  ASSERT_EQ(h.open().size(), 1U);
+  h.RespondFirst(status);
+}
+
+TEST(KeySettings, CredentialsFollowOnlyWithinTheOrigin) {
+  for (const auto& [url, follows] : std::map<std::string, bool>{{"http://RECEIVER:80/new", true},
+                                                                {"https://receiver:80/", false},
+                                                                {"http://receiver:81/", false},
+                                                                {"http://other/", false}}) {
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    NewTask task = TaskWithKey("a");
+    task.request.headers.push_back({"authorization", "secret"});
+    task.request.headers.push_back({"Cookie", "secret"});
+    ASSERT_TRUE(h.CreateTask("q", task).ok());
+    ASSERT_TRUE(h.UpdateKey("q", "a", {.url = url}).ok());
+    h.Settle();
+    const HttpRequest& sent = h.open().at(0).task.body->request;
+    EXPECT_EQ(sent.url, url);
+    EXPECT_EQ(sent.headers.size(), follows ? 3U : 1U) << url;
+  }
+}
+
+TEST(KeySettings, AUrlNeedsAnExplicitKey) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.UpdateKey("q", "early:80", {.url = "http://new/"}).ok());
+  for (const char* url : {"http://early/", "http://late/"})
+    ASSERT_TRUE(h.CreateTask("q", {.request = {.url = url}}).ok());
+  EXPECT_TRUE(testing::Mentions(h.UpdateKey("q", "late:80", {.url = "http://new/"}).status(),
+                                "Sluice-Key"));
+  h.Settle();
+  ASSERT_EQ(h.open().size(), 2U);
+  for (const StartAttempt& attempt : h.open())
+    EXPECT_NE(attempt.task.body->request.url, "http://new/");
+}
+
+TEST(KeySettings, AnAttemptToTheOldUrlIsRetriedAtOnceAndIsNotFinal) {
+  MachineHarness h;
+  ASSERT_TRUE(
+      h.CreateQueue("q", WithFlowControl("no-retry=410", kSlowRetries, kQueueOptionsHeader)).ok());
+  ASSERT_TRUE(h.CreateTask("q", TaskWithKey("a")).ok());
+  h.Settle();
+  ASSERT_TRUE(h.UpdateKey("q", "a", {.url = "http://new/"}).ok());
+  h.RespondFirst(410);
+  h.Settle();
+  ASSERT_EQ(h.open().size(), 1U);
+  h.RespondFirst(410);
+  EXPECT_EQ(StatsOf(h).dead_letter_count, 1U);
+}
+
+TEST(KeySettings, NoChangeOfTheQueueLetsTasksEscapeFromThem) {
+  MachineHarness h({.is_purge_complete = true});
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.UpdateKey("q", "a", {.is_paused = true}).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(h.UpdateQueue("q", WithFlowControl("off")).status()));
+  ASSERT_TRUE(h.UpdateQueue("q", {.max_concurrent_dispatches = 1}).ok());
+  ASSERT_TRUE(h.PurgeQueue("q").ok());
+  h.Restart();
+  ASSERT_TRUE(h.CreateTask("q", TaskWithKey("a")).ok());
+  h.RunFor(absl::Hours(24));
+  EXPECT_TRUE(h.open().empty());
+  EXPECT_FALSE(StatsOf(h).next_schedule_time) << "a paused key is not late";
+  ASSERT_TRUE(h.UpdateKey("q", "a", {.is_paused = false}).ok());
+  h.Settle();
+  EXPECT_EQ(h.open().size(), 1U);
+  EXPECT_TRUE(
+      testing::Mentions(h.UpdateKey("q", "a", {.is_paused = true}).status(), "ignores keys"));
+}
+
+TEST(KeySettings, TheirNumberIsLimitedButAKeyCanAlwaysBePaused) {
+  MachineHarness h({.configured_keys_max = 1});
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.UpdateKey("q", "a", {.rate = 1}).ok());
+  EXPECT_TRUE(absl::IsResourceExhausted(h.UpdateKey("q", "b", {.rate = 1}).status()));
+  EXPECT_TRUE(h.UpdateKey("q", "a", {.burst = 2}).ok());
+  EXPECT_TRUE(h.UpdateKey("q", "b", {.is_paused = true}).ok());
+}
+
+TEST(KeyActions, TasksFromBeforeFlowControlAreAttributedOnlyByTheirHeader) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("off")).ok());
+  ASSERT_TRUE(h.PauseQueue("q").ok());
+  for (const NewTask& task :
+       {TaskWithKey("a"), TaskWithKey("b"), NewTask{.request = {.url = "http://x/"}}})
+    ASSERT_TRUE(h.CreateTask("q", task).ok());
+  ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("on")).ok());
+  EXPECT_EQ(h.UpdateKey("q", "a", {.is_paused = true})->unattributed_tasks, 3U);
+  const StatusOr<KeyTasksChanged> erased = h.ChangeKeyTasks("q", "a", Action::kErase);
+  EXPECT_EQ(erased->changed, 1U);
+  EXPECT_EQ(erased->unattributed, 1U);
+  EXPECT_EQ(StatsOf(h).task_count, 2U);
+}
+
+TEST(KeyActions, AnAttemptThatOutlivesAnErasureLeavesNoRecord) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", kSlowRetries).ok());
+  Fail(h, "a");
+  ASSERT_TRUE(h.CreateTask("q", TaskWithKey("a")).ok());
+  h.Settle();
+  EXPECT_EQ(h.ChangeKeyTasks("q", "a", Action::kErase)->changed, 2U);
+  ASSERT_TRUE(h.ForgetKey("q", "a").ok());
+  h.RespondFirst(500);
+  EXPECT_EQ(KeyRecords(h), 0U);
+  EXPECT_EQ(StatsOf(h).activity.last_failure, nullptr);
+}
+
+TEST(KeyHealth, IsKeptUntilTheLastDeadLetterIsGoneEvenIfItsFlowIsCold) {
+  MachineHarness h({.flow_cache_bytes = 0});
+  h.ledger().MakeReadsCold();
+  ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 1}).ok());
+  for (const char* key : {"first", "a"}) Fail(h, key);
+  h.RunFor(absl::Minutes(9));
+  Fail(h, "a");
+  EXPECT_EQ(StatsOf(h).keys.failing, 0U);
+  h.RunFor(absl::Minutes(1));
+  Fail(h, "a");
+  h.Restart();
+  h.RunFor(absl::Hours(24));
+  ASSERT_EQ(StatsOf(h).keys.some_failing.size(), 1U);
+  EXPECT_EQ(StatsOf(h).keys.some_failing[0].first, "a");
+  h.ledger().EvictAll();
+  ASSERT_TRUE(h.DeleteDeadLetters("q", {.count_max = 10}).ok());
+  h.RunFor(absl::Hours(1));
+  EXPECT_EQ(StatsOf(h).keys.failing, 0U);
+  EXPECT_EQ(KeyRecords(h), 0U);
+}
+
+TEST(KeyHealth, DueTasksBehindAScheduledOrderedOneAreLate) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("ordered")).ok());
+  NewTask later = TaskWithKey("a");
+  later.schedule_time = h.now() + absl::Hours(5);
+  const Time created = h.now();
+  for (const NewTask& task : {later, TaskWithKey("a")}) ASSERT_TRUE(h.CreateTask("q", task).ok());
+  for (int starts = 0; starts < 2; ++starts) {
+    h.RunFor(absl::Hours(1));
+    EXPECT_EQ(StatsOf(h).keys.blocked_since, created);
+    h.Restart();
+  }
+}
+
+/// Random actions on keys, beside crashes, evictions, purges and changes of the queue.
+class KeyModel {
+ public:
+  explicit KeyModel(unsigned seed)
+      : random_(seed),
+        h_({.window_rows_max = Pick(2) == 0 ? 2U : 64U,
+            .window_rows_low = 1,
+            .flow_cache_bytes = Pick(2) == 0 ? 0U : 1U << 20,
+            .dead_letters_max = Pick(2) == 0 ? 3U : 100U}) {
+    h_.ledger().MakeReadsCold();
+    Configure();
+  }
+
+  void Run() {
+    for (int step = 0; step < 200 && !::testing::Test::HasFailure(); ++step) {
+      Step(std::string(1, static_cast<char>('a' + Pick(4))));
+      CheckStarts();
+    }
+    for (const auto& [key, settings] : std::exchange(settings_, {}))
+      ASSERT_TRUE(h_.UpdateKey("q", key, {.url = "", .is_paused = false}).ok());
+    for (int round = 0; round < 200 && StatsOf(h_).task_count > 0; ++round) {
+      while (!h_.open().empty()) h_.RespondFirst(200);
+      h_.RunFor(absl::Minutes(10));
+    }
+    while (!h_.open().empty()) h_.RespondFirst(200);
+    EXPECT_EQ(StatsOf(h_).task_count, 0U) << "tasks are stranded";
+    h_.RunFor(absl::Hours(24 * 15));
+    EXPECT_EQ(KeyRecords(h_), 0U);
+    EXPECT_EQ(StatsOf(h_).keys.count, 0U);
+  }
+
+ private:
+  unsigned Pick(unsigned count) { return static_cast<unsigned>(random_() % count); }
+
+  void Configure() {
+    const QueuePatch patch{.max_attempts = 3, .min_backoff = absl::Minutes(4)};
+    const char* const mode = std::array{"", "ordered", "rate=1/m", "throttle=queue"}[Pick(4)];
+    ASSERT_TRUE(h_.UpdateQueue("q", WithFlowControl(mode, patch)).ok());
+  }
+
+  void Step(const std::string& key) {
+    const unsigned dice = Pick(100);
+    if (dice < 25) return h_.CreateTask("q", TaskWithKey(key)).status().IgnoreError();
+    if (dice < 45) return h_.RunFor(absl::Minutes(Pick(6)));
+    if (dice < 68)
+      return h_.open().empty() ? h_.Settle() : h_.RespondFirst(Pick(3) == 0 ? 200 : 500);
+    if (dice < 80) return Update(key);
+    if (dice < 84) return h_.ledger().EvictAll();
+    if (dice < 87) return h_.Restart();
+    if (dice < 89) return Configure();
+    if (dice < 93) return Erase(key);
+    const Status status = dice < 94 ? h_.PurgeQueue("q").status()
+                          : dice < 97
+                              ? h_.ChangeKeyTasks("q", key, Action::kRetry).status()
+                              : h_.RedriveDeadLetters("q", {.count_max = 9, .key = key}).status();
+    ASSERT_TRUE(status.ok()) << status;
+  }
+
+  void Update(const std::string& key) {
+    KeyPatch patch;
+    if (Pick(2) == 0) {
+      patch.is_paused = settings_[key].is_paused = Pick(2) == 0;
+    } else {
+      patch.url = settings_[key].url =
+          Pick(3) == 0 ? "" : fmt::format("http://{}{}/", key, Pick(9));
+    }
+    const StatusOr<KeyUpdate> update = h_.UpdateKey("q", key, patch);
+    ASSERT_TRUE(update.ok()) << update.status();
+    EXPECT_EQ(update->key.settings, settings_[key]);
+    EXPECT_EQ(update->unattributed_tasks, 0U);
+  }
+
+  std::map<std::string, int> LiveTasks() {
+    const auto& records = h_.ledger().queues().begin()->second;
+    std::map<std::string, int> counts;
+    for (const auto& [sequence, task] : records.tasks) {
+      if (sequence > records.queue.purged_through)
+        ++counts[std::string(CustomKey(task.body->request))];
+    }
+    return counts;
+  }
+
+  void Erase(const std::string& key) {
+    std::map<std::string, int> expected = LiveTasks();
+    expected.erase(key);
+    ASSERT_TRUE(h_.ChangeKeyTasks("q", key, Action::kErase).ok());
+    ASSERT_TRUE(h_.DeleteDeadLetters("q", {.count_max = 100, .key = key}).ok());
+    ASSERT_TRUE(h_.ForgetKey("q", key).ok());
+    settings_.erase(key);
+    EXPECT_EQ(LiveTasks(), expected);
+    EXPECT_FALSE(h_.ledger().queues().begin()->second.keys.contains(key));
+  }
+
+  void CheckStarts() {
+    if (h_.open().empty()) last_seen_ = 0;  // ids begin again after a restart
+    for (const StartAttempt& attempt : h_.open()) {
+      if (attempt.id <= last_seen_) continue;
+      last_seen_ = attempt.id;
+      const HttpRequest& sent = attempt.task.body->request;
+      const KeySettings& settings = settings_[std::string(CustomKey(sent))];
+      EXPECT_FALSE(settings.is_paused);
+      EXPECT_EQ(sent.url, settings.url.empty() ? "http://receiver/" : settings.url);
+    }
+  }
+
+  std::mt19937 random_;
+  MachineHarness h_;
+  std::map<std::string, KeySettings> settings_;
+  AttemptId last_seen_ = 0;
+};
+
+TEST(KeyActions, SettingsAlwaysApplyAndNothingIsStrandedOrLeftBehind) {
+  for (unsigned seed = 1; seed <= 200 && !HasFailure(); ++seed) {
+    SCOPED_TRACE(fmt::format("seed {}", seed));
+    KeyModel(seed).Run();
+  }
+}
+
+}  // namespace
+}  // namespace sluice::core::keys_test

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Reads a page of a queue's keys, on a thread of the reader pool (reads.h).
+//
+// Failure: a store that cannot be read ends the process.
+
+#include <vector>
+
+#include "core/tasks/flows/key_status.h"
+#include "engine/ledger/overlay.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+struct FlowRead {
+  core::Incarnation queue = 0;
+  core::KeySelection selection;
+};
+
+void CaptureKeys(const Overlay& overlay, const FlowRead& read, Capture* out);
+
+/// Returns whether no further keys follow.
+bool RunFlowRead(const store::Store& store, const Capture& overlay, const FlowRead& read,
+                 std::vector<core::StoredKey>* keys);
+
+}  // namespace sluice::engine

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+// Key: its health, settings, tasks, dead letters and history. The parameter `name` is its queue.
+
+import {explainQueue, optional, query} from './api.js';
+import {Tabs} from './controls.js';
+import {h} from './dom.js';
+import {HistoryList} from './history_list.js';
+import {editKey, eraseKey, retryKey, setKeyPaused} from './key_actions.js';
+import {KeyLetterList} from './key_letters.js';
+import {keyHeadline, keyRate} from './key_list.js';
+import {address, cache, parameter} from './live.js';
+import {may} from './permissions.js';
+import {secretsButton, shownUrl} from './secrets.js';
+import {TaskList} from './task_list.js';
+import {count, counted, dateAndAge, Problem, rateLimit, relative, sentence} from './text.js';
+import {evidence, heldBanner, isHeld, statusBadge, toneOf, whyPanel} from './why.js';
+import {action, ago, card, facts, heading, link} from './widgets.js';
+
+const QUEUE_MS = 10_000;
+
+/** @param {Admin.Key} key @param {string} now */
+function explanationOf({settings, health, waits: [wait], tasks}, now) {
+  const streak = health.failing_since && `Every attempt has failed since ${dateAndAge(health.failing_since, now)}.`;
+  let reason = tasks ? 'Its tasks are being sent.' : 'It has no tasks.';
+  if (settings.paused) reason = 'It accepts new tasks, but sends nothing until it is resumed.';
+  else if (wait?.reason === 'SCHEDULED' && wait.until) reason = `Its next attempt is due ${relative(wait.until, now)}.`;
+  else if (wait) reason = sentence(wait.text, now);
+  return [streak, reason].filter(Boolean).join(' ');
+}
+
+class KeyPage {
+  section = 'queues';
+  queue = parameter('name');
+  name = parameter('key');
+  title = this.name;
+  /** Absent if the key has no tasks, dead letters or settings. @type {Admin.Key | undefined} */
+  key = undefined;
+  now = '';
+  isHeld = false;
+  /** @type {ReturnType<typeof cache<boolean>>} */
+  cached = cache(QUEUE_MS);
+  /** @type {Tabs} */
+  tabs = new Tabs({
+    'tasks': ['Tasks', () => new TaskList(this.queue, () => true, this.name)],
+    'dead-letters': ['Dead letters', () => new KeyLetterList(this.queue, this.name)],
+    'history': ['History', () => new HistoryList(this.queue, this.name)],
+  });
+
+  async load() {
+    const {queue, name} = this;
+    if (!name) throw new Problem('This address names no key.', 404);
+    const [page, areDeliveriesHeld] = await Promise.all([
+      query('keys:list', {queue, idle: true, key: name}),
+      this.cached('', async () => may(['sluice.resources.explain', queue]) && isHeld(await optional(explainQueue(queue)))),
+      this.tabs.load(),
+    ]);
+    this.key = page.keys[0];
+    this.now = page.now;
+    this.isHeld = areDeliveriesHeld;
+  }
+
+  actions() {
+    const {queue, name, key} = this;
+    const isPaused = Boolean(key?.settings.paused);
+    const hasFailed = Boolean(key?.dead_letters || key?.health.failing_since);
+    const erase = ['cloudtasks.tasks.delete', 'sluice.deadLetters.delete', 'cloudtasks.queues.update'];
+    return [
+      action([['cloudtasks.tasks.run', 'sluice.deadLetters.redrive'], queue], 'Retry', () => retryKey(queue, name), {
+        icon: 'redrive',
+        style: hasFailed && !isPaused ? 'primary' : undefined,
+      }),
+      isPaused
+        ? action(['cloudtasks.queues.resume', queue], 'Resume', () => setKeyPaused(queue, name, false), {icon: 'play', style: 'primary'})
+        : action(['cloudtasks.queues.pause', queue], 'Pause', () => setKeyPaused(queue, name, true), {icon: 'pause'}),
+      action(['cloudtasks.queues.update', queue], 'Edit', () => editKey(queue, name), {icon: 'edit'}),
+      action([erase, queue], 'Erase', () => eraseKey(queue, name), {style: 'danger'}),
+    ];
+  }
+
+  /** @param {Admin.Key} key */
+  why(key) {
+    const {now} = this;
+    const error = key.health.last_error;
+    return whyPanel({
+      tone: toneOf(key.status),
+      headline: keyHeadline(key, now),
+      text: h('p', {}, explanationOf(key, now)),
+      evidence: error && key.status !== 'HEALTHY' && evidence(['Last failure, ', ago(error.time, now)], error.text),
+    });
+  }
+
+  /** @param {Admin.Key} key */
+  healthCard(key) {
+    const {health} = key;
+    const error = health.last_error;
+    /** @param {string | undefined} time */
+    const when = (time) => time && dateAndAge(time, this.now);
+    return card(
+      'Health',
+      null,
+      facts([
+        ['Last success', when(health.last_success) ?? 'None recorded'],
+        ['Last failure', error ? [when(error.time), h('div', {}, h('code', {}, error.text))] : 'None recorded'],
+        ['Failing since', when(health.failing_since)],
+        ['Blocked since', when(health.blocked_since)],
+        ['Backlog', `${counted(key.tasks, 'task')}, ${count(key.in_flight)} in flight`],
+        ['Current rate limit', keyRate(key)],
+      ]),
+    );
+  }
+
+  /** @param {Admin.Key} key */
+  settingsCard(key) {
+    const {url = '', sign, rate, burst, concurrency} = key.settings;
+    /** @param {string} text */
+    const unset = (text) => h('span', {class: 'soft'}, text);
+    return card(
+      'Settings',
+      url && secretsButton(url, shownUrl(url)),
+      facts([
+        ['URL', url ? h('code', {}, shownUrl(url)) : unset("Each task's own")],
+        ['Signing secret', sign ? h('code', {}, sign) : unset("Each task's own")],
+        ['Rate', rate ?? unset(`Not set; ${rateLimit(key.configured_rate)} applies`)],
+        ['Burst', burst ? count(burst) : unset(`Not set; ${count(key.burst)} applies`)],
+        ['Concurrency', concurrency ? count(concurrency) : unset(`Not set; ${count(key.concurrency)} applies`)],
+      ]),
+    );
+  }
+
+  view() {
+    const {queue, key} = this;
+    return [
+      heading({
+        title: this.title,
+        badge: key && statusBadge(key.status),
+        trail: [
+          h('a', {href: address('queues')}, 'Queues'),
+          link('queue', queue),
+          h('a', {href: address('queue', {name: queue, tab: 'keys'})}, 'Keys'),
+        ],
+        actions: this.actions(),
+      }),
+      this.isHeld && heldBanner(),
+      key
+        ? [
+            !(this.isHeld && key.status === 'HEALTHY') && this.why(key),
+            h('div', {class: 'columns even'}, this.healthCard(key), this.settingsCard(key)),
+          ]
+        : whyPanel({
+            tone: 'calm',
+            icon: 'info',
+            headline: 'This key has no tasks, dead letters or settings',
+            text: h('p', {}, 'Its finished tasks, if any, are in the history.'),
+          }),
+      this.tabs.view(key && {'tasks': key.tasks, 'dead-letters': key.dead_letters}),
+    ];
+  }
+}
+
+/** @returns {import('./live.js').Page} */
+export const key = () => new KeyPage();

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// What can be done with one key of a queue. Each action returns the notice of its result.
+
+import {command, query} from './api.js';
+import {ask} from './dialogs.js';
+import {go, warn} from './live.js';
+import {applyChanges, fieldsOf, TEXT} from './settings.js';
+import {capitalised, count, counted, idOf, Problem} from './text.js';
+
+const COUNTS = /** @type {const} */ ([
+  'made_due', 'redriven', 'erased_tasks', 'erased_dead_letters', 'erased_history', 'name_taken', 'already_replayed', 'unattributed',
+]);
+
+/** @type {import('./settings.js').Setting[]} */
+const SETTINGS = [
+  {
+    name: 'url',
+    label: 'URL',
+    kind: TEXT,
+    isHalf: false,
+    placeholder: "Each task's own",
+    hint: "For tasks with this Sluice-Key. A task's Authorization and Cookie headers are not sent to another origin.",
+  },
+  {
+    name: 'sign',
+    label: 'Signing secret',
+    kind: TEXT,
+    placeholder: "Each task's own",
+    hint: 'NAME/LABEL, or two of them during a rotation.',
+  },
+  {name: 'rate', label: 'Rate', kind: TEXT, placeholder: 'Not set', hint: 'Such as 5/s, 100/m or 20/h.'},
+  {name: 'burst', label: 'Burst', kind: TEXT, placeholder: 'Not set', hint: 'Attempts that may start at once.'},
+  {name: 'concurrency', label: 'Concurrency', kind: TEXT, placeholder: 'Not set', hint: 'Attempts in flight.'},
+];
+
+/** @param {string} queue @param {string} key @returns {Promise<Admin.Key | undefined>} */
+const readKey = async (queue, key) => (await query('keys:list', {queue, idle: true, key})).keys[0];
+
+/** What an action has left out, and what else the server notes. @param {Admin.KeyChanged} change */
+const remarksOf = ({notes, already_replayed: replayed, name_taken: taken, unattributed}) =>
+  [
+    ...notes.map((note) => `${capitalised(note)}.`),
+    replayed && `This left out ${counted(replayed, 'dead letter')} that a replay has already copied.`,
+    taken && `This left out ${counted(taken, 'dead letter')} whose name another task has now.`,
+    unattributed && `This does not affect ${counted(unattributed, 'task')} that cannot be attributed to a key.`,
+  ].filter(Boolean);
+
+/** Repeats the call until the action is complete, and adds up the counts. After an error, it can be run again.
+ * @param {'update' | 'pause' | 'resume' | 'retry' | 'erase'} verb @param {import('./api.js').Json} request
+ * @param {import('./dialogs.js').Report} [report] */
+async function changeKey(verb, request, report) {
+  const total = await command(`keys:${verb}`, request);
+  while (total.next_page_token) {
+    report?.(`${count(total.made_due + total.redriven + total.erased_tasks + total.erased_dead_letters + total.erased_history)} done.`);
+    const more = await command(`keys:${verb}`, {...request, page_token: total.next_page_token});
+    for (const name of COUNTS) total[name] += more[name];
+    total.key = more.key;
+    total.next_page_token = more.next_page_token;
+  }
+  const remarks = remarksOf(total);
+  if (remarks.length) warn(remarks.join(' '));
+  return total;
+}
+
+/** @param {string} queue @param {string} key */
+export async function editKey(queue, key) {
+  const before = (await readKey(queue, key))?.settings ?? {};
+  return ask({
+    title: `Edit the key ${key}`,
+    action: 'Save',
+    text: 'These settings also apply to waiting tasks, and a new URL or secret ends their backoff. Empty a field to clear its setting.',
+    fields: fieldsOf(SETTINGS, before),
+    async submit(values, report) {
+      const {paths} = applyChanges(SETTINGS, values, before);
+      if (!paths.length) return 'Nothing was changed.';
+      const changes = Object.fromEntries(paths.map((name) => [name, values[name]]));
+      const done = await changeKey('update', {queue, key, ...changes, clear: paths.filter((name) => !values[name])}, report);
+      return (
+        `Saved the settings of ${key}.` +
+        (done.made_due ? ` Ended the backoff of ${counted(done.made_due, 'task')}.` : '') +
+        (done.key.dead_letters ? ' Its dead letters stay until you retry them.' : '')
+      );
+    },
+  });
+}
+
+/** @param {string} queue @param {string} key @param {boolean} isPaused */
+export async function setKeyPaused(queue, key, isPaused) {
+  await changeKey(isPaused ? 'pause' : 'resume', {queue, key});
+  return `${isPaused ? 'Paused' : 'Resumed'} the key ${key}.`;
+}
+
+/** @param {string} queue @param {string} key */
+export async function retryKey(queue, key) {
+  const letters = (await readKey(queue, key))?.dead_letters ?? 0;
+  return ask({
+    title: `Retry what has failed for ${key}?`,
+    action: 'Retry',
+    text:
+      `This sends its ${letters ? `${counted(letters, 'dead letter')} and its ` : ''}tasks in backoff now, within the limits of the key. ` +
+      'Tasks that are scheduled for later or already delivered are not sent.',
+    async submit(_values, report) {
+      const done = await changeKey('retry', {queue, key}, report);
+      return `Redrove ${counted(done.redriven, 'dead letter')} and ended the backoff of ${counted(done.made_due, 'task')}.`;
+    },
+  });
+}
+
+/** @param {string} queue @param {string} key */
+export async function eraseKey(queue, key) {
+  const found = await readKey(queue, key);
+  return ask({
+    title: `Erase this key from ${idOf(queue)}?`,
+    action: 'Erase key',
+    isDangerous: true,
+    text:
+      `This permanently deletes its settings, its history, ${counted(found?.tasks ?? 0, 'task')} and ` +
+      `${counted(found?.dead_letters ?? 0, 'dead letter')}. Backups keep their copies, and new tasks with this key are still accepted.`,
+    quote: key,
+    fields: [{name: 'key', label: 'Type the key to confirm'}],
+    async submit(values, report) {
+      if (values.key !== key.trim()) throw new Problem('This is not the key. Nothing was erased.');
+      const done = await changeKey('erase', {queue, key}, report);
+      go('queue', {name: queue, tab: 'keys'});
+      return (
+        `Erased the key ${key} with ${counted(done.erased_tasks, 'task')}, ${counted(done.erased_dead_letters, 'dead letter')} ` +
+        `and ${counted(done.erased_history, 'finished task')}.`
+      );
+    },
+  });
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+// Sluice's options of a queue as settings. They are stored in its header overrides, mostly as words of a value, and a change
+// keeps all other words and overrides. src/config/header_options.cc has the same rules.
+
+import {Problem} from './text.js';
+
+/**
+ * @typedef {{header?: {key?: string, value?: string}}} Override
+ * @typedef {Pick<import('./settings.js').Setting, 'name' | 'path' | 'kind'>} Option
+ */
+
+const FLOW_CONTROL = 'Sluice-Flow-Control';
+const QUEUE = 'Sluice-Queue';
+
+/** Some words of a header. Of several overrides with its name, the last one applies.
+ * @param {string} name @param {string} key of the header
+ * @param {{owns: (word: string) => boolean, show: (words: string) => string, write: (text: string) => string, type?: string}} form
+ * @returns {Option} */
+function option(name, key, {owns, show, write, type}) {
+  /** @param {Override} each */
+  const isHeader = (each) => each.header?.key?.toLowerCase() === key.toLowerCase();
+  /** @param {Override[]} all */
+  const wordsIn = (all) => all.findLast(isHeader)?.header?.value?.match(/\S+/g) ?? [];
+  /** @param {Override[] | undefined} stored @param {string} text */
+  const edit = (stored, text) => {
+    const all = stored ?? [];
+    const before = wordsIn(all);
+    const words = before.filter((word) => !owns(word));
+    if (text) words.splice(before.some(owns) ? before.findIndex(owns) : words.length, 0, write(text));
+    if (!words.length) return all.filter((each) => !isHeader(each));
+    const changed = {header: {key, value: words.join(' ')}};
+    return all.some(isHeader) ? all.with(all.findLastIndex(isHeader), changed) : [...all, changed];
+  };
+  return {
+    name,
+    path: 'httpTarget.headerOverrides',
+    kind: {type, parse: String, edit, show: (all) => show(wordsIn(all).filter(owns).join(' '))},
+  };
+}
+
+/** A word `name=value`. @param {string} key @param {string} name @param {string} [usual] the value that equals none */
+const valued = (key, name, usual) =>
+  option(name, key, {
+    owns: (word) => word.split('=')[0] === name,
+    show: (word) => (word === `${name}=${usual}` ? '' : word.slice(name.length + 1)),
+    write(text) {
+      const value = name === 'no-retry' ? text.replace(/[\s,]+/g, ',') : text;
+      // What follows a space would be another option.
+      if (/\s/.test(value)) throw new Problem('The value cannot contain spaces.');
+      return `${name}=${value}`;
+    },
+  });
+
+/** @type {import('./settings.js').Setting[]} */
+export const QUEUE_OPTIONS = [
+  {
+    ...option('flow-control', FLOW_CONTROL, {owns: (word) => word === 'on' || word === 'off', show: String, write: String}),
+    label: 'Flow control',
+    group: 'Keys',
+    choices: {'': 'Automatic', 'on': 'On', 'off': 'Off'},
+    hint: 'Off excludes the other options of keys.',
+  },
+  {
+    ...valued(FLOW_CONTROL, 'throttle', 'key'),
+    label: 'An overloaded receiver slows down',
+    choices: {'': 'Only its key', 'queue': 'The whole queue'},
+  },
+  {...valued(FLOW_CONTROL, 'rate'), label: 'Rate of each key', placeholder: "The queue's", hint: 'Such as 5/s, 100/m or 20/h.'},
+  {...valued(FLOW_CONTROL, 'burst'), label: 'Burst of each key', placeholder: 'Automatic', hint: 'Attempts that may start at once.'},
+  {...valued(FLOW_CONTROL, 'concurrency'), label: 'Concurrency of each key', placeholder: "The queue's"},
+  {
+    ...option('ordered', FLOW_CONTROL, {owns: (word) => word === 'ordered', show: (word) => word && 'on', write: () => 'ordered', type: 'checkbox'}),
+    label: 'Ordered',
+    hint: 'Each key sends one task at a time, oldest first.',
+  },
+  {
+    ...valued(QUEUE, 'deadline'),
+    label: 'Dispatch deadline',
+    group: 'Requests',
+    placeholder: '10m',
+    hint: 'For new tasks without their own: 15s to 30m.',
+  },
+  {...valued(QUEUE, 'no-retry'), label: 'Statuses without a retry', placeholder: 'None', hint: 'Such as 410,422: a dead letter at once.'},
+  {...valued(QUEUE, 'user-agent'), label: 'User agent', placeholder: 'Google-Cloud-Tasks'},
+  {
+    ...option('sign', 'Sluice-Sign', {owns: () => true, show: String, write: String}),
+    label: 'Signing secret',
+    placeholder: "Each task's own",
+    hint: 'NAME or NAME/LABEL, for all tasks and keys.',
+  },
+  {
+    ...valued(QUEUE, 'history', 'basic'),
+    label: 'History',
+    group: 'History and events',
+    choices: {'': 'Basic', 'full': 'Full, with requests'},
+    hint: 'Only a kept request can be replayed.',
+  },
+  {...valued(QUEUE, 'events'), label: 'Topic for events', placeholder: 'None', hint: 'About failing keys and dead letters.'},
+];

@@ -1,0 +1,184 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The settings, the health and the events of keys, and the search for a task and its copies."""
+
+import base64
+import concurrent.futures
+import json
+
+from commands import QUEUES, CommandTest
+from customer_story import SECRETS, run_story
+from pubsub import SOON, http_call, metric
+from server import Target, wait_until
+
+HOOKS = f"{QUEUES}/hooks"
+
+
+class KeysCase(CommandTest):
+    def setUp(self):
+        super().setUp()
+        self.flags = ["--virtual-time", "--dispatch-signing-secrets", self.write("secrets", SECRETS)]
+
+    def begin(self, *queue_flags, flags=()):
+        self.serve(*self.flags, *flags)
+        self.receiver = self.enterContext(Target(lambda _: 500))
+        self.sluice("queues", "create", "hooks", "--history", "full", *queue_flags)
+
+    def task(self, name=None, key="acme"):
+        request = {"url": self.receiver.url, "headers": {"Sluice-Key": key, "Sluice-Sign": "hooks/a"}, "body": base64.b64encode(b"{}").decode()}
+        return {"httpRequest": request, **({"name": f"{HOOKS}/tasks/{name}"} if name else {})}
+
+    def send(self, name=None, key="acme"):
+        created = self.call("POST", f"/v2/{HOOKS}/tasks", {"task": self.task(name, key)})
+        self.settle()
+        return created["name"].rpartition("/")[2]
+
+    def settle(self):
+        self.call("POST", "/admin/v1/wait", {"names": [HOOKS], "ignore_scheduled": True})
+
+    def advance(self, seconds):
+        self.call("POST", "/admin/v1/time:advance", {"by": f"{seconds}s"})
+
+    def ids(self):
+        return [request.header("webhook-id") for request in self.receiver.requests]
+
+
+class Keys(KeysCase):
+    def test_the_life_of_a_customer(self):
+        self.serve(*self.flags)
+
+        def crash():
+            self.server.kill()
+            self.server.start(self.server.port)
+            self.advance(1)  # a queue starts without tokens
+
+        run_story(self, lambda *words: self.sluice(*words).stdout, self.advance, crash, HOOKS, "projects/local/topics/events")
+        self.assertRegex(self.server.whole_output(), "action=keys:erase .*removed=1 .*key=acme")
+
+    def test_an_invalid_setting_is_refused_by_name_and_changes_nothing(self):
+        self.begin(flags=["--dispatch-deny", "denied.test"])
+        self.sluice("keys", "update", "hooks", "acme", "--rate", "30/m", "--burst", "2")
+        for name, value in (("url", "new.test/hook"), ("url", "ftp://new.test/"), ("url", "http://a b/"), ("url", "http://new.test:99999/"),
+                            ("url", "https://denied.test/"), ("sign", "hooks/a b c"), ("sign", "unknown/a"), ("rate", "5"),
+                            ("rate", "5/s burst=9"), ("burst", "0"), ("concurrency", "1.5"), ("clear", "urls")):
+            status, response = http_call(self.server, "POST", "/admin/v1/keys:update",
+                                         {"queue": HOOKS, "key": "acme", "concurrency": 3, name: [value] if name == "clear" else value})
+            self.assertEqual(status, 400, (value, response))
+            self.assertTrue(response["error"]["message"].startswith(name), response)
+        self.assertEqual(self.rows("keys", "update", "hooks", "acme", "--clear", "burst")[0]["key"]["settings"], {"paused": False, "rate": "30/m"})
+        self.assertIn("--yes", self.sluice("keys", "erase", "hooks", "acme", code=2).stderr)
+        self.sluice("queues", "create", "plain", "--flow-control", "off")
+        self.assertIn("ignores keys", self.sluice("keys", "pause", "plain", "acme", code=1).stderr)
+
+    def test_failing_keys_are_reported_everywhere_for_forty_days(self):
+        odd = 'a "b"/<c>\\'
+        self.begin("--max-attempts", "1", "--events", "missing")
+        self.sluice("keys", "update", "hooks", "a", "--burst", "5")
+        self.send(key=odd)
+        self.advance(600)
+        self.sluice("topics", "create", "missing")
+        self.sluice("subscriptions", "create", "events", "--topic", "missing")
+        self.send(key=odd)
+        self.assertEqual([row["key"] for row in self.rows("keys", "list", "hooks")], [odd, "a"])
+        self.assertEqual([json.loads(base64.b64decode(row["data"]))["key"] for row in self.rows("subscriptions", "peek", "events")], [odd] * 2)
+        self.assertIn(odd, self.call("POST", "/admin/v1/overview", {})["queues"][0]["summary"])
+        self.assertEqual(metric(self.server, "sluice_queue_failing_keys", HOOKS), 1)
+        wait_until(lambda: metric(self.server, "sluice_events_dropped_total") == 1, SOON, self.server.output)
+        for event in "key_failing", "event_dropped":
+            self.wait_for(event, "data.out")
+        for verb, count in ("pause", 0), ("resume", 1):
+            self.sluice("keys", verb, "hooks", odd)
+            self.assertEqual(metric(self.server, "sluice_queue_failing_keys", HOOKS), count)
+        for _ in range(40):
+            self.advance(24 * 3600)
+        wait_until(lambda: metric(self.server, "sluice_queue_failing_keys", HOOKS) == 0, SOON, self.server.output)
+        self.assertEqual([row["key"] for row in self.rows("keys", "list", "hooks")], ["a"])
+        self.assertEqual(metric(self.server, "sluice_events_published_total"), 3)  # the last is key.forgotten
+
+    def test_a_large_erasure_continues_over_several_calls_and_keeps_names_reserved(self):
+        self.begin()
+        self.sluice("queues", "pause", "hooks")
+
+        def create(first):
+            requests = [{"parent": HOOKS, "task": self.task(f"t{n}", "acme" if n % 100 else "other")} for n in range(first, first + 100)]
+            self.call("POST", f"/v2beta3/{HOOKS}/tasks:batchCreate", {"requests": requests})
+
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(create, range(0, 30_000, 100)))
+        first = self.call("POST", "/admin/v1/keys:erase", {"queue": HOOKS, "key": "acme"})
+        self.assertIn("next_page_token", first)
+        self.serve(*self.flags)
+        self.assertEqual(self.rows("keys", "show", "hooks", "acme")[0]["status"], "PAUSED")
+        self.assertEqual(first["erased_tasks"] + self.rows("keys", "erase", "hooks", "acme", "--yes")[0]["erased_tasks"], 29_700)
+        self.assertEqual([(row["key"], row["tasks"]) for row in self.rows("keys", "list", "hooks")], [("other", 300)])
+        self.assertEqual(self.rows("tasks", "history", "hooks"), [])
+        self.assertEqual(http_call(self.server, "POST", f"/v2/{HOOKS}/tasks", {"task": self.task("t1")})[0], 409)
+
+    def test_erasing_the_last_key_with_settings_succeeds_and_withdraws_cached_batches(self):
+        self.begin()
+        self.sluice("keys", "pause", "hooks", "acme")
+        batch = self.call("POST", f"/v2beta3/{HOOKS}/tasks:batchCreate", {"requests": [{"parent": HOOKS, "task": self.task("t")}]})
+        self.sluice("queues", "update", "hooks", "--max-concurrent-dispatches", "1")
+        self.assertIn(self.receiver.url, json.dumps(self.call("GET", f"/v2beta3/{batch['name']}")))
+        self.assertEqual(self.rows("keys", "erase", "hooks", "acme", "--yes")[0]["erased_tasks"], 1)
+        self.assertNotIn(self.receiver.url, json.dumps(self.call("GET", f"/v2beta3/{batch['name']}")))
+
+    def test_held_deliveries_are_explained(self):
+        self.begin(flags=["--hold-deliveries"])
+        self.call("POST", f"/v2/{HOOKS}/tasks", {"task": self.task("t")})
+        self.sluice("topics", "create", "news")
+        self.sluice("subscriptions", "create", "news", "--topic", "news", "--push-endpoint", self.receiver.url)
+        self.sluice("publish", "news", "hello")
+        for name in "queues/hooks", "queues/hooks/tasks/t", "subscriptions/news":
+            self.assertEqual(self.rows("explain", name)[0]["waits"][0]["reason"], "HELD")
+
+
+class Copies(KeysCase):
+    def test_a_generated_task_keeps_its_webhook_id_and_is_found_through_its_redrives(self):
+        self.begin("--max-attempts", "1")
+        original = self.send()
+        for status in 500, 200:
+            self.receiver.answer = lambda _, status=status: status
+            self.serve(*self.flags)
+            self.advance(1)
+            self.sluice("keys", "retry", "hooks", "acme")
+            self.settle()
+        [found] = self.rows("tasks", "find", original)
+        self.assertEqual([task["state"] for task in (found, *found["copies"])], ["EXHAUSTED", "EXHAUSTED", "COMPLETED"])
+        self.assertEqual(self.ids(), [found["copies"][1]["webhook_id"]] * 3)
+        self.assertEqual(base64.b64decode(found["request"]["body"]), b"{}")
+        self.sluice("tasks", "replay", found["copies"][1]["name"])
+        self.settle()
+        self.assertEqual(len(set(self.ids())), 2)
+
+    def test_a_retry_leaves_out_what_a_replay_has_delivered(self):
+        self.begin("--max-attempts", "1")
+        self.send("replayed")
+        self.sluice("keys", "pause", "hooks", "acme")
+        self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--replay-id", "purged", "--yes")
+        self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["already_replayed"], 1)
+        self.sluice("queues", "purge", "hooks")
+        self.sluice("keys", "resume", "hooks", "acme")
+        self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["redriven"], 1)
+        self.settle()
+        self.receiver.answer = lambda _: 200
+        self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--yes")
+        self.settle()
+        [counted] = self.rows("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--dry-run")
+        self.assertEqual((counted["selected"], counted["skipped"]), (2, 2))
+        self.assertIn("leaving out 2 tasks that ended as exhausted", self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--dry-run").stderr)
+        self.advance(8 * 24 * 3600)
+        self.serve(*self.flags)
+        self.assertEqual(self.rows("tasks", "find", "replayed")[0]["state"], "DEAD_LETTER")
+        [result] = self.rows("keys", "retry", "hooks", "acme")
+        self.assertEqual((result["redriven"], result["already_replayed"]), (0, 1))
+
+    def test_an_edited_task_takes_the_name_of_its_dead_letter_and_gets_a_new_id(self):
+        self.begin("--max-attempts", "1")
+        self.send("edited")
+        [letter] = self.call("POST", "/admin/v1/dead-letters:list", {"queue": HOOKS, "key": "acme"})["dead_letters"]
+        self.call("POST", "/admin/v1/dead-letters:unlock", {"queue": HOOKS, "id": letter["id"]})
+        self.advance(1)
+        self.send("edited")
+        self.assertEqual(len(set(self.ids())), 2)
+        [counted] = self.rows("tasks", "bulk", "redrive", "hooks", "--all", "--dry-run")
+        self.assertEqual((counted["selected"], counted["skipped"]), (2, 1))
