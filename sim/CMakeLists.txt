@@ -6,6 +6,7 @@ sluice_library(sluice_sim_world
     dead_letter_client.cc
     flow_workload.cc
     history_checker.cc
+    job_checker.cc
     job_workload.cc
     message_admin.cc
     message_checker.cc
@@ -101,6 +102,10 @@ sluice_simulation_notices(tasks "--clients;tasks"
   hide-losses "work is not accounted for")
 sluice_simulation_notices(jobs "--clients;jobs"
   reply-before-sync "was lost, and its number reused"
+  ignore-set-back "before its time"
+  ignore-pause "although it is paused"
+  ignore-deadline "overlaps"
+  hide-skips "neither run nor reported"
   drop-unflushed "${log_is_missing}")
 sluice_simulation_notices(flows "--clients;flows"
   ignore-keys "has overtaken"

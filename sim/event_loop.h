@@ -20,6 +20,9 @@ class EventLoop {
   explicit EventLoop(Time start) : now_(start) {}
 
   [[nodiscard]] Time now() const { return now_; }
+  /// How far the system clocks of all machines are ahead. It outlasts their processes.
+  [[nodiscard]] Duration clock_error() const { return clock_error_; }
+  void set_clock_error(Duration error) { clock_error_ = error; }
   /// Schedules an action of a client, a target or the operator; for a server, see process.h.
   void At(Time when, Action action) {
     events_.emplace(std::pair{std::max(when, now_), next_++}, std::move(action));
@@ -41,6 +44,7 @@ class EventLoop {
 
  private:
   Time now_;
+  Duration clock_error_;
   std::uint64_t next_ = 0;
   std::map<std::pair<Time, std::uint64_t>, Action> events_;
 };

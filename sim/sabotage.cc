@@ -30,6 +30,16 @@ void TakeOutOfFlowControl(Sabotage rule, engine::CreateQueue* create) {
   replace(Sabotage::kIgnoreKeyOrder, "ordered", "concurrency=1");
 }
 
+void TakeOutOfJob(Sabotage rule, engine::JobCommand* command) {
+  if (auto* pause = std::get_if<engine::SetJobPaused>(command)) {
+    if (rule == Sabotage::kIgnorePause) pause->is_paused = false;
+  } else if (auto* create = std::get_if<engine::CreateJob>(command)) {
+    const auto job = std::make_shared<core::JobDefinition>(*create->definition);
+    if (rule == Sabotage::kIgnoreDeadline) job->settings.attempt_deadline = absl::Milliseconds(1);
+    create->definition = job;
+  }
+}
+
 }  // namespace
 
 const std::map<std::string, Sabotage>& Sabotages() {
@@ -56,6 +66,10 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"ignore-key-concurrency", Sabotage::kIgnoreKeyConcurrency},
       {"ignore-key-order", Sabotage::kIgnoreKeyOrder},
       {"forget-history", Sabotage::kForgetHistory},
+      {"ignore-set-back", Sabotage::kIgnoreSetBack},
+      {"ignore-pause", Sabotage::kIgnorePause},
+      {"ignore-deadline", Sabotage::kIgnoreDeadline},
+      {"hide-skips", Sabotage::kHideSkips},
   };
   return all;
 }
@@ -66,6 +80,7 @@ void TakeOutIgnored(Sabotage rule, engine::Command* command) {
     if (rule == Sabotage::kForgetHistory && read->query.first != engine::kHistoryNumberMax)
       read->query.first = 1;
   }
+  if (auto* job = std::get_if<engine::JobCommand>(command)) return TakeOutOfJob(rule, job);
   if (auto* redrive = std::get_if<engine::RedriveDeadLetters>(command)) {
     if (rule == Sabotage::kIgnoreRedrive) {
       *command = engine::DeleteDeadLetters{redrive->queue, redrive->selection};

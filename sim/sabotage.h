@@ -38,7 +38,11 @@ enum class Sabotage : std::uint8_t {
   kIgnoreKeyRate,
   kIgnoreKeyConcurrency,
   kIgnoreKeyOrder,
-  kForgetHistory,  // reads find only its first page
+  kForgetHistory,   // reads find only its first page
+  kIgnoreSetBack,   // the server does not see that its clock is behind
+  kIgnorePause,     // of a job
+  kIgnoreDeadline,  // an interrupted attempt of a job is repeated at once
+  kHideSkips,
 };
 
 /// By name, as on the command line.

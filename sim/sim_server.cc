@@ -213,7 +213,9 @@ void SimServer::OnUnreadableMessages(const engine::UnreadableMessages& /*message
 }
 
 void SimServer::ArmTimer() {
-  const Time deadline = lane_->NextDeadline() - clock_ahead_;
+  Time deadline = lane_->NextDeadline() - clock_offset();
+  // Ahead of its clock, the engine's time is slower, and a single microsecond does not advance it.
+  if (lane_->now() > ReadClock().wall && deadline > loop_.now()) deadline += absl::Microseconds(10);
   if (deadline == absl::InfiniteFuture() || deadline >= timer_at_) return;
   timer_at_ = deadline;
   process_.At(deadline, [this, deadline] {

@@ -49,6 +49,7 @@ struct Receivers {
   std::function<void(core::StartAttempt)> on_attempt;
   std::function<void(core::StartPush)> on_push;
   engine::EndObserver on_end;
+  std::function<void(const core::JobWarning&)> on_job_warning;
 };
 
 /// The clock of the log.
@@ -132,13 +133,21 @@ class SimServer : private engine::LaneHost {
   void Read(engine::ReadRequest request) override;
   void StartAttempt(core::StartAttempt attempt) override;
   void StartPush(core::StartPush push) override;
+  void OnJobWarning(const core::JobWarning& warning) override {
+    if (receivers_.on_job_warning) receivers_.on_job_warning(warning);
+  }
   void OnWorkRemoved(const core::Removal& removal) override;
   void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
+  [[nodiscard]] Duration clock_offset() const {
+    const bool is_ignored = options_.sabotage == Sabotage::kIgnoreSetBack;
+    return clock_ahead_ +
+           std::max(loop_.clock_error(), is_ignored ? Duration() : -absl::InfiniteDuration());
+  }
   [[nodiscard]] env::ClockReading ReadClock() const {
-    return {loop_.now() + clock_ahead_, loop_.now() - absl::UnixEpoch()};
+    return {loop_.now() + clock_offset(), loop_.now() - absl::UnixEpoch()};
   }
   void RoundSoon();
   void ArmTimer();

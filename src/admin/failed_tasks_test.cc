@@ -86,7 +86,7 @@ class FailedTasks : public ::testing::Test {
     return response_;
   }
   Json Explain(std::string_view id) {
-    FindAndExplainTask(TestTask("q", id), access_, engine_, inline_, Keep());
+    FindAndExplainTask(TestTask("q", id), access_, false, engine_, inline_, Keep());
     return response_;
   }
   Json List(Json body) {

@@ -115,9 +115,9 @@ ResponseAccess ResponseAccessByBody(const Context& api, const Request& request,
 
 void ExplainJob(Context& api, const std::string& name, ResponseAccess access,
                 const Respond& respond) {
-  SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name}), respond,
-                       [&api, access, respond](const core::Job& job) {
-                         respond(OkResponse(JobExplanation(job, api.parts.engine->now(), access)));
+  SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name, /*needs_warnings=*/true}),
+                       respond, [access, respond](const core::Job& job) {
+                         respond(OkResponse(JobExplanation(job, access)));
                        });
 }
 

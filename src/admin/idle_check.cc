@@ -167,9 +167,10 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     }
     const std::string prefix =
         query_->project.empty() ? "" : fmt::format("projects/{}/", query_->project);
-    const auto is_busy = [query = query_](const core::Job& job, Time now) {
-      return job.has_open_attempt() || job.DueTime() <= now ||
-             (!job.progress.runs.empty() && !query->ignores_scheduled);
+    const auto is_busy = [query = query_](const core::Job& job, core::JobTime now) {
+      return job.has_open_attempt() || job.DueTimeOnClock(now) <= now.clock ||
+             (!std::ranges::all_of(job.progress.runs, &core::JobRun::predates_pause) &&
+              !query->ignores_scheduled);
     };
     const engine::JobCommand any = engine::ListJobs{.prefix = prefix, .count_max = 1};
     const engine::JobCommand busy =

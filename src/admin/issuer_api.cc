@@ -27,6 +27,14 @@ HttpResponse IssuerDocument(std::string body, bool is_cacheable) {
   return response;
 }
 
+HttpResponse IssuerApi::LimitCaching(HttpResponse keys) const {
+  for (auto& header : keys.headers) {
+    if (issuer_->has_keys_in_memory() && header.value.starts_with("public, max-age="))
+      header.value = "public, max-age=1";
+  }
+  return keys;
+}
+
 void IssuerApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
   if (request.method != "GET" && request.method != "HEAD") {
     return responder.Send(MethodNotAllowed(request, "GET"));
@@ -36,7 +44,7 @@ void IssuerApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
   }
   auto waiting = std::make_shared<net::HttpResponder>(std::move(responder));
   const bool is_pem = request.path == dispatch::kCertificatesPath;
-  worker_->Post([this, waiting, is_pem] { waiting->Send(Keys(*issuer_, is_pem)); });
+  worker_->Post([this, waiting, is_pem] { waiting->Send(LimitCaching(Keys(*issuer_, is_pem))); });
 }
 
 }  // namespace sluice::admin

@@ -29,6 +29,8 @@ class IssuerApi final : public net::HttpHandler {
   }
   /// Requires: Owns(request.path).
   void Handle(net::HttpRequest request, net::HttpResponder responder) override;
+  /// Keys that end with the process must not stay in a handler's cache beyond a restart.
+  [[nodiscard]] net::HttpResponse LimitCaching(net::HttpResponse keys) const;
 
  private:
   dispatch::TokenIssuer* const issuer_;

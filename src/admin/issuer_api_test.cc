@@ -47,7 +47,7 @@ TEST_F(IssuerApiTest, OwnsOnlyItsPaths) {
   EXPECT_FALSE(IssuerApi::Owns("/"));
 }
 
-TEST_F(IssuerApiTest, AllDocumentsMayBeCachedForAnHour) {
+TEST_F(IssuerApiTest, KeysInMemoryMayBeCachedOnlyForASecond) {
   const auto discovery = Call("GET", "/.well-known/openid-configuration");
   EXPECT_EQ(discovery.status, 200);
   EXPECT_EQ(Json::parse(discovery.body)["issuer"], "http://localhost:8085");
@@ -58,9 +58,11 @@ TEST_F(IssuerApiTest, AllDocumentsMayBeCachedForAnHour) {
   EXPECT_TRUE(Json::parse(certificates.body).contains(id));
   for (const auto& response : {discovery, keys, certificates}) {
     ASSERT_EQ(response.headers.size(), 1u);
-    EXPECT_EQ(response.headers[0].value, "public, max-age=3600");
     EXPECT_TRUE(response.content_type.starts_with("application/json"));
   }
+  EXPECT_EQ(discovery.headers[0].value, "public, max-age=3600");
+  EXPECT_EQ(keys.headers[0].value, "public, max-age=1");
+  EXPECT_EQ(certificates.headers[0].value, "public, max-age=1");
 }
 
 TEST_F(IssuerApiTest, OtherMethodsAreRefused) {

@@ -49,6 +49,8 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/keys:retry",           P("cloudtasks.tasks.run"), kBody, "queue"},          &ActOnKey, kAudited},
       {{"POST",   "/admin/v1/keys:erase",           P("cloudtasks.tasks.delete"), kBody, "queue"},       &ActOnKey, kAudited},
       {{"POST",   "/admin/v1/jobs:list",            P("cloudscheduler.jobs.list"), kProject, "project"},  &ListJobs, kNone, &ShardApi::ListJobs},
+      {{"POST",   "/admin/v1/jobs:preview",         {}, kCaller},                                         &PreviewJob},
+      {{"POST",   "/admin/v1/jobs:run",             P("cloudscheduler.jobs.run"), kBody, "job"},          &RunJobOnce, kAudited},
       {{"POST",   "/admin/v1/queues:purge",         P("cloudtasks.queues.purge"), kBody, "queue"},        &PurgeQueue, kAudited},
       {{"POST",   "/admin/v1/queues:delete-empty",  P("cloudtasks.queues.delete"), kBody, "queue"},       &DeleteEmptyQueue, kAudited},
       {{"POST",   "/admin/v1/messages:peek",        P("sluice.messages.peek"), kBody, "subscription"},    &PeekMessages},

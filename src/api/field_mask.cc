@@ -67,7 +67,8 @@ StatusOr<FieldSelection> FieldSelection::Resolve(const google::protobuf::FieldMa
       return AtField(field, InvalidArgument("{}: \"{}\" is not a field of {}", field,
                                             path.substr(0, kShownPathLengthMax), message.name()));
     }
-    selection.paths_.push_back(std::move(canonical));
+    if (std::ranges::find(selection.paths_, canonical) == selection.paths_.end())
+      selection.paths_.push_back(std::move(canonical));
   }
   if (is_everything) selection.paths_.clear();
   return selection;

@@ -13,8 +13,10 @@ namespace sluice {
 
 /// The User-Agent of every HTTP task; also part of the stored task.
 inline constexpr std::string_view kTaskUserAgent = "Google-Cloud-Tasks";
-/// Every request of a job has this header, and others whose names begin with it.
+/// Every request of a job has these three headers.
 inline constexpr std::string_view kJobHeader = "X-CloudScheduler";
+inline constexpr std::string_view kJobNameHeader = "X-CloudScheduler-JobName";
+inline constexpr std::string_view kJobTimeHeader = "X-CloudScheduler-ScheduleTime";
 /// The User-Agent of an App Engine task, appended to the caller's.
 inline constexpr std::string_view kAppEngineUserAgent =
     "AppEngine-Google; (+http://code.google.com/appengine)";

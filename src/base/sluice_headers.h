@@ -28,6 +28,9 @@ inline constexpr std::array kQueueSettingHeaders = {kFlowControlHeader, kQueueOp
 inline constexpr std::array kSluiceHeaders = {kKeyHeader, kKeyLimitsHeader, kFlowControlHeader,
                                               kQueueOptionsHeader, kSignHeader};
 
+/// Sluice sends it with a manual run of a job. Its value is the number of the run.
+inline constexpr std::string_view kManualRunHeader = "Sluice-Manual-Run";
+
 // Standard Webhooks defines these.
 inline constexpr std::string_view kWebhookIdHeader = "webhook-id";
 inline constexpr std::string_view kWebhookTimestampHeader = "webhook-timestamp";

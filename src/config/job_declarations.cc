@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -41,12 +42,12 @@ class JobChanges {
     const std::string name = declared.name.ToString();
     auto definition = std::make_shared<const core::JobDefinition>(declared.definition);
     if (present == nullptr) {
-      return Add(engine::CreateJob{name, definition, declared.is_paused.value_or(false)},
+      return Add(engine::CreateJob{name, definition, declared.is_paused.value_or(false), true},
                  &report_.created);
     }
     if (present->definition->settings != definition->settings) {
       report_.changes[name] = ChangedJobFields(present->definition->settings, definition->settings);
-      Add(engine::UpdateJob{name, present->definition, definition}, &report_.updated);
+      Add(engine::UpdateJob{name, present->definition, definition, true}, &report_.updated);
     }
     if (declared.is_paused && *declared.is_paused != present->progress.is_paused) {
       report_.changes[name] += report_.changes[name].empty() ? "state" : ", state";
@@ -55,7 +56,9 @@ class JobChanges {
     if (!report_.changes.contains(name)) ++report_.unchanged;
   }
 
-  void Delete(const std::string& name) { Add(engine::DeleteJob{name}, &report_.deleted); }
+  void Delete(const std::string& name, const std::string& successor) {
+    Add(engine::DeleteJob{name, successor}, &report_.deleted);
+  }
 
   /// Returns whether all commands so far have succeeded.
   bool Flush() {
@@ -87,6 +90,51 @@ class JobChanges {
   bool has_failed_ = false;
 };
 
+/// The service and the path, without the query, of an App Engine job.
+std::string HandlerOf(const core::JobDefinition& job) {
+  const core::HttpRequest* const request = job.request();
+  if (request == nullptr || !request->app_engine) return "";
+  return request->app_engine->service + request->url.substr(0, request->url.find('?'));
+}
+
+void ChangeJobs(const JobDeclarations& declared, engine::Engine& engine, MessagingReport* report) {
+  if (declared.list.empty() && !declared.cron_names) return;
+  const engine::Reply listed =
+      Call(engine, engine::JobCommand(engine::ListJobs{}), kDeclarationWaitMax);
+  if (!listed.ok())
+    return report->failures.push_back(fmt::format("jobs: {}", Message(listed.status())));
+  const auto& present = std::get<std::vector<core::Job>>(*listed);
+  JobChanges changes(engine, report);
+  std::multimap<std::string, const core::Job*> removed;  // from the list `cron`, by their handler
+  for (const core::Job& job : present) {
+    if (declared.cron_names && !declared.cron_names->contains(job.name) &&
+        job.definition->settings.is_from_cron_file)
+      removed.emplace(HandlerOf(*job.definition), &job);
+  }
+  std::map<std::string, std::string> successors;
+  for (JobDeclaration each : declared.list) {
+    const auto found =
+        std::ranges::equal_range(present, each.name.ToString(), {}, &core::Job::name);
+    // An edit gives an entry another name, but it keeps its pause and a run that it has missed.
+    if (const auto edited = removed.find(HandlerOf(each.definition));
+        found.empty() && each.definition.settings.is_from_cron_file && edited != removed.end()) {
+      each.is_paused = edited->second->progress.is_paused;
+      successors[edited->second->name] = each.name.ToString();
+      removed.erase(edited);
+    }
+    changes.Declare(each, found.empty() ? nullptr : &found.front());
+  }
+  if (!changes.Flush() || !declared.cron_names) return;
+  for (const core::Job& job : present) {
+    // An entry of `jobs` may just have adopted it.
+    const bool is_kept =
+        declared.cron_names->contains(job.name) || report->changes.contains(job.name);
+    if (job.definition->settings.is_from_cron_file && !is_kept)
+      changes.Delete(job.name, successors[job.name]);
+  }
+  changes.Flush();
+}
+
 }  // namespace
 
 StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options) {
@@ -111,27 +159,22 @@ StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& opt
   return declared;
 }
 
-void ApplyJobs(const JobDeclarations& declared, engine::Engine& engine, MessagingReport* report) {
-  if (declared.list.empty() && !declared.cron_names) return;
-  const engine::Reply listed =
-      Call(engine, engine::JobCommand(engine::ListJobs{}), kDeclarationWaitMax);
-  if (!listed.ok())
-    return report->failures.push_back(fmt::format("jobs: {}", Message(listed.status())));
-  const auto& present = std::get<std::vector<core::Job>>(*listed);
-  JobChanges changes(engine, report);
-  for (const JobDeclaration& each : declared.list) {
-    const auto found =
-        std::ranges::equal_range(present, each.name.ToString(), {}, &core::Job::name);
-    changes.Declare(each, found.empty() ? nullptr : &found.front());
+std::vector<core::JobWarning> ApplyJobs(const JobDeclarations& declared, engine::Engine& engine,
+                                        MessagingReport* report) {
+  ChangeJobs(declared, engine, report);
+  engine::SetDeclaredJobs command;
+  for (const JobDeclaration& each : declared.list) command.names.insert(each.name.ToString());
+  const engine::Reply warned =
+      Call(engine, engine::JobCommand(std::move(command)), kDeclarationWaitMax);
+  if (!declared.list.empty()) engine.FlushSoon();  // for `serve --check`
+  if (!warned.ok()) {
+    report->failures.push_back(fmt::format("jobs: {}", Message(warned.status())));
+    return {};
   }
-  if (!changes.Flush() || !declared.cron_names) return;
-  for (const core::Job& job : present) {
-    // An entry of `jobs` may just have adopted it.
-    const bool is_kept =
-        declared.cron_names->contains(job.name) || report->changes.contains(job.name);
-    if (job.definition->settings.is_from_cron_file && !is_kept) changes.Delete(job.name);
-  }
-  changes.Flush();
+  std::vector<core::JobWarning> warnings;
+  for (const core::Job& job : std::get<std::vector<core::Job>>(*warned))
+    warnings.insert(warnings.end(), job.warnings.begin(), job.warnings.end());
+  return warnings;
 }
 
 }  // namespace sluice::config

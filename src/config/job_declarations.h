@@ -35,7 +35,8 @@ struct JobDeclarations {
 StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options);
 
 /// Creates missing jobs and updates those that differ. If that succeeds, it deletes the jobs that
-/// have been removed from the list `cron`.
-void ApplyJobs(const JobDeclarations& declared, engine::Engine& engine, MessagingReport* report);
+/// have been removed from the list `cron`. Returns the warnings of all jobs.
+std::vector<core::JobWarning> ApplyJobs(const JobDeclarations& declared, engine::Engine& engine,
+                                        MessagingReport* report);
 
 }  // namespace sluice::config

@@ -10,6 +10,7 @@
 
 #include "base/value_text.h"
 #include "config/key_text.h"
+#include "front/json/message_json.h"
 
 namespace sluice::config {
 namespace {
@@ -76,6 +77,7 @@ Json ResourceYaml::ReadObject(const YAML::Node& node, const Descriptor& type,
     const FieldDescriptor* const field = FindField(type, key);
     const std::string inner = fmt::format("{}.{}", path, key);
     if (field == nullptr) {
+      if (front::IsRestOnlyField(type, key)) continue;
       report_(pair.first.Mark(), fmt::format("{}: unknown key{}", inner, SuggestionFor(type, key)));
     } else if (!seen.insert(field).second) {
       report_(pair.first.Mark(), fmt::format("{}: given twice", inner));

@@ -32,6 +32,12 @@ std::string LikelyCause(std::string_view text, std::size_t line) {
     if (current.starts_with("```")) {
       return fmt::format(" (line {} is a code fence of Markdown; remove it)", number + 1);
     }
+    const std::string_view code = current.substr(0, current.find('#'));
+    if (code.find(": */") != code.npos || code.find(": * ") != code.npos ||
+        code.find("schedule: @") != code.npos) {
+      return fmt::format(" (line {} has a value that begins with * or @; put it in quotes)",
+                         number + 1);
+    }
     if (current.find("\xc2\xa0") != std::string_view::npos) {
       return fmt::format(" (line {} has a no-break space, U+00A0)", number + 1);
     }

@@ -12,6 +12,7 @@ sluice_library(sluice_core
     jobs/machine.cc
     jobs/schedule.cc
     jobs/schedule_parsers.cc
+    jobs/timetable.cc
     messages/acknowledgements.cc
     messages/advance.cc
     messages/batch.cc
@@ -119,7 +120,7 @@ sluice_test_library(sluice_core_testing
 
 sluice_test(core_test
   SOURCES
-    id_map_test.cc jobs/machine_test.cc
+    id_map_test.cc jobs/machine_test.cc jobs/schedule_test.cc
     messages/batch_test.cc messages/explain_test.cc messages/filter_test.cc messages/key_window_test.cc
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc

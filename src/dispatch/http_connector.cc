@@ -110,6 +110,10 @@ void HttpConnector::CheckAddressesForProxy(env::MonotonicTime now) {
   }
 }
 
+bool HttpConnector::is_host_unknown() const {
+  return lookup_ != nullptr && lookup_->is_done && lookup_->addresses.empty();
+}
+
 HttpConnector::Step HttpConnector::AttachNew(env::MonotonicTime now) {
   if (lookup_ != nullptr) {
     if (!lookup_->is_done) return WaitUntil(env::MonotonicTime::max());

@@ -58,6 +58,7 @@ class HttpConnector {
   [[nodiscard]] bool lacks_descriptor() const { return lacks_descriptor_; }
   /// Why there is no connection, if the reason is known here and not to libcurl.
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
+  [[nodiscard]] bool is_host_unknown() const;
 
  private:
   static curl_socket_t OnOpen(void* self, curlsocktype purpose, curl_sockaddr* address);

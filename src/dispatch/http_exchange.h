@@ -47,6 +47,7 @@ struct HttpResult {
   std::string message;
   Duration latency;
   core::SharedResponse response = nullptr;  // only with a status of 300 or more
+  bool is_unreachable = false;  // the host is unknown or accepts no connection; nothing was sent
 };
 
 inline constexpr std::size_t kMessageBytesMax = 512;

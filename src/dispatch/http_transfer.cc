@@ -140,6 +140,10 @@ HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) 
   return StartHop(begun_at_);
 }
 
+bool HttpTransfer::is_first_hop() const {
+  return redirects_left_ == std::min(options_.redirects_max, kRedirectsMax);
+}
+
 bool HttpTransfer::EndIfCancelled() {
   if (exchange_ == nullptr || !exchange_->IsCancelled()) return false;
   if (connector_.is_attached())
@@ -166,6 +170,7 @@ HttpTransfer::State HttpTransfer::Connect(env::MonotonicTime now) {
       break;
   }
   SetHopFailure(*connector_.failure());
+  result_.is_unreachable = connector_.is_host_unknown() && is_first_hop();
   return State::kEnded;
 }
 
@@ -341,6 +346,7 @@ void HttpTransfer::SetResult(CURLcode code) {
     return SetTimedOut();
   }
   if (connector_.failure().has_value()) return SetHopFailure(*connector_.failure());
+  result_.is_unreachable = code == CURLE_COULDNT_CONNECT && !is_sent_ && is_first_hop();
   if (code == CURLE_ABORTED_BY_CALLBACK) {
     return SetHopFailure("the connection closed without a response");
   }

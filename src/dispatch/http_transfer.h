@@ -85,6 +85,7 @@ class HttpTransfer {
   [[nodiscard]] bool MayKeepResponse() const;
   [[nodiscard]] bool IsDeniedByAdminApi(std::int32_t status) const;
   void SetTimedOut();
+  [[nodiscard]] bool is_first_hop() const;
   void SetHopFailure(std::string_view why);
 
   const HttpTransferOptions& options_;

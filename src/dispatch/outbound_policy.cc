@@ -7,6 +7,10 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
+#include "core/tasks/flows/task_key.h"
+#include "dispatch/url.h"
+
 namespace sluice::dispatch {
 namespace {
 
@@ -99,6 +103,17 @@ bool OutboundPolicy::Overrides(const HostPattern& default_rule,
     return rule.kind() == default_rule.kind() && rule.Matches(destination) &&
            std::is_gteq(rule.CompareSpecificity(default_rule));
   });
+}
+
+std::optional<std::string> OutboundPolicy::DenialOfUrl(std::string_view url) const {
+  const StatusOr<std::string> sent = UrlForRequest(url);
+  if (!sent.ok()) return std::string(Message(sent.status()));
+  const std::string endpoint = core::DestinationOfUrl(*sent, {});
+  const std::size_t colon = endpoint.rfind(':');
+  const auto destination =
+      Destination::Of(endpoint.substr(0, colon),
+                      ParseNumber<std::uint16_t>(endpoint.substr(colon + 1)).value_or(0));
+  return !destination.address && AllowsByAddress() ? std::nullopt : Denial(destination);
 }
 
 bool OutboundPolicy::AllowsByAddress() const {

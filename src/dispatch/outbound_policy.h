@@ -27,6 +27,9 @@ class OutboundPolicy {
   /// Address rules do not match a destination without an address.
   [[nodiscard]] std::optional<std::string> Denial(const Destination& destination) const;
 
+  /// The denial of a valid URL, if that is certain without resolving its host.
+  [[nodiscard]] std::optional<std::string> DenialOfUrl(std::string_view url) const;
+
   /// Whether an address could still allow a name that is denied without one.
   [[nodiscard]] bool AllowsByAddress() const;
 

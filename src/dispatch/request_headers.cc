@@ -155,9 +155,8 @@ Status AddJobHeaders(const core::StartAttempt& attempt, HeaderLines* headers) {
   if (body.request.app_engine) SLUICE_RETURN_IF_ERROR(headers->Add("X-Appengine-Cron", "true"));
   SLUICE_RETURN_IF_ERROR(headers->Add(kJobHeader, "true"));
   SLUICE_RETURN_IF_ERROR(
-      headers->Add("X-CloudScheduler-JobName", attempt.job.substr(attempt.job.rfind('/') + 1)));
-  return headers->Add("X-CloudScheduler-ScheduleTime",
-                      absl::FormatTime(body.schedule_time, kPacific));
+      headers->Add(kJobNameHeader, attempt.job.substr(attempt.job.rfind('/') + 1)));
+  return headers->Add(kJobTimeHeader, absl::FormatTime(body.schedule_time, kPacific));
 }
 
 }  // namespace

@@ -31,6 +31,7 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
   outcome.message = std::move(result.message);
   outcome.retry_after = result.retry_after;
   outcome.response = std::move(result.response);
+  outcome.is_unreachable = result.is_unreachable;
   return outcome;
 }
 
@@ -64,6 +65,10 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     parts->may_redirect = target.may_redirect;
     parts->body = start_.task.body->request.body;
     SLUICE_RETURN_IF_ERROR(AddAttemptHeaders(start_, &parts->headers));
+    if (start_.is_manual_run && !targets_->compatibility.is_strict()) {
+      parts->headers.Remove(kManualRunHeader);
+      SLUICE_RETURN_IF_ERROR(parts->headers.Add(kManualRunHeader, start_.task.body->task_id));
+    }
     if (parts->headers.Has(kSignHeader)) {
       // Receivers compare the timestamp with the real time, even if ours is virtual.
       const Status status =

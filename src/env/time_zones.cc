@@ -2,10 +2,13 @@
 #include "env/time_zones.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -33,6 +36,27 @@ std::vector<std::filesystem::path> ZoneFolders() {
               "../share/sluice/zoneinfo"};
 }
 
+/// The present name of each zone that has been renamed. Debian 13 has files for the old names only
+/// in tzdata-legacy, but tzdata still lists them.
+std::map<std::string, std::string, std::less<>> ReadLinks(const std::filesystem::path& folder) {
+  std::map<std::string, std::string, std::less<>> links;
+  std::ifstream file(folder / "tzdata.zi");
+  for (std::string line; std::getline(file, line);) {
+    if (!line.starts_with("L ")) continue;
+    const std::vector<std::string> words = absl::StrSplit(line, ' ');
+    if (words.size() == 3 && !words[1].empty()) links.emplace(words[2], words[1]);
+  }
+  return links;
+}
+
+bool LoadZoneFile(const std::filesystem::path& folder, std::string_view name,
+                  absl::TimeZone* zone) {
+  // Abseil remembers each name that it fails to load, so the file is looked for first.
+  std::error_code ignored;
+  return IsZoneName(name) && std::filesystem::is_regular_file(folder / name, ignored) &&
+         absl::LoadTimeZone((folder / name).string(), zone);
+}
+
 }  // namespace
 
 StatusOr<absl::TimeZone> LoadTimeZone(std::string_view name) {
@@ -41,13 +65,15 @@ StatusOr<absl::TimeZone> LoadTimeZone(std::string_view name) {
   static const std::vector<std::filesystem::path> kFolders = ZoneFolders();
   std::error_code ignored;
   bool has_data = false;
+  absl::TimeZone zone;
   for (const std::filesystem::path& folder : kFolders) {
-    // Abseil remembers each name that it fails to load, so the file is looked for first.
-    absl::TimeZone zone;
-    if (IsZoneName(name) && std::filesystem::is_regular_file(folder / name, ignored) &&
-        absl::LoadTimeZone((folder / name).string(), &zone))
-      return zone;
+    if (LoadZoneFile(folder, name, &zone)) return zone;
     has_data |= std::filesystem::exists(folder / "Europe", ignored);
+  }
+  static const auto kLinks = ReadLinks(kFolders.front());
+  if (const auto link = kLinks.find(name);
+      link != kLinks.end() && LoadZoneFile(kFolders.front(), link->second, &zone)) {
+    return zone;
   }
   return InvalidArgument("the time zone \"{}\" is unknown; {}", name.substr(0, 100),
                          has_data ? "use a name of the tz database, such as Europe/Berlin"

@@ -24,6 +24,16 @@ struct JobAttempt {
   SLUICE_RESPONSE_FIELDS(dispatch_time, latency_seconds, succeeded, text, http_status, response);
 };
 
+/// Consecutive occurrences that had no run.
+struct JobSkip {
+  std::string reason;
+  std::string first_time;
+  std::string last_time;
+  std::uint64_t count = 0;
+  std::string text;
+  SLUICE_RESPONSE_FIELDS(reason, first_time, last_time, count, text);
+};
+
 /// `explain` of a job, and a row of `jobs:list`.
 struct Job {
   std::string name;
@@ -42,9 +52,18 @@ struct Job {
   std::uint64_t runs_succeeded = 0;
   std::uint64_t runs_failed = 0;
   std::optional<std::string> last_success_time;
+  std::optional<std::uint64_t> runs_skipped;
+  std::optional<std::vector<JobSkip>> skips;
   SLUICE_RESPONSE_FIELDS(name, now, status, summary, description, schedule, time_zone, method, url,
                          topic, next_runs, attempts, warnings, runs_succeeded, runs_failed,
-                         last_success_time);
+                         last_success_time, runs_skipped, skips);
+};
+
+/// `jobs:preview`
+struct JobPreview {
+  std::vector<std::string> next_runs;
+  std::vector<std::string> warnings;
+  SLUICE_RESPONSE_FIELDS(next_runs, warnings);
 };
 
 /// `jobs:list`

@@ -9,6 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "dispatch/app_engine.h"
+#include "front/jobs/service.h"
+#include "telemetry/warning_limiter.h"
+
 namespace sluice::server {
 
 config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
@@ -29,7 +33,7 @@ config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::En
 bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine,
                             telemetry::Logger& log) {
   config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
-  config::ApplyJobs(config.jobs, engine, &report);
+  const std::vector<core::JobWarning> warnings = config::ApplyJobs(config.jobs, engine, &report);
   for (const std::string& name : report.deleted) log.Info("resource_deleted", {{"name", name}});
   for (const std::string& name : report.created) log.Info("resource_created", {{"name", name}});
   for (const std::string& name : report.updated) {
@@ -38,7 +42,35 @@ bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine
   for (const std::string& failure : report.failures) {
     log.Error("resource_refused", {{"reason", failure}});
   }
+  LogJobWarnings(warnings, log);
   return report.failures.empty();
+}
+
+void LogJobWarnings(const std::vector<core::JobWarning>& warnings, telemetry::Logger& log) {
+  std::map<std::string_view, std::size_t> counts;  // by event
+  std::size_t omitted = 0;
+  for (const core::JobWarning& each : warnings) {
+    if (++counts[each.event] > telemetry::kWarningSubjectsMax) {
+      ++omitted;
+    } else {
+      log.Warn(each.event, {{"job", each.job}, {"reason", each.reason}});
+    }
+  }
+  if (omitted > 0) log.Warn("job_warnings", {{"job", "others"}, {"left_out", omitted}});
+}
+
+engine::JobOptions JobOptionsOf(const Settings& settings) {
+  const config::ServerOptions& options = settings.options;
+  StatusOr<dispatch::AppEngineTable> table =
+      dispatch::MakeAppEngineTable(options.app_engine_targets);
+  SLUICE_CHECK(table.ok(), "the option was checked when it was set");
+  const auto check = [table = *std::move(table),
+                      policy = settings.delivery.policy](const core::HttpRequest& request) {
+    if (request.app_engine) return table.BaseUrl(*request.app_engine).status();
+    const std::optional<std::string> denial = policy.DenialOfUrl(request.url);
+    return denial ? FailedPrecondition("{}", *denial) : Status();
+  };
+  return {{options.jobs_max, options.app_engine_dispatch_deadline}, front::MakeJobPublish, check};
 }
 
 void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,

@@ -9,6 +9,7 @@
 #include "config/queue_apply.h"
 #include "config/server_options.h"
 #include "engine/engine.h"
+#include "server/settings.h"
 #include "telemetry/logging.h"
 
 namespace sluice::server {
@@ -23,5 +24,10 @@ bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine
 /// an error, since the same operator controls both.
 void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
                             telemetry::Logger& log);
+
+/// Logs a limited number of each kind.
+void LogJobWarnings(const std::vector<core::JobWarning>& warnings, telemetry::Logger& log);
+
+[[nodiscard]] engine::JobOptions JobOptionsOf(const Settings& settings);
 
 }  // namespace sluice::server

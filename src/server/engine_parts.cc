@@ -26,6 +26,7 @@
 #include "front/tasks/service.h"
 #include "server/backup_schedule.h"
 #include "server/cluster_mark.h"
+#include "server/declarations.h"
 #include "server/memory_engine.h"
 #include "server/parts.h"
 #include "server/shared_issuer.h"
@@ -140,7 +141,7 @@ engine::Options EngineOptionsOf(const Context& context) {
   engine.is_time_virtual = options.virtual_time;
   engine.limits = options.limits;
   engine.limits.signing_secrets = context.signing_file->secrets();
-  engine.jobs = {options.jobs_max, front::MakeJobPublish};
+  engine.jobs = JobOptionsOf(context.settings);
   engine.message_limits = options.message_limits;
   engine.limits.compatibility = engine.message_limits.compatibility = context.compatibility;
   engine.log.durability = options.durability;

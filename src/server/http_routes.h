@@ -156,8 +156,9 @@ class HttpRoutes final : public net::HttpHandler {
       responder.Send({.status = 200, .content_type = "text/plain", .headers = {}, .body = "Ok"});
     } else if (IsForKeysOfAllShards(request)) {
       const auto client = std::make_shared<net::HttpResponder>(std::move(responder));
-      shard_->keys().Serve(request.path,
-                           [client](net::HttpResponse keys) { client->Send(std::move(keys)); });
+      shard_->keys().Serve(request.path, [client, issuer = issuer_](net::HttpResponse keys) {
+        client->Send(issuer->LimitCaching(std::move(keys)));
+      });
     } else if (admin::IssuerApi::Owns(request.path)) {
       issuer_->Handle(std::move(request), std::move(responder));
     } else if (IsForApi(request.path)) {

@@ -48,6 +48,7 @@ class NodeEngine final : public engine::Engine {
 
   // --- Only after TakeOver ---
   void StartDispatch() override { Opened().StartDispatch(); }
+  void FlushSoon() override { Opened().FlushSoon(); }
   void ClockMoved() override { Opened().ClockMoved(); }
   [[nodiscard]] engine::EngineMetrics Metrics() const override { return Opened().Metrics(); }
   [[nodiscard]] std::uint64_t identity_key() const override { return Opened().identity_key(); }

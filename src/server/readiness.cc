@@ -123,9 +123,12 @@ void Readiness::OnKeyHealthChanged(const core::QueueEvent& event) {
 }
 
 void Readiness::OnJobWarning(const core::JobWarning& warning) {
-  jobs_.Warn(warning.job, [warning](telemetry::Logger& log) {
+  const auto write = [warning](telemetry::Logger& log) {
     log.Warn(warning.event, {{"job", warning.job}, {"reason", warning.reason}});
-  });
+  };
+  // A failure must not hide the report of a skip, nor one such report another.
+  warning.event == "job_failed" ? jobs_.Warn(warning.job, write)
+                                : job_notes_.Warn(warning.job + ": " + warning.reason, write);
 }
 
 void Readiness::OnClockSkew(Duration clock_ahead) {
@@ -187,6 +190,7 @@ void Readiness::EndWarnings() {
   keys_.Stop();
   dropped_events_.Stop();
   jobs_.Stop();
+  job_notes_.Stop();
   removals_.Stop();
 }
 

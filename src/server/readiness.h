@@ -30,6 +30,7 @@ class Readiness final : public engine::EngineListener {
         keys_("key_health_changes", "key", &log, &writer),
         dropped_events_("events_dropped", "queue", &log, &writer),
         jobs_("job_warnings", "job", &log, &writer),
+        job_notes_("job_warnings", "job", &log, &writer),
         removals_(&log, &writer, &clock) {}
 
   [[nodiscard]] telemetry::RemovalLog& removals() { return removals_; }
@@ -73,6 +74,7 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter keys_;
   telemetry::WarningLimiter dropped_events_;
   telemetry::WarningLimiter jobs_;
+  telemetry::WarningLimiter job_notes_;  // all but failures, by job and text
   telemetry::RemovalLog removals_;
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;

@@ -36,7 +36,7 @@ concept NeedsNoGuard = kIsAnyOf<
     engine::PeekMessages, engine::ExplainSubscription, engine::ExplainTopic, engine::TailMessages,
     engine::RedriveMessages, engine::DeleteMessages, engine::ListResourceNames,
     engine::ExemptFromExpiration, engine::GetJob, engine::ListJobs, engine::DeleteJob,
-    engine::SetJobPaused, engine::RunJob>;
+    engine::SetJobPaused, engine::RunJob, engine::SetDeclaredJobs>;
 
 /// Checks the references of a command. Returns the name that it may create, or an empty one.
 class CommandInspector {

@@ -27,6 +27,7 @@ class ShardEngine final : public engine::Engine {
   void StartDispatch() override;
   /// The state of the ownership has changed.
   void OnStateChanged();
+  void FlushSoon() override { engine_.FlushSoon(); }
   void ClockMoved() override { engine_.ClockMoved(); }
   void Stop(Duration grace) override { engine_.Stop(grace); }
   Status Backup(const std::string& dir) override { return engine_.Backup(dir); }

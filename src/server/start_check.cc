@@ -11,6 +11,7 @@
 #include "config/messaging_declarations.h"
 #include "config/messaging_rules.h"
 #include "config/queue_apply.h"
+#include "engine/records/job_records.h"
 #include "engine/recovery/backup.h"
 #include "env/executor.h"
 #include "listener/bound_sockets.h"
@@ -23,6 +24,7 @@
 #include "server/memory_engine.h"
 #include "server/node_tls.h"
 #include "server/signing_file.h"
+#include "store/rocksdb_store.h"
 #include "telemetry/compatibility_log.h"
 
 namespace sluice::server {
@@ -73,21 +75,50 @@ bool MayHaveData(const config::ServerOptions& options, const env::FileSystem& fi
 }
 
 /// An empty engine in memory, with the limits of the server. It sends nothing.
-StatusOr<std::unique_ptr<MemoryEngine>> MakeTrialEngine(const config::ServerOptions& options,
+StatusOr<std::unique_ptr<MemoryEngine>> MakeTrialEngine(const Settings& settings,
                                                         const Compatibility& compatibility,
                                                         const SigningFile& signing,
                                                         env::Clock& clock) {
+  const config::ServerOptions& options = settings.options;
   engine::Options trial;
   trial.is_dispatching = false;
   trial.limits = options.limits;
   trial.limits.signing_secrets = signing.secrets();
-  trial.jobs.jobs_max = options.jobs_max;
+  trial.jobs = JobOptionsOf(settings);
   trial.message_limits = options.message_limits;
   trial.limits.compatibility = trial.message_limits.compatibility = compatibility;
   trial.log.segment_bytes_first = kTrialSegmentBytes;
   engine::Engine::Dependencies dependencies;
   dependencies.clock = &clock;
   return MemoryEngine::Create(trial, std::move(dependencies), nullptr);
+}
+
+/// Warns of the stored jobs that a start would leave running although they have left the file.
+void WarnOfUndeclaredJobs(const Settings& settings, telemetry::Logger& log) {
+  const config::JobDeclarations& declared = settings.config.jobs;
+  std::set<std::string> names;
+  for (const config::JobDeclaration& each : declared.list) names.insert(each.name.ToString());
+  const std::string path = env::JoinPath(settings.options.data_dir, engine::kStoreDirName);
+  const auto skip_cron_jobs = [&names](std::string_view key, std::string_view value) {
+    const StatusOr<core::JobSettings> job = engine::DecodeJobSettings(value);
+    if (job.ok() && job->is_from_cron_file) names.emplace(key.substr(1));  // a start deletes it
+    return true;
+  };
+  std::vector<core::JobWarning> warnings;
+  const auto warn = [&](std::string_view key, std::string_view value) {
+    const std::string name(key.substr(1));
+    const StatusOr<core::JobProgress> progress = engine::DecodeJobProgress(value);
+    if (progress.ok() && progress->was_declared && !names.contains(name))
+      warnings.push_back(core::UndeclaredJobWarning(name));
+    return true;
+  };
+  Status status;
+  if (declared.cron_names)
+    status = store::PeekRocksDb(path, store::FamilyRange(store::Family::kJob), skip_cron_jobs);
+  if (status.ok())
+    status = store::PeekRocksDb(path, store::FamilyRange(store::Family::kJobProgress), warn);
+  IgnoreError(status, "there may be no store yet, and a start reports a damaged one");
+  LogJobWarnings(warnings, log);
 }
 
 /// Returns the errors of the declared resources.
@@ -104,7 +135,12 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
     }
   }
   config::MessagingReport jobs;
-  config::ApplyJobs(declared.jobs, trial, &jobs);
+  std::vector<core::JobWarning> warnings = config::ApplyJobs(declared.jobs, trial, &jobs);
+  for (core::JobWarning& each : warnings) {
+    if (may_have_data && each.reason.ends_with("does not exist"))
+      each.reason += " in the file; ignore this if the data has it";
+  }
+  LogJobWarnings(warnings, log);
   errors.insert(errors.end(), jobs.failures.begin(), jobs.failures.end());
   return errors;
 }
@@ -119,7 +155,7 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
   const Compatibility compatibility(options.strict, &differences);
   SigningFile signing(options.delivery.signing_secrets, files, log);
   if (const Status status = signing.Load(); !status.ok()) return {SettingsFailure(status)};
-  const auto trial = MakeTrialEngine(options, compatibility, signing, clock);
+  const auto trial = MakeTrialEngine(settings, compatibility, signing, clock);
   if (!trial.ok()) return {DataFailure("memory", trial.status())};
   IgnoreError(config::CheckMessaging(settings.config.messaging, options.pubsub, compatibility),
               "LoadSettings has refused what is an error");
@@ -130,6 +166,7 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
   if (!options.in_memory) {
     std::optional<Failure> failure = DataDirectory::Check(files, options.data_dir);
     if (failure) failures.push_back(*std::move(failure));
+    if (MayHaveData(options, files)) WarnOfUndeclaredJobs(settings, log);
   }
   for (std::string& error :
        TryDeclarations(settings.config, MayHaveData(options, files), **trial, log)) {

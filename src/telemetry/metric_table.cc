@@ -24,6 +24,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "1 if the job is enabled, and its last attempt failed or its time zone is unknown."},
       {"sluice_job_runs_succeeded_total", kCounter, "runs", "name", "Runs that succeeded."},
       {"sluice_job_runs_failed_total", kCounter, "runs", "name", "Runs whose last retry failed."},
+      {"sluice_job_runs_skipped_total", kCounter, "runs", "name, reason",
+       "Occurrences without a run: missed, overlap, paused or clock_change."},
       {"sluice_job_last_success_timestamp_seconds", kGauge, "seconds", "name",
        "When a run last succeeded; 0 if none has."},
 

@@ -113,6 +113,10 @@ void AddJobs(std::vector<core::Job>* jobs, Page* page) {
     page->Set("sluice_job_failing", job.is_failing() ? 1 : 0, labels);
     page->Set("sluice_job_runs_succeeded_total", job.progress.runs_succeeded, labels);
     page->Set("sluice_job_runs_failed_total", job.progress.runs_failed, labels);
+    for (std::size_t i = 0; i < core::kSkipReasonNames.size(); ++i) {
+      page->Set("sluice_job_runs_skipped_total", job.progress.skipped.at(i),
+                {{"name", job.name}, {"reason", std::string(core::kSkipReasonNames.at(i))}});
+    }
     page->Set("sluice_job_last_success_timestamp_seconds",
               Seconds(job.progress.last_success_time.value_or(absl::UnixEpoch())), labels);
   }

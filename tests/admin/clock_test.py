@@ -163,6 +163,17 @@ class WrongClock(ClockTest):
             self.wait_for(body)
             self.expect_everything()
 
+    def test_a_job_follows_the_corrected_clock(self):
+        self.set_clock(7200)
+        self.server.stop()
+        self.start()
+        due = real_time().replace(second=0, microsecond=0) + datetime.timedelta(hours=1)
+        job = {"name": f"{PARENT}/jobs/j", "schedule": f"{due.minute} {due.hour} * * *", "httpTarget": {"uri": self.target.url}}
+        self.assertEqual(moment(http_call(self.server, "POST", f"/v1/{PARENT}/jobs", job)[1]["scheduleTime"]), due + datetime.timedelta(days=1))
+        self.set_clock(int((due - real_time()).total_seconds()) - 3)
+        self.target.wait_for(1)
+        self.assertEqual(moment(self.target.requests[0].header("X-CloudScheduler-ScheduleTime")), due)
+
     def test_a_clock_that_is_set_back_repeatedly_does_not_advance_the_engine(self):
         for _ in range(4):
             self.set_clock(-3600)

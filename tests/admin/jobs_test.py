@@ -5,7 +5,9 @@ import base64
 import json
 import shutil
 import signal
+import socket
 import threading
+import urllib.request
 
 import grpc
 from google.api_core import exceptions
@@ -50,6 +52,9 @@ class JobTest(CommandTest):
 
     def explain(self, name="j"):
         return self.rows("explain", f"jobs/{name}")[0]
+
+    def fetch(self, path):
+        return self.enterContext(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.server.address}{path}"))
 
     def jobs(self):
         return self.call("GET", f"/v1/{PARENT}/jobs").get("jobs", [])
@@ -138,8 +143,8 @@ class Runs(JobTest):
         self.advance(by="40d")
         self.assertEqual((self.target.count(), self.rows("jobs", "list", "--failing")), (3, []))
 
-    def test_a_hanging_run_blocks_no_other_job_and_is_repeated_after_a_crash(self):
-        self.serve()
+    def test_a_hanging_run_blocks_no_other_job_and_is_repeated_after_its_deadline(self):
+        self.serve("--virtual-time")
         release = threading.Event()
         hanging = self.enterContext(Target(lambda _: release.wait() and 200))
         self.addCleanup(release.set)
@@ -151,8 +156,68 @@ class Runs(JobTest):
         self.server.kill()
         release.set()
         self.server.start(self.server.port)
-        self.sluice("wait")
+        self.advance(by="170s")
+        self.assertIn("interrupted", self.explain("hangs")["summary"])
+        self.assertEqual(hanging.count(), 1)
+        self.advance(by="11s")
         self.assertEqual((hanging.count(), self.target.count(), self.explain("hangs")["runs_succeeded"]), (2, 1, 1))
+
+    def test_a_missed_run_waits_for_its_receiver_and_the_other_occurrences_are_reported(self):
+        self.serve("--virtual-time")
+        with socket.socket() as closed:
+            closed.bind(("127.0.0.1", 0))
+            self.create("--url", f"http://127.0.0.1:{closed.getsockname()[1]}", schedule="* * * * *")
+            self.serve("--virtual-time")
+            self.advance(by="40d")
+            self.advance(by="4m")
+        self.assertEqual(self.explain()["runs_failed"], 0)
+        self.sluice("jobs", "update", "j", "--url", self.target.url)
+        self.sluice("jobs", "update", "j", "--schedule", "0 0 1 1 *")
+        self.advance(by="30s")
+        self.assertEqual(self.target.count(), 1)
+        self.wait_for("job_skipped", "data.out")
+        self.assertEqual(self.read("data.out").count("57599 runs were skipped from"), 1)
+        self.serve()
+        self.assertEqual([(each["reason"], each["count"]) for each in self.explain()["skips"]], [("MISSED", 57599), ("OVERLAP", 4)])
+        self.assertRegex(self.sluice("explain", "jobs/j").stdout, "(?s)57603 skipped.*because the server was down")
+        self.assertIn(f'sluice_job_runs_skipped_total{{name="{JOB}",reason="missed"}} 57599', self.fetch("/metrics").read().decode())
+
+    def test_a_paused_job_runs_only_on_request_and_shows_what_it_skips(self):
+        self.serve("--virtual-time")
+        self.create(schedule="0 * * * *")
+        self.sluice("jobs", "pause", "j")
+        self.advance(by="5h")
+        self.sluice("jobs", "run", "j", code=1)
+        self.sluice("jobs", "run", "j", "--even-if-paused")
+        self.sluice("wait")
+        self.assertEqual((self.target.count(), self.explain()["status"], self.explain()["skips"][0]["count"]), (1, "PAUSED", 5))
+
+    def test_only_reserved_headers_are_removed_and_a_manual_run_is_marked_unless_strict(self):
+        flags = "--virtual-time", "--app-engine-targets", f"*={self.target.url}"
+        self.serve(*flags)
+        headers = {"User-Agent": "shop/1", "X-CloudScheduler-Token": "abc", "X-CloudScheduler": "no"}
+        self.call("POST", f"/v1/{PARENT}/jobs", {"name": JOB, "schedule": "every 1 hours", "appEngineHttpTarget": {"headers": headers}})
+        self.run_now()
+        self.advance(by="1h")
+        self.serve(*flags, "--strict")
+        self.sluice("jobs", "run", "j")
+        self.target.wait_for(3)
+        self.assertEqual([each.header("Sluice-Manual-Run") for each in self.target.requests], ["1", None, None])
+        self.assertRegex(" ".join(self.target.requests[1].header(name) for name in headers), "^shop/1 AppEngine-Google.* abc true$")
+        self.assertIn("dst=once", self.create(name="other", schedule="0 2 * * * dst=once", code=2).stderr)
+
+    def test_an_old_zone_name_needs_no_file_of_its_own(self):
+        (self.folder / "zones/America").mkdir(parents=True)
+        shutil.copy("/usr/share/zoneinfo/America/New_York", self.folder / "zones/America")
+        self.write("zones/tzdata.zi", "L America/New_York US/Eastern\n")
+        self.server = Server(self.binary, self.folder / "data", environment={"TZDIR": str(self.folder / "zones")}).start()
+        self.addCleanup(self.server.kill)
+        preview = self.call("POST", "/admin/v1/jobs:preview", {"schedule": "0 9 1 1 *", "time_zone": "US/Eastern"})
+        self.assertRegex(preview["next_runs"][0], "-01-01T09:00:00-05:00")
+
+    def test_only_keys_that_survive_a_restart_may_be_cached_for_long(self):
+        self.serve()
+        self.assertEqual(self.fetch("/certs").headers["Cache-Control"], "public, max-age=3600")
 
     def test_a_message_needs_its_topic_and_must_fit_its_schema(self):
         config = {"schemas": [{"name": "count", "type": "AVRO", "definition": '"int"'}],
@@ -257,6 +322,61 @@ class Configuration(JobTest):
                          [("GET", "/summary?all=1", "true")])
         self.serve()
         self.assertEqual(len(self.jobs()), 2)
+
+    def test_an_edited_cron_entry_keeps_its_pause_and_its_missed_run(self):
+        text = "cron:\n- {url: /a, schedule: every day 06:00}\n- {url: /b, schedule: every day 06:00}\n- {url: /c, schedule: every day 06:00}\n"
+        flags = "--config", self.write("cron.yaml", text), "--virtual-time", "--app-engine-targets", f"*={self.target.url}"
+        self.serve(*flags, "--hold-deliveries")
+        self.sluice("jobs", "pause", next(job["name"] for job in self.jobs() if job["appEngineHttpTarget"]["relativeUri"] == "/b"))
+        self.call("POST", "/admin/v1/time:advance", {"by": "24h"})
+        self.write("cron.yaml", text.replace("/a,", "/a, timezone: UTC,").replace("/b", "'/b?x=1'").replace("/c", "/d"))
+        self.serve(*flags)
+        self.sluice("wait")
+        self.assertEqual([each.path for each in self.target.requests], ["/a"])
+        self.assertEqual(sorted(job["state"] for job in self.jobs()), ["ENABLED", "ENABLED", "PAUSED"])
+        self.assertEqual(self.read("data.out").count("job_skipped"), 1)
+
+    def test_mistakes_are_named_by_the_check_the_log_and_explain(self):
+        jobs = [{"name": "engine", "schedule": "0 3 * * *", "appEngineHttpTarget": {}},
+                {"name": "topic", "schedule": "0 3 * * *", "pubsubTarget": {"topicName": "gone", "data": "eA=="}},
+                {"name": "denied", "schedule": "0 3 * * *", "httpTarget": {"uri": self.target.url}},
+                {"name": "step", "schedule": "*/90 * * * *", "pubsubTarget": {"topicName": "ticks", "data": "eA=="}}]
+        flags = "--config", self.write("c.yaml", json.dumps({"jobs": jobs})), "--topics", "ticks", "--dispatch-deny", "127.0.0.1", "--virtual-time"
+        checked = self.sluice("serve", "--check", "--in-memory", *flags)
+        self.serve(*flags)
+        for name, text in ("engine", "app_engine.targets"), ("topic", "does not exist"), ("denied", "dispatch.deny"), ("step", "every 90 minutes"):
+            for output in checked.stdout + checked.stderr, self.read("data.out"):
+                self.assertRegex(output, f"jobs/{name}.*{text}")
+            self.assertRegex(self.explain(name)["warnings"][0]["text"], text)
+        self.sluice("topics", "create", "gone")
+        self.assertEqual(self.explain("topic")["warnings"], [])
+
+    def test_a_job_that_has_left_the_file_is_reported_until_it_is_updated(self):
+        def declare(name):
+            return self.write("c.yaml", f"jobs: [{{name: {name}, schedule: 0 3 * * *, http_target: {{uri: '{self.target.url}'}}}}]")
+
+        def check():
+            done = self.sluice("serve", "--check", "--config", declare("new"), "--data-dir", self.folder / "data")
+            return done.stdout + done.stderr
+
+        self.serve("--config", declare("j"))
+        self.create(name="own")
+        wait_until(lambda: "job_undeclared" in check(), SOON, check)
+        self.serve("--config", declare("new"))
+        self.assertRegex(self.read("data.out"), f"job_undeclared.*{JOB}")
+        self.assertEqual([[each["reason"] for each in self.explain(name)["warnings"]] for name in ("j", "new", "own")], [["UNDECLARED"], [], []])
+        self.sluice("jobs", "update", "j", "--description", "kept")
+        self.serve("--config", declare("new"))
+        self.assertEqual(self.explain()["warnings"], [])
+
+    def test_an_export_from_google_is_accepted_and_a_schedule_without_quotes_is_explained(self):
+        job = {"name": JOB, "schedule": "0 9 * * SAT-SUN", "satisfiesPzs": True, "status": {"code": -1}, "httpTarget": {"uri": self.target.url}}
+        self.serve("--config", self.write("c.yaml", json.dumps({"jobs": [job]})))
+        self.call("POST", f"/v1/{PARENT}/jobs", {**job, "name": JOB + "2"})
+        self.assertEqual(http_call(self.server, "POST", f"/v1/{PARENT}/jobs", {**job, "satisfies": True})[0], 400)
+        for schedule in "*/5 * * * *", "* * * * *", "@daily":
+            file = self.write("bad.yaml", f"jobs:\n- name: j\n  schedule: {schedule}\n")
+            self.assertIn("put it in quotes", self.sluice("serve", "--check", "--config", file, code=2).stderr)
 
     def test_a_declared_job_is_restored_but_stays_paused(self):
         file = self.write("c.yaml", "jobs: [{name: j, schedule: 0 3 * * *, pubsub_target: {topic_name: ticks, data: eA==}}]")

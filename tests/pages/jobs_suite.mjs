@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // The pages of recurring jobs.
+import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
 import {HOSTILE} from './data.mjs';
@@ -20,7 +21,7 @@ test('a job is run, shows its failure, and is paused, resumed and deleted', asyn
   for (const text of ['HTTP 500: no database', 'The last run failed', 'Time in Europe/Berlin']) await tab.says(text);
   await tab.checkAccessibility();
   await tab.go('#/');
-  await tab.says('is failing: the last run failed');
+  for (const text of ['Needs attention', 'The last run failed']) await tab.says(text);
   await tab.follow('report');
   await tab.press('Pause');
   await tab.says('No run is scheduled');
@@ -29,4 +30,31 @@ test('a job is run, shows its failure, and is paused, resumed and deleted', asyn
   await tab.press('Delete');
   await tab.submit('Delete job');
   await tab.says('No jobs yet');
+});
+
+test('jobs are created and edited with a preview of their runs', async () => {
+  const jobs = '/v1/projects/shop/locations/local/jobs';
+  const tab = await open('#/jobs');
+  tab.expectErrors(/status of 40[04]/);
+  await tab.press('Schedule a request');
+  const schedule = tab.page.getByLabel('Schedule', {exact: true});
+  for (const [text, shown] of [['0 24 * * *', 'the hour "24"'], ['*/90 * * * *', 'does not mean every 90 minutes'], ['15 7 1 1 *', '-01-01 07:15']]) {
+    await schedule.fill(text);
+    await tab.says(shown);
+  }
+  await tab.submit('Create job', {Name: 'digest', Project: 'shop', URL: `${target.url}/digest`, Body: 'all', 'Time zone': 'Europe/Bern'}, 'is unknown');
+  await tab.submit('Create job', {'Time zone': 'Europe/Berlin'});
+  await tab.says('Time in Europe/Berlin');
+  await tab.press('Edit');
+  await tab.says('Next runs in Europe/Berlin');
+  await tab.submit('Save', {Schedule: '30 2 * * *', 'Retries of a run': '2'});
+  await tab.says('dst=once');
+  const saved = await data.call('GET', `${jobs}/digest`);
+  assert.deepEqual([saved.schedule, saved.retryConfig.retryCount, atob(saved.httpTarget.body)], ['30 2 * * *', 2, 'all']);
+
+  await tab.go('#/jobs');
+  await tab.press('Schedule a message');
+  await tab.submit('Create job', {Name: 'tick', Project: 'shop', Schedule: 'every 12 hours', Topic: 'absent', Data: 'x'});
+  await tab.says('the topic absent does not exist');
+  for (const id of ['digest', 'tick']) await data.call('DELETE', `${jobs}/${id}`);
 });

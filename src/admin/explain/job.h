@@ -15,8 +15,10 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kJobsPerPage = 100;
 
-/// Has only the next run, and neither attempts nor warnings.
-[[nodiscard]] responses::Job JobRow(const core::Job& job, Time now);
-[[nodiscard]] responses::Job JobExplanation(const core::Job& job, Time now, ResponseAccess access);
+/// Has only the next run, and neither attempts, skips nor warnings.
+[[nodiscard]] responses::Job JobRow(const core::Job& job);
+[[nodiscard]] responses::Job JobExplanation(const core::Job& job, ResponseAccess access);
+/// Requires: the zone is loaded.
+[[nodiscard]] responses::JobPreview PreviewOf(const core::JobDefinition& job, Time now);
 
 }  // namespace sluice::admin

@@ -12,7 +12,6 @@
 #include "base/value_text.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
-#include "dispatch/url.h"
 
 namespace sluice::admin {
 namespace {
@@ -39,15 +38,7 @@ StatusOr<KeyProgress> ParseKeyProgress(const std::string& token) {
 /// The dispatcher applies the policy to every attempt. This refuses what it is sure to deny.
 Status CheckKeyUrl(const std::string& url, const dispatch::OutboundPolicy& policy) {
   SLUICE_RETURN_IF_ERROR(api::CheckUrl(url, "url"));
-  const StatusOr<std::string> sent = dispatch::UrlForRequest(url);
-  if (!sent.ok()) return InvalidArgument("url: {}", Message(sent.status()));
-  const std::string endpoint = core::DestinationOfUrl(*sent, {});
-  const std::size_t colon = endpoint.rfind(':');
-  const auto destination =
-      dispatch::Destination::Of(endpoint.substr(0, colon),
-                                ParseNumber<std::uint16_t>(endpoint.substr(colon + 1)).value_or(0));
-  if (!destination.address && policy.AllowsByAddress()) return {};
-  const std::optional<std::string> denial = policy.Denial(destination);
+  const std::optional<std::string> denial = policy.DenialOfUrl(url);
   return denial ? InvalidArgument("url: {}", *denial) : Status();
 }
 

@@ -74,21 +74,6 @@ StatusOr<Duration> DecodeJobDeadline(const scheduler::Job& job) {
       fmt::format("must be from {} to {}", DurationText(kJobDeadlineMin), DurationText(max)));
 }
 
-Status DecodeJobSchedule(Time now, core::JobDefinition* job) {
-  const auto refuse = [](std::string_view field, std::string_view reason) {
-    return AtField(field, InvalidArgument("The provided schedule or timezone are invalid. {}: {}",
-                                          field, reason));
-  };
-  const StatusOr<core::Schedule> schedule = core::Schedule::Parse(job->settings.schedule);
-  if (!schedule.ok()) return refuse("schedule", Message(schedule.status()));
-  job->schedule = *schedule;
-  job->zone = env::LoadTimeZone(job->settings.time_zone);
-  if (!job->zone.ok()) return refuse("time_zone", Message(job->zone.status()));
-  return schedule->Next(now, *job->zone)
-             ? Status()
-             : refuse("schedule", "no such date and time exists in the next 40 years");
-}
-
 /// Whether `path` leads through an alternative of a oneof that neither message has. Merging it
 /// would select that alternative, and so remove the present one.
 bool IsInAbsentAlternative(std::string_view path, const scheduler::Job& a,
@@ -105,6 +90,25 @@ bool IsInAbsentAlternative(std::string_view path, const scheduler::Job& a,
 
 }  // namespace
 
+Status DecodeJobSchedule(Time now, const Compatibility& compatibility, core::JobDefinition* job) {
+  const auto refuse = [](std::string_view field, std::string_view reason) {
+    return AtField(field, InvalidArgument("The provided schedule or timezone are invalid. {}: {}",
+                                          field, reason));
+  };
+  const StatusOr<core::Schedule> schedule = core::Schedule::Parse(job->settings.schedule);
+  if (!schedule.ok()) return refuse("schedule", Message(schedule.status()));
+  if (schedule->is_extended) {
+    SLUICE_RETURN_IF_ERROR(compatibility.Refuse(
+        "job-schedule", refuse("schedule", "Google accepts neither shortcuts nor dst=once")));
+  }
+  job->schedule = *schedule;
+  job->zone = env::LoadTimeZone(job->settings.time_zone);
+  if (!job->zone.ok()) return refuse("time_zone", Message(job->zone.status()));
+  return schedule->Next(now, *job->zone)
+             ? Status()
+             : refuse("schedule", "no such date and time exists in the next 40 years");
+}
+
 StatusOr<core::JobDefinition> DecodeJob(scheduler::Job job, const LocationName& location, Time now,
                                         const Compatibility& compatibility) {
   if (job.ByteSizeLong() > kJobBytesMax)
@@ -113,7 +117,7 @@ StatusOr<core::JobDefinition> DecodeJob(scheduler::Job job, const LocationName& 
   if (std::ranges::count_if(job.description(), begins_character) > kJobDescriptionMax)
     return InvalidJobField("description", "must have at most 500 characters");
   core::JobDefinition result{.settings = {job.description(), job.schedule(), job.time_zone()}};
-  SLUICE_RETURN_IF_ERROR(DecodeJobSchedule(now, &result));
+  SLUICE_RETURN_IF_ERROR(DecodeJobSchedule(now, compatibility, &result));
   SLUICE_RETURN_IF_ERROR(DecodeJobTarget(job, location, compatibility, &result.settings));
   SLUICE_ASSIGN_OR_RETURN(result.settings.attempt_deadline, DecodeJobDeadline(job));
   if (job.has_retry_config()) {

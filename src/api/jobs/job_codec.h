@@ -18,6 +18,9 @@ namespace sluice::api {
 
 namespace scheduler = google::cloud::scheduler::v1;
 
+/// Parses the schedule and loads the zone that the settings of `job` name.
+Status DecodeJobSchedule(Time now, const Compatibility& compatibility, core::JobDefinition* job);
+
 /// Ignores the name and the output fields.
 StatusOr<core::JobDefinition> DecodeJob(scheduler::Job job, const LocationName& location, Time now,
                                         const Compatibility& compatibility = {});

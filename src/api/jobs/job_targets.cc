@@ -26,8 +26,9 @@ StringMap& CallersHeaders(StringMap& headers, bool has_body) {
   bool has_type = false;
   for (auto each = headers.begin(); each != headers.end();) {
     has_type |= IsSameHeader(each->first, "Content-Type");
-    const bool is_reserved = IsSameHeader(each->first.substr(0, kJobHeader.size()), kJobHeader) ||
-                             IsSameHeader(each->first, "User-Agent");
+    const bool is_reserved = IsSameHeader(each->first, kJobHeader) ||
+                             IsSameHeader(each->first, kJobNameHeader) ||
+                             IsSameHeader(each->first, kJobTimeHeader);
     each = is_reserved ? headers.erase(each) : std::next(each);
   }
   if (has_body && !has_type) headers["Content-Type"] = "application/octet-stream";

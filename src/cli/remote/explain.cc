@@ -165,12 +165,15 @@ void PrintJob(const responses::Job& job) {
   PrintLine("  {} {}", job.method.value_or("publishes to"),
             job.url.value_or(job.topic.value_or("")));
   PrintLine("  schedule \"{}\" in {}", job.schedule, job.time_zone);
-  PrintLine("  {} succeeded, {} failed", Counted(job.runs_succeeded, "run"), job.runs_failed);
+  PrintLine("  {} succeeded, {} failed, {} skipped", Counted(job.runs_succeeded, "run"),
+            job.runs_failed, job.runs_skipped.value_or(0));
   if (!job.next_runs.empty()) PrintLine("  next runs:");
   for (const std::string& time : job.next_runs) PrintLine("    {}", time);
   if (!job.attempts.empty()) PrintLine("  last attempts:");
   for (const responses::JobAttempt& each : job.attempts)
     PrintLine("    {:<27}  {:.3f} s  {}", each.dispatch_time, each.latency_seconds, each.text);
+  if (!OrEmpty(job.skips).empty()) PrintLine("  last skips:");
+  for (const responses::JobSkip& each : OrEmpty(job.skips)) PrintLine("    {}", each.text);
 }
 
 template <typename T>

@@ -67,7 +67,8 @@ void JobCommands::AddTo(CLI::App* app) {
   settings_.AddTo(create, add("update", "Change the settings of jobs."), kJobFlags);
   add("pause", "Stop scheduling jobs, and cancel their retries.");
   add("resume", "Schedule paused jobs from now on.");
-  add("run", "Start an additional run now.");
+  add("run", "Start an additional run now.")
+      ->add_flag("--even-if-paused", runs_if_paused_, "Run a paused job once; it stays paused");
   add("delete", "Delete jobs. This cannot be undone.");
   for (CLI::App* command : command_->get_subcommands({})) {
     AddJsonFlag(command, &is_json_);
@@ -87,6 +88,12 @@ CommandResult JobCommands::Run() const {
   if (verb == "delete") return DeleteNamed(service, jobs, is_json_);
   return ForEachName(jobs, [&](const std::string& name) -> Status {
     if (verb == "create" || verb == "update") return CreateOrUpdate(name, verb == "create");
+    if (runs_if_paused_) {
+      SLUICE_ASSIGN_OR_RETURN(const auto row,
+                              PostAdmin<responses::Job>(server_, "jobs:run", Json{{"job", name}}));
+      is_json_ ? PrintJson(row) : PrintChange(Json{{"name", name}}, "started", false);
+      return {};
+    }
     SLUICE_ASSIGN_OR_RETURN(const Json job,
                             verb == "show" ? service.Get(name, "") : service.Call(name, verb));
     if (verb == "show") {

@@ -34,6 +34,7 @@ class JobCommands {
   SettingFlags settings_;
   std::uint64_t limit_ = kUnlimited;
   bool only_failing_ = false;
+  bool runs_if_paused_ = false;
   bool is_json_ = false;
 };
 

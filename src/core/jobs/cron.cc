@@ -34,8 +34,24 @@ StatusOr<unsigned> ParseCronValue(const CronField& field, std::string_view text)
                          field.names.empty() ? "" : "a name or ", field.min, field.max);
 }
 
+/// People write `*/90` for "every 90 minutes", but a step only selects values of its own field.
+std::string StepWarning(const CronField& field, std::string_view item, unsigned step) {
+  const unsigned size = field.set == &CalendarSchedule::weekdays ? 7 : field.max - field.min + 1;
+  if (step <= size / 2 || step == size) return "";
+  const bool has_interval = field.max == 59 || field.max == 23;
+  return fmt::format(
+      "\"{0}\" does not mean every {1} {2}s: a step begins again at {2} {3}, so it selects only "
+      "{2} "
+      "{3}{4}{5}",
+      item, step, field.noun, field.min,
+      step < size ? fmt::format(" and {} {}", field.noun, field.min + step) : "",
+      has_interval ? fmt::format("; for an interval, write \"every {} {}s\"", step, field.noun)
+                   : "");
+}
+
 /// `*`, `N` or `A-B`, each with an optional `/STEP`.
-Status AddCronItem(const CronField& field, std::string_view item, NumberSet* set) {
+Status AddCronItem(const CronField& field, std::string_view item, NumberSet* set,
+                   Schedule* schedule) {
   const std::size_t slash = item.find('/');
   const std::string_view range = item.substr(0, slash);
   const unsigned step =
@@ -52,6 +68,12 @@ Status AddCronItem(const CronField& field, std::string_view item, NumberSet* set
       last = first;
     }
   }
+  if (range == "*" && schedule->step_warning.empty())
+    schedule->step_warning = StepWarning(field, item, step);
+  if (field.set == &CalendarSchedule::weekdays && last == 0 && first > 0) {  // such as SAT-SUN
+    last = field.max;
+    schedule->is_of_format_6 = true;
+  }
   if (last < first)
     return InvalidArgument("the range \"{}\" descends; write two ranges with a comma", range);
   for (std::size_t number = first; number <= last; number += step) set->set(number);
@@ -67,16 +89,17 @@ StatusOr<Schedule> ParseCron(const std::string& text) {
         "a cron expression has five fields (minute, hour, day, month, weekday), not {}",
         words.size());
   }
-  CalendarSchedule rule;
+  Schedule schedule{.is_cron = true};
+  auto& rule = std::get<CalendarSchedule>(schedule.rule);
   for (std::size_t i = 0; i < words.size(); ++i) {
     NumberSet& set = (rule.*kCronFields[i].set).reset();
     const std::vector<std::string> items = absl::StrSplit(words[i], ',');
     for (const std::string& item : items)
-      SLUICE_RETURN_IF_ERROR(AddCronItem(kCronFields[i], item, &set));
+      SLUICE_RETURN_IF_ERROR(AddCronItem(kCronFields[i], item, &set, &schedule));
   }
   if (rule.weekdays[7]) rule.weekdays.set(0);
   rule.matches_either_day = words[2] != "*" && words[4] != "*";
-  return Schedule{rule, /*is_cron=*/true};
+  return schedule;
 }
 
 }  // namespace sluice::core

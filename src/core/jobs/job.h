@@ -6,10 +6,12 @@
 //
 // Plain values; any thread.
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -21,6 +23,14 @@ namespace sluice::core {
 /// `max_attempts` is the API's retry_count plus one.
 inline constexpr RetryConfig kJobRetryDefaults{
     .max_attempts = 1, .min_backoff = absl::Seconds(5), .max_doublings = 5};
+
+/// One moment on the two time scales of jobs.
+struct JobTime {
+  Time steady;  // the engine's time, which never goes back: for backoffs and deadlines
+  Time clock;   // the system clock: for occurrences, and for all times that are shown
+
+  [[nodiscard]] Time OnClock(Time steady_time) const { return steady_time - (steady - clock); }
+};
 
 struct JobMessage {
   std::string topic;
@@ -60,14 +70,49 @@ using JobDefinitionPtr = std::shared_ptr<const JobDefinition>;
 
 struct JobRun {
   std::uint64_t number = 0;
-  Time schedule_time;  // which each attempt reports
+  Time schedule_time;  // which each attempt reports; the other times are steady ones
   Time begin_time;
   Time attempt_time;  // the start of the open attempt, or when the next one is due
   std::int32_t failures = 0;
   std::int32_t counted_failures = 0;
   bool is_manual = false;
-  /// The id of the open attempt, or 0. It is not stored, so a crash repeats that attempt.
-  std::uint64_t attempt = 0;
+  /// Until when the receiver may work on an attempt that has no outcome yet.
+  std::optional<Time> open_until = {};
+  bool predates_pause = false;  // it gets no further attempt unless the job is resumed
+
+  // The following members are not stored.
+  std::uint64_t attempt = 0;  // the id of the open attempt, or 0
+  /// Until then, an attempt that does not reach the receiver is repeated without being counted.
+  Time waits_until = absl::InfinitePast();
+
+  /// A restart or failover has lost the outcome of its last attempt.
+  [[nodiscard]] bool is_interrupted() const { return attempt == 0 && open_until.has_value(); }
+};
+
+/// The values are stored.
+enum class SkipReason : std::uint8_t { kMissed, kOverlap, kPaused, kClockChange };
+inline constexpr std::array<std::string_view, 4> kSkipReasonNames = {"missed", "overlap", "paused",
+                                                                     "clock_change"};
+[[nodiscard]] constexpr std::string_view NameOf(SkipReason reason) {
+  return kSkipReasonNames.at(static_cast<std::size_t>(reason));
+}
+
+/// Consecutive occurrences that had no run.
+struct JobSkip {
+  SkipReason reason = SkipReason::kMissed;
+  Occurrences occurrences;
+  friend bool operator==(const JobSkip&, const JobSkip&) = default;
+};
+
+/// A sentence with the number, the range and the reason.
+[[nodiscard]] std::string DescribeSkip(const JobSkip& skip, const absl::TimeZone& zone);
+
+/// What the next occurrence was computed from.
+struct SchedulePosition {
+  Time after;               // all occurrences up to this time are dealt with
+  std::int32_t offset = 0;  // of the zone at `after`, in seconds, by the rules at that time
+  Time after_max;           // the highest `after` so far; they differ after the clock was set back
+  std::optional<Time> last_occurrence;  // that was run or skipped, and must not be repeated
 };
 
 /// The result of an attempt.
@@ -91,12 +136,29 @@ struct JobProgress {
   std::vector<JobRun> runs;                // that have not ended
   std::vector<JobOutcome> outcomes;        // the last few, oldest first
   std::optional<KeptResponse> last_response;
+  std::optional<SchedulePosition> position;  // only records of version 1 lack it
+  std::array<std::uint64_t, kSkipReasonNames.size()> skipped = {};  // occurrences, by SkipReason
+  std::vector<JobSkip> skips;                                       // the last few, oldest first
+  bool was_declared = false;                                        // by a configuration file
 };
 
+/// A mistake in a job, or an event for the log.
+struct JobWarning {
+  std::string_view event;  // a constant
+  std::string job;
+  std::string reason;
+  std::string_view code = {};  // a constant for `explain`
+  std::optional<JobSkip> skip = {};
+};
+
+[[nodiscard]] JobWarning UndeclaredJobWarning(const std::string& job);
+
 struct Job {
-  /// When the next attempt may start, or the infinite future while that depends on an open one.
+  /// When the machine acts next, or the infinite future while that depends on an open attempt. It
+  /// is a steady time if the job has runs.
   [[nodiscard]] Time DueTime() const;
-  /// The API's schedule_time: the next retry or occurrence.
+  [[nodiscard]] Time DueTimeOnClock(JobTime now) const;
+  /// The API's schedule_time: the next retry or occurrence, as of `copied_at`.
   [[nodiscard]] std::optional<Time> ScheduleTime() const;
   [[nodiscard]] bool has_open_attempt() const;
   /// It is enabled, and either its last attempt failed or its zone is unknown.
@@ -105,13 +167,15 @@ struct Job {
   std::string name;
   JobDefinitionPtr definition;
   JobProgress progress;
-};
 
-/// A line for the event log.
-struct JobWarning {
-  std::string_view event;  // a constant
-  std::string job;
-  std::string reason;
+  // The following members are not stored.
+  std::optional<Occurrences> omitted = {};  // by a clock change before the next occurrence
+  /// Occurrences up to this time were missed in a downtime: until the first attempt after a start.
+  Time down_until = absl::InfinitePast();
+  bool is_undeclared = false;  // the configuration file has it no longer
+  // Only the copies that commands return have these two.
+  JobTime copied_at = {};
+  std::vector<JobWarning> warnings = {};
 };
 
 }  // namespace sluice::core

@@ -9,6 +9,7 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include <array>
 #include <map>
 #include <set>
 #include <string>
@@ -39,6 +40,7 @@ class JobHost {
   virtual void Send(StartAttempt attempt) = 0;
   virtual Status Publish(const JobMessage& message) = 0;
   virtual void OnRunFailed(const Job& job) = 0;
+  virtual void OnSkipped(const Job& job, const JobSkip& skip) = 0;
 
  protected:
   ~JobHost() = default;
@@ -52,27 +54,40 @@ class JobMachine {
     std::size_t message_bytes = 0;
   };
 
-  JobMachine(std::size_t jobs_max, JobHost& host) : jobs_max_(jobs_max), host_(host) {}
+  struct Limits {
+    std::size_t jobs_max = 10'000;
+    Duration default_deadline = absl::Minutes(10);  // of App Engine jobs that have none
+  };
 
-  void Restore(Job job);
+  JobMachine(const Limits& limits, JobHost& host) : limits_(limits), host_(host) {}
 
+  void Restore(Job job, JobTime now);
+  /// The system clock has been set back by so much.
+  void ClockSetBack(Duration by, JobTime now);
+
+  /// The limit on the size of all jobs does not refuse a declared one, because that would stop a
+  /// server whose jobs were accepted when fewer fields counted.
   /// Errors: ALREADY_EXISTS; RESOURCE_EXHAUSTED.
   StatusOr<Job> Create(const std::string& name, JobDefinitionPtr definition, bool is_paused,
-                       Time now);
+                       JobTime now, bool is_declared = false);
   /// Errors: ABORTED unless the job still has the definition `expected`; RESOURCE_EXHAUSTED.
   StatusOr<Job> Update(const std::string& name, const JobDefinitionPtr& expected,
-                       JobDefinitionPtr definition, Time now);
+                       JobDefinitionPtr definition, JobTime now, bool is_declared = false);
   StatusOr<Job> Get(const std::string& name);
-  StatusOr<Job> Delete(const std::string& name);
-  StatusOr<Job> SetPaused(const std::string& name, bool is_paused, Time now);
-  /// Errors: FAILED_PRECONDITION for a paused job; RESOURCE_EXHAUSTED.
-  StatusOr<Job> Run(const std::string& name, Time now);
+  /// A run that the job has missed passes to the job `successor`, or is reported as skipped.
+  StatusOr<Job> Delete(const std::string& name, JobTime now, const std::string& successor = "");
+  StatusOr<Job> SetPaused(const std::string& name, bool is_paused, JobTime now);
+  /// Errors: FAILED_PRECONDITION for a paused job, unless `ignores_pause`; RESOURCE_EXHAUSTED.
+  StatusOr<Job> Run(const std::string& name, JobTime now, bool ignores_pause = false);
+  /// `names` are all jobs that the configuration file declares.
+  void SetDeclared(const std::set<std::string>& names);
   [[nodiscard]] const std::map<std::string, Job>& jobs() const { return jobs_; }
 
   /// Starts a bounded number of the attempts that are due.
-  void Step(Time now, Room room);
-  [[nodiscard]] Time NextDeadline(Room room) const;
-  void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now);
+  void Step(JobTime now, Room room);
+  /// How long until Step has work; negative if that is overdue.
+  [[nodiscard]] Duration UntilDue(JobTime now, Room room) const;
+  void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, JobTime now);
   [[nodiscard]] std::int32_t in_flight() const { return static_cast<std::int32_t>(open_.size()); }
 
   /// Checks the invariants of all jobs, for tests and the simulator. Errors: INTERNAL, with the
@@ -82,27 +97,39 @@ class JobMachine {
  private:
   using DueSet = std::set<std::pair<Time, std::string_view>>;  // views of the jobs' names
 
+  struct Due {
+    Duration in = absl::InfiniteDuration();
+    std::string_view job;
+  };
+
   StatusOr<Job*> Find(const std::string& name);
-  Status CheckRoomFor(const JobDefinition& added, std::size_t bytes_removed) const;
-  DueSet& DueSetOf(const Job& job) {
-    return job.definition->message() != nullptr ? due_messages_ : due_requests_;
-  }
+  Status CheckRoomFor(std::size_t bytes_added, std::size_t bytes_removed) const;
+  [[nodiscard]] Due FirstDue(JobTime now, Room room) const;
   void Index(const Job& job);
   void Unindex(const Job& job);
   /// Runs `change`, stores the progress, and keeps the job's place among the due ones right.
   template <typename Function>
   void Change(Job& job, Function change);
-  /// Returns the request to send, unless the job publishes.
-  std::optional<StartAttempt> StartDueAttempt(Job& job, Time now);
-  void EndAttempt(Job& job, JobRun& run, JobOutcome outcome);
+  void Skip(Job& job, const JobSkip& skip);
+  /// Reports the occurrences that have passed, and schedules the job from now.
+  void SkipPassed(Job& job, SkipReason reason, Time now);
+  /// Begins one run for the occurrences that have passed, and skips the others.
+  void RunPassed(Job& job, JobTime now);
+  /// Drops the runs that predate a pause, unless their receiver may still be working.
+  void CancelRuns(Job& job, JobTime now);
+  /// Returns the request to send, if there is one.
+  std::optional<StartAttempt> StartDueAttempt(Job& job, JobTime now);
+  void EndAttempt(Job& job, JobRun& run, AttemptStatus status, const AttemptOutcome& outcome,
+                  JobTime now);
 
-  const std::size_t jobs_max_;
+  const Limits limits_;
   JobHost& host_;
   std::map<std::string, Job> jobs_;
   std::size_t bytes_ = 0;
-  // Separate, so that neither hanging receivers nor a full disk hold up the other kind.
-  DueSet due_requests_;
-  DueSet due_messages_;
+  JobTime restored_at_;
+  /// By target, so that neither hanging receivers nor a full disk hold up the other kind, and by
+  /// time scale; see DueSetOf in machine.cc.
+  std::array<DueSet, 4> due_;
   absl::flat_hash_map<AttemptId, std::string> open_;
   AttemptId next_attempt_ = kFirstJobAttempt;
 };

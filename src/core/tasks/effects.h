@@ -39,6 +39,7 @@ struct StartAttempt {
   bool omits_option_headers = false;
   /// Not empty: the attempt belongs to this job, has no queue, and has only the body of a task.
   std::string job = {};
+  bool is_manual_run = false;
   std::string user_agent = {};  // empty: that of the service
 };
 

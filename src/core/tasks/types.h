@@ -151,6 +151,7 @@ struct AttemptOutcome {
   /// The Retry-After of the response; zero: it had none.
   Duration retry_after = absl::ZeroDuration();
   SharedResponse response = nullptr;  // of a failure
+  bool is_unreachable = false;        // no connection was made, so nothing was sent
 };
 
 struct Explanation {

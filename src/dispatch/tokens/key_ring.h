@@ -48,6 +48,8 @@ class KeyRing {
   /// Reads the file again. Requires: there are `files`. Errors: as Open.
   Status Load();
 
+  [[nodiscard]] bool is_in_memory() const { return options_.files == nullptr; }
+
   /// The key for a token that is issued at `now`. It is durable on disk.
   StatusOr<SigningKey> KeyAt(Time now);
   /// All keys that may have signed a valid token, newest first.

@@ -48,6 +48,8 @@ class TokenIssuer final : public TokenSource {
   /// JSON as in OpenID Connect Discovery; KeySet: as in RFC 7517.
   [[nodiscard]] std::string DiscoveryDocument();
   StatusOr<std::string> KeySet();
+  /// Whether the keys end with the process.
+  [[nodiscard]] bool has_keys_in_memory() const { return keys_->is_in_memory(); }
   /// The keys of KeySet as Google's libraries read them: a JSON object of PEM certificates by id.
   StatusOr<std::string> Certificates();
 

@@ -24,6 +24,8 @@ inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
 inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
 inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
 inline constexpr std::uint32_t kFormatWithKeyRecords = 6;  // see core::TaskMachine::AllowKeyRecords
+/// Before it, skipped runs and the position of a schedule last only until the next failover.
+inline constexpr std::uint32_t kFormatWithJobSkips = 6;
 static_assert(kFormatWithSeparateRequests == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.

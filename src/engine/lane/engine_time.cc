@@ -19,6 +19,7 @@ void EngineTime::Start(const Past& past, const env::ClockReading& reading) {
   wall_ = FloorToMicros(reading.wall);
   read_passed_ = reading.passed;
   now_ = std::max(past.last, wall_);
+  clock_ = is_virtual_ ? now_ : wall_;
   is_skewed_ = !is_virtual_ && now_ - wall_ > kClockSlack;
   if (past.last == absl::UnixEpoch()) return;  // new data: nothing can expire by mistake
   if (!is_virtual_ && past.ended_by != absl::UnixEpoch() &&
@@ -42,19 +43,23 @@ bool EngineTime::Observe(const env::ClockReading& reading) {
     downtime_ += passed;
   }
 
+  const Time expected = clock_ + FloorToMicros(passed);
+  const bool is_followed =
+      wall - expected <= kClockSlack || HasHeld(wall - absl::UnixEpoch() - reading.passed);
+  if (is_followed) jump_.reset();
   const Duration jumped = wall - (now_ + passed);
   if (is_virtual_) {
     now_ = std::max(wall, now_ + FloorToMicros(passed));
   } else if (jumped <= kClockSlack) {
-    jump_.reset();
     now_ = wall >= now_ ? wall : now_ + FloorToMicros(passed * kPaceAhead);
-  } else if (HasHeld(wall - absl::UnixEpoch() - reading.passed)) {
-    jump_.reset();
+  } else if (is_followed) {
     now_ = wall;
     Skip(jumped);
   } else {
     now_ += FloorToMicros(passed);
   }
+  clock_ = is_virtual_ ? now_ : is_followed ? wall : expected;
+  if (expected - clock_ > kClockSlack) set_back_ += expected - clock_;
 
   if (absl::AbsDuration(now_ - wall) > kClockSlack) {
     agreed_since_ = watched_;
@@ -64,7 +69,7 @@ bool EngineTime::Observe(const env::ClockReading& reading) {
   const bool is_sure = watched_ - agreed_since_ >= kDoubtHold;
   const bool was_in_doubt = doubt_.span > absl::ZeroDuration();
   if (was_in_doubt && is_sure) doubt_ = {};
-  return (was_in_doubt && is_sure) || downtime_ > absl::ZeroDuration();
+  return (was_in_doubt && is_sure) || downtime_ + set_back_ > absl::ZeroDuration();
 }
 
 // The offset must have been the same all the time.
@@ -83,6 +88,8 @@ void EngineTime::Skip(Duration skipped) {
 }
 
 Duration EngineTime::TakeDowntime() { return std::exchange(downtime_, absl::ZeroDuration()); }
+
+Duration EngineTime::TakeSetBack() { return std::exchange(set_back_, absl::ZeroDuration()); }
 
 Time EngineTime::WhenClockSays(Time wall) const {
   const Duration ahead = wall - wall_;

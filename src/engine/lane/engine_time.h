@@ -10,6 +10,8 @@
 //   If the clock was set back, the engine's time runs a little slower until the clock catches up.
 //   A start follows the clock at once, because the server may have been off.
 //
+// Jobs need the wall clock itself. For them, clock() follows a clock that was set back at once.
+//
 // After it followed a jump, the time stays in doubt until the clock has been steady for
 // kDoubtHold: see core::ClockDoubt.
 //
@@ -40,10 +42,14 @@ class EngineTime {
     Time ended_by = absl::UnixEpoch();  // reserved names that expired by then are deleted
   };
   void Start(const Past& past, const env::ClockReading& reading);
-  /// True when doubt() has changed or there is downtime to take.
+  /// True when doubt() has changed or there is downtime or a setback to take.
   bool Observe(const env::ClockReading& reading);
 
   [[nodiscard]] Time now() const { return now_; }
+  /// The wall clock, without a jump ahead that has not lasted kJumpHold.
+  [[nodiscard]] Time clock() const { return clock_; }
+  /// By how much clock() went back. Resets it to zero.
+  [[nodiscard]] Duration TakeSetBack();
   [[nodiscard]] const core::ClockDoubt& doubt() const { return doubt_; }
   /// Time that passed, or was skipped, while the server did not run. Resets it to zero.
   [[nodiscard]] Duration TakeDowntime();
@@ -70,6 +76,8 @@ class EngineTime {
 
   const bool is_virtual_;
   Time now_ = absl::UnixEpoch();
+  Time clock_ = absl::UnixEpoch();
+  Duration set_back_;
   Time wall_ = absl::UnixEpoch();  // what the clock said last
   Duration read_passed_;           // the monotonic clock at that reading
   Duration watched_;               // total time during which the clock was observed

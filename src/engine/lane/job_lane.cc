@@ -28,63 +28,120 @@ Status JobLane::Recover(const store::Store& store) {
                           &DecodeJobProgress));
         if (const auto& zone = job.definition->zone; !zone.ok())
           context_.host.OnJobWarning({"job_held", job.name, std::string(Message(zone.status()))});
-        machine_.Restore(std::move(job));
+        machine_.Restore(std::move(job), now());
         return {};
       });
 }
 
+Status JobLane::CheckTarget(const core::Job& job) const {
+  if (const core::HttpRequest* const request = job.definition->request()) {
+    SLUICE_RETURN_IF_ERROR(core::CheckJobSigning(limits_, job.name, *request));
+    return options_.check_request ? options_.check_request(*request) : Status();
+  }
+  SLUICE_ASSIGN_OR_RETURN(const TopicName topic,
+                          TopicName::Parse(job.definition->message()->topic));
+  return messages_.machine().GetTopic(topic).ok()
+             ? Status()
+             : NotFound("the topic {} does not exist", topic.ToString());
+}
+
+std::vector<core::JobWarning> JobLane::WarningsOf(const core::Job& job) const {
+  std::vector<core::JobWarning> all;
+  const auto add = [&](std::string_view event, std::string_view code, std::string reason) {
+    if (!reason.empty()) all.push_back({event, job.name, std::move(reason), code});
+  };
+  if (const Status status = CheckTarget(job); !status.ok())
+    add("job_cannot_succeed", "CANNOT_SUCCEED",
+        fmt::format("no run can succeed: {}", Message(status)));
+  if (job.is_undeclared) all.push_back(core::UndeclaredJobWarning(job.name));
+  const core::Schedule& schedule = job.definition->schedule;
+  add("job_step_misleading", "MISLEADING_STEP", schedule.step_warning);
+  if (const auto& zone = job.definition->zone; zone.ok())
+    add("job_affected_by_clock_change", "CLOCK_CHANGE",
+        schedule.ClockChangeWarning(now().clock, *zone));
+  return all;
+}
+
 class JobLane::CommandRunner {
  public:
-  explicit CommandRunner(JobLane& lane)
-      : lane_(lane), m_(lane.machine_), now_(lane.context_.time.now()) {}
+  explicit CommandRunner(JobLane& lane) : lane_(lane), m_(lane.machine_), now_(lane.now()) {}
 
   Reply operator()(const CreateJob& c) {
-    if (lane_.context_.host.format() < kFormatWithJobs) {
-      return FailedPrecondition(
-          "jobs need cluster format {}; upgrade all nodes, and then run `sluice cluster "
-          "raise-format`",
-          kFormatWithJobs);
-    }
-    SLUICE_RETURN_IF_ERROR(CheckSigning(c.name, *c.definition));
-    return WithWarning(m_.Create(c.name, c.definition, c.is_paused, now_));
+    SLUICE_RETURN_IF_ERROR(RequireFormat(kFormatWithJobs, "jobs"));
+    SLUICE_RETURN_IF_ERROR(Check(c.name, *c.definition));
+    return Changed(m_.Create(c.name, c.definition, c.is_paused, now_, c.is_declared),
+                   c.is_declared);
   }
   Reply operator()(const UpdateJob& c) {
-    SLUICE_RETURN_IF_ERROR(CheckSigning(c.name, *c.definition));
-    return WithWarning(m_.Update(c.name, c.expected, c.definition, now_));
+    SLUICE_RETURN_IF_ERROR(Check(c.name, *c.definition));
+    return Changed(m_.Update(c.name, c.expected, c.definition, now_, c.is_declared), c.is_declared);
   }
-  Reply operator()(const GetJob& c) { return m_.Get(c.name); }
-  Reply operator()(const DeleteJob& c) { return m_.Delete(c.name); }
-  Reply operator()(const SetJobPaused& c) { return m_.SetPaused(c.name, c.is_paused, now_); }
-  Reply operator()(const RunJob& c) { return m_.Run(c.name, now_); }
+  Reply operator()(const GetJob& c) {
+    StatusOr<core::Job> job = m_.Get(c.name);
+    if (job.ok() && c.needs_warnings) job->warnings = lane_.WarningsOf(*job);
+    return WithTime(std::move(job));
+  }
+  Reply operator()(const DeleteJob& c) { return WithTime(m_.Delete(c.name, now_, c.successor)); }
+  Reply operator()(const SetJobPaused& c) {
+    return WithTime(m_.SetPaused(c.name, c.is_paused, now_));
+  }
+  Reply operator()(const RunJob& c) {
+    if (const auto job = m_.Get(c.name); c.ignores_pause && job.ok() && job->progress.is_paused)
+      SLUICE_RETURN_IF_ERROR(RequireFormat(kFormatWithJobSkips, "runs of paused jobs"));
+    return WithTime(m_.Run(c.name, now_, c.ignores_pause));
+  }
   Reply operator()(const ListJobs& c) {
     std::vector<core::Job> page;
     for (auto each = m_.jobs().upper_bound(std::max(c.prefix, c.after));
          each != m_.jobs().end() && each->first.starts_with(c.prefix) && page.size() < c.count_max;
          ++each) {
-      if (!c.filter || c.filter(each->second, now_)) page.push_back(each->second);
+      if (!c.filter || c.filter(each->second, now_))
+        page.emplace_back(each->second).copied_at = now_;
     }
     return Result(std::move(page));
   }
+  Reply operator()(const SetDeclaredJobs& c) {
+    m_.SetDeclared(c.names);
+    std::vector<core::Job> warned;
+    for (const auto& [name, job] : m_.jobs()) {
+      std::vector<core::JobWarning> warnings = lane_.WarningsOf(job);
+      if (!warnings.empty()) warned.emplace_back(job).warnings = std::move(warnings);
+    }
+    return Result(std::move(warned));
+  }
 
  private:
-  [[nodiscard]] Status CheckSigning(const std::string& name, const core::JobDefinition& job) const {
+  [[nodiscard]] Status RequireFormat(std::uint32_t format, std::string_view what) const {
+    if (lane_.context_.host.format() >= format) return {};
+    return FailedPrecondition(
+        "{} need cluster format {}; upgrade all nodes, and then run `sluice cluster raise-format`",
+        what, format);
+  }
+
+  [[nodiscard]] Status Check(const std::string& name, const core::JobDefinition& job) const {
+    if (job.schedule.is_of_format_6) {
+      SLUICE_RETURN_IF_ERROR(RequireFormat(
+          kFormatWithJobSkips, "schedules with dst=once, a shortcut or a range that ends in SUN"));
+    }
     return job.request() == nullptr ? Status()
                                     : core::CheckJobSigning(lane_.limits_, name, *job.request());
   }
 
-  Reply WithWarning(StatusOr<core::Job> job) {
-    if (!job.ok()) return job.status();
-    std::string warning =
-        job->definition->schedule.ClockChangeWarning(now_, *job->definition->zone);
-    if (!warning.empty())
-      lane_.context_.host.OnJobWarning(
-          {"job_affected_by_clock_change", job->name, std::move(warning)});
-    return Result(*std::move(job));
+  [[nodiscard]] Reply WithTime(StatusOr<core::Job> job) const {
+    if (job.ok()) job->copied_at = now_;
+    return job;
+  }
+
+  Reply Changed(StatusOr<core::Job> job, bool is_declared) {
+    if (job.ok() && !is_declared) {
+      for (core::JobWarning& each : lane_.WarningsOf(*job)) lane_.LogWhenDurable(std::move(each));
+    }
+    return WithTime(std::move(job));
   }
 
   JobLane& lane_;
   core::JobMachine& m_;
-  const Time now_;
+  const core::JobTime now_;
 };
 
 Reply JobLane::Run(const JobCommand& command) { return std::visit(CommandRunner(*this), command); }
@@ -95,8 +152,9 @@ void JobLane::PutSettings(const core::Job& job) {
 }
 
 void JobLane::PutProgress(const core::Job& job) {
-  context_.overlay.Put(store::NamedKey(store::Family::kJobProgress, job.name),
-                       EncodeJobProgress(job.progress));
+  context_.overlay.Put(
+      store::NamedKey(store::Family::kJobProgress, job.name),
+      EncodeJobProgress(job.progress, context_.host.format() >= kFormatWithJobSkips ? 2 : 1));
 }
 
 void JobLane::Delete(const std::string& name) {
@@ -113,13 +171,19 @@ Status JobLane::Publish(const core::JobMessage& message) {
   return messages_.PublishNow(checked).status();
 }
 
-void JobLane::OnRunFailed(const core::Job& job) {
+void JobLane::LogWhenDurable(core::JobWarning warning) {
   context_.outbox.AddAction(
-      [&host = context_.host,
-       warning =
-           core::JobWarning{"job_failed", job.name, job.progress.outcomes.back().status.message}] {
-        host.OnJobWarning(warning);
-      });
+      [&host = context_.host, warning = std::move(warning)] { host.OnJobWarning(warning); });
+}
+
+void JobLane::OnRunFailed(const core::Job& job) {
+  LogWhenDurable({"job_failed", job.name, job.progress.outcomes.back().status.message});
+}
+
+void JobLane::OnSkipped(const core::Job& job, const core::JobSkip& skip) {
+  PutProgress(job);  // so that the line waits for the frame that has the skip
+  const absl::TimeZone zone = job.definition->zone.value_or(absl::UTCTimeZone());
+  LogWhenDurable({"job_skipped", job.name, core::DescribeSkip(skip, zone), {}, skip});
 }
 
 }  // namespace sluice::engine

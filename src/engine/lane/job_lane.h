@@ -21,7 +21,7 @@ class JobLane final : private core::JobHost {
         limits_(limits),
         messages_(messages),
         context_(context),
-        machine_(options.jobs_max, *this) {}
+        machine_(options.limits, *this) {}
 
   /// Also loads the time zones. Errors: those of the records.
   Status Recover(const store::Store& store);
@@ -29,6 +29,7 @@ class JobLane final : private core::JobHost {
   /// Publishes in the open frame. The events of queues use this too.
   Status Publish(const core::JobMessage& message) override;
 
+  [[nodiscard]] core::JobTime now() const { return {context_.time.now(), context_.time.clock()}; }
   [[nodiscard]] core::JobMachine& machine() { return machine_; }
   [[nodiscard]] const core::JobMachine& machine() const { return machine_; }
 
@@ -40,6 +41,11 @@ class JobLane final : private core::JobHost {
   void Delete(const std::string& name) override;
   void Send(core::StartAttempt attempt) override { context_.outbox.AddAttempt(std::move(attempt)); }
   void OnRunFailed(const core::Job& job) override;
+  void OnSkipped(const core::Job& job, const core::JobSkip& skip) override;
+  void LogWhenDurable(core::JobWarning warning);
+  /// Why no run of the job can succeed, if that is known in advance.
+  [[nodiscard]] Status CheckTarget(const core::Job& job) const;
+  [[nodiscard]] std::vector<core::JobWarning> WarningsOf(const core::Job& job) const;
 
   const JobOptions& options_;
   const core::TaskLimits& limits_;

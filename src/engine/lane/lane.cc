@@ -92,6 +92,8 @@ void Lane::Observe(const env::ClockReading& clock) {
   tasks_.SetClockDoubt(time_.doubt());
   messages_.SetClockDoubt(time_.doubt());
   messages_.AddDowntime(time_.TakeDowntime());
+  if (const Duration by = time_.TakeSetBack(); by > absl::ZeroDuration())
+    jobs_.machine().ClockSetBack(by, jobs_.now());
 }
 
 // --- Commands ---
@@ -155,7 +157,8 @@ void Lane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& out
                              const env::ClockReading& clock) {
   Observe(clock);
   BeginIdsIfAllowed(clock);
-  if (id >= core::kFirstJobAttempt) return jobs_.machine().AttemptFinished(id, outcome, now());
+  if (id >= core::kFirstJobAttempt)
+    return jobs_.machine().AttemptFinished(id, outcome, jobs_.now());
   tasks_.OnAttemptFinished(id, outcome);
 }
 
@@ -177,7 +180,7 @@ void Lane::PutRecord(std::string key, std::string value, Outbox::Action done) {
 void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
   Observe(clock);
   // Jobs come first, so that a backlog of tasks leaves them slots.
-  jobs_.machine().Step(now(), RoomForJobs());
+  jobs_.machine().Step(jobs_.now(), RoomForJobs());
   tasks_.FinishRound();
   messages_.FinishRound();
   if (host_.HasLease(clock.passed)) outbox_.SendThrough(committed_);
@@ -232,7 +235,7 @@ core::JobMachine::Room Lane::RoomForJobs() const {
 
 Time Lane::NextDeadline() const {
   return time_.ClockAt(std::min({tasks_.NextDeadline(), messages_.NextDeadline(),
-                                 jobs_.machine().NextDeadline(RoomForJobs())}));
+                                 now() + jobs_.machine().UntilDue(jobs_.now(), RoomForJobs())}));
 }
 
 void Lane::HoldDispatch() {

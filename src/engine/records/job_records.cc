@@ -37,6 +37,25 @@ static void Fields(Codec& c, FieldRef<Codec, core::JobRun> run) {
   c.Int(run.failures);
   c.Int(run.counted_failures);
   c.Bool(run.is_manual);
+  if (c.version() < 2) return;
+  c.Optional(run.open_until);
+  c.Bool(run.predates_pause);
+}
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, core::SchedulePosition> position) {
+  c.Time(position.after);
+  c.Int(position.offset);
+  c.Time(position.after_max);
+  c.Optional(position.last_occurrence);
+}
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, core::JobSkip> skip) {
+  c.Enum(skip.reason, core::SkipReason::kMissed, core::SkipReason::kClockChange, "skip reason");
+  c.Time(skip.occurrences.first);
+  c.Time(skip.occurrences.last);
+  c.Varint(skip.occurrences.count);
 }
 
 template <typename Codec>
@@ -64,6 +83,11 @@ static void Fields(Codec& c, FieldRef<Codec, core::JobProgress> progress) {
   c.Optional(progress.last_response);
   if (progress.last_response)
     c.Flags(progress.last_response->is_withheld, progress.last_response->is_truncated);
+  if (c.version() < 2) return;
+  c.Optional(progress.position);
+  for (auto& count : progress.skipped) c.Varint(count);
+  c.List(progress.skips);
+  c.Bool(progress.was_declared);
 }
 
 std::string EncodeJobSettings(const core::JobSettings& settings) { return EncodeRecord(settings); }
@@ -71,9 +95,11 @@ StatusOr<core::JobSettings> DecodeJobSettings(std::string_view value) {
   return DecodeRecord<core::JobSettings>("job", value);
 }
 
-std::string EncodeJobProgress(const core::JobProgress& progress) { return EncodeRecord(progress); }
+std::string EncodeJobProgress(const core::JobProgress& progress, std::uint8_t version) {
+  return EncodeRecord(progress, 0, version);
+}
 StatusOr<core::JobProgress> DecodeJobProgress(std::string_view value) {
-  return DecodeRecord<core::JobProgress>("job progress", value);
+  return DecodeRecord<core::JobProgress>("job progress", value, 2);
 }
 
 }  // namespace sluice::engine

@@ -33,13 +33,26 @@ TEST(JobRecords, SettingsOfVersion1) {
 TEST(JobRecords, ProgressOfVersion1) {
   const auto at = absl::FromUnixMicros;
   core::JobProgress progress{true, at(1), at(2), at(3), std::nullopt, 7, 4, 2, 1};
-  progress.runs.push_back({7, at(1), at(2), at(3), 2, 1, true, /*attempt=*/9});
+  progress.runs.push_back({7, at(1), at(2), at(3), 2, 1, true, {}, false, /*attempt=*/9});
   progress.outcomes.push_back({at(1), at(2), 0, {3, "m"}});
   progress.last_response.emplace().body = "b";
   progress.last_response->is_truncated = true;
   const std::string record = "\1\1\2\1\4\1\6\0\7\4\2\1\1\7\2\4\6\4\2\1\1\2\4\0\6\1m\1\0\0\1b\2"s;
-  EXPECT_EQ(EncodeJobProgress(progress), record);
-  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value()), record);
+  EXPECT_EQ(EncodeJobProgress(progress, 1), record);
+  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value(), 1), record);
+}
+
+TEST(JobRecords, ProgressOfVersion2) {
+  const auto at = absl::FromUnixMicros;
+  core::JobProgress progress{
+      .user_update_time = at(1), .skipped = {1, 2, 3, 4}, .was_declared = true};
+  progress.runs.push_back({7, at(1), at(2), at(3), 0, 0, false, at(4), true});
+  progress.position = {at(1), 3, at(2), at(4)};
+  progress.skips.push_back({core::SkipReason::kPaused, {at(1), at(2), 9}});
+  const std::string record =
+      "\2\0\2\0\0\0\0\0\0\0\1\7\2\4\6\0\0\0\1\10\1\0\0\1\2\6\4\1\10\1\2\3\4\1\2\2\4\11\1"s;
+  EXPECT_EQ(EncodeJobProgress(progress, 2), record);
+  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value(), 2), record);
 }
 
 }  // namespace

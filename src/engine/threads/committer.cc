@@ -297,8 +297,8 @@ void Committer::RunFlushes() {
       WatchCpu();
     }
     const bool is_early = tight_space_checks_ == kCheckWithEarlyFlush && !is_space_low_;
-    const bool is_due =
-        is_early || now >= flush_at || bytes_since_flush_ >= options_.flush_log_bytes;
+    const bool is_due = is_flush_wanted_.exchange(false) || is_early || now >= flush_at ||
+                        bytes_since_flush_ >= options_.flush_log_bytes;
     if (is_due) flush_at = env::After(now, options_.flush_interval);
     if (!is_due && !compactor_.has_work() && tight_space_checks_ == 0) continue;
     FlushAndCompact(is_due && bytes_since_flush_ > 0);

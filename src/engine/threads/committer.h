@@ -82,6 +82,7 @@ class Committer {
 
   /// From now on, frames go to the store without delay. Any thread.
   void BeginStop();
+  void FlushSoon() { is_flush_wanted_ = true; }
   /// Waits until every frame is applied, then seals the log, flushes the store
   /// and ends the threads. No Commit after it.
   void Stop();
@@ -127,6 +128,7 @@ class Committer {
   std::atomic<std::uint64_t> frames_ = 0;
   std::atomic<std::uint64_t> frame_bytes_ = 0;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
+  std::atomic<bool> is_flush_wanted_ = false;
 
   mutable env::Mutex space_mutex_;
   SpaceUse space_use_ ABSL_GUARDED_BY(space_mutex_);

@@ -118,6 +118,8 @@ class ThreadedEngine final : public Engine, private LaneHost {
 
   void ClockMoved() override { inbox_.Wake(); }
 
+  void FlushSoon() override { committer_->FlushSoon(); }
+
   void Stop(Duration grace) override {
     if (!lane_thread_.is_running()) return;
     inbox_.Close();

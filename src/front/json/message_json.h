@@ -15,6 +15,10 @@
 
 namespace sluice::front {
 
+/// Whether `key` is an output field that Google's REST API returns, but its protos lack. Exported
+/// resources have such fields.
+[[nodiscard]] bool IsRestOnlyField(const google::protobuf::Descriptor& type, std::string_view key);
+
 /// Merges `json` into `message`. Errors: INVALID_ARGUMENT for invalid input, which includes unknown
 /// fields, and for too many fields (net/request_fields.h).
 [[nodiscard]] Status ParseJson(std::string_view json, google::protobuf::Message* message);

@@ -10,6 +10,7 @@ import {Problem} from './text.js';
  * @typedef {{
  *   'overview': Overview, 'history': Admin.ResourceHistory, 'tasks:list': Admin.TaskPage,
  *   'keys:list': Admin.KeyPage, 'queues:purge': Admin.QueuePurged, 'jobs:list': Admin.JobPage,
+ *   'jobs:preview': Admin.JobPreview, 'jobs:run': Admin.Job,
  *   'keys:update': Admin.KeyChanged, 'keys:pause': Admin.KeyChanged, 'keys:resume': Admin.KeyChanged,
  *   'keys:retry': Admin.KeyChanged, 'keys:erase': Admin.KeyChanged, 'dead-letters:unlock': Json,
  *   'tasks:history': Admin.TaskHistory, 'tasks:find': Admin.FoundTasks, 'tasks:select': Admin.SelectedTasks,

@@ -11,10 +11,13 @@ import {messageOf, notice} from './live.js';
  *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean}} Field
  * @typedef {Record<string, string>} Values
  * @typedef {(progress: string) => void} Report
- * `submit` returns the notice of its success.
+ * `submit` returns the notice of its success. `preview` shows the effect of the input while it is typed.
  * @typedef {{title: string, text?: string, notes?: string[], quote?: string, fields?: Field[], action: string,
- *   isDangerous?: boolean, submit: (values: Values, report: Report) => Promise<string>}} Prompt
+ *   isDangerous?: boolean, submit: (values: Values, report: Report) => Promise<string>,
+ *   preview?: {after: string, view: (values: Values) => Promise<import('./dom.js').Child>}}} Prompt
  */
+
+const PREVIEW_DELAY_MS = 300;
 
 /** @param {Field} field @param {Record<string, unknown>} attributes */
 function inputOf({name, type = 'text', value = '', rows, choices, suggestions}, attributes) {
@@ -77,7 +80,7 @@ export const errorView = (text) => text && h('p', {class: 'banner bad', role: 'a
 /** Returns the result of `submit`, or nothing if the user cancels. @param {Prompt} prompt @returns {Promise<string | void>} */
 export function ask(prompt) {
   if (document.querySelector('dialog')) return Promise.resolve(); // a double click
-  const {fields = [], isDangerous} = prompt;
+  const {fields = [], isDangerous, preview} = prompt;
   const dialog = document.createElement('dialog');
   // One description for all redraws, which therefore leave the input alone.
   const body = h(
@@ -86,9 +89,18 @@ export function ask(prompt) {
     prompt.text && h('p', {}, prompt.text),
     prompt.notes?.map((note) => h('p', {class: 'note'}, icon('info'), note)),
     prompt.quote && h('code', {class: 'quote'}, prompt.quote),
-    fields.map(fieldView),
+    fields.map((field) => [fieldView(field), field.name === preview?.after && h('div', {class: 'preview', 'aria-live': 'polite'})]),
   );
   let isBusy = false;
+  let previews = 0;
+  const showPreview = async () => {
+    const number = ++previews;
+    await new Promise((done) => setTimeout(done, PREVIEW_DELAY_MS));
+    const form = dialog.querySelector('form');
+    if (!preview || !form || number !== previews || !dialog.open) return;
+    const view = await preview.view(valuesOf(form, fields)).catch((error) => h('p', {class: 'note'}, icon('alert'), messageOf(error)));
+    if (number === previews) render(/** @type {HTMLElement} */ (form.querySelector('.preview')), view);
+  };
 
   return new Promise((resolve) => {
     /** @param {SubmitEvent} event */
@@ -142,5 +154,8 @@ export function ask(prompt) {
     draw('');
     document.body.append(dialog);
     dialog.showModal();
+    if (!preview) return;
+    dialog.oninput = showPreview;
+    showPreview();
   });
 }

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of recurring jobs, and the page of one job.
 
-import {call, explainJob, jobPath, notLoaded, post, query, rows} from './api.js';
+import {explainJob, notLoaded, query, rows} from './api.js';
 import {requestLine} from './attempts.js';
 import {Choice, Pager, Search} from './controls.js';
-import {ask, errorView} from './dialogs.js';
+import {errorView} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
+import {createJob, deleteJob, editJob, localTime, runJob, setJobPaused} from './job_actions.js';
 import {NO_MATCH} from './lists.js';
-import {address, go, parameter} from './live.js';
+import {address, parameter} from './live.js';
 import {session} from './session.js';
 import {capitalised, count, idOf, latency, placeOf, sentence} from './text.js';
 import {action, ago, badge, card, clipped, empty, facts, heading, link, nameCell, table} from './widgets.js';
 
 /** @type {Record<string, import('./widgets.js').Tone>} */
 const TONES = {SCHEDULED: 'good', RUNNING: 'good', OVERDUE: 'warn', FAILING: 'bad'};
-const NO_JOBS = empty('clock', 'No jobs yet', 'A job sends a request or publishes a message on a schedule. See "sluice jobs create".');
+const NO_JOBS = empty('clock', 'No jobs yet', 'A job sends a request or publishes a message on a schedule.');
 
 /** @param {Admin.Job} job */
 const statusBadge = ({status}) => badge(capitalised(status.toLowerCase()), TONES[status] ?? 'calm');
@@ -49,7 +50,13 @@ export function jobs() {
       pager.loaded(token, found.next_page_token);
     },
     view: () => [
-      heading({title: 'Jobs'}),
+      heading({
+        title: 'Jobs',
+        actions: [
+          action(['cloudscheduler.jobs.create'], 'Schedule a request', () => createJob('httpTarget'), {icon: 'plus', style: 'primary'}),
+          action(['cloudscheduler.jobs.create'], 'Schedule a message', () => createJob('pubsubTarget'), {icon: 'plus'}),
+        ],
+      }),
       rows(found.unavailable_shards).map(({reason}) => errorView(`The list is incomplete: ${reason}.`)),
       h(
         'div',
@@ -62,34 +69,15 @@ export function jobs() {
   };
 }
 
-/** @param {string} name */
-const deleteJob = (name) =>
-  ask({
-    title: `Delete ${idOf(name)}?`,
-    action: 'Delete job',
-    isDangerous: true,
-    text: `This permanently deletes the job ${idOf(name)} in ${placeOf(name)}, and cancels its retries.`,
-    async submit() {
-      await call('DELETE', jobPath(name));
-      go('jobs');
-      return `Deleted the job ${idOf(name)}.`;
-    },
-  });
-
 /** @param {Admin.Job} job */
 function jobActions({name, status}) {
-  /** @param {string} verb @param {string} result */
-  const send = (verb, result) => async () => {
-    await post(`${jobPath(name)}:${verb}`);
-    return `${result} ${idOf(name)}.`;
-  };
+  const isPaused = status === 'PAUSED';
   return [
-    status === 'PAUSED'
-      ? action(['cloudscheduler.jobs.enable', name], 'Resume', send('resume', 'Resumed'), {icon: 'play', style: 'primary'})
-      : [
-          action(['cloudscheduler.jobs.run', name], 'Run now', send('run', 'Started a run of'), {icon: 'play', style: 'primary'}),
-          action(['cloudscheduler.jobs.pause', name], 'Pause', send('pause', 'Paused'), {icon: 'pause'}),
-        ],
+    action(['cloudscheduler.jobs.run', name], 'Run now', () => runJob(name), isPaused ? {} : {icon: 'play', style: 'primary'}),
+    isPaused
+      ? action(['cloudscheduler.jobs.enable', name], 'Resume', () => setJobPaused(name, false), {icon: 'play', style: 'primary'})
+      : action(['cloudscheduler.jobs.pause', name], 'Pause', () => setJobPaused(name, true), {icon: 'pause'}),
+    action([['cloudscheduler.jobs.get', 'cloudscheduler.jobs.update'], name], 'Edit', () => editJob(name)),
     action(['cloudscheduler.jobs.delete', name], 'Delete', () => deleteJob(name), {style: 'danger'}),
   ];
 }
@@ -118,7 +106,7 @@ const jobView = (job) => [
     facts([
       ['Schedule', `${job.schedule} (${job.time_zone})`],
       ['Target', job.topic ? link('topic', job.topic) : requestLine(job.method ?? '', job.url ?? '')],
-      ['Runs', `${count(job.runs_succeeded)} succeeded, ${count(job.runs_failed)} failed`],
+      ['Runs', `${count(job.runs_succeeded)} succeeded, ${count(job.runs_failed)} failed, ${count(job.runs_skipped)} skipped`],
       ['Last success', ago(job.last_success_time, job.now)],
     ]),
   ),
@@ -133,7 +121,14 @@ const jobView = (job) => [
     ]),
     'No attempt has ended yet',
   ),
-  tableCard('Next runs', [`Time in ${job.time_zone}`, 'Due'], job.next_runs.map((time) => [time.slice(0, 16).replace('T', ' '), ago(time, job.now)]), 'No run is scheduled'),
+  rows(job.skips).length > 0 &&
+    tableCard(
+      'Skipped runs',
+      ['Last', 'Runs', 'Details'],
+      [...rows(job.skips)].reverse().map((each) => [ago(each.last_time, job.now), count(each.count), `${each.text}.`]),
+      '',
+    ),
+  tableCard('Next runs', [`Time in ${job.time_zone}`, 'Due'], job.next_runs.map((time) => [localTime(time), ago(time, job.now)]), 'No run is scheduled'),
 ];
 
 /** @returns {import('./live.js').Page} */

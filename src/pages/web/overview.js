@@ -14,7 +14,7 @@ import {createQueue} from './queue_actions.js';
 import {session} from './session.js';
 import {spaceCard} from './space.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
-import {count, counted, idOf, placeOf} from './text.js';
+import {count, counted, idOf, placeOf, sentence} from './text.js';
 import {welcome} from './welcome.js';
 import {failingKeyLinks, headlineOf, heldBanner, isHeld, statusBadge, statusOf} from './why.js';
 import {action, badge, card, clipped, empty, heading, keyLink, link} from './widgets.js';
@@ -69,6 +69,17 @@ function attentionItem(row) {
   );
 }
 
+/** @param {Admin.Job} job */
+const jobItem = ({name, summary, now}) =>
+  h(
+    'li',
+    {key: name},
+    h('div', {class: 'name'}, link('job', name), h('small', {}, `job in ${placeOf(name)}`)),
+    h('div', {}, badge('Failing', 'bad')),
+    h('div', {class: 'cause'}, sentence(summary, now)),
+    h('div', {}),
+  );
+
 class Overview {
   title = 'Overview';
   section = '';
@@ -116,7 +127,9 @@ class Overview {
     const space = [queues.space, subscriptions.space].flatMap(rows);
     const areHeld = [queues.queues, subscriptions.subscriptions].some((list) => rows(/** @type {Row[]} */ (list)).some(isHeld));
     // Exhausted tasks need attention only for as long as their dead letters exist.
-    const isFine = !this.isPartial && !areHeld && !this.failingJobs.length && losses.every((loss) => loss.reason === 'exhausted');
+    const isFine = !this.isPartial && !areHeld && losses.every((loss) => loss.reason === 'exhausted');
+    const troubles = attention.length + this.failingJobs.length;
+    const items = [...attention.slice(0, ATTENTION_MAX).map(attentionItem), ...this.failingJobs.slice(0, ATTENTION_MAX).map(jobItem)];
     /** @param {string} page @param {number} n */
     const all = (page, n) => n > 0 && h('a', {href: address(page)}, `All ${page} (${count(n)})`);
     return [
@@ -132,14 +145,13 @@ class Overview {
         ],
       }),
       areHeld && heldBanner(),
-      attention.length
+      troubles > 0
         ? card(
             'Needs attention',
-            attention.length > ATTENTION_MAX && h('span', {class: 'soft'}, `The first ${ATTENTION_MAX}`),
-            h('ul', {class: 'attention'}, attention.slice(0, ATTENTION_MAX).map(attentionItem)),
+            troubles > items.length && h('span', {class: 'soft'}, `The first ${items.length}`),
+            h('ul', {class: 'attention'}, items),
           )
         : isFine && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
-      this.failingJobs.slice(0, ATTENTION_MAX).map(({name, summary}) => h('p', {class: 'banner bad'}, icon('alert'), h('span', {}, 'The job ', link('job', name), ` is failing: ${summary}.`))),
       losses.length > 0 && lossesCard(losses, queues.now),
       session.viewer?.all_projects && this.charts.server(session.project && 'all projects'),
       card('Queues', all('queues', queues.count), queueTable(queues.queues, empty('queue', 'No queues yet'))),

@@ -2,6 +2,7 @@
 #include "front/tasks/testing/machine_engine.h"
 
 #include <algorithm>
+#include <concepts>
 #include <variant>
 #include <vector>
 
@@ -81,7 +82,13 @@ struct TaskCommandRunner {
   }
   /// Without a store, the history is off.
   engine::Reply operator()(engine::ReadHistory&) { return engine::Result(engine::HistoryPage{}); }
-  engine::Reply operator()(engine::ListKeys&) { return Internal("listing keys needs a store"); }
+  template <typename T>
+    requires std::same_as<T, engine::ListKeys> || std::same_as<T, engine::UpdateKey> ||
+             std::same_as<T, engine::ForgetKey> || std::same_as<T, engine::ChangeKeyTasks> ||
+             std::same_as<T, engine::ScanKey>
+  engine::Reply operator()(T& /*command*/) {
+    return Internal("the commands about keys need a store");
+  }
   engine::Reply operator()(engine::ListCompletedTasks& c) {
     return ToTaskReply(machine.CompletedTasks(c.queue));
   }

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+// What can be done with recurring jobs. Each action returns the notice of its result.
+
+import {call, command, get, jobPath, post, query} from './api.js';
+import {ask} from './dialogs.js';
+import {h} from './dom.js';
+import {icon} from './icons.js';
+import {go} from './live.js';
+import {defaultProject} from './session.js';
+import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, NUMBER, PAIRS, projectField, TEXT} from './settings.js';
+import {capitalised, fromBase64, idOf, placeOf, Problem, projectOf, toBase64} from './text.js';
+
+/** @typedef {import('./settings.js').Setting} Setting */
+
+/** Bytes that are not text appear as an empty field, and stay as they are unless it is filled in. @type {import('./settings.js').Kind} */
+const BYTES = {show: (value) => (fromBase64(value) ?? '').replaceAll(/\r\n?/g, '\n'), parse: toBase64, rows: 3};
+const METHODS = Object.fromEntries(['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'].map((each) => [each, each]));
+
+/** @type {Setting[]} */
+const SCHEDULE = [
+  {name: 'description', label: 'Description', kind: TEXT, isHalf: false},
+  {name: 'schedule', label: 'Schedule', kind: TEXT, required: true, placeholder: '30 6 * * 1-5', hint: 'Or in English: every 5 minutes.'},
+  {name: 'timeZone', label: 'Time zone', kind: TEXT, placeholder: 'UTC', suggestions: Intl.supportedValuesOf('timeZone')},
+];
+
+/** @param {string} target @returns {Setting[]} */
+const requestSettings = (target) => [
+  {name: `${target}.httpMethod`, label: 'Method', kind: TEXT, choices: METHODS},
+  {name: 'attemptDeadline', label: 'Attempt deadline', kind: DURATION, placeholder: 'Default'},
+  {name: `${target}.headers`, label: 'Headers', kind: PAIRS, hint: 'One name: value per line.'},
+  {name: `${target}.body`, label: 'Body', kind: BYTES},
+];
+
+/** By the field of the job that has the target. @type {Record<string, Setting[]>} */
+const TARGETS = {
+  httpTarget: [
+    {name: 'httpTarget.uri', label: 'URL', kind: TEXT, type: 'url', required: true, isHalf: false, group: 'Request'},
+    ...requestSettings('httpTarget'),
+  ],
+  appEngineHttpTarget: [
+    {name: 'appEngineHttpTarget.relativeUri', label: 'Path', kind: TEXT, placeholder: '/', group: 'Request to App Engine'},
+    {name: 'appEngineHttpTarget.appEngineRouting.service', label: 'Service', kind: TEXT, placeholder: 'default'},
+    ...requestSettings('appEngineHttpTarget'),
+  ],
+  pubsubTarget: [
+    {name: 'pubsubTarget.topicName', label: 'Topic', kind: TEXT, required: true, isHalf: false, group: 'Message'},
+    {name: 'pubsubTarget.data', label: 'Data', kind: BYTES},
+    {name: 'pubsubTarget.attributes', label: 'Attributes', kind: PAIRS, hint: 'One name: value per line.'},
+  ],
+};
+
+/** @type {Setting[]} */
+const RETRIES = [
+  {name: 'retryConfig.retryCount', label: 'Retries of a run', kind: NUMBER, placeholder: '0', hint: 'At most 5.', group: 'Retries'},
+  {name: 'retryConfig.maxRetryDuration', label: 'Retry duration', kind: DURATION, placeholder: 'None'},
+  {name: 'retryConfig.minBackoffDuration', label: 'Minimum backoff', kind: DURATION, placeholder: '5s'},
+  {name: 'retryConfig.maxBackoffDuration', label: 'Maximum backoff', kind: DURATION, placeholder: '1h'},
+  {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: NOT_ZERO, placeholder: '5'},
+];
+
+/** @param {string} target */
+const settingsOf = (target) => [...SCHEDULE, ...TARGETS[target], ...RETRIES];
+
+/** A time of the admin API, in the zone of its job. @param {string} time */
+export const localTime = (time) => time.slice(0, 16).replace('T', ' ');
+
+const PREVIEW = {
+  after: 'timeZone',
+  /** @param {import('./dialogs.js').Values} values */
+  async view({schedule, timeZone}) {
+    if (!schedule) return h('p', {class: 'note'}, icon('clock'), 'The next runs appear here.');
+    const {next_runs, warnings} = await query('jobs:preview', {schedule, time_zone: timeZone});
+    return [
+      h('p', {class: 'note'}, icon('clock'), `Next runs in ${timeZone || 'UTC'}: ${next_runs.map(localTime).join(', ')}`),
+      warnings.map((text) => h('p', {class: 'note'}, icon('alert'), `${capitalised(text)}.`)),
+    ];
+  },
+};
+
+/** Completes a short name of the topic. @param {import('./api.js').Json} job @param {string} name */
+function named(job, name) {
+  const topic = job.pubsubTarget?.topicName;
+  if (topic && !topic.includes('/')) job.pubsubTarget.topicName = `projects/${projectOf(name)}/topics/${topic}`;
+  return {...job, name};
+}
+
+/** @param {'httpTarget' | 'pubsubTarget'} target */
+export const createJob = (target) =>
+  ask({
+    title: target === 'httpTarget' ? 'Create a job that sends a request' : 'Create a job that publishes a message',
+    action: 'Create job',
+    fields: [
+      idField('nightly-report'),
+      projectField(defaultProject()),
+      {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true},
+      ...fieldsOf(settingsOf(target)).map((field) => (field.choices ? {...field, value: 'POST'} : field)),
+    ],
+    preview: PREVIEW,
+    async submit(values) {
+      const parent = `projects/${values.project}/locations/${values.location}`;
+      const {resource} = applyChanges(settingsOf(target), values);
+      const job = await post(`${jobPath(parent)}/jobs`, named(resource, `${parent}/jobs/${values.id}`));
+      go('job', {name: job.name});
+      return `Created the job ${values.id}.`;
+    },
+  });
+
+/** @param {string} name */
+export async function editJob(name) {
+  const before = await get(jobPath(name));
+  const target = Object.keys(TARGETS).find((each) => each in before) ?? 'httpTarget';
+  return ask({
+    title: `Edit ${idOf(name)}`,
+    action: 'Save',
+    notes: ['If the configuration file declares this job, the next start or reload restores its settings.'],
+    fields: fieldsOf(settingsOf(target), before),
+    preview: PREVIEW,
+    async submit(values) {
+      const current = await get(jobPath(name));
+      if (!(target in current)) throw new Problem('The target of this job has been replaced. Cancel, and edit it again.');
+      const {resource, paths} = applyChanges(settingsOf(target), values, before, current);
+      if (!paths.length) return 'Nothing was changed.';
+      await call('PATCH', `${jobPath(name)}?updateMask=${paths.join()}`, named(resource, name));
+      return `Saved the settings of ${idOf(name)}.`;
+    },
+  });
+}
+
+/** @param {string} name */
+export async function runJob(name) {
+  await command('jobs:run', {job: name});
+  return `Started a run of ${idOf(name)}.`;
+}
+
+/** @param {string} name @param {boolean} isPaused */
+export async function setJobPaused(name, isPaused) {
+  await post(`${jobPath(name)}:${isPaused ? 'pause' : 'resume'}`);
+  return `${isPaused ? 'Paused' : 'Resumed'} ${idOf(name)}.`;
+}
+
+/** @param {string} name */
+export const deleteJob = (name) =>
+  ask({
+    title: `Delete ${idOf(name)}?`,
+    action: 'Delete job',
+    isDangerous: true,
+    text: `This permanently deletes the job ${idOf(name)} in ${placeOf(name)}, and cancels its retries.`,
+    async submit() {
+      await call('DELETE', jobPath(name));
+      go('jobs');
+      return `Deleted the job ${idOf(name)}.`;
+    },
+  });
