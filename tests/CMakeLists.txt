@@ -225,6 +225,9 @@ foreach(target workqueue_cloud_test workqueue_cloud_server)
   target_include_directories(${target}
     PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/lib/workqueue/src")
 endforeach()
+sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800)
+sluice_pytest(damage crash/damage_test.py LABELS server)
+sluice_pytest(released_buckets released/bucket_test.py LABELS server)
 sluice_pytest(work_queue_cloud workqueue/cloud_test.py LABELS libraries PROGRAMS workqueue_cloud_server)
 sluice_pytest(work_queue_kill_rounds_cloud workqueue/kill_test.py -k cloud
   LABELS soak-only TIMEOUT 1800 PROGRAMS workqueue_cloud_server)

@@ -20,11 +20,11 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 TOOLS = {
     "static": "", "server": "", "unit": "",  # These three are `make test`.
     "simulation": "",
-    "libraries": "go",
+    "libraries": "go buckets",
     "lint": "clang go node lint",
     "clients": "go java node",
     "flink": "flink",
-    "cluster": "kafka databases",
+    "cluster": "kafka databases buckets",
     "browser": "node browser",
     "packages": "packages databases go node",
     "manual": "all",
@@ -114,7 +114,7 @@ RULES = [
     Rule("(released_)?work_queue.*", WORK),
     Rule("released_command_lines|wrong_server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),
     Rule(".*_python.*|rest_.*|conformance_google.*_questions|parser_limits", API),
-    Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|log_loss|clock|released_data|unique_ids",
+    Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|bucket_backups|damage|released_buckets|log_loss|clock|released_data|unique_ids",
          f"{STORAGE} src/front src/server"),
     Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
     Rule("audit|flow_control|history|http_in_practice|jobs|keys|project_hints|queue_options|signatures", f"{ADMIN} {API}"),

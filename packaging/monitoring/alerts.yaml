@@ -65,6 +65,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not reload its {{ $labels.source }} files, and may not start with them; see its log"
 
+      - alert: SluiceDataDamaged
+        expr: sluice_data_damaged == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data on its disk; data_damaged in its log names the way out"
+
       - alert: SluiceBackupFailed
         expr: sluice_backup_failed == 1
         for: 15m

@@ -354,7 +354,8 @@ void WriteBackup(Context& api, const Request& request, const Respond& respond) {
     return respond(ErrorResponse(Aborted("another backup is being written; try again later")));
   }
   api.parts.backup_worker->Post([&api, dir = *requested, respond] {
-    const Status status = api.parts.engine->Backup(dir);
+    Status status = api.parts.engine->Backup(dir);
+    if (status.ok() && api.parts.verify_backup) status = api.parts.verify_backup(dir);
     if (status.ok() && api.parts.on_backup) api.parts.on_backup();
     api.is_backup_running = false;
     if (api.parts.log != nullptr) {

@@ -62,10 +62,11 @@ struct Dependencies {
   env::Executor* worker = nullptr;                  // renders responses
   env::Executor* backup_worker = nullptr;           // may block: writes backups, and resets
   telemetry::Logger* log = nullptr;
-  telemetry::AuditLog* audit_log = nullptr;  // may be null
-  std::function<void()> on_backup;           // may be null; called when a backup is complete
-  const ClusterApi* cluster = nullptr;       // null: the server is not part of a cluster
-  const ShardApi* shards = nullptr;          // null: the server is not a shard
+  telemetry::AuditLog* audit_log = nullptr;                     // may be null
+  std::function<Status(const std::string& dir)> verify_backup;  // may be null
+  std::function<void()> on_backup;      // may be null; called when a backup is complete
+  const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
+  const ShardApi* shards = nullptr;     // null: the server is not a shard
   dispatch::OutboundPolicy outbound_policy;
   /// These two are null if the server has a data directory. `reset` blocks, and returns the errors
   /// of declared resources.

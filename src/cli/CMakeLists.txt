@@ -33,7 +33,7 @@ sluice_library(sluice_cli
     work/work.cc work/work_command.cc work/work_delete.cc work/work_dispatch.cc work/work_dispatcher.cc
       work/work_events.cc work/work_queue.cc work/work_receive.cc work/work_report.cc work/work_run.cc
     sink/sink.cc sink/status_server.cc
-    serve/secret.cc serve/serve.cc serve/startup_message.cc serve/token.cc serve/token_file.cc
+    serve/restore.cc serve/secret.cc serve/serve.cc serve/startup_message.cc serve/token.cc serve/token_file.cc
     "${commit_source}"
   DEPS
     sluice_server sluice_consumer sluice_task_sink

@@ -39,6 +39,7 @@
 #include "cli/remote/tasks.h"
 #include "cli/remote/topics.h"
 #include "cli/remote/wait.h"
+#include "cli/serve/restore.h"
 #include "cli/serve/secret.h"
 #include "cli/serve/serve.h"
 #include "cli/serve/token.h"
@@ -142,6 +143,7 @@ class Commands {
         app->add_subcommand("version", "Print the version and the commit it was built from.");
     backup_ = app->add_subcommand("backup", "Back up a running server.");
     backup_->add_option("DIR", backup_dir_, "A new directory on the server's machine")->required();
+    restore_.AddTo(app);
     explain_ = app->add_subcommand("explain",
                                    "Explain why a task, a queue, a message or a job is waiting.");
     explain_
@@ -181,6 +183,7 @@ class Commands {
   /// Runs the parsed command, which is not serve. May throw std::system_error from fmt::print.
   CommandResult Run() {
     if (*backup_) return Backup(server_, backup_dir_);
+    if (restore_.is_chosen()) return restore_.Run();
     if (*explain_)
       return Explain(server_, names_.Resource(explained_), message_, explains_as_json_);
     if (queues_.is_chosen()) return queues_.Run();
@@ -211,6 +214,7 @@ class Commands {
   CLI::App* backup_ = nullptr;
   CLI::App* explain_ = nullptr;
   ServeFlags serve_flags_;
+  RestoreCommand restore_;
   bool is_check_ = false;
   std::string server_;
   std::string backup_dir_;

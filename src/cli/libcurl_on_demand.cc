@@ -61,6 +61,7 @@ FORWARD(curl_getdate, 2)
 
 FORWARD(curl_easy_init, 0)
 FORWARD(curl_easy_cleanup, 1)
+FORWARD(curl_easy_reset, 1)
 FORWARD(curl_easy_perform, 1)
 FORWARD(curl_easy_strerror, 1)
 FORWARD(curl_easy_header, 6)

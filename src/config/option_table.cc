@@ -143,14 +143,18 @@ void AddStorageAndProcess(std::vector<Option>* table) {
       "accept_log_loss", "POSITION",
       "Discard the damaged part of the log at the position that the error message names.",
       ParsePositions, &O::accept_log_loss)));
-  add(TextOption("backup.to", "DIR", "Write scheduled backups into this folder.", &O::backup,
-                 &BackupOptions::to));
+  add(TextOption(
+      "backup.to", "DIR|URL",
+      "Write scheduled backups into this folder, or to s3://BUCKET/PREFIX or gs://BUCKET/PREFIX.",
+      &O::backup, &BackupOptions::to));
   add(OptionalDurationOption("backup.interval", absl::Seconds(1), absl::Hours(24 * 366),
                              "Time between scheduled backups. Defaults to 24h, or half the "
                              "retention of a journal if that is less.",
                              &O::backup, &BackupOptions::interval));
-  add(IntegerOption("backup.keep", 1, 10'000, "Number of scheduled backups to keep.", &O::backup,
-                    &BackupOptions::keep));
+  add(IntegerOption(
+      "backup.keep", 1, 10'000,
+      "Number of scheduled backups to keep. A bucket also keeps one a day for a week.", &O::backup,
+      &BackupOptions::keep));
   add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
                      "How long shutdown waits for calls and attempts in flight.",
                      &O::shutdown_grace));

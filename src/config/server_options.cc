@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "base/bucket_url.h"
 #include "base/value_text.h"
 #include "net/socket_address.h"
 #include "postgres/url.h"
@@ -180,8 +181,11 @@ Status CheckOptions(const ServerOptions& options) {
   SLUICE_RETURN_IF_ERROR(options.cluster.is_on() ? CheckNode(options) : CheckAlone(options));
   if (options.backup.to.empty() && options.backup != BackupOptions()) {
     return InvalidArgument(
-        "backup.interval and backup.keep need backup.to, the folder for the backups");
+        "backup.interval and backup.keep need backup.to, the folder or bucket for the backups");
   }
+  if (const auto url = BucketUrl::Parse(options.backup.to);
+      !url.ok() && BucketUrl::IsMeant(options.backup.to))
+    return InvalidArgument("backup.to: {}", Message(url.status()));
   if (!options.backup.to.empty() && options.in_memory) {
     return InvalidArgument("backup.to cannot be used with in_memory, which has no data to back up");
   }

@@ -3,7 +3,7 @@ sluice_library(sluice_commands SOURCES commands.cc DEPS sluice_core absl::any_in
 
 sluice_library(sluice_engine
   SOURCES
-    cluster/cluster_node.cc cluster/member_thread.cc cluster/replica.cc cluster/standby.cc cluster/verification.cc
+    cluster/cluster_node.cc cluster/member_thread.cc cluster/replica.cc cluster/standby.cc
     lane/engine_time.cc lane/job_lane.cc lane/lane.cc lane/message_lane.cc lane/outbox.cc lane/pending_reads.cc
     lane/publish_times.cc lane/queue_events.cc lane/task_lane.cc
     ledger/history_reads.cc ledger/key_reads.cc ledger/merged_reads.cc ledger/message_cache.cc ledger/message_ledger.cc
@@ -12,7 +12,7 @@ sluice_library(sluice_engine
     records/checkpoint.cc records/cluster_records.cc records/frame.cc records/history_records.cc records/id_blocks.cc
     records/job_records.cc records/key_records.cc records/message_records.cc records/task_records.cc
     recovery/backup.cc recovery/flow_repair.cc recovery/message_repair.cc recovery/recovery.cc recovery/repair.cc
-    recovery/restore_messages.cc recovery/restore_tasks.cc recovery/task_repair.cc
+    recovery/restore_messages.cc recovery/restore_tasks.cc recovery/task_repair.cc recovery/verification.cc
     space/compactor.cc space/message_census.cc space/space_holders.cc
     threads/committer.cc threads/frame_pacer.cc threads/inbox.cc threads/lane_thread.cc threads/threaded_engine.cc
   DEPS sluice_commands sluice_core sluice_journal sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map

@@ -178,6 +178,10 @@ class Engine {
   /// Writes a consistent copy of the data into the new directory `dir` (ARCHITECTURE.md, rule 8).
   /// Blocks the calling thread, not the lane. Errors: those of WriteBackup.
   virtual Status Backup(const std::string& dir) = 0;
+  /// The same with BackupSource::is_staged, for a `dir` on the disk of the data.
+  virtual Status StageBackup(const std::string& dir) { return Backup(dir); }
+  /// See log::Log::CheckLastSegment. Any thread.
+  virtual Status CheckEndOfLog() { return {}; }
 
   [[nodiscard]] virtual EngineMetrics Metrics() const = 0;
 

@@ -11,6 +11,7 @@
 #include "log/recovery.h"
 #include "log/reserve.h"
 #include "log/segment_pins.h"
+#include "log/segment_reader.h"
 #include "log/write_buffer.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/mutex.h"
@@ -79,6 +80,7 @@ class SegmentedLog : public Log {
   std::unique_ptr<Pin> PinSegments() override;
   StatusOr<std::string> Read(Position position, std::uint64_t offset,
                              std::uint64_t bytes) const override;
+  Status CheckLastSegment() override;
   [[nodiscard]] Stats stats() const override;
 
  private:
@@ -126,6 +128,7 @@ class SegmentedLog : public Log {
   std::uint64_t synced_offset_
       ABSL_GUARDED_BY(mutex_);  // the end of the synced part of the last segment
   Position end_ ABSL_GUARDED_BY(mutex_);
+  std::uint32_t damaged_segment_ ABSL_GUARDED_BY(mutex_) = 0;  // it takes no more frames
   Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 
@@ -166,6 +169,35 @@ StatusOr<std::string> SegmentedLog::Read(Position position, std::uint64_t offset
                       OffsetOf(position) + kFrameHeaderBytes + offset, read, bytes);
   }
   return out;
+}
+
+Status SegmentedLog::CheckLastSegment() {
+  std::uint32_t segment = 0;
+  std::uint64_t end = 0;
+  const std::unique_ptr<Pin> pin = PinSegments();
+  {
+    const env::MutexLock lock(mutex_);
+    if (segments_.empty()) return {};
+    segment = segments_.back().number;
+    end = synced_offset_;
+  }
+  const std::string path = env::JoinPath(dir_, SegmentFileName(segment));
+  StatusOr<std::unique_ptr<env::File>> file = fs_.Open(path, env::OpenMode::kRead);
+  std::uint64_t offset = kSegmentHeaderBytes;
+  if (file.ok()) {
+    SegmentReader reader(*std::move(file), segment, end, log_id_);
+    while (offset < end) {
+      const auto frame = reader.FrameAt(offset).value_or(std::nullopt);
+      if (!frame) break;
+      offset = frame->end;
+    }
+    if (offset >= end) return {};
+  } else if (!absl::IsNotFound(file.status())) {
+    return file.status();
+  }
+  const env::MutexLock lock(mutex_);
+  damaged_segment_ = segment;
+  return DataLoss("the end of the log is damaged, in {} at offset {}", path, offset);
 }
 
 Status SegmentedLog::CheckUsable() const {
@@ -240,7 +272,8 @@ StatusOr<Position> SegmentedLog::Append(std::string_view payload) {
   std::uint64_t room = 0;
   {
     const env::MutexLock lock(mutex_);
-    if (!segments_.empty() && segments_.back().bytes > offset_) {
+    if (!segments_.empty() && segments_.back().bytes > offset_ &&
+        segments_.back().number != damaged_segment_) {
       room = segments_.back().bytes - offset_;
     }
   }

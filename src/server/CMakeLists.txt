@@ -8,7 +8,9 @@ sluice_library(sluice_server
   SOURCES
     access_control.cc
     access_sources.cc
-    backup_schedule.cc
+    backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_target.cc backup/folder_target.cc
+      backup/gcs_bucket.cc backup/generation.cc backup/manifest.cc backup/restore.cc backup/s3_bucket.cc backup/schedule.cc
+      backup/verify.cc
     cluster_mark.cc
     copy_fetcher.cc
     data_directory.cc
@@ -25,6 +27,7 @@ sluice_library(sluice_server
     readiness.cc
     reset.cc
     restart.cc
+    scrubber.cc
     server.cc
     settings.cc
     shard_engine.cc
@@ -37,8 +40,8 @@ sluice_library(sluice_server
     upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka
-    sluice_journal_postgres sluice_pages sluice_store_rocksdb)
+    sluice_gcp_rest sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
+  SOURCES backup/aws_credentials_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

@@ -7,13 +7,11 @@
 #include "base/codec.h"
 #include "base/hmac.h"
 #include "base/status.h"
-#include "engine/cluster/verification.h"
 #include "engine/records/cluster_records.h"
 #include "engine/recovery/backup.h"
 #include "engine/recovery/recovery.h"
+#include "engine/recovery/verification.h"
 #include "journal/inspection.h"
-#include "server/cluster_mark.h"
-#include "server/data_directory.h"
 #include "server/data_replacement.h"
 #include "store/rocksdb_store.h"
 
@@ -28,20 +26,6 @@ constexpr std::uint64_t kVerificationCacheBytes = 4u << 20;
 
 /// Whether no other source needs to be tried.
 bool EndsSearch(const Status& status) { return status.ok() || absl::IsResourceExhausted(status); }
-
-/// The complete scheduled backups of a cluster in `folder`, which may be unset, newest first.
-std::vector<std::string> BackupsOfCluster(const env::FileSystem& files, const std::string& folder,
-                                          std::uint64_t cluster_id) {
-  std::vector<std::string> paths;
-  if (folder.empty()) return paths;
-  for (const std::string& name : files.List(folder).value_or(std::vector<std::string>())) {
-    std::string path = env::JoinPath(folder, name);
-    if (name.ends_with(kPartialSuffix) || DataDirectory::WasOpened(files, path)) continue;
-    if (ReadClusterMark(files, path).cluster_id == cluster_id) paths.push_back(std::move(path));
-  }
-  std::ranges::reverse(paths);
-  return paths;
-}
 
 }  // namespace
 
@@ -67,7 +51,11 @@ void CopyFetcher::Poll() {
     IgnoreError(AbandonReplacement(parts_.files, parts_.options.data_dir),
                 "the next try removes it");
     if (is_stopping_) return;
-    if (EndsSearch(status)) return parts_.on_done(status);
+    if (!status.ok() && parts_.on_no_copy && now >= try_at_) {
+      parts_.log.Warn("copy_unavailable", {{"reason", Message(status)}});
+      return parts_.on_no_copy();
+    }
+    if (status.ok() || (EndsSearch(status) && !parts_.on_no_copy)) return parts_.on_done(status);
     parts_.node.Announce(std::string(Message(status)), "");
     parts_.log.Warn("copy_unavailable", {{"reason", Message(status)}});
     try_at_ = env::After(std::chrono::steady_clock::now(), backoff_.Next(random_));
@@ -85,18 +73,27 @@ Status CopyFetcher::TrySources() {
     parts_.log.Warn("copy_failed", {{"from", donor}, {"reason", Message(status)}});
     of_peers = fmt::format("the copy from {} failed: {}", donor, Message(status));
   }
-  const std::string& folder = parts_.options.backup.to;
-  std::string of_backups =
-      folder.empty() ? "backup.to is not set" : folder + " has no backup of this cluster";
-  const std::vector<std::string> backups = BackupsOfCluster(parts_.files, folder, state.cluster_id);
-  for (const std::string& path : backups) {
-    Status status = TryBackup(path);
-    if (EndsSearch(status)) return status;
-    if (path == backups.front())
-      of_backups = fmt::format("the backup {} is unusable: {}", path, Message(status));
-  }
+  Status of_backups = TryBackups(state.cluster_id);
+  if (EndsSearch(of_backups)) return of_backups;
   if (Status status = TryWholeJournal(); EndsSearch(status)) return status;
-  return Unavailable("waiting for a copy: {}; {}", of_peers, of_backups);
+  return Unavailable("waiting for a copy: {}; {}", of_peers, Message(of_backups));
+}
+
+Status CopyFetcher::TryBackups(std::uint64_t cluster_id) {
+  const std::string& place = parts_.options.backup.to;
+  if (place.empty()) return Unavailable("backup.to is not set");
+  const auto archive = BackupArchive::Open(
+      parts_.files, place, {.is_cancelled = [this] { return is_stopping_.load(); }});
+  const auto backups = archive.ok() ? archive->List(cluster_id) : archive.status();
+  if (!backups.ok()) return Unavailable("{} cannot be read: {}", place, Message(backups.status()));
+  Status of_newest = Unavailable("{} has no backup of this cluster", place);
+  for (auto backup = backups->rbegin(); backup != backups->rend(); ++backup) {
+    Status status = TryBackup(*archive, *backup);
+    if (EndsSearch(status)) return status;
+    if (backup == backups->rbegin())
+      of_newest = Unavailable("the backup {} is unusable: {}", backup->place, Message(status));
+  }
+  return of_newest;
 }
 
 Status CopyFetcher::TryPeer(const std::string& donor) {
@@ -108,11 +105,12 @@ Status CopyFetcher::TryPeer(const std::string& donor) {
   return Fetch(std::move(source), donor);
 }
 
-Status CopyFetcher::TryBackup(const std::string& path) {
+Status CopyFetcher::TryBackup(const BackupArchive& archive, const StoredBackup& backup) {
+  const std::string& path = backup.place;
   if (const auto found = rejected_backups_.find(path); found != rejected_backups_.end())
     return found->second;
-  SLUICE_ASSIGN_OR_RETURN(auto source, front::cluster::OpenFolderCopy(parts_.files, path));
-  Status status = Fetch(std::move(source), path);
+  StatusOr<OpenedBackup> opened = archive.Read(backup);
+  Status status = opened.ok() ? Fetch(std::move(opened->source), path) : opened.status();
   if (!status.ok()) parts_.log.Warn("copy_failed", {{"from", path}, {"reason", Message(status)}});
   if (absl::IsDataLoss(status) || absl::IsFailedPrecondition(status))
     rejected_backups_[path] = status;
@@ -149,8 +147,7 @@ Status CopyFetcher::Fetch(std::unique_ptr<Source> source, const std::string& ori
 
 Status CopyFetcher::Download(Source& source, const std::string& origin, const std::string& dir) {
   env::FileSystem& files = parts_.files;
-  std::uint64_t total = 0;
-  for (const Source::File& file : source.files()) total += file.bytes;
+  const std::uint64_t total = BytesOf(source);
   SLUICE_ASSIGN_OR_RETURN(const std::uint64_t free, files.FreeBytes(dir));
   if (const std::uint64_t needed = total + parts_.engine.free_bytes_reserve; free < needed) {
     return ResourceExhausted(
@@ -158,30 +155,16 @@ Status CopyFetcher::Download(Source& source, const std::string& origin, const st
         "data by itself: add space, or remove what you no longer need from the data directory",
         parts_.options.data_dir, free >> 20, origin, needed >> 20);
   }
-  std::uint64_t done = 0;
   env::MonotonicTime log_at;
-  for (std::size_t index = 0; index < source.files().size(); ++index) {
-    const Source::File& file = source.files()[index];
-    const std::string path = env::JoinPath(dir, file.name);
-    SLUICE_RETURN_IF_ERROR(files.CreateDirectory(env::ParentPath(path)));
-    SLUICE_ASSIGN_OR_RETURN(const auto out, files.Open(path, env::OpenMode::kCreateNew));
-    for (std::uint64_t offset = 0; offset < file.bytes;) {
-      SLUICE_RETURN_IF_ERROR(CheckStillNeeded());
-      parts_.node.Announce(
-          fmt::format("copying from {}: {} of {} MiB", origin, done >> 20, total >> 20), "");
-      if (const env::MonotonicTime now = std::chrono::steady_clock::now(); now >= log_at) {
-        log_at = now + kProgressLogInterval;
-        parts_.log.Info("copy_progress", {{"from", origin}, {"bytes", done}, {"total", total}});
-      }
-      SLUICE_ASSIGN_OR_RETURN(const std::string chunk, source.Read(index, offset));
-      SLUICE_RETURN_IF_ERROR(out->WriteAt(offset, chunk));
-      offset += chunk.size();
-      done += chunk.size();
+  return CopyFiles(source, files, dir, /*threads=*/1, [&](std::uint64_t done) {
+    parts_.node.Announce(
+        fmt::format("copying from {}: {} of {} MiB", origin, done >> 20, total >> 20), "");
+    if (const env::MonotonicTime now = std::chrono::steady_clock::now(); now >= log_at) {
+      log_at = now + kProgressLogInterval;
+      parts_.log.Info("copy_progress", {{"from", origin}, {"bytes", done}, {"total", total}});
     }
-    SLUICE_RETURN_IF_ERROR(out->SyncData());
-    SLUICE_RETURN_IF_ERROR(files.SyncDirectory(env::ParentPath(path)));
-  }
-  return {};
+    return CheckStillNeeded();
+  });
 }
 
 StatusOr<journal::Position> CopyFetcher::Verify(const std::string& dir) {
@@ -195,7 +178,14 @@ StatusOr<journal::Position> CopyFetcher::Verify(const std::string& dir) {
   SLUICE_ASSIGN_OR_RETURN(const engine::Recovered recovered,
                           engine::Recover(parts_.files, env::JoinPath(dir, engine::kLogDirName),
                                           options, *store, /*fresh_id_key=*/0));
-  SLUICE_RETURN_IF_ERROR(engine::VerifyData(*store, recovered.log.get(), is_stopping_));
+  const auto check = [this](std::uint64_t) { return CheckStillNeeded(); };
+  const auto every_file = [&](const std::string&, std::uint64_t) -> StatusOr<bool> {
+    SLUICE_RETURN_IF_ERROR(check(0));
+    return true;
+  };
+  SLUICE_RETURN_IF_ERROR(store->VerifyFiles(every_file));
+  SLUICE_RETURN_IF_ERROR(engine::VerifyMessages(*store, parts_.files,
+                                                env::JoinPath(dir, engine::kLogDirName), 0, check));
   SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, engine::ReadLocalData(*store));
   return data.position;
 }

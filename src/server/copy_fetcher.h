@@ -19,6 +19,7 @@
 #include "env/monotonic_clock.h"
 #include "env/thread_pool.h"
 #include "front/cluster/copy_source.h"
+#include "server/backup/archive.h"
 #include "sluice/env/system.h"
 #include "telemetry/logging.h"
 
@@ -37,6 +38,8 @@ class CopyFetcher {
     std::function<StatusOr<std::unique_ptr<journal::PolledJournal>>()> open_journal;
     /// Called once: the process must restart or, after an error, exit.
     std::function<void(const Status&)> on_done;
+    /// Not empty if the node can do with its own data. It is then called instead of waiting.
+    std::function<void()> on_no_copy;
   };
 
   /// Does nothing while the node needs no copy.
@@ -50,7 +53,8 @@ class CopyFetcher {
   /// Errors: RESOURCE_EXHAUSTED if the disk has no room; otherwise the reason to try again later.
   Status TrySources();
   Status TryPeer(const std::string& donor);
-  Status TryBackup(const std::string& path);
+  Status TryBackups(std::uint64_t cluster_id);
+  Status TryBackup(const BackupArchive& archive, const StoredBackup& backup);
   Status TryWholeJournal();
   Status Fetch(std::unique_ptr<Source> source, const std::string& origin);
   Status Download(Source& source, const std::string& origin, const std::string& dir);

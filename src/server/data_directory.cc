@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kLockName = "LOCK";
 constexpr std::string_view kShardStateName = "shards.json";
-constexpr std::string_view kSigningKeysName = "signing-keys.json";
+using engine::kSigningKeysName;
 
 /// Creates the directory and its parents, and syncs each parent.
 Status CreateDurably(env::FileSystem& files, const std::string& path) {

@@ -18,17 +18,17 @@
 
 #include "core/jobs/machine.h"
 #include "dispatch/app_engine.h"
-#include "engine/cluster/verification.h"
 #include "front/jobs/service.h"
 #include "front/pubsub/methods.h"
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
-#include "server/backup_schedule.h"
+#include "server/backup/schedule.h"
 #include "server/cluster_mark.h"
 #include "server/declarations.h"
 #include "server/memory_engine.h"
 #include "server/parts.h"
+#include "server/scrubber.h"
 #include "server/shared_issuer.h"
 #include "server/upkeep.h"
 #include "sluice/env/system.h"
@@ -70,7 +70,8 @@ StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
   };
   SLUICE_ASSIGN_OR_RETURN(auto store, store::OpenRocksDb(options));
   if (files.Stat(mark).ok()) {
-    SLUICE_RETURN_IF_ERROR(engine::VerifyData(*store, /*log=*/nullptr, /*is_cancelled=*/false));
+    SLUICE_RETURN_IF_ERROR(
+        store->VerifyFiles([](const std::string&, std::uint64_t) { return true; }));
     SLUICE_RETURN_IF_ERROR(files.Remove(mark));
   }
   return store;
@@ -94,6 +95,8 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   }
   if (context.options.cluster.is_on())
     context.cluster_id = ReadClusterMark(*context.host.files, data.path()).cluster_id;
+  IgnoreError(env::RemoveTree(*context.host.files, env::JoinPath(data.path(), kStagingDirName)),
+              "it exists only after a crash");
   StatusOr<std::unique_ptr<store::Store>> store = OpenStore(context);
   if (!store.ok() && !NoteDamage(context, store.status())) {
     return Failure{absl::IsFailedPrecondition(store.status()) ? Failure::Kind::kDataInUse
@@ -104,6 +107,11 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   engine->files = context.host.files;
   engine->log_dir = data.log_dir();
   if (store.ok()) engine->store = *std::move(store);
+  if (context.damage.ok() && context.cluster_id != 0) {
+    context.damage_mark = TakeDamageMark(*context.host.files, data.log_dir());
+    context.damage = context.damage_mark.damage;
+  }
+  if (context.damage.ok()) context.store = engine->store.get();
   engine->backup_files.push_back(data.signing_keys_path());
   return std::nullopt;
 }
@@ -264,6 +272,19 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
   context.worker = MakeThread(objects, "worker");
   context.schema_worker = MakeThread(objects, "schemas");
   context.backup_worker = MakeThread(objects, "backup");
+  if (context.store != nullptr) {
+    Scrubber::Dependencies parts{*context.store,
+                                 *context.host.files,
+                                 context.data->log_dir(),
+                                 *context.host.log,
+                                 [&context] { return context.engine->CheckEndOfLog(); },
+                                 {}};
+    if (context.options.cluster.is_on()) {
+      parts.give_way = [&context](const Status& damage) { context.membership->GiveWay(damage); };
+    }
+    context.scrubber = objects.Make<Scrubber>(std::move(parts));
+    context.readiness->set_on_damage([&context] { context.scrubber->CheckSoon(); });
+  }
   if (!context.options.backup.to.empty()) {
     context.backup_schedule =
         objects.Make<BackupSchedule>(context, [&context] { RecordBackup(context); });
@@ -301,10 +322,12 @@ std::optional<Failure> JoinCluster(Context& context, PartObjects& objects) {
       context.options,
       Membership::Dependencies{
           context.host.process, context.readiness, context.host.log, context.log_writer,
-          context.host.version, context.host.files, context.host.clock, [&context] {
+          context.host.version, context.host.files, context.host.clock,
+          [&context] {
             return context.backup_schedule == nullptr ? responses::ClusterBackups()
                                                       : context.backup_schedule->Describe();
-          }});
+          },
+          context.damage_mark});
   if (auto failure = membership->Join(EngineOptionsOf(context),
                                       {.engine = TakeEngineDependencies(context),
                                        .cluster_id = context.cluster_id,

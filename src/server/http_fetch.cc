@@ -12,6 +12,8 @@ namespace sluice::server {
 namespace {
 
 constexpr long kConnectSecondsMax = 5;
+constexpr long kStalledBytesPerSecond = 100;
+constexpr long kTransferBufferBytes = 256L << 10;
 
 struct FetchState {
   const FetchRequest* request = nullptr;
@@ -38,6 +40,18 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
     const long milliseconds = absl::ToInt64Milliseconds(*request.timeout);
     ::curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, milliseconds);
   }
+  if (request.stall_max.has_value()) {
+    const long seconds = absl::ToInt64Seconds(*request.stall_max);
+    ::curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, kStalledBytesPerSecond);
+    ::curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, seconds);
+  }
+  if (!request.aws_scope.empty()) {
+    ::curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, request.aws_scope.c_str());
+    ::curl_easy_setopt(curl, CURLOPT_USERNAME, request.aws_key_id.c_str());
+    ::curl_easy_setopt(curl, CURLOPT_PASSWORD, request.aws_secret.c_str());
+    ::curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, kTransferBufferBytes);
+    ::curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
+  }
   if (!request.may_use_proxy) ::curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   if (!request.verifies_host_name) ::curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
   if (!request.certificate_file.empty()) {
@@ -50,14 +64,19 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
 
 StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(nullptr, &::curl_slist_free_all);
-  const std::unique_ptr<CURL, void (*)(CURL*)> handle(::curl_easy_init(), &::curl_easy_cleanup);
+  using Handle = std::unique_ptr<CURL, void (*)(CURL*)>;
+  thread_local Handle kept(nullptr, &::curl_easy_cleanup);
+  Handle own(nullptr, &::curl_easy_cleanup);
+  Handle& handle = request.keeps_connection ? kept : own;
+  if (handle == nullptr) handle.reset(::curl_easy_init());
   CURL* const curl = handle.get();
+  const Handle reset(curl, &::curl_easy_reset);  // its options refer to local variables
   SLUICE_CHECK(curl != nullptr, "libcurl allocates a handle");
   for (const std::string& header : request.headers) {
     headers.reset(::curl_slist_append(headers.release(), header.c_str()));
     SLUICE_CHECK(headers != nullptr, "libcurl allocates a header");
   }
-  const dispatch::CurlTrust trust(curl);
+  const dispatch::CurlTrust trust(curl, request.ca_file);
   SetConnectionOptions(curl, request);
   ::curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
   ::curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method);
@@ -80,6 +99,11 @@ StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
   if (code == CURLE_COULDNT_CONNECT) return absl::UnavailableError(::curl_easy_strerror(code));
   if (code != CURLE_OK) return absl::UnknownError(::curl_easy_strerror(code));
   ::curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &state.response.http_status);
+  if (curl_header* header = nullptr;
+      request.wanted_header != nullptr &&
+      ::curl_easy_header(curl, request.wanted_header, 0, CURLH_HEADER, -1, &header) == CURLHE_OK) {
+    state.response.header = header->value;
+  }
   return std::move(state.response);
 }
 

@@ -148,7 +148,7 @@ void Membership::MakeDonor() {
       [this](const std::string& grant) { return node_->TakeGrant(grant); },
       [this](const std::string& dir, const std::string& peer) {
         parts_.log->Info("copy_requested", {{"peer", peer}});
-        return engine_->Backup(dir);
+        return engine_->StageBackup(dir);
       }});
 }
 
@@ -160,7 +160,21 @@ void Membership::Begin() {
       [this](const Status& status) {
         status.ok() ? parts_.process->RequestRestart("the copy is ready")
                     : parts_.process->OnFailed(status);
+      },
+      parts_.damage_mark.damage.ok() ? std::function<void()>() : [this] {
+        parts_.process->RequestRestart("there is no sound copy, so the node keeps its own data");
       }});
+}
+
+void Membership::GiveWay(const Status& damage) {
+  constexpr std::chrono::minutes kRetryAfter{10};
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  if (parts_.damage_mark.was_tried && now < started_ + kRetryAfter) return;
+  if (!api_->CheckCanServe().ok()) return;
+  if (router()->is_serving() && !router()->roster().CheckSuccessor("", now).ok()) return;
+  const std::string log_dir = env::JoinPath(options_.data_dir, engine::kLogDirName);
+  if (WriteDamageMark(*parts_.files, log_dir, damage).ok())
+    parts_.process->RequestRestart("its data is damaged");
 }
 
 void Membership::OnFailed(const Status& status) {

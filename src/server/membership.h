@@ -19,6 +19,7 @@
 #include "front/cluster/copy_donor.h"
 #include "front/cluster/router.h"
 #include "server/copy_fetcher.h"
+#include "server/damage_mark.h"
 #include "server/failure.h"
 #include "server/node_engine.h"
 #include "server/readiness.h"
@@ -56,6 +57,7 @@ class Membership final : private engine::ClusterListener {
     env::FileSystem* files = nullptr;
     const env::Clock* clock = nullptr;
     std::function<responses::ClusterBackups()> backups;
+    DamageMark damage_mark;
   };
 
   Membership(const config::ServerOptions& options, const Dependencies& dependencies)
@@ -77,6 +79,8 @@ class Membership final : private engine::ClusterListener {
   void Begin();
   /// Calls are served here from now on. Requires: the engine has taken over.
   void BeginServing();
+  /// Restarts the node to fetch a copy, if another node can serve meanwhile. Any thread.
+  void GiveWay(const Status& damage);
   /// On the owner, waits up to `shutdown_grace` for attempts in flight, while still serving calls.
   void PrepareStop();
   /// Cancels the calls to the owner. The router and the node call each other from their threads, so
@@ -102,6 +106,7 @@ class Membership final : private engine::ClusterListener {
   engine::Options engine_options_;
   net::MakeSecureStream secure_;
   Duration retention_;
+  const env::MonotonicTime started_ = std::chrono::steady_clock::now();
 
   env::Mutex mutex_;
   engine::ClusterView seen_ ABSL_GUARDED_BY(mutex_);

@@ -36,7 +36,11 @@ class NodeEngine final : public engine::Engine {
     engine_->Submit(std::move(command), std::move(done));
   }
   Status Backup(const std::string& dir) override {
-    return is_open_ ? engine_->Backup(dir) : node_.Backup(dir);
+    return is_open_ ? engine_->Backup(dir) : node_.Backup(dir, /*is_staged=*/false);
+  }
+  Status CheckEndOfLog() override { return is_open_ ? engine_->CheckEndOfLog() : Status(); }
+  Status StageBackup(const std::string& dir) override {
+    return is_open_ ? engine_->StageBackup(dir) : node_.Backup(dir, /*is_staged=*/true);
   }
   void Stop(Duration grace) override {
     // A node that was elected while it stopped also leaves the cluster cleanly.

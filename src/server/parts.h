@@ -28,6 +28,7 @@
 #include "listener/port_server.h"
 #include "net/grpc_handler.h"
 #include "server/access_control.h"
+#include "server/damage_mark.h"
 #include "server/data_directory.h"
 #include "server/failure.h"
 #include "server/http_routes.h"
@@ -46,6 +47,8 @@
 namespace sluice::server {
 
 class BackupSchedule;
+class Scrubber;
+
 /// What the process provides to a server.
 struct Host {
   telemetry::Logger* log = nullptr;
@@ -77,6 +80,9 @@ struct Context {
   engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
   std::uint64_t cluster_id = 0;  // by the mark in the data directory; 0 unless this is a node
   Status damage;                 // of data with such a mark, which a copy can replace
+  DamageMark damage_mark;
+  const store::Store* store =
+      nullptr;  // which the engine or the node owns; null with in_memory or damage
   env::ThreadPool* log_preallocator = nullptr;
 
   env::Clock* clock = host.clock;              // of the engine and the APIs
@@ -100,6 +106,7 @@ struct Context {
   env::ThreadPool* schema_worker = nullptr;   // a large publish takes seconds
   env::ThreadPool* backup_worker = nullptr;   // also runs resets
   BackupSchedule* backup_schedule = nullptr;  // null without backup.to
+  Scrubber* scrubber = nullptr;               // null without `store`
 
   engine::Engine* engine = nullptr;
   MemoryEngine* memory_engine = nullptr;  // the same, or null without in_memory

@@ -80,14 +80,15 @@ void Readiness::OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) {
 }
 
 void Readiness::OnUnreadableMessages(const engine::UnreadableMessages& messages) {
+  if (on_damage_ && !messages.is_lost && engine::IsDamage(messages.reason)) on_damage_();
   writer_.Post([this, messages] {
-    log_.Error(
-        messages.is_lost ? "messages_lost" : "messages_unreadable",
-        {{"reason", Message(messages.reason)},
-         {"topic_number", messages.topic},
-         {"message_id", messages.first},
-         {"effect", messages.is_lost ? "subscriptions continue after them"
-                                     : "subscriptions that need them wait; a seek skips them"}});
+    log_.Error(messages.is_lost ? "messages_lost" : "messages_unreadable",
+               {{"reason", Message(messages.reason)},
+                {"topic_number", messages.topic},
+                {"message_id", messages.first},
+                {"effect", messages.is_lost
+                               ? "subscriptions continue after them"
+                               : "subscriptions that need them get nothing; a seek skips them"}});
   });
 }
 

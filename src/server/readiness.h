@@ -35,6 +35,9 @@ class Readiness final : public engine::EngineListener {
 
   [[nodiscard]] telemetry::RemovalLog& removals() { return removals_; }
 
+  /// Called on the lane when messages turn out to be damaged. Set it before the engine opens.
+  void set_on_damage(std::function<void()> on_damage) { on_damage_ = std::move(on_damage); }
+
   /// The server is ready. From now on `http` and `net` report its state.
   void Begin(admin::HttpApi* http, listener::PortServer* net);
   /// False on a node of a cluster that does not serve or has no lease.
@@ -76,6 +79,7 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter jobs_;
   telemetry::WarningLimiter job_notes_;  // all but failures, by job and text
   telemetry::RemovalLog removals_;
+  std::function<void()> on_damage_;
   env::Mutex mutex_;
   bool is_space_low_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_active_ ABSL_GUARDED_BY(mutex_) = true;

@@ -10,9 +10,10 @@
 #include <utility>
 
 #include "config/messaging_rules.h"
-#include "server/backup_schedule.h"
+#include "server/backup/schedule.h"
 #include "server/declarations.h"
 #include "server/parts.h"
+#include "server/scrubber.h"
 #include "server/shared_issuer.h"
 #include "sluice/env/mutex.h"
 
@@ -71,6 +72,10 @@ void BeginWork(Context& context) {
 std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
   if (!context.is_standby) BeginWork(context);
   context.readiness->Begin(context.admin_api, context.port);
+  // A node that waits for a copy has no data to check.
+  const bool is_stranded =
+      context.membership != nullptr && !context.membership->node().data().damage.ok();
+  if (context.scrubber != nullptr && !is_stranded) context.scrubber->Start();
   return std::nullopt;
 }
 
@@ -81,6 +86,7 @@ std::optional<Failure> StartShardPolls(Context& context, PartObjects& /*objects*
 
 void BecomeUnready(Context& context) {
   context.readiness->End();
+  if (context.scrubber != nullptr) context.scrubber->Stop();
   // Calls that a fault rule delays would use up the grace period.
   if (context.faults != nullptr) context.faults->Stop();
 }
@@ -107,6 +113,7 @@ void StopEngine(Context& context) {
 }
 
 void StopWorkers(Context& context) {
+  if (context.backup_schedule != nullptr) context.backup_schedule->Stop();
   context.backup_worker->Stop();  // stopping the engine has aborted its backup
   context.schema_worker->Stop();  // passes its responses to the next one
   context.worker->Stop();

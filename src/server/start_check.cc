@@ -11,6 +11,7 @@
 #include "config/messaging_declarations.h"
 #include "config/messaging_rules.h"
 #include "config/queue_apply.h"
+#include "engine/ledger/scan_family.h"
 #include "engine/records/job_records.h"
 #include "engine/recovery/backup.h"
 #include "env/executor.h"
@@ -98,26 +99,26 @@ void WarnOfUndeclaredJobs(const Settings& settings, telemetry::Logger& log) {
   const config::JobDeclarations& declared = settings.config.jobs;
   std::set<std::string> names;
   for (const config::JobDeclaration& each : declared.list) names.insert(each.name.ToString());
-  const std::string path = env::JoinPath(settings.options.data_dir, engine::kStoreDirName);
-  const auto skip_cron_jobs = [&names](std::string_view key, std::string_view value) {
-    const StatusOr<core::JobSettings> job = engine::DecodeJobSettings(value);
-    if (job.ok() && job->is_from_cron_file) names.emplace(key.substr(1));  // a start deletes it
-    return true;
-  };
+  const auto store =
+      store::OpenRocksDb({.path = env::JoinPath(settings.options.data_dir, engine::kStoreDirName),
+                          .create_if_missing = false,
+                          .is_read_only = true});
+  if (!store.ok()) return;  // there may be none yet, and a start reports a damaged one
   std::vector<core::JobWarning> warnings;
-  const auto warn = [&](std::string_view key, std::string_view value) {
+  const auto warn = [&](std::string_view key, std::string_view value) -> Status {
     const std::string name(key.substr(1));
-    const StatusOr<core::JobProgress> progress = engine::DecodeJobProgress(value);
-    if (progress.ok() && progress->was_declared && !names.contains(name))
+    SLUICE_ASSIGN_OR_RETURN(const core::JobSettings job, engine::DecodeJobSettings(value));
+    SLUICE_ASSIGN_OR_RETURN(
+        const core::JobProgress progress,
+        engine::ReadOrDefault(**store, store::NamedKey(store::Family::kJobProgress, name),
+                              engine::DecodeJobProgress));
+    const bool is_deleted_by_start = job.is_from_cron_file && declared.cron_names;
+    if (progress.was_declared && !names.contains(name) && !is_deleted_by_start)
       warnings.push_back(core::UndeclaredJobWarning(name));
-    return true;
+    return {};
   };
-  Status status;
-  if (declared.cron_names)
-    status = store::PeekRocksDb(path, store::FamilyRange(store::Family::kJob), skip_cron_jobs);
-  if (status.ok())
-    status = store::PeekRocksDb(path, store::FamilyRange(store::Family::kJobProgress), warn);
-  IgnoreError(status, "there may be no store yet, and a start reports a damaged one");
+  IgnoreError(engine::ScanFamily(**store, store::Family::kJob, warn),
+              "a running server may have replaced a file");
   LogJobWarnings(warnings, log);
 }
 

@@ -6,8 +6,10 @@
 #include "listener/port_server.h"
 #include "net/certificate_expiry.h"
 #include "server/access_control.h"
-#include "server/backup_schedule.h"
+#include "server/backup/schedule.h"
+#include "server/backup/verify.h"
 #include "server/data_directory.h"
+#include "server/scrubber.h"
 #include "server/signing_file.h"
 
 namespace sluice::server {
@@ -27,6 +29,15 @@ void RecordBackup(const Context& context) {
   if (!status.ok()) context.host.log->Warn("backup_time_not_saved", {{"reason", Message(status)}});
 }
 
+Status VerifyRequestedBackup(const Context& context, const std::string& dir) {
+  Status status = VerifyBackup(*context.host.files, dir, [&context](std::uint64_t) {
+    return context.backup_worker->is_stopping() ? Unavailable("the server is stopping") : Status();
+  });
+  if (!absl::IsDataLoss(status)) return status;
+  if (context.scrubber != nullptr) context.scrubber->CheckSoon();
+  return DataLoss("the backup was written, but it is damaged: {}", Message(status));
+}
+
 telemetry::UpkeepStats ReadUpkeep(const Context& context) {
   telemetry::UpkeepStats stats;
   stats.reload_failed = {
@@ -36,6 +47,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
       {"signing_secrets", context.signing_file->has_failed()}};
   if (context.backup_schedule != nullptr)
     stats.backup_failed = context.backup_schedule->has_failed();
+  if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
   struct stat mark = {};
   if (context.data != nullptr && ::stat(BackupMarkPath(context).c_str(), &mark) == 0) {
     stats.last_backup = absl::FromTimeT(mark.st_mtime);

@@ -13,6 +13,9 @@ namespace sluice::server {
 /// Records the time of a backup, as the modification time of an empty file in the data directory.
 void RecordBackup(const Context& context);
 
+/// A damaged backup is kept, since it may be all that the operator can get.
+Status VerifyRequestedBackup(const Context& context, const std::string& dir);
+
 [[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context);
 
 }  // namespace sluice::server

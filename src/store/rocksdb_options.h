@@ -24,6 +24,8 @@ struct RocksDbOptions {
   std::uint64_t block_cache_bytes = 32u << 20;
   std::uint64_t write_buffer_bytes = 16u << 20;
   bool create_if_missing = true;
+  /// Shows the last flush, writes nothing and takes no lock, so a server may have the store open.
+  bool is_read_only = false;
   /// Whether closing the store flushes it. Without, closing is quick and loses what a crash would
   /// lose; the log replays it.
   bool flush_on_close = false;

@@ -22,8 +22,4 @@ namespace sluice::store {
 /// when another process or store has it open; DATA_LOSS; RESOURCE_EXHAUSTED; INTERNAL.
 StatusOr<std::unique_ptr<Store>> OpenRocksDb(const RocksDbOptions& options);
 
-/// Visits all rows of `range` as of the store's last flush. It writes nothing and takes no lock, so
-/// a server may have the store open. Errors: as above; also if that server replaces a file.
-Status PeekRocksDb(const std::string& path, const KeyRange& range, const RowVisitor& visit);
-
 }  // namespace sluice::store

@@ -58,6 +58,8 @@ struct CheckpointFile {
 };
 using CheckpointCopier = std::function<Status(std::span<const CheckpointFile>)>;
 
+using FileChooser = std::function<StatusOr<bool>(const std::string& name, std::uint64_t bytes)>;
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -84,6 +86,10 @@ class Store {
   /// until it returns. A folder with their copies can be opened as a store.
   /// Errors: UNIMPLEMENTED; those of `copy`.
   virtual Status Checkpoint(const CheckpointCopier& copy) = 0;
+
+  /// Reads each file of flushed data for which `choose` returns true, and tests its checksums.
+  /// Damage that it finds does not make other calls fail. Errors: DATA_LOSS; those of `choose`.
+  virtual Status VerifyFiles(const FileChooser& /*choose*/) const { return {}; }
 
   /// Estimates the disk space of the range. Deleted records count until they are compacted.
   [[nodiscard]] virtual std::uint64_t ApproximateBytes(const KeyRange& range) const = 0;

@@ -59,6 +59,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "When this node last wrote a backup; 0 if it never has."},
       {"sluice_backup_failed", kGauge, "0 or 1", "",
        "1 if the last scheduled backup failed or is stuck; absent without backup.to."},
+      {"sluice_data_damaged", kGauge, "0 or 1", "",
+       "1 if data that this node still needs is damaged or missing on its disk."},
       {"sluice_reload_failed", kGauge, "0 or 1", "source",
        "1 if the last reload of config, tls, access or signing_secrets failed."},
       {"sluice_certificate_expiry_timestamp_seconds", kGauge, "seconds", "certificate",

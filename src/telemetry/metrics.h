@@ -59,6 +59,7 @@ struct UpkeepStats {
   std::map<std::string, Time> certificate_expiry;
   std::optional<bool> backup_failed;  // unset without scheduled backups
   Time last_backup = absl::UnixEpoch();
+  bool is_data_damaged = false;
 };
 
 struct MetricsInput {

@@ -75,6 +75,6 @@ class WrongServer(CommandTest):
         for words in pending:
             listed = self.sluice(*words, "--help").stdout.lower().partition("subcommands:")[2].split("\n\n")[0]
             pending += [[*words, name] for name in re.findall(r"^  (\S+)", listed, re.M)
-                        if name not in ("secret", "serve", "sink", "token", "version", "work")]
+                        if name not in ("restore", "secret", "serve", "sink", "token", "version", "work")]
             self.assertTrue(any(command.split()[:len(words)] == words for command in COMMANDS), words)
         self.assertIn(["tasks", "dead-letters", "redrive"], pending)

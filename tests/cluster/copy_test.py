@@ -9,6 +9,7 @@ import tempfile
 import unittest
 
 import namespaces
+from buckets import Minio
 from cluster_case import NodeClients, PostgresCase, set_aside
 from pubsub import metric
 from server import READY_SECONDS, Server, wait_until
@@ -97,6 +98,48 @@ class CopyTest(PostgresCase):
         self.assert_serves_alone(cluster.start(), owner, b"later")
         self.assertEqual(Traffic(owner.address).bodies("events", 1), [b"a message in the log"])
         self.assertIn(f"copy_failed from={newest}", "".join(node.whole_output() for node in cluster.nodes))
+
+    def test_all_disks_are_restored_from_a_bucket_that_two_owners_have_written(self):
+        store = Minio(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))
+        self.addCleanup(store.close)
+        cluster = self.new_cluster(self.url, "--backup-to", store.url, "--backup-interval", "1s", size=2)
+        for node in cluster.nodes:
+            node.environment = {**os.environ, **store.environment}
+        first = cluster.start().owner()
+        self.age(cluster)
+        wait_until(lambda: "backup_written" in first.whole_output(), READY_SECONDS, first.output)
+        first.stop()
+        second = cluster.owner()
+        wait_until(lambda: "backup_written" in second.whole_output(), READY_SECONDS, second.output)
+        self.assertEqual((len({name.split("/")[0] for name in store.objects()}), metric(second, "sluice_cluster_restorable")), (1, 1))
+        NodeClients(second).create_task(b"later")
+        second.kill()
+        for node in cluster.nodes:
+            shutil.rmtree(node.data_dir)
+        self.assert_serves_alone(cluster.start(), first, b"later")
+
+    def test_a_node_with_a_damaged_log_fetches_a_copy_or_else_keeps_its_data(self):
+        cluster = self.start_cluster(2)
+        bodies = [b"message %02d " % number + bytes(100_000) for number in range(40)]
+        traffic = Traffic(cluster.owner().address).create("events")
+        for body in bodies:
+            traffic.publish("events", [body])
+        self.age(cluster)
+
+        def damage(*nodes):
+            for node in nodes:
+                node.stop()
+                overwrite(min(pathlib.Path(node.data_dir).glob("log/*.log")), b"message 03")
+            for node in nodes:
+                node.start()
+        [standby] = cluster.standbys()
+        damage(standby)
+        self.await_output(standby, "copy_verified")
+        wait_until(lambda: set_aside(standby), READY_SECONDS, standby.output)
+        cluster.settle()
+        damage(*cluster.nodes)
+        wait_until(lambda: any("keeps its own data" in node.whole_output() for node in cluster.nodes), 2 * READY_SECONDS, cluster.output)
+        self.assertEqual(NodeClients(cluster.owner()).task_bodies(), [b"expired", b"kept"])
 
     def test_a_node_without_a_source_waits_and_says_why(self):
         cluster = self.start_cluster(1)

@@ -4,6 +4,7 @@
 #include <future>
 #include <utility>
 
+#include "base/server_address.h"
 #include "credentials/identified_client.h"
 #include "net/client/http_client.h"
 #include "net/client/loop_thread.h"
@@ -93,6 +94,17 @@ StatusOr<RestClient::Response> RestClient::Send(const Request& request) {
   return Response{.status = response->status,
                   .date = std::string(response->FindHeader("date")),
                   .body = response->body};
+}
+
+RestClientOptions StorageClientOptions(const std::string& emulator) {
+  using Kind = Credentials::Kind;
+  if (emulator.empty())
+    return {"https://storage.googleapis.com", {.kind = Kind::kApplicationDefault}};
+  // A ServerAddress could have no path, and needs a port.
+  const std::size_t scheme = emulator.find("://");
+  const std::size_t host = scheme == std::string::npos ? 0 : scheme + 3;
+  return {(host == 0 ? "http://" : "") + emulator.substr(0, emulator.find('/', host)),
+          {.kind = SchemeOf(emulator) == UrlScheme::kHttps ? Kind::kTls : Kind::kPlaintext}};
 }
 
 }  // namespace sluice::gcp

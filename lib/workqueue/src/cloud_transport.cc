@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/workqueue/cloud_transport.h"
 
-#include <string_view>
 #include <utility>
 
-#include "base/server_address.h"
 #include "sluice/gcp/rest_client.h"
 
 namespace sluice::workqueue {
@@ -15,15 +13,6 @@ constexpr std::size_t kResponseBytesMax = std::size_t{32} << 20;
 // Short enough for a retry, on a new connection, before a lease or the retry budget runs out.
 constexpr Duration kRequestDeadline = absl::Seconds(10);
 
-/// The scheme, host and port of an emulator. A ServerAddress could have no path, and needs a port.
-std::string OriginOf(std::string_view emulator) {
-  constexpr std::string_view kSchemeEnd = "://";
-  const std::size_t scheme = emulator.find(kSchemeEnd);
-  const std::size_t host = scheme == std::string_view::npos ? 0 : scheme + kSchemeEnd.size();
-  const std::string_view origin = emulator.substr(0, emulator.find('/', host));
-  return fmt::format("{}{}", host == 0 ? "http://" : "", origin);
-}
-
 }  // namespace
 
 CloudTransport::CloudTransport(std::unique_ptr<gcp::RestClient> client)
@@ -31,17 +20,10 @@ CloudTransport::CloudTransport(std::unique_ptr<gcp::RestClient> client)
 CloudTransport::~CloudTransport() = default;
 
 StatusOr<std::unique_ptr<CloudTransport>> CloudTransport::Make(const std::string& emulator) {
-  using Kind = gcp::Credentials::Kind;
-  gcp::RestClientOptions options{.origin = "https://storage.googleapis.com",
-                                 .credentials = {.kind = Kind::kApplicationDefault},
-                                 .requests_max = kRequestsMax,
-                                 .deadline = kRequestDeadline,
-                                 .response_bytes_max = kResponseBytesMax};
-  if (!emulator.empty()) {
-    options.origin = OriginOf(emulator);
-    options.credentials.kind =
-        SchemeOf(emulator) == UrlScheme::kHttps ? Kind::kTls : Kind::kPlaintext;
-  }
+  gcp::RestClientOptions options = gcp::StorageClientOptions(emulator);
+  options.requests_max = kRequestsMax;
+  options.deadline = kRequestDeadline;
+  options.response_bytes_max = kResponseBytesMax;
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<gcp::RestClient> client, gcp::RestClient::Make(options));
   return std::unique_ptr<CloudTransport>(new CloudTransport(std::move(client)));
 }

@@ -36,7 +36,7 @@ bool ArePushesFailing(const core::SubscriptionExplanation& e) {
 
 std::string_view SubscriptionStatusOf(const core::SubscriptionExplanation& e) {
   if (e.resource.is_detached) return "PAUSED";
-  if (HasFailingMessage(e) || ArePushesFailing(e)) return "FAILING";
+  if (HasFailingMessage(e) || ArePushesFailing(e) || !e.damage.empty()) return "FAILING";
   const bool is_at_limit = std::ranges::any_of(e.waits, [](const core::MessageWait& wait) {
     using enum core::MessageWait::Reason;
     return wait.reason == kLeaseLimit || wait.reason == kNoCredit || wait.reason == kPushBusy;
@@ -87,6 +87,7 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
                            responses::Subscription* explanation) {
   explanation->status = SubscriptionStatusOf(e);
   if (e.resource.is_detached) return;
+  if (!e.damage.empty()) AddCauseWarning("DATA_DAMAGED", e.damage, explanation);
   if (ArePushesFailing(e)) {
     AddCauseWarning("PUSH_FAILING",
                     fmt::format("the push of message {} failed: {}", e.push_failure->message,

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
+#include "base/bucket_url.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_client.h"
 #include "responses/server.h"
@@ -19,6 +20,9 @@ constexpr std::string_view kBackupPathAdvice =
 }  // namespace
 
 CommandResult Backup(const std::string& server, const std::string& dir) {
+  if (BucketUrl::IsMeant(dir))
+    return InvalidArgument(
+        "this command writes to a folder; for a bucket, set backup.to on the server");
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(dir, error);
   if (dir.empty() || error) return InvalidArgument("invalid directory name \"{}\"", dir);

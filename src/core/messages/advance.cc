@@ -7,6 +7,7 @@
 #include "core/messages/delivery.h"
 #include "core/messages/machine.h"
 #include "core/messages/maintenance.h"
+#include "core/messages/receivers.h"
 #include "core/messages/state.h"
 #include "core/messages/topic_messages.h"
 
@@ -38,6 +39,29 @@ Time MessageMachine::NextDeadline() const {
   return next;
 }
 
+void MessageMachine::MessagesDamaged(const LoadMessages& request, const Status& cause, Time now) {
+  MessageState& s = *state_;
+  s.Observe(now);
+  const auto found = s.topics_by_incarnation.find(request.topic);
+  if (found == s.topics_by_incarnation.end()) return;
+  TopicState& topic = *found->second;
+  const Status error = DataLoss(
+      "a message of {} is damaged on the server's disk ({}); restore a backup, or seek past it",
+      topic.topic ? topic.topic->name.ToString() : "the deleted topic", Message(cause));
+  topic.damage = {request.sequence, error};
+  for (const auto& [incarnation, sub] : topic.readers) {
+    if (sub->load_needed_at != request.sequence) continue;
+    for (const Receiver* receiver : std::vector(sub->receivers)) {
+      const ReceiverId id = receiver->id;
+      s.effects.ends.push_back(
+          {id, receiver->is_stream ? Unavailable("{}", Message(error)) : error});
+      RemoveReceiver(s, id);
+    }
+  }
+}
+
+Status MessageMachine::TakeDamageMet() { return std::exchange(state_->damage_met, Status()); }
+
 void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
   MessageState& s = *state_;
   s.Observe(now);
@@ -45,6 +69,7 @@ void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
   if (found == s.topics_by_incarnation.end()) return;
   TopicState& topic = *found->second;
   topic.is_loading = false;
+  topic.damage.reset();
   // Loads that had to wait start before subscriptions that are served below can request more.
   while (!topic.is_loading && !topic.pending_loads.empty()) {
     const MessageSequence next = topic.pending_loads.front();

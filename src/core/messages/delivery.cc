@@ -116,15 +116,19 @@ Time EndOfLease(const SubscriptionState& sub, const Receiver& receiver) {
 
 // Ends pulls that got no message in time, and streams that reached MessageLimits::stream_life.
 void EndExpiredReceivers(MessageState& s, SubscriptionState& sub) {
+  const bool is_blocked = sub.topic.damage && sub.load_needed_at == sub.topic.damage->first;
   std::vector<const Receiver*> expired;
   for (const Receiver* receiver : sub.receivers) {
-    if (EndOfLease(sub, *receiver) <= s.now) expired.push_back(receiver);
+    if (EndOfLease(sub, *receiver) <= s.now || (is_blocked && !receiver->is_stream))
+      expired.push_back(receiver);
   }
   for (const Receiver* receiver : expired) {
     const ReceiverId id = receiver->id;
     if (receiver->is_stream) {
       s.effects.ends.push_back({id, Unavailable("the stream was open for {}: open it again",
                                                 absl::FormatDuration(s.limits.stream_life))});
+    } else if (is_blocked) {
+      s.effects.ends.push_back({id, sub.topic.damage->second});
     } else {
       s.effects.deliveries.push_back({id, {sub.resource.incarnation, sub.properties(), {}}});
     }

@@ -280,6 +280,8 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
   }
   SLUICE_RETURN_IF_ERROR(SampleFilter(s, *sub));
   e.filter = sub->filter_record;
+  if (const auto& damage = sub->topic.damage; damage && sub->load_needed_at == damage->first)
+    e.damage = std::string(damage->second.message());
   e.failing = FindFailingMessage(s, *sub);
   e.earlier_messages = sub->earlier_messages;
   e.resource = sub->resource;

@@ -143,6 +143,7 @@ struct SubscriptionExplanation {
   std::vector<ReceiverStats> receivers;  // the first 100
   std::size_t receiver_count = 0;
   std::optional<FailingMessage> failing;
+  std::string damage;  // why its next message cannot be read, or empty
   FilterRecord filter;
   /// Messages of the topic that are older than the subscription; zero: none, or unknown.
   MessageSequence earlier_messages = 0;

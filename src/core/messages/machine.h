@@ -190,6 +190,11 @@ class MessageMachine {
   // --- Results of effects. Unknown ones are ignored. ---
   /// The ledger has the message in memory, and perhaps some that follow, unless it was erased.
   void MessagesLoaded(const LoadMessages& request, Time now);
+  /// The load has found damage. Until MessagesLoaded, pulls that need the message fail. Streams end
+  /// with UNAVAILABLE, because clients would not reopen them after another error.
+  void MessagesDamaged(const LoadMessages& request, const Status& cause, Time now);
+  /// The error of such a message, if it was requested since the last call.
+  Status TakeDamageMet();
   /// Whether the message will never be delivered again, so that it may be gone from the disk.
   [[nodiscard]] bool IsReleased(Incarnation topic, MessageSequence sequence) const;
   /// The messages are lost, as after damage to the disk. Subscriptions continue after them.

@@ -64,6 +64,8 @@ struct TopicState {
   Time next_early_release = absl::InfinitePast();  // see ReleaseEarly
   bool is_loading = false;
   std::deque<MessageSequence> pending_loads;  // start when the running load has ended
+  /// The running load has found this message damaged, and is about to be repeated.
+  std::optional<std::pair<MessageSequence, Status>> damage;
   AcceptedSchema accepted_schema;
   Status schema_error;  // not OK: publishing fails with this status
   SequenceSet lost;     // found missing after an accepted loss of the log
@@ -228,6 +230,7 @@ struct MessageState {
   const MessageLimits limits;
   MessageLedger& ledger;
   MessageEffects& effects;
+  Status damage_met;  // by a load that was requested; see MessageMachine::TakeDamageMet
 
   Incarnation next_incarnation = 1;
   MessageId next_id = 0;  // of the next id block; while it is zero, sequences serve as ids

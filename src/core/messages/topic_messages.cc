@@ -61,6 +61,7 @@ bool IsStored(const TopicState& topic, MessageSequence sequence) {
 }
 
 void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence) {
+  if (topic.damage && topic.damage->first == sequence) s.damage_met = topic.damage->second;
   if (topic.is_loading) {
     if (std::ranges::find(topic.pending_loads, sequence) == topic.pending_loads.end()) {
       topic.pending_loads.push_back(sequence);

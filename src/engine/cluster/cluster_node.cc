@@ -76,7 +76,7 @@ class ThreadedNode final : public ClusterNode {
     return member_->WithMember([&](auto& member) { return member.Recover(from); });
   }
 
-  Status Backup(const std::string& dir) override {
+  Status Backup(const std::string& dir, bool is_staged) override {
     if (view().standing == journal::Standing::kNeedsCopy) {
       return FailedPrecondition("this node has no current data: back up another one");
     }
@@ -89,7 +89,8 @@ class ThreadedNode final : public ClusterNode {
                         .others = deps_.engine.backup_files,
                         .sync_log = [] {},  // the store has no frame that is not synced
                         .free_bytes_reserve = options_.free_bytes_reserve,
-                        .is_stopping = is_backup_cancelled_},
+                        .is_stopping = is_backup_cancelled_,
+                        .is_staged = is_staged},
                        dir);
   }
 

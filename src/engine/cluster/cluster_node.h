@@ -54,7 +54,7 @@ class ClusterNode {
   virtual void AllowClaims() = 0;
 
   /// As Engine::Backup, on a standby. Errors: also UNAVAILABLE when the node takes over.
-  virtual Status Backup(const std::string& dir) = 0;
+  virtual Status Backup(const std::string& dir, bool is_staged) = 0;
 
   /// Finishes the start. The engine's Stop leaves the cluster, so that a standby claims at once.
   /// Requires: view().is_owner; called once. Errors: those of Engine::Open.

@@ -243,7 +243,11 @@ Reply MessageLane::PublishNow(const Publish& command) {
 
 void MessageLane::Run(WaitingCommand work) {
   const std::uint64_t removed_before = effects_.removals.total();
+  IgnoreError(machine_.TakeDamageMet(), "it concerns earlier work");
   std::optional<Reply> reply = std::visit(CommandRunner(*this, work.done), work.command);
+  if (Status damage = machine_.TakeDamageMet();
+      !damage.ok() && reply && core::IsColdRead(reply->status()))
+    reply = Reply(std::move(damage));
   if (reply && reply->ok()) (*reply)->removed = effects_.removals.total() - removed_before;
   if (reply && !reply->ok() && core::IsColdRead(reply->status())) {
     cold_.push_back(std::move(work));
@@ -383,8 +387,12 @@ void MessageLane::OnLoaded(const core::LoadMessages& load, const MessagesFound& 
   if (ledger_.cache().Find(load.topic, load.sequence) != nullptr) return FinishLoad(load);
   if (!found.failure.ok()) {
     // Damage, or a file that cannot be opened at the moment. Only subscriptions that need these
-    // messages wait. Only an operator may give the messages up, by a seek.
+    // messages are affected. Only an operator may give the messages up, by a seek.
     unreadable_.emplace_back(now() + kUnreadableRetry, load);
+    if (IsDamage(found.failure)) {
+      machine_.MessagesDamaged(load, found.failure, now());
+      for (WaitingCommand& work : std::exchange(cold_, {})) Run(std::move(work));
+    }
     return ReportUnreadable({load.topic, machine_.IdOf(load.topic, load.sequence), found.failure});
   }
   // Every message that is not in memory is in the store, except those that were lost with a

@@ -199,7 +199,7 @@ TEST_F(MessageLaneTest, UnreadableMessagesAreRetriedAndBlockNobodyElse) {
   RunReads();
   ASSERT_EQ(results_.size(), 1u);
   results_[0].messages.batches.clear();
-  results_[0].messages.failure = DataLoss("a bad sector");
+  results_[0].messages.failure = Internal("too many open files");
   AnswerReads();
   is_holding_reads_ = false;
   Expect(Send(CreateTopic{{"p", "other-topic"}, {}}));
@@ -224,10 +224,17 @@ TEST_F(MessageLaneTest, SubscriptionsSkipMessagesWithoutALocation) {
   EXPECT_EQ(unreadable_, 1);
 }
 
-TEST_F(MessageLaneTest, ASeekSkipsUnreadableMessages) {
+TEST_F(MessageLaneTest, CallsThatNeedDamagedMessagesFailUntilASeekSkipsThem) {
   Publish("old");
   damaged_ = 1;
-  EXPECT_TRUE(Pull().messages.empty());
+  for (const MessageCommand& command : std::vector<MessageCommand>{
+           engine::Pull{kSub, 1, absl::Seconds(30)}, engine::Pull{kSub, 1, absl::Seconds(30)},
+           PeekMessages{kSub, 0, 10}}) {
+    const Slot call = Send(command);
+    RunFor(absl::Seconds(1));
+    ASSERT_TRUE(call->has_value());
+    EXPECT_TRUE(absl::IsDataLoss((*call)->status())) << (*call)->status();
+  }
   EXPECT_GE(unreadable_, 1);
   Expect(Send(Seek{kSub, now_}));
   Publish("new");             // not in memory, like the other

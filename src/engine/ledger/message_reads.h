@@ -32,14 +32,19 @@ struct FindPublishTimes {
 using MessageRead = std::variant<core::LoadMessages, core::FindByTime, FindPublishTimes>;
 
 /// Messages that cannot be read from the log, because it is damaged or a file cannot be opened.
-/// Subscriptions that need them wait. `is_lost`: they were in a part of the log whose loss the
-/// operator accepted, and subscriptions continue after them.
+/// Subscriptions that need them wait, and after damage their calls fail. `is_lost`: they were in a
+/// part of the log whose loss the operator accepted, and subscriptions continue after them.
 struct UnreadableMessages {
   core::Incarnation topic = 0;
   core::MessageId first = 0;
   Status reason;
   bool is_lost = false;
 };
+
+/// Whether a read of the log that failed in this way would fail again.
+[[nodiscard]] inline bool IsDamage(const Status& failure) {
+  return absl::IsDataLoss(failure) || absl::IsNotFound(failure) || absl::IsOutOfRange(failure);
+}
 
 struct MessagesFound {
   Status failure;  // LoadMessages, FindByTime: why the first message cannot be read

@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 
+#include "base/text.h"
 #include "env/file_system.h"
 
 namespace sluice::engine {
@@ -12,8 +13,8 @@ namespace {
 
 constexpr std::uint64_t kCopyChunkBytes = 1u << 20;
 constexpr std::uint64_t kOtherFileBytesMax = 16u << 20;
-// Present from the first step to the last of a backup.
-constexpr char kBackupStartedName[] = "BACKUP-STARTED";
+// In a staged backup, the file `NAME.bytes` has the length of a linked file that is still written.
+constexpr char kLengthSuffix[] = ".bytes";
 
 struct FileCopy {
   std::string from;
@@ -30,7 +31,8 @@ Status CheckRoom(const BackupSource& source, const std::string& dir, std::uint64
   // Mounts, subvolumes and datasets hide that they share a disk, but report the same free space.
   const auto [least, most] = std::minmax(free, free_for_log);
   const bool is_shared = most - least <= source.free_bytes_reserve / 8;
-  const std::uint64_t reserve = (is_shared ? 2 : 1) * source.free_bytes_reserve;
+  const std::uint64_t reserve = source.is_staged ? source.free_bytes_reserve / 8
+                                                 : (is_shared ? 2 : 1) * source.free_bytes_reserve;
   if (free >= reserve + bytes_left) return absl::OkStatus();
   return ResourceExhausted(
       "the disk of {} has {} bytes free; the backup needs {} more, and leaves {} to the server",
@@ -92,8 +94,13 @@ Status CopyStoreAndLog(const BackupSource& source, const std::string& dir,
   // Pinned again, because the checkpoint may have frames of segments that were begun since.
   const std::unique_ptr<log::Log::Pin> after = source.log.PinSegments();
   for (const log::Log::PinnedFile& file : after->files()) {
-    files.push_back({env::JoinPath(source.log_dir, file.name), env::JoinPath(log_copy, file.name),
-                     file.synced_bytes, file.is_complete});
+    const std::string to = env::JoinPath(log_copy, file.name);
+    files.push_back({env::JoinPath(source.log_dir, file.name), to, file.synced_bytes,
+                     file.is_complete || source.is_staged});
+    if (source.is_staged && !file.is_complete) {
+      SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(source.files, to + kLengthSuffix,
+                                                      std::to_string(file.synced_bytes)));
+    }
   }
   SLUICE_RETURN_IF_ERROR(LinkOrCopy(source, std::move(files)));
   SLUICE_RETURN_IF_ERROR(source.files.SyncDirectory(store_copy));
@@ -119,6 +126,7 @@ Status WriteCopy(const BackupSource& source, const std::string& dir) {
     const std::string to = env::JoinPath(dir, from.substr(from.rfind('/') + 1));
     SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(files, to, *content));
   }
+  if (source.is_staged) return {};
   SLUICE_RETURN_IF_ERROR(files.SyncDirectory(dir));
   SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupManifestName), "1\n"));
   SLUICE_RETURN_IF_ERROR(files.Remove(env::JoinPath(dir, kBackupStartedName)));
@@ -143,6 +151,28 @@ Status WriteBackup(const BackupSource& source, const std::string& dir) {
   Status written = WriteCopy(source, dir);
   if (!written.ok()) RemoveCopy(source.files, dir);
   return written;
+}
+
+StatusOr<std::vector<BackupFile>> ListBackupFiles(env::FileSystem& files, const std::string& dir) {
+  std::vector<BackupFile> list;
+  for (const char* const folder : {kLogDirName, kStoreDirName}) {
+    SLUICE_ASSIGN_OR_RETURN(const auto names, files.List(env::JoinPath(dir, folder)));
+    for (const std::string& each : names) {
+      const std::string name = env::JoinPath(folder, each);
+      const std::string path = env::JoinPath(dir, name);
+      SLUICE_ASSIGN_OR_RETURN(env::FileStat stat, files.Stat(path));
+      if (stat.is_directory || each.ends_with(kLengthSuffix)) continue;
+      if (std::ranges::binary_search(names, each + kLengthSuffix)) {
+        SLUICE_ASSIGN_OR_RETURN(const std::string text,
+                                env::ReadFile(files, path + kLengthSuffix, kOtherFileBytesMax));
+        stat.bytes = ParseNumber<std::uint64_t>(text).value_or(0);
+      }
+      list.push_back({name, stat.bytes});
+    }
+  }
+  if (const auto keys = files.Stat(env::JoinPath(dir, kSigningKeysName)); keys.ok())
+    list.push_back({kSigningKeysName, keys->bytes});
+  return list;
 }
 
 Status CheckBackupComplete(env::FileSystem& files, const std::string& dir) {

@@ -28,6 +28,9 @@ namespace sluice::engine {
 inline constexpr char kLogDirName[] = "log";
 inline constexpr char kStoreDirName[] = "store";
 inline constexpr char kBackupManifestName[] = "BACKUP-COMPLETE";
+/// Present from the first step to the last of a backup.
+inline constexpr char kBackupStartedName[] = "BACKUP-STARTED";
+inline constexpr char kSigningKeysName[] = "signing-keys.json";
 
 struct BackupSource {
   env::FileSystem& files;
@@ -43,11 +46,22 @@ struct BackupSource {
   std::uint64_t free_bytes_reserve;
   /// Once true, the copy stops at its next chunk.
   const std::atomic<bool>& is_stopping;
+  /// The backup is only read through ListBackupFiles, and soon removed. Even the files that the
+  /// server still writes are then linked, so that it needs no reserve. No server starts on it.
+  bool is_staged = false;
 };
 
 /// Errors: ALREADY_EXISTS when `dir` exists; RESOURCE_EXHAUSTED, also for the reserve;
 /// UNAVAILABLE when the server stops; UNIMPLEMENTED for a store without files; those of the disk.
 Status WriteBackup(const BackupSource& source, const std::string& dir);
+
+struct BackupFile {
+  std::string name;         // relative to the backup
+  std::uint64_t bytes = 0;  // the file of a staged backup may be longer
+};
+
+/// The log, the store and the signing keys of the backup in `dir`.
+StatusOr<std::vector<BackupFile>> ListBackupFiles(env::FileSystem& files, const std::string& dir);
 
 /// Errors: FAILED_PRECONDITION when `dir` is an incomplete backup.
 Status CheckBackupComplete(env::FileSystem& files, const std::string& dir);

@@ -134,7 +134,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
     committer_->Stop();
   }
 
-  Status Backup(const std::string& dir) override {
+  Status Backup(const std::string& dir) override { return Backup(dir, /*is_staged=*/false); }
+  Status StageBackup(const std::string& dir) override { return Backup(dir, /*is_staged=*/true); }
+  Status Backup(const std::string& dir, bool is_staged) {
     const env::MutexLock lock(backup_mutex_);
     if (is_stopping_) return Unavailable("the server is stopping");
     return WriteBackup({.files = files_,
@@ -144,9 +146,12 @@ class ThreadedEngine final : public Engine, private LaneHost {
                         .others = backup_files_,
                         .sync_log = [this] { committer_->SyncLog(); },
                         .free_bytes_reserve = options_.free_bytes_reserve,
-                        .is_stopping = is_stopping_},
+                        .is_stopping = is_stopping_,
+                        .is_staged = is_staged},
                        dir);
   }
+
+  Status CheckEndOfLog() override { return log_->CheckLastSegment(); }
 
   std::uint64_t identity_key() const override { return identity_key_; }
 

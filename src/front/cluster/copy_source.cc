@@ -35,16 +35,10 @@ class FolderCopy final : public CopySource {
  public:
   FolderCopy(env::FileSystem& disk, std::string dir) : disk_(disk), dir_(std::move(dir)) {}
 
-  Status Open() {
-    for (const std::string_view folder : kCopiedFolders) {
-      SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                              disk_.List(env::JoinPath(dir_, folder)));
-      for (const std::string& each : names) {
-        std::string name = env::JoinPath(folder, each);
-        SLUICE_ASSIGN_OR_RETURN(const env::FileStat stat, disk_.Stat(env::JoinPath(dir_, name)));
-        if (!stat.is_directory) files_.push_back({std::move(name), stat.bytes});
-      }
-    }
+  Status Open(bool has_keys) {
+    SLUICE_ASSIGN_OR_RETURN(files_, engine::ListBackupFiles(disk_, dir_));
+    if (!has_keys && !files_.empty() && files_.back().name == engine::kSigningKeysName)
+      files_.pop_back();
     return {};
   }
 
@@ -144,10 +138,10 @@ class PeerCopy final : public CopySource {
 
 }  // namespace
 
-StatusOr<std::unique_ptr<CopySource>> OpenFolderCopy(env::FileSystem& files,
-                                                     const std::string& dir) {
+StatusOr<std::unique_ptr<CopySource>> OpenFolderCopy(env::FileSystem& files, const std::string& dir,
+                                                     bool has_keys) {
   auto copy = std::make_unique<FolderCopy>(files, dir);
-  SLUICE_RETURN_IF_ERROR(copy->Open());
+  SLUICE_RETURN_IF_ERROR(copy->Open(has_keys));
   return copy;
 }
 

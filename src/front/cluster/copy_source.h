@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/recovery/backup.h"
 #include "env/file_system.h"
 #include "net/client/grpc_channel_options.h"
 
@@ -19,10 +20,7 @@ namespace sluice::front::cluster {
 
 class CopySource {
  public:
-  struct File {
-    std::string name;  // relative to the backup, and within its log or store
-    std::uint64_t bytes = 0;
-  };
+  using File = engine::BackupFile;
 
   virtual ~CopySource() = default;
   [[nodiscard]] virtual const std::vector<File>& files() const = 0;
@@ -30,8 +28,9 @@ class CopySource {
   virtual StatusOr<std::string> Read(std::size_t file, std::uint64_t offset) = 0;
 };
 
-StatusOr<std::unique_ptr<CopySource>> OpenFolderCopy(env::FileSystem& files,
-                                                     const std::string& dir);
+/// Any number of threads may read it. A node needs no keys, because its store has them.
+StatusOr<std::unique_ptr<CopySource>> OpenFolderCopy(env::FileSystem& files, const std::string& dir,
+                                                     bool has_keys = false);
 
 /// What a node writes to the journal so that `donor`, and no other node, accepts its token.
 [[nodiscard]] std::string GrantOf(const std::string& token, std::string_view donor);

@@ -98,7 +98,7 @@ class FakeNode final : public engine::ClusterNode {
   void Announce(std::string, std::string) override {}
   bool TakeGrant(const std::string&) override { return false; }
   StatusOr<std::uint64_t> Recover(std::string_view) override { return Unimplemented("fake"); }
-  Status Backup(const std::string&) override { return {}; }
+  Status Backup(const std::string&, bool) override { return {}; }
   StatusOr<std::unique_ptr<engine::Engine>> TakeOver() override { return Unimplemented("fake"); }
   void PrepareHandOver(std::string, Duration) override {}
   Status RaiseFormat(std::uint32_t) override { return {}; }

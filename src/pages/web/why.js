@@ -67,6 +67,7 @@ const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_P
 const CAUSES = {
   STALLED: 'Requests are not returning',
   KEY_BLOCKED: 'A failing message blocks its ordering key',
+  DATA_DAMAGED: 'A message is damaged',
   PUSH_FAILING: 'Pushes are failing',
   MESSAGE_FAILING: 'A message keeps failing',
   FILTER_DROPS_ALL: 'The filter drops every message',

@@ -30,6 +30,9 @@ struct RestClientOptions {
   std::size_t response_bytes_max = std::size_t{1} << 20;
 };
 
+/// The origin and the credentials for Cloud Storage, or for its emulator if that is not empty.
+[[nodiscard]] RestClientOptions StorageClientOptions(const std::string& emulator);
+
 class RestClient {
  public:
   struct Request {

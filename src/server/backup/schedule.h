@@ -3,18 +3,18 @@
 
 // Writes a backup into `backup.to` at each interval, and then removes its own oldest ones.
 //
-// The folder is the only state: each backup's name has an id of the data and its time. A restart
-// or a failover therefore neither repeats nor postpones a backup.
+// The time of the newest backup comes from the target, so a restart or a failover neither repeats
+// nor postpones a backup, and one that has vanished is replaced.
 //
-// Threading: the work runs on the backup worker, which must stop before this is destroyed.
+// Threading: it has a thread of its own, so that no call waits for a bucket.
 // Failure: a failed backup is logged and retried. It never stops the server.
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <string>
-#include <vector>
 
-#include "server/cluster_mark.h"
+#include "server/backup/target.h"
 #include "server/parts.h"
 
 namespace sluice::server {
@@ -28,6 +28,8 @@ class BackupSchedule {
 
   /// Requires: the engine is open. In a cluster that is so on the owner only.
   void Start();
+  /// Abandons a running backup. Requires: the engine still exists.
+  void Stop();
 
   /// Whether the last attempt has failed, or the current one is stuck. Any thread.
   [[nodiscard]] bool has_failed() const;
@@ -35,31 +37,23 @@ class BackupSchedule {
   [[nodiscard]] responses::ClusterBackups Describe() const;
 
  private:
-  struct Backup {
-    Time time;
-    std::string path;
-    bool is_partial = false;
-  };
-
   void Poll();
   [[nodiscard]] ClusterMark CurrentMark() const;
-  /// Writes a backup if one is due, and returns the time of the next one.
+  /// Writes a backup if one is due, and returns when to look again.
   StatusOr<Time> WriteIfDue(Time now);
-  /// Returns the backups of this data that no server has used, oldest first.
-  [[nodiscard]] StatusOr<std::vector<Backup>> ListOwn() const;
-  Status Remove(const Backup& backup) const;
 
   const Context& context_;
   const std::function<void()> on_written_;
   const config::BackupOptions& options_ = context_.options.backup;
-  env::FileSystem& files_ = *context_.host.files;
-  std::string prefix_;
+  std::atomic<bool> is_stopping_ = false;
+  std::unique_ptr<BackupTarget> target_;
   Duration interval_;
   bool was_restorable_ = true;
   std::atomic<std::int64_t> newest_us_ = 0;  // the time of the newest usable backup, or 0
   Time due_ = absl::InfinitePast();
   std::atomic<bool> has_failed_ = false;
   std::atomic<env::MonotonicTime> stuck_at_ = env::MonotonicTime::max();
+  env::ThreadPool thread_{{.name = "backups"}};
 };
 
 }  // namespace sluice::server

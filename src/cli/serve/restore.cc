@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/serve/restore.h"
+
+#include <fmt/ranges.h>
+#include <sys/stat.h>
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/status.h"
+#include "base/value_text.h"
+#include "cli/common/flags.h"
+#include "cli/common/terminal.h"
+#include "env/posix/file_system.h"
+#include "server/backup/restore.h"
+#include "server/data_directory.h"
+
+namespace sluice::cli {
+namespace {
+
+using server::StoredBackup;
+
+constexpr std::chrono::seconds kRestoreProgressInterval{2};
+
+/// A source without backups may name a generation or a manifest. `archive` then becomes its prefix.
+StatusOr<std::vector<StoredBackup>> ListSource(env::FileSystem& files, const std::string& source,
+                                               std::optional<server::BackupArchive>* archive) {
+  SLUICE_ASSIGN_OR_RETURN(auto whole, server::BackupArchive::Open(files, source));
+  SLUICE_ASSIGN_OR_RETURN(auto backups, archive->emplace(std::move(whole)).List());
+  const std::size_t slash = source.rfind("/sluice-");
+  if (!backups.empty() || slash == std::string::npos || slash == 0 || source[slash - 1] == '/')
+    return backups;
+  SLUICE_ASSIGN_OR_RETURN(auto prefix, server::BackupArchive::Open(files, source.substr(0, slash)));
+  SLUICE_ASSIGN_OR_RETURN(backups, archive->emplace(std::move(prefix)).List());
+  std::erase_if(backups, [folder = env::JoinPath(source, "")](const StoredBackup& each) {
+    return !(each.place + '/').starts_with(folder);
+  });
+  return backups;
+}
+
+void ReportOpenedFolders(const env::FileSystem& files, const std::string& source) {
+  std::vector<std::string> paths{source};
+  for (const std::string& name : files.List(source).value_or(std::vector<std::string>()))
+    paths.push_back(env::JoinPath(source, name));
+  for (const std::string& path : paths) {
+    if (server::DataDirectory::WasOpened(files, path))
+      PrintError("{} is left out because a server has run on it; to use it, copy the folder", path);
+  }
+}
+
+/// Returns the last one, if all belong to one series.
+StatusOr<StoredBackup> ChooseBackup(const std::vector<StoredBackup>& backups) {
+  std::map<std::string, Time> newest;
+  for (const StoredBackup& each : backups) newest[each.series] = each.time;
+  if (newest.size() == 1) return backups.back();
+  std::vector<std::string> choices;
+  for (const auto& [series, time] : newest)
+    choices.push_back(fmt::format("{} (newest: {})", series, TimeText(time)));
+  return InvalidArgument(
+      "there are backups of several servers or generations; choose one with --from: {}",
+      fmt::join(choices, ", "));
+}
+
+void PrintBackups(const std::vector<StoredBackup>& backups, bool is_json) {
+  if (!is_json) PrintLine("{:<22} {}", "TIME", "FROM");
+  for (const StoredBackup& each : backups) {
+    is_json ? PrintJson(nlohmann::json{
+                  {"time", TimeText(each.time)}, {"from", each.series}, {"place", each.place}})
+            : PrintLine("{:<22} {}", TimeText(each.time), each.series);
+  }
+}
+
+}  // namespace
+
+void RestoreCommand::AddTo(CLI::App* app) {
+  command_ =
+      app->add_subcommand("restore", "Download and verify a backup as a new data directory.");
+  command_->add_option("SOURCE", source_, "s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or a folder")
+      ->required()
+      ->check(&CheckNotEmpty);
+  CLI::Option* const dir = command_->add_option("DIR", dir_, "A new or empty directory");
+  command_->add_option("--from", series_, "The server, shard or generation, if there are several")
+      ->type_name("NAME")
+      ->check(&CheckNotEmpty);
+  command_
+      ->add_option("--time", time_, "The last backup up to this time, or this duration before now")
+      ->type_name("TIME")
+      ->check(&CheckNotEmpty);
+  CLI::Option* const list =
+      command_->add_flag("--list", only_lists_, "Only list the backups")->excludes(dir);
+  command_->add_flag("--verify", only_verifies_, "Only verify the backup; nothing is written")
+      ->excludes(dir, list);
+  command_->add_flag("--json", is_json_, "With --list, print one JSON object per line")
+      ->needs(list);
+}
+
+CommandResult RestoreCommand::Run() const {
+  if (dir_.empty() && !only_lists_ && !only_verifies_)
+    return InvalidArgument("name a directory for the data, or pass --list or --verify");
+  if (BucketUrl::IsMeant(dir_))
+    return InvalidArgument("the bucket comes first, and then the directory");
+  Time through = absl::InfiniteFuture();
+  if (!time_.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(const std::string moment, ParseMoment("time", time_));
+    SLUICE_ASSIGN_OR_RETURN(through, ParseTime(moment));
+  }
+  ::umask(S_IRWXG | S_IRWXO);  // the data has bodies and private keys
+  env::PosixFileSystem files;
+  if (!dir_.empty()) SLUICE_RETURN_IF_ERROR(server::CheckRestoreTarget(files, dir_));
+  std::optional<server::BackupArchive> archive;
+  SLUICE_ASSIGN_OR_RETURN(auto backups, ListSource(files, source_, &archive));
+  if (!BucketUrl::IsMeant(source_)) ReportOpenedFolders(files, source_);
+  if (backups.empty()) return NotFound("{} has no backups", source_);
+  std::erase_if(backups, [this](const StoredBackup& each) {
+    return !series_.empty() && each.series != series_ &&
+           ("-" + each.series).find("-" + series_ + "-") == std::string::npos;
+  });
+  if (backups.empty()) return NotFound("{} has no backups of {}; see --list", source_, series_);
+  // The time must not make the choice between servers.
+  if (!only_lists_) SLUICE_RETURN_IF_ERROR(ChooseBackup(backups).status());
+  std::erase_if(backups, [&through](const StoredBackup& each) { return each.time > through; });
+  if (backups.empty())
+    return NotFound("all backups in {} are later than {}; see --list", source_, time_);
+  if (only_lists_) {
+    PrintBackups(backups, is_json_);
+    return ExitCode::kOk;
+  }
+
+  const StoredBackup& backup = backups.back();
+  const std::string name =
+      fmt::format("the backup of {} from {}", TimeText(backup.time), backup.series);
+  auto report_at = std::chrono::steady_clock::now();
+  const Status status =
+      server::Restore(*archive, backup, files, dir_, [&](std::uint64_t done, std::uint64_t total) {
+        if (std::chrono::steady_clock::now() < report_at) return;
+        report_at = std::chrono::steady_clock::now() + kRestoreProgressInterval;
+        PrintError("reading {}: {} of {} MiB", name, done >> 20, (total >> 20) + 1);
+      });
+  if (absl::IsDataLoss(status)) {
+    PrintError("{} is damaged: {}", name, Message(status));
+    if (backups.size() > 1)
+      PrintError("for the one before it, pass --time {}",
+                 TimeText(backups[backups.size() - 2].time));
+    return ExitCode::kDataDamaged;
+  }
+  SLUICE_RETURN_IF_ERROR(status);
+  only_verifies_ ? PrintLine("verified {}", name) : PrintLine("restored {} to {}", name, dir_);
+  return ExitCode::kOk;
+}
+
+}  // namespace sluice::cli

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/backup/archive.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/status.h"
+#include "env/thread_pool.h"
+#include "server/data_directory.h"
+#include "sluice/env/mutex.h"
+
+namespace sluice::server {
+namespace {
+
+using front::cluster::CopySource;
+
+class BucketCopy final : public CopySource {
+ public:
+  BucketCopy(Bucket& bucket, std::string generation, Manifest manifest)
+      : bucket_(bucket), generation_(std::move(generation)), manifest_(std::move(manifest)) {
+    for (const Manifest::File& file : manifest_.files) files_.push_back({file.name, file.bytes});
+  }
+
+  [[nodiscard]] const std::vector<File>& files() const override { return files_; }
+
+  StatusOr<std::string> Read(std::size_t index, std::uint64_t offset) override {
+    const Manifest::File& file = manifest_.files.at(index);
+    const std::string& digest = file.pieces.at(offset / kPieceBytes);
+    const std::string name = generation_ + kPiecesFolder + digest;
+    StatusOr<std::string> piece = bucket_.Get(name);
+    if (absl::IsNotFound(piece.status()))
+      return DataLoss("the object {}, a piece of {}, is missing", name, file.name);
+    SLUICE_RETURN_IF_ERROR(piece.status());
+    if (piece->size() != file.BytesOfPiece(offset / kPieceBytes) || Sha256Hex(*piece) != digest) {
+      return DataLoss(
+          "the object {}, a piece of {}, is damaged; if its server still has that file, delete the "
+          "object, and the server uploads it again",
+          name, file.name);
+    }
+    return piece;
+  }
+
+ private:
+  Bucket& bucket_;
+  const std::string generation_;
+  const Manifest manifest_;
+  std::vector<File> files_;
+};
+
+Status CopyFile(CopySource& source, std::size_t index, env::FileSystem& files,
+                const std::string& dir, const std::function<Status(std::uint64_t)>& on_bytes) {
+  const CopySource::File& file = source.files()[index];
+  const std::string path = env::JoinPath(dir, file.name);
+  std::unique_ptr<env::File> out;
+  if (!dir.empty()) {
+    SLUICE_RETURN_IF_ERROR(files.CreateDirectory(env::ParentPath(path)));
+    SLUICE_ASSIGN_OR_RETURN(out, files.Open(path, env::OpenMode::kCreateNew));
+  }
+  SLUICE_RETURN_IF_ERROR(on_bytes(0));
+  for (std::uint64_t offset = 0; offset < file.bytes;) {
+    SLUICE_ASSIGN_OR_RETURN(const std::string chunk, source.Read(index, offset));
+    if (out != nullptr) SLUICE_RETURN_IF_ERROR(out->WriteAt(offset, chunk));
+    offset += chunk.size();
+    SLUICE_RETURN_IF_ERROR(on_bytes(chunk.size()));
+  }
+  if (out == nullptr) return {};
+  SLUICE_RETURN_IF_ERROR(out->SyncData());
+  return files.SyncDirectory(env::ParentPath(path));
+}
+
+}  // namespace
+
+std::string GenerationSuffixOf(std::uint64_t cluster_id) {
+  return fmt::format("-cluster-{:016x}", cluster_id);
+}
+
+StatusOr<std::vector<ManifestName>> ListManifests(Bucket& bucket, const std::string& generation) {
+  SLUICE_ASSIGN_OR_RETURN(const Bucket::Listing listing,
+                          bucket.List(generation + kManifestsFolder));
+  std::vector<ManifestName> names;
+  for (const auto& [name, bytes] : listing.objects) {
+    if (std::optional<ManifestName> parsed = ManifestName::Parse(name))
+      names.push_back(*std::move(parsed));
+  }
+  return names;
+}
+
+StatusOr<Manifest> ReadManifest(Bucket& bucket, const std::string& path) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, bucket.Get(path));
+  StatusOr<Manifest> manifest = Manifest::Decode(text);
+  if (manifest.ok() && !path.ends_with(ManifestName::Of(0, {}, text).digest + ".json"))
+    manifest = DataLoss("its content does not have the digest in its name");
+  if (manifest.ok()) return manifest;
+  return Status(manifest.status().code(), fmt::format("the manifest {} cannot be used: {}", path,
+                                                      Message(manifest.status())));
+}
+
+StatusOr<BackupArchive> BackupArchive::Open(env::FileSystem& files, std::string source,
+                                            BucketOptions options) {
+  if (BucketUrl::IsMeant(source)) {
+    SLUICE_ASSIGN_OR_RETURN(auto bucket, OpenBucket(source, std::move(options)));
+    return BackupArchive(files, std::move(source), std::move(bucket));
+  }
+  SLUICE_RETURN_IF_ERROR(files.List(source).status());
+  while (source.size() > 1 && source.ends_with('/')) source.pop_back();
+  auto bucket = OpenFolderAsBucket(files, source);
+  return BackupArchive(files, std::move(source), std::move(bucket));
+}
+
+std::optional<StoredBackup> BackupArchive::InFolder(const std::string& path) const {
+  struct stat complete = {};
+  if (::stat(env::JoinPath(path, engine::kBackupManifestName).c_str(), &complete) != 0 ||
+      path.ends_with(kPartialSuffix) || DataDirectory::WasOpened(files_, path)) {
+    return std::nullopt;
+  }
+  const std::string name = path.substr(path.rfind('/') + 1);
+  const std::size_t dash = name.rfind('-');
+  StoredBackup backup{.series = name.substr(0, dash), .place = path};
+  if (name.starts_with("sluice-") &&
+      absl::ParseTime(kBackupTimeFormat, name.substr(dash + 1), &backup.time, nullptr))
+    return backup;
+  return StoredBackup{.series = name, .time = absl::FromTimeT(complete.st_mtime), .place = path};
+}
+
+StatusOr<std::vector<StoredBackup>> BackupArchive::List(std::uint64_t cluster_id) const {
+  const bool is_folder = !BucketUrl::IsMeant(source_);
+  std::vector<StoredBackup> backups;
+  const auto add_folder = [&](const std::string& path) {
+    std::optional<StoredBackup> backup = is_folder ? InFolder(path) : std::nullopt;
+    if (backup && (cluster_id == 0 || ReadClusterMark(files_, path).cluster_id == cluster_id))
+      backups.push_back(*std::move(backup));
+  };
+  add_folder(source_);
+  SLUICE_ASSIGN_OR_RETURN(const Bucket::Listing top, bucket_->List(""));
+  for (const std::string& name : top.folders) {
+    add_folder(env::JoinPath(source_, name));
+    if (!name.starts_with("sluice-") ||
+        (cluster_id != 0 && !name.ends_with(GenerationSuffixOf(cluster_id))))
+      continue;
+    SLUICE_ASSIGN_OR_RETURN(const auto manifests, ListManifests(*bucket_, name));
+    for (const ManifestName& each : manifests) {
+      const std::string manifest = name + kManifestsFolder + each.ToString();
+      backups.push_back({name, each.time, env::JoinPath(source_, manifest), manifest});
+    }
+  }
+  return backups;
+}
+
+StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup) const {
+  if (backup.manifest.empty()) {
+    auto source = front::cluster::OpenFolderCopy(files_, backup.place, /*has_keys=*/true);
+    if (absl::IsNotFound(source.status())) return DataLoss("{}", Message(source.status()));
+    SLUICE_RETURN_IF_ERROR(source.status());
+    return OpenedBackup{*std::move(source), ReadClusterMark(files_, backup.place)};
+  }
+  SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(*bucket_, backup.manifest));
+  const ClusterMark mark = manifest.mark;
+  return OpenedBackup{std::make_unique<BucketCopy>(*bucket_, backup.series, std::move(manifest)),
+                      mark};
+}
+
+std::uint64_t BytesOf(const CopySource& source) {
+  std::uint64_t total = 0;
+  for (const CopySource::File& file : source.files()) total += file.bytes;
+  return total;
+}
+
+Status CopyFiles(CopySource& source, env::FileSystem& files, const std::string& dir,
+                 std::size_t threads, const std::function<Status(std::uint64_t)>& progress) {
+  env::Mutex mutex;
+  Status result;
+  std::uint64_t done = 0;
+  const auto on_bytes = [&](std::uint64_t bytes) {
+    const env::MutexLock lock(mutex);
+    done += bytes;
+    return result.ok() ? progress(done) : result;
+  };
+  env::ThreadPool pool({.name = "copy", .threads_max = threads});
+  for (std::size_t index = 0; index < source.files().size(); ++index) {
+    pool.Post([&, index] {
+      const Status status = CopyFile(source, index, files, dir, on_bytes);
+      const env::MutexLock lock(mutex);
+      result.Update(status);
+    });
+  }
+  pool.Stop();
+  return result;
+}
+
+}  // namespace sluice::server

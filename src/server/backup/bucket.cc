@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/backup/bucket.h"
+
+#include <absl/strings/escaping.h>
+#include <openssl/evp.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "base/status.h"
+#include "env/backoff.h"
+#include "env/sleep.h"
+#include "sluice/env/system.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr int kBucketAttemptsMax = 5;
+
+class FolderBucket final : public Bucket {
+ public:
+  FolderBucket(env::FileSystem& files, std::string dir) : files_(files), dir_(std::move(dir)) {}
+
+  Status Put(const std::string&, std::string) override { return Unimplemented("it is only read"); }
+  Status Delete(const std::string&) override { return Unimplemented("it is only read"); }
+  StatusOr<std::string> Get(const std::string& name) override {
+    return env::ReadFile(files_, env::JoinPath(dir_, name), kObjectBytesMax);
+  }
+  StatusOr<Listing> List(const std::string& folder) override {
+    const std::string dir = env::JoinPath(dir_, folder);
+    Listing listing;
+    for (const std::string& name : files_.List(dir).value_or(std::vector<std::string>())) {
+      if (const auto stat = files_.Stat(env::JoinPath(dir, name)); stat.ok())
+        listing.Add(stat->is_directory ? name + "/" : name, stat->bytes);
+    }
+    return listing;
+  }
+
+ private:
+  env::FileSystem& files_;
+  const std::string dir_;
+};
+
+}  // namespace
+
+void Bucket::Listing::Add(std::string_view key, std::uint64_t bytes) {
+  const bool is_folder = key.ends_with('/');
+  if (is_folder) key.remove_suffix(1);
+  const std::string name(key.substr(key.rfind('/') + 1));
+  if (is_folder) {
+    folders.insert(name);
+  } else {
+    objects[name] = bytes;
+  }
+}
+
+StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions options) {
+  SLUICE_ASSIGN_OR_RETURN(const BucketUrl parsed, BucketUrl::Parse(url));
+  if (!options.variables) {
+    options.variables = [](const char* name) {
+      const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): never set
+      return std::string(value == nullptr ? "" : value);
+    };
+  }
+  if (!options.is_cancelled) options.is_cancelled = [] { return false; };
+  return (parsed.is_s3 ? OpenS3Bucket : OpenGcsBucket)(parsed, std::move(options));
+}
+
+std::unique_ptr<Bucket> OpenFolderAsBucket(env::FileSystem& files, std::string dir) {
+  return std::make_unique<FolderBucket>(files, std::move(dir));
+}
+
+StatusOr<std::string> WithRetries(const BucketOptions& options,
+                                  const std::function<StatusOr<std::string>()>& request) {
+  env::SystemRandom random;
+  env::Backoff backoff({.initial = absl::Milliseconds(200), .multiplier = 2});
+  for (int attempt = 1; !options.is_cancelled(); ++attempt) {
+    StatusOr<std::string> result = request();
+    if (!absl::IsUnavailable(result.status()) || attempt == kBucketAttemptsMax) return result;
+    env::SleepFor(backoff.Next(random));
+  }
+  return Unavailable("the request was cancelled");
+}
+
+Status ErrorOfResponse(long http_status, std::string_view reason) {
+  const std::string text =
+      fmt::format("HTTP {}: {}", http_status, Printable(reason.substr(0, 400)));
+  if (http_status == 401 || http_status == 403)
+    return absl::PermissionDeniedError("the credentials were refused: " + text);
+  if (http_status == 404) return absl::NotFoundError(text);
+  const bool is_transient = http_status == 408 || http_status == 429 || http_status >= 500;
+  return is_transient ? absl::UnavailableError(text) : absl::UnknownError(text);
+}
+
+std::string Sha256Hex(std::string_view bytes) {
+  std::string digest(32, '\0');
+  const int is_done =
+      EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()),
+                 nullptr, EVP_sha256(), nullptr);
+  SLUICE_CHECK(is_done == 1, "OpenSSL computes SHA-256");
+  return absl::BytesToHexString(digest);
+}
+
+}  // namespace sluice::server

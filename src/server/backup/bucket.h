@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The objects below one prefix of a bucket in S3 or Cloud Storage, or a copy of them in a folder.
+// Names are relative to the prefix. Requests are retried a few times after transient errors.
+//
+// Threading: any thread; calls block.
+// Failure: NOT_FOUND for a missing object; FAILED_PRECONDITION for a missing bucket;
+// PERMISSION_DENIED for missing or refused credentials; UNAVAILABLE otherwise.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "base/bucket_url.h"
+#include "env/file_system.h"
+#include "sluice/status.h"
+
+namespace sluice::server {
+
+/// Returns the value of an environment variable, or an empty string.
+using Variables = std::function<std::string(const char* name)>;
+
+struct BucketOptions {
+  Variables variables = {};                 // empty: those of the process
+  std::function<bool()> is_cancelled = {};  // may be empty
+};
+
+class Bucket {
+ public:
+  struct Listing {
+    std::map<std::string, std::uint64_t> objects;  // their sizes
+    std::set<std::string> folders;
+
+    /// `key` is the full name of an object, or of a folder with a slash at its end.
+    void Add(std::string_view key, std::uint64_t bytes = 0);
+  };
+
+  virtual ~Bucket() = default;
+  /// The service confirms the checksum of what it has stored.
+  virtual Status Put(const std::string& name, std::string bytes) = 0;
+  virtual StatusOr<std::string> Get(const std::string& name) = 0;
+  /// Also succeeds if there is no such object.
+  virtual Status Delete(const std::string& name) = 0;
+  /// What is directly within `folder`, which is empty or ends with a slash.
+  virtual StatusOr<Listing> List(const std::string& folder) = 0;
+};
+
+/// The largest object, which is the manifest of about three terabytes.
+inline constexpr std::size_t kObjectBytesMax = 64u << 20;
+
+/// Sends no request. Errors: INVALID_ARGUMENT; FAILED_PRECONDITION for Google's credentials.
+StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions options = {});
+/// It can only be read.
+[[nodiscard]] std::unique_ptr<Bucket> OpenFolderAsBucket(env::FileSystem& files, std::string dir);
+
+// For the implementations.
+StatusOr<std::unique_ptr<Bucket>> OpenS3Bucket(const BucketUrl& url, BucketOptions options);
+StatusOr<std::unique_ptr<Bucket>> OpenGcsBucket(const BucketUrl& url, BucketOptions options);
+/// Repeats `request` with backoff while it returns UNAVAILABLE, but only a few times.
+StatusOr<std::string> WithRetries(const BucketOptions& options,
+                                  const std::function<StatusOr<std::string>()>& request);
+/// The error for a failed response, by the rules that both services share.
+[[nodiscard]] Status ErrorOfResponse(long http_status, std::string_view reason);
+
+/// In lower-case hexadecimal.
+[[nodiscard]] std::string Sha256Hex(std::string_view bytes);
+
+}  // namespace sluice::server

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The four requests of Cloud Storage's JSON API that backups need.
+
+#include <absl/strings/escaping.h>
+
+#include <nlohmann/json.hpp>
+#include <utility>
+
+#include "base/crc32c.h"
+#include "base/nesting.h"
+#include "base/status.h"
+#include "base/text.h"
+#include "server/backup/bucket.h"
+#include "sluice/gcp/rest_client.h"
+
+namespace sluice::server {
+namespace {
+
+std::string TextAt(const nlohmann::json& json, const char* name) {
+  return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
+}
+
+std::string Encoded(std::string_view text) {
+  std::string encoded;
+  AppendPercentEncoded(text, kUnreservedMarks, &encoded);
+  return encoded;
+}
+
+class GcsBucket final : public Bucket {
+ public:
+  GcsBucket(BucketUrl url, BucketOptions options, std::unique_ptr<gcp::RestClient> client)
+      : url_(std::move(url)), options_(std::move(options)), client_(std::move(client)) {}
+
+  Status Put(const std::string& name, std::string bytes) override {
+    std::string checksum;  // big-endian
+    for (const std::uint32_t crc = Crc32c(bytes); const int shift : {24, 16, 8, 0})
+      checksum += static_cast<char>(crc >> shift);
+    SLUICE_ASSIGN_OR_RETURN(const std::string response,
+                            Send({"POST",
+                                  fmt::format("/upload{}?uploadType=media&name={}", objects_,
+                                              Encoded(url_.prefix + name)),
+                                  "application/octet-stream", std::move(bytes)}));
+    if (TextAt(ParseBoundedJson<nlohmann::json>(response), "crc32c") ==
+        absl::Base64Escape(checksum))
+      return {};
+    SLUICE_RETURN_IF_ERROR(Delete(name));
+    return Unavailable("{} was damaged in transit", name);
+  }
+  StatusOr<std::string> Get(const std::string& name) override {
+    return Send({"GET", PathOf(name) + "?alt=media", "", ""});
+  }
+  Status Delete(const std::string& name) override {
+    const Status status = Send({"DELETE", PathOf(name), "", ""}).status();
+    return absl::IsNotFound(status) ? Status() : status;
+  }
+
+  StatusOr<Listing> List(const std::string& folder) override {
+    const std::string target = fmt::format(
+        "{}?delimiter=%2F&prefix={}&fields=kind,nextPageToken,prefixes,items(name,size)", objects_,
+        Encoded(url_.prefix + folder));
+    Listing listing;
+    std::string token;
+    do {
+      const auto body =
+          Send({"GET", target + (token.empty() ? "" : "&pageToken=") + Encoded(token), "", ""});
+      if (absl::IsNotFound(body.status()))
+        return FailedPrecondition("the bucket {} does not exist", url_.bucket);
+      SLUICE_RETURN_IF_ERROR(body.status());
+      const auto page = ParseBoundedJson<nlohmann::json>(*body);
+      if (TextAt(page, "kind") != "storage#objects")
+        return absl::UnknownError("the endpoint did not respond with a listing of Cloud Storage");
+      for (const nlohmann::json& each : page.value("items", nlohmann::json()))
+        listing.Add(TextAt(each, "name"),
+                    ParseNumber<std::uint64_t>(TextAt(each, "size")).value_or(0));
+      for (const nlohmann::json& each : page.value("prefixes", nlohmann::json())) {
+        if (each.is_string()) listing.Add(each.get<std::string>());
+      }
+      token = TextAt(page, "nextPageToken");
+    } while (!token.empty());
+    return listing;
+  }
+
+ private:
+  [[nodiscard]] std::string PathOf(const std::string& name) const {
+    return objects_ + "/" + Encoded(url_.prefix + name);
+  }
+
+  StatusOr<std::string> Send(const gcp::RestClient::Request& request) {
+    return WithRetries(options_, [&]() -> StatusOr<std::string> {
+      StatusOr<gcp::RestClient::Response> response = client_->Send(request);
+      if (absl::IsDeadlineExceeded(response.status()))
+        return Unavailable("{}", Message(response.status()));
+      SLUICE_RETURN_IF_ERROR(response.status());
+      if (response->status / 100 == 2) return std::move(response->body);
+      const auto json = ParseBoundedJson<nlohmann::json>(response->body);
+      return ErrorOfResponse(response->status, json.contains("error")
+                                                   ? TextAt(json["error"], "message")
+                                                   : response->body);
+    });
+  }
+
+  const BucketUrl url_;
+  const BucketOptions options_;
+  const std::unique_ptr<gcp::RestClient> client_;
+  const std::string objects_ = "/storage/v1/b/" + url_.bucket + "/o";
+};
+
+}  // namespace
+
+StatusOr<std::unique_ptr<Bucket>> OpenGcsBucket(const BucketUrl& url, BucketOptions options) {
+  gcp::RestClientOptions rest =
+      gcp::StorageClientOptions(options.variables("STORAGE_EMULATOR_HOST"));
+  rest.response_bytes_max = kObjectBytesMax;
+  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<gcp::RestClient> client, gcp::RestClient::Make(rest));
+  return std::make_unique<GcsBucket>(url, std::move(options), std::move(client));
+}
+
+}  // namespace sluice::server

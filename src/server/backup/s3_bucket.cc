@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The four requests of S3 that backups need. libcurl signs them.
+
+#include <algorithm>
+#include <utility>
+
+#include "base/status.h"
+#include "base/text.h"
+#include "env/posix/file_system.h"
+#include "server/backup/aws_credentials.h"
+#include "server/backup/bucket.h"
+#include "server/backup/xml_text.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr Duration kS3StallMax = absl::Seconds(20);
+
+bool IsAwsRegion(std::string_view text) {
+  return !text.empty() &&
+         text.find_first_not_of(
+             "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") == text.npos;
+}
+
+class S3Bucket final : public Bucket {
+ public:
+  S3Bucket(BucketUrl url, BucketOptions options, std::string endpoint, std::string region)
+      : url_(std::move(url)),
+        options_(std::move(options)),
+        endpoint_(std::move(endpoint)),
+        region_(std::move(region)) {}
+
+  Status Put(const std::string& name, std::string bytes) override {
+    return Send({.method = "PUT", .body = std::move(bytes)}, PathOf(name)).status();
+  }
+  StatusOr<std::string> Get(const std::string& name) override { return Send({}, PathOf(name)); }
+  Status Delete(const std::string& name) override {
+    const Status status = Send({.method = "DELETE"}, PathOf(name)).status();
+    return absl::IsNotFound(status) ? Status() : status;
+  }
+
+  StatusOr<Listing> List(const std::string& folder) override {
+    Listing listing;
+    std::string token;
+    do {
+      // The signature needs the parameters in the order of their names.
+      std::string query = token.empty() ? "?" : "?continuation-token=";
+      AppendPercentEncoded(token, kUnreservedMarks, &query);
+      query += token.empty() ? "" : "&";
+      query += "delimiter=%2F&list-type=2&prefix=";
+      AppendPercentEncoded(url_.prefix + folder, kUnreservedMarks, &query);
+      SLUICE_ASSIGN_OR_RETURN(const std::string xml, Send({}, query));
+      token = XmlText(xml, "NextContinuationToken");
+      // An incomplete listing must not look like a bucket without backups.
+      if (xml.find("</ListBucketResult>") == std::string::npos ||
+          (token.empty() && XmlText(xml, "IsTruncated") == "true")) {
+        return absl::UnknownError("the endpoint did not respond with a listing of S3");
+      }
+      for (const std::string_view each : XmlElements(xml, "Contents")) {
+        listing.Add(XmlText(each, "Key"),
+                    ParseNumber<std::uint64_t>(XmlText(each, "Size")).value_or(0));
+      }
+      for (const std::string_view each : XmlElements(xml, "CommonPrefixes"))
+        listing.Add(XmlText(each, "Prefix"));
+    } while (!token.empty());
+    return listing;
+  }
+
+ private:
+  [[nodiscard]] std::string PathOf(const std::string& name) const {
+    std::string path;
+    AppendPercentEncoded(url_.prefix + name, "-_.~/", &path);
+    return path;
+  }
+
+  [[nodiscard]] std::string BaseUrl(const std::string& region) const {
+    if (!endpoint_.empty()) return fmt::format("{}/{}/", endpoint_, url_.bucket);
+    const std::string host = fmt::format("s3.{}.{}", region, AwsDomain(region));
+    // The certificate covers only one label before the host.
+    return url_.bucket.find_first_of("._") == std::string::npos
+               ? fmt::format("https://{}.{}/", url_.bucket, host)
+               : fmt::format("https://{}/{}/", host, url_.bucket);
+  }
+
+  std::string region() {
+    const env::MutexLock lock(mutex_);
+    return region_;
+  }
+
+  StatusOr<std::string> Send(FetchRequest request, const std::string& target) {
+    const std::string digest = Sha256Hex(request.body ? std::string_view(*request.body) : "");
+    request.response_bytes_max = kObjectBytesMax;
+    request.is_cancelled = options_.is_cancelled;
+    request.ca_file = options_.variables("AWS_CA_BUNDLE");
+    request.stall_max = kS3StallMax;
+    request.keeps_connection = true;
+    request.wanted_header = "x-amz-bucket-region";
+    return WithRetries(options_, [&]() -> StatusOr<std::string> {
+      SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
+      const std::string signed_region = region();
+      const std::string base = BaseUrl(signed_region);
+      request.url = base + target;
+      request.aws_scope = fmt::format("aws:amz:{}:s3", signed_region);
+      request.aws_key_id = keys.id;
+      request.aws_secret = keys.secret;
+      request.headers = {"x-amz-content-sha256: " + digest};
+      if (request.body) request.headers.emplace_back("Content-Type: application/octet-stream");
+      if (!keys.session_token.empty())
+        request.headers.push_back("x-amz-security-token: " + keys.session_token);
+      StatusOr<FetchResponse> response = Fetch(request);
+      if (!response.ok()) return Unavailable("{}: {}", base, Message(response.status()));
+      if (response->http_status / 100 == 2) return std::move(response->body);
+      return ErrorOf(*response, signed_region);
+    });
+  }
+
+  Status ErrorOf(const FetchResponse& response, const std::string& signed_region) {
+    const std::string code = XmlText(response.body, "Code");
+    const std::string reason = fmt::format("{} {}", code, XmlText(response.body, "Message"));
+    const Status error = ErrorOfResponse(response.http_status, reason);
+    if (code == "NoSuchBucket")
+      return FailedPrecondition("the bucket {} does not exist", url_.bucket);
+    const std::string actual =
+        response.header.empty() ? XmlText(response.body, "Region") : response.header;
+    if (IsAwsRegion(actual) && actual != signed_region && response.http_status != 404) {
+      const env::MutexLock lock(mutex_);
+      region_ = actual;
+      return Unavailable("{}", Message(error));
+    }
+    const bool has_expired = code == "ExpiredToken" || code == "TokenRefreshRequired";
+    if (has_expired || absl::IsPermissionDenied(error)) credentials_.Forget();
+    const bool is_transient =
+        has_expired || code == "RequestTimeout" || code == "XAmzContentSHA256Mismatch";
+    return is_transient ? Unavailable("{}", Message(error)) : error;
+  }
+
+  const BucketUrl url_;
+  const BucketOptions options_;
+  const std::string endpoint_;  // empty: AWS
+  env::PosixFileSystem files_;
+  AwsCredentials credentials_{options_.variables, files_};
+  env::Mutex mutex_;
+  std::string region_ ABSL_GUARDED_BY(mutex_);  // a response may correct it
+};
+
+}  // namespace
+
+StatusOr<std::unique_ptr<Bucket>> OpenS3Bucket(const BucketUrl& url, BucketOptions options) {
+  std::string endpoint = AwsEndpoint(options.variables, "AWS_ENDPOINT_URL_S3");
+  if (!endpoint.empty() && !endpoint.starts_with("http://") && !endpoint.starts_with("https://"))
+    return InvalidArgument("AWS_ENDPOINT_URL must begin with https:// or http://");
+  std::string region = AwsRegion(options.variables);
+  if (region.empty()) region = "us-east-1";
+  if (!IsAwsRegion(region)) return InvalidArgument("AWS_REGION is not a region, such as eu-west-1");
+  return std::make_unique<S3Bucket>(url, std::move(options), std::move(endpoint),
+                                    std::move(region));
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/scrubber.h"
+
+#include <cstdint>
+#include <limits>
+
+#include "base/status.h"
+#include "engine/recovery/verification.h"
+#include "env/sleep.h"
+#include "env/thread_name.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::uint64_t kScrubBytesPerSecond = 8u << 20;
+constexpr Duration kScrubInterval = absl::Hours(24);
+/// While there is damage or an error, so that the alert ends soon after the repair.
+constexpr Duration kScrubRetry = absl::Seconds(10);
+constexpr Duration kFirstScrubAfter = absl::Seconds(1);
+
+constexpr const char* kAdviceForNode = "the node fetches a copy as soon as another one can serve";
+constexpr const char* kAdviceForMessages =
+    "restore a backup, or give the messages up with `sluice subscriptions seek --time` and a "
+    "later time. Until then, backups can fail";
+constexpr const char* kAdviceForEndOfLog =
+    "the next write begins a new file, which ends this alert; do not restart the server before";
+constexpr const char* kAdviceForStore =
+    "restore a backup; the server exits when it needs the damaged part, and backups can fail";
+
+}  // namespace
+
+void Scrubber::CheckSoon() {
+  const env::MutexLock lock(mutex_);
+  is_urgent_ = !has_found_damage_;
+  changed_.NotifyAll();
+}
+
+void Scrubber::Wait(Duration span, const std::stop_token& stop) {
+  env::WaitOrStop(mutex_, changed_, stop, span, [this] { return is_urgent_.load(); });
+}
+
+Status Scrubber::RunPass(const std::stop_token& stop) {
+  std::uint64_t unpaid = 0;
+  const auto check_running = [&stop](std::uint64_t /*bytes*/) {
+    return stop.stop_requested() ? Unavailable("the server is stopping") : Status();
+  };
+  const auto pace = [&](std::uint64_t bytes) {
+    if (unpaid >= kScrubBytesPerSecond / 8)
+      Wait(absl::Seconds(std::exchange(unpaid, 0)) / kScrubBytesPerSecond, stop);
+    unpaid += bytes;
+    return check_running(0);
+  };
+  // This comes before all else, because it also moves later writes out of a damaged segment.
+  const Status end_of_log = parts_.check_end_of_log();
+  // A missing segment is found first, because that needs no reading of the log.
+  SLUICE_RETURN_IF_ERROR(engine::VerifyMessages(parts_.store, parts_.files, parts_.log_dir,
+                                                std::numeric_limits<std::uint32_t>::max(),
+                                                check_running));
+  SLUICE_RETURN_IF_ERROR(
+      engine::VerifyMessages(parts_.store, parts_.files, parts_.log_dir, 0, pace));
+  SLUICE_RETURN_IF_ERROR(end_of_log);
+  return parts_.store.VerifyFiles([&](const std::string&, std::uint64_t bytes) -> StatusOr<bool> {
+    SLUICE_RETURN_IF_ERROR(pace(bytes));
+    return true;
+  });
+}
+
+void Scrubber::Run(const std::stop_token& stop) {
+  env::NameThisThread("scrubber");
+  env::LowerThreadPriority();
+  Status reported;
+  for (Wait(kFirstScrubAfter, stop); !stop.stop_requested();) {
+    const bool was_urgent = is_urgent_;
+    const Status status = RunPass(stop);
+    if (stop.stop_requested()) return;
+    const bool is_damage = absl::IsDataLoss(status);
+    if (status.ok() || is_damage) has_found_damage_ = is_damage;
+    if (was_urgent || is_damage) is_urgent_ = false;
+    if (is_damage && status != reported) {
+      const bool is_of_log = Message(status).starts_with(parts_.log_dir);
+      const bool is_at_end = Message(status).starts_with("the end of the log");
+      parts_.log.Error("data_damaged", {{"reason", Message(status)},
+                                        {"advice", parts_.give_way ? kAdviceForNode
+                                                   : is_at_end     ? kAdviceForEndOfLog
+                                                   : is_of_log     ? kAdviceForMessages
+                                                                   : kAdviceForStore}});
+    } else if (status != reported) {
+      status.ok() ? parts_.log.Info("data_verified")
+                  : parts_.log.Warn("data_not_verified", {{"reason", Message(status)}});
+    }
+    reported = status;
+    if (is_damage && parts_.give_way) parts_.give_way(status);
+    Wait(status.ok() ? kScrubInterval : kScrubRetry, stop);
+  }
+}
+
+}  // namespace sluice::server

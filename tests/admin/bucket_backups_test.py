@@ -1,0 +1,286 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Backups in S3 and Cloud Storage, against MinIO and fake-gcs-server, and `sluice restore`."""
+
+import base64
+import concurrent.futures
+import hashlib
+import itertools
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import threading
+import time
+import urllib.error
+import urllib.request
+
+from buckets import KEY, OPENER, SECRET, FakeGcs, Minio
+from commands import NOWHERE, QUEUES, CommandTest
+from pubsub import SOON, http_call, metric
+from server import Server, Target, wait_until
+
+ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+
+
+class BucketCase(CommandTest):
+    STORE = Minio
+
+    def setUp(self):
+        super().setUp()
+        self.store = self.STORE(self.folder)
+        self.addCleanup(self.store.close)
+        self.environment.update(self.store.environment)
+
+    def start(self, name, *flags, **variables):
+        environment = {key: value for key, value in {**self.store.environment, **variables}.items() if value}
+        self.server = Server(self.binary, self.folder / name, *flags, environment=environment).start()
+        self.addCleanup(self.server.kill)
+        self.environment["SLUICE_SERVER"] = self.server.address
+        return self.server
+
+    def back_up(self, name="data", interval="1m", **variables):
+        """Starts a server with virtual time, and waits for its first backup."""
+        self.start(name, "--virtual-time", "--backup-to", self.store.url, "--backup-interval", interval, "--backup-keep", "2", **variables)
+        wait_until(self.written, SOON, self.server.output)
+        return self.server
+
+    def written(self):
+        return re.findall(r"backup_written .*/(sluice-[^/]*/backups/\S*json)", self.server.whole_output())
+
+    def next_backup(self, after="1m"):
+        before = len(self.written())
+        self.call("POST", "/admin/v1/time:advance", {"by": after})
+        wait_until(lambda: len(self.written()) > before, SOON, self.server.output)
+        return self.written()[-1]
+
+    def add_task(self, body, server=None):
+        task = {"httpRequest": {"url": NOWHERE, "body": base64.b64encode(body.encode()).decode()}}
+        return http_call(server or self.server, "POST", f"/v2/{QUEUES}/q/tasks", {"task": task})[0]
+
+    def restore(self, name, *flags, code=0):
+        return self.sluice("restore", self.store.url, name, *flags, code=code)
+
+    def manifests(self):
+        return sorted(name for name in self.store.objects() if "/backups/" in name)
+
+    def pieces(self):
+        return {name: size for name, size in self.store.objects().items() if "/pieces/" in name}
+
+
+class BothStores:
+    def test_a_restore_has_what_was_acknowledged_before_the_last_backup_began(self):
+        seed = random.randrange(10**6)
+        print("seed", seed)
+        chance, numbers, present = random.Random(seed), itertools.count(), set()
+        flags = "--virtual-time", "--backup-to", self.store.url, "--backup-interval", "1s", "--backup-keep", "1", "--topics", "orders:billing"
+        self.start("data", *flags)
+        self.paused_queue("q")
+        for _ in range(ROUNDS):
+            acknowledged = []
+
+            def produce(server=self.server, acknowledged=acknowledged):
+                for number in numbers:
+                    try:
+                        self.assertEqual(self.add_task(f"{number:06}" + "x" * 3000, server), 200)
+                        self.call("POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": "eA=="}]})
+                        # Each backup is due at once, and an hour later its pieces are removed.
+                        now = self.call("POST", "/admin/v1/time:advance", {"by": "1s" if number % 100 else "61m"})["now"]
+                    except OSError:
+                        return
+                    acknowledged.append((now[:19], f"{number:06}"))
+            before = len(self.written())
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                producer = pool.submit(produce)
+                try:
+                    wait_until(lambda before=before: len(self.written()) >= before + 3, 2 * SOON, self.server.output)
+                    time.sleep(chance.random() * 1.1)  # the moment of the kill, within the schedule's period
+                finally:
+                    self.server.kill()
+                producer.result()
+            generation = self.written()[-1].split("/")[0]
+            shutil.rmtree(self.folder / "data")
+            newest = self.sluice("restore", self.store.url, "--list", "--from", generation).stdout.splitlines()[-1][:19]
+            self.restore("data", "--from", generation)
+            added = {body for now, body in acknowledged if now <= newest}
+            present |= added
+            self.start("data", *flags)
+            found, token = set(), ""
+            while token is not None:
+                page = self.call("GET", f"/v2/{QUEUES}/q/tasks?responseView=FULL&pageSize=200&pageToken={token}")
+                found |= {base64.b64decode(task["httpRequest"]["body"])[:6].decode() for task in page.get("tasks", [])}
+                token = page.get("nextPageToken")
+            self.assertTrue(present)
+            self.assertEqual(present - found, set())
+            self.assertGreaterEqual(self.backlog("billing"), len(added))
+
+    def test_a_listing_of_several_pages_and_a_missing_bucket(self):
+        self.back_up()
+        generation = self.written()[0].split("/")[0]
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            list(pool.map(lambda n: self.store.call("PUT", f"{generation}/backups/0-{n}", b"x"), range(1005)))
+        self.assertIn(generation, self.sluice("restore", self.store.url, "--verify").stdout)
+        self.assertIn("has no backups", self.sluice("restore", self.store.url + "/other", "new", code=1).stderr)
+        self.assertIn("bucket absent does not exist", self.sluice("restore", self.store.url[:5] + "absent", "new", code=1).stderr)
+        self.assertFalse((self.folder / "new").exists())
+
+
+class CloudStorage(BothStores, BucketCase):
+    STORE = FakeGcs
+
+
+class S3(BothStores, BucketCase):
+    def test_uploads_are_incremental_and_old_backups_thin_out(self):
+        self.back_up()
+        self.paused_queue("q")
+        for _ in range(100):
+            self.add_task(os.urandom(45_000).hex())
+        self.next_backup()
+        full = self.pieces()
+        self.next_backup()
+        self.server.stop()
+        self.assertEqual(self.pieces(), full)
+        self.back_up()
+        self.next_backup("5m")
+        self.assertLess(sum(self.pieces().values()) - sum(full.values()), sum(full.values()) / 4)
+
+        self.sluice("queues", "delete", "q")
+        for _ in range(10):
+            self.next_backup("24h")
+            self.next_backup()
+        wait_until(lambda: len(self.manifests()) in (9, 10), SOON, self.manifests)
+        self.assertEqual(len({name.rpartition("/")[2][11:19] for name in self.manifests()}), 8)
+        self.assertEqual(len({name.split("/")[0] for name in self.manifests()}), 1)
+        for row in self.rows("restore", self.store.url, "--list"):
+            self.sluice("restore", self.store.url, "--verify", "--time", row["time"])
+        self.assertTrue(set(full) - set(self.pieces()))
+
+    def test_pieces_outlive_their_manifest_by_an_hour(self):
+        self.back_up()
+        self.next_backup()
+        self.paused_queue("q")
+        old = self.next_backup()
+        pieces = {piece for file in json.loads(self.store.call("GET", old))["files"] for piece in file["pieces"]}
+
+        def missing():
+            return pieces - {name.rpartition("/")[2] for name in self.pieces()}
+        for _ in range(3):
+            self.add_task("x")
+            self.next_backup()
+        self.assertNotIn(old, self.manifests())
+        self.next_backup("55m")
+        self.next_backup()
+        self.assertEqual(missing(), set())
+        self.next_backup("10m")
+        wait_until(missing, SOON, self.server.output)
+
+    def test_other_servers_never_remove_or_supersede_a_backup(self):
+        original = self.back_up()
+        self.paused_queue("q")
+        self.add_task("kept")
+        generation = self.next_backup().split("/")[0]
+        original.stop()
+        own = self.manifests()
+        self.restore("restored")
+        shutil.copytree(self.folder / "data", self.folder / "copied")
+        for name in "restored", "copied", "empty":
+            self.back_up(name)
+            for _ in range(3):
+                self.next_backup("5m")
+            self.server.stop()
+        self.assertLessEqual(set(own), set(self.manifests()))
+        self.assertEqual(self.restore("new", code=2).stderr.count("newest"), 4)
+        self.assertEqual(self.restore("new", "--from", generation[:15], code=2).stderr.count("newest"), 3)
+        for place, count in (generation, 2), (own[0], 1):
+            self.assertEqual(len(self.rows("restore", f"{self.store.url}/{place}", "--list")), count)
+        self.restore("new", "--from", generation)
+        self.start("new")
+        self.assertEqual(self.bodies("q"), ["kept"])
+
+        # A clone of the disk has the same files. It has written the next backup first.
+        self.store.call("PUT", f"{generation}/backups/0000000003-20300101T000000Z-{'0' * 16}.json", b"{}")
+        self.back_up()
+        wait_until(lambda: not self.written()[-1].startswith(generation), SOON, self.server.output)
+        self.assertLessEqual(set(own), set(self.manifests()))
+
+    def test_bad_input_is_named_and_leaves_nothing_behind(self):
+        self.back_up()
+        self.paused_queue("q")
+        newest = self.next_backup()
+        self.server.stop()
+        self.assertIn("never overwrites", self.restore("data", code=1).stderr)
+        for variables, text in (({"AWS_SECRET_ACCESS_KEY": "wrong"}, "credentials were refused"),
+                                ({"AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": ""}, "no credentials")):
+            self.environment.update(variables)
+            self.assertIn(text, self.restore("new", code=1).stderr)
+        self.environment.update(self.store.environment)
+
+        manifest = json.loads(self.store.call("GET", newest))
+        piece = f"{newest.split('/')[0]}/pieces/{manifest['files'][0]['pieces'][0]}"
+        self.store.call("PUT", piece, self.store.call("GET", piece)[:-1] + b"?")
+        self.assertRegex(self.restore("new", code=4).stderr, f"(?s){piece}.* is damaged.*--time")
+        self.sluice("restore", self.store.url, "--verify", code=4)
+        for number, name in enumerate(["../outside", "log/../../outside", str(self.folder / "outside")], 3):
+            manifest["files"][0]["name"] = name
+            text = json.dumps(manifest).encode()
+            self.store.call("PUT", f"{newest.rpartition('/')[0]}/{number:010}-20300101T000000Z-{hashlib.sha256(text).hexdigest()[:16]}.json", text)
+            self.assertIn("outside a backup", self.restore("new", code=4).stderr)
+        self.assertEqual([(self.folder / name).exists() for name in ("new", "outside")], [False, False])
+        for url in "s3://", "S3://backups", "s3:/backups", "s3://key:password@backups", "https://backups.example/":
+            done = self.sluice("serve", "--check", "--backup-to", url, code=2)
+            self.assertIn("backup.to", done.stderr)
+            self.assertNotIn("password", done.stderr)
+
+    def test_a_lost_piece_is_uploaded_again(self):
+        self.back_up(interval="24h")
+        self.store.call("DELETE", min(self.pieces()))
+        self.next_backup("5m")
+        self.sluice("restore", self.store.url, "--verify")
+
+    def test_an_outage_raises_the_alert_while_calls_and_a_stop_go_on(self):
+        self.back_up()
+        self.store.process.send_signal(signal.SIGSTOP)
+        self.call("POST", "/admin/v1/time:advance", {"by": "1m"})
+        self.paused_queue("q")
+        self.sluice("backup", self.folder / "by-hand")
+        self.server.stop()
+        self.store.close()
+        self.start("data", "--backup-to", self.store.url)
+        wait_until(lambda: metric(self.server, "sluice_backup_failed") == 1, SOON, self.server.output)
+        self.assertEqual((self.add_task("x"), (self.folder / "data/backup.outgoing").exists()), (200, False))
+
+    def test_transient_errors_are_retried(self):
+        failures, lock = itertools.cycle([503, 500, None, 429, None, None, None, None]), threading.Lock()
+
+        def forward(request):
+            with lock:
+                if status := next(failures):
+                    return status, {}, b"<Error><Code>SlowDown</Code></Error>"
+            headers = {name: value for name, value in dict(request.headers).items() if name != "Expect"}
+            try:
+                response = OPENER.open(urllib.request.Request(self.store.origin + request.path, request.body or None, headers, method=request.method))
+            except urllib.error.HTTPError as error:
+                response = error
+            with response:
+                return response.status, {}, response.read()
+        self.back_up(AWS_ENDPOINT_URL=self.enterContext(Target(forward)).url, AWS_REGION="eu-north-1")
+        self.assertNotIn("backup_failed", self.server.whole_output())
+        self.sluice("restore", self.store.url, "--verify")
+
+    def test_the_roles_of_an_instance_a_container_and_a_pod(self):
+        keys = json.dumps({"AccessKeyId": KEY, "SecretAccessKey": SECRET}).encode()
+
+        def respond(request):
+            if b"WebIdentityToken=jwt" in request.body:
+                return 200, {}, f"<AccessKeyId>{KEY}</AccessKeyId><SecretAccessKey>{SECRET}</SecretAccessKey>".encode()
+            if request.header("Authorization") == "jwt" or (request.path.endswith("/role") and request.header("X-aws-ec2-metadata-token") == "role"):
+                return 200, {}, keys
+            return 200, {}, b"role"
+        mock, token = self.enterContext(Target(respond)).url, str(self.write("token", "jwt\n"))
+        for number, variables in enumerate([
+                {"AWS_EC2_METADATA_DISABLED": "", "AWS_EC2_METADATA_SERVICE_ENDPOINT": mock},
+                {"AWS_CONTAINER_CREDENTIALS_FULL_URI": mock, "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE": token},
+                {"AWS_WEB_IDENTITY_TOKEN_FILE": token, "AWS_ROLE_ARN": "arn", "AWS_ENDPOINT_URL_STS": mock}]):
+            self.back_up(f"data-{number}", AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="", **variables).stop()
+        self.assertEqual(len(self.manifests()), 3)
