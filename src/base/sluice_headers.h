@@ -29,7 +29,7 @@ inline constexpr std::array kSluiceHeaders = {kKeyHeader, kKeyLimitsHeader, kFlo
                                               kQueueOptionsHeader, kSignHeader};
 
 /// Sluice sends it with a manual run of a job. Its value is the number of the run.
-inline constexpr std::string_view kManualRunHeader = "Sluice-Manual-Run";
+inline constexpr std::string_view kManualRunHeader = "X-Sluice-Manual-Run";
 
 // Standard Webhooks defines these.
 inline constexpr std::string_view kWebhookIdHeader = "webhook-id";

@@ -202,7 +202,7 @@ class Runs(JobTest):
         self.serve(*flags, "--strict")
         self.sluice("jobs", "run", "j")
         self.target.wait_for(3)
-        self.assertEqual([each.header("Sluice-Manual-Run") for each in self.target.requests], ["1", None, None])
+        self.assertEqual([each.header("X-Sluice-Manual-Run") for each in self.target.requests], ["1", None, None])
         self.assertRegex(" ".join(self.target.requests[1].header(name) for name in headers), "^shop/1 AppEngine-Google.* abc true$")
         self.assertIn("dst=once", self.create(name="other", schedule="0 2 * * * dst=once", code=2).stderr)
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/jobs/timetable.h"
 #include "core/tasks/commands/signing.h"
 #include "engine/cluster/cluster_format.h"
 #include "engine/ledger/scan_family.h"
@@ -13,24 +14,40 @@
 namespace sluice::engine {
 
 Status JobLane::Recover(const store::Store& store) {
-  return ScanFamily(
-      store, store::Family::kJob, [&](std::string_view key, std::string_view value) -> Status {
-        core::Job job{.name = std::string(key.substr(1))};
-        core::JobDefinition definition;
-        SLUICE_ASSIGN_OR_RETURN(definition.settings, DecodeJobSettings(value));
-        SLUICE_ASSIGN_OR_RETURN(definition.schedule,
-                                core::Schedule::Parse(definition.settings.schedule));
-        definition.zone = env::LoadTimeZone(definition.settings.time_zone);
-        job.definition = std::make_shared<const core::JobDefinition>(std::move(definition));
-        SLUICE_ASSIGN_OR_RETURN(
-            job.progress,
-            ReadOrDefault(store, store::NamedKey(store::Family::kJobProgress, job.name),
-                          &DecodeJobProgress));
-        if (const auto& zone = job.definition->zone; !zone.ok())
-          context_.host.OnJobWarning({"job_held", job.name, std::string(Message(zone.status()))});
-        machine_.Restore(std::move(job), now());
-        return {};
-      });
+  std::vector<core::Job> jobs;
+  const auto load = [&](std::string_view key, std::string_view value) -> Status {
+    core::Job job{.name = std::string(key.substr(1))};
+    core::JobDefinition definition;
+    SLUICE_ASSIGN_OR_RETURN(definition.settings, DecodeJobSettings(value));
+    SLUICE_ASSIGN_OR_RETURN(definition.schedule,
+                            core::Schedule::Parse(definition.settings.schedule));
+    definition.zone = env::LoadTimeZone(definition.settings.time_zone);
+    job.definition = std::make_shared<const core::JobDefinition>(std::move(definition));
+    SLUICE_ASSIGN_OR_RETURN(
+        job.progress, ReadOrDefault(store, store::NamedKey(store::Family::kJobProgress, job.name),
+                                    &DecodeJobProgress));
+    if (const auto& zone = job.definition->zone; !zone.ok())
+      context_.host.OnJobWarning({"job_held", job.name, std::string(Message(zone.status()))});
+    jobs.push_back(std::move(job));
+    return {};
+  };
+  SLUICE_RETURN_IF_ERROR(ScanFamily(store, store::Family::kJob, load));
+  const Time clock = context_.time.clock();
+  const Duration ahead = context_.time.now() - clock;
+  const auto is_by_engine_time = [&](const core::Job& job) {
+    const std::optional<Time>& next = job.progress.next_occurrence;
+    return !job.progress.position && (!next || *next - clock > ahead / 2);
+  };
+  uses_engine_time_ = ahead >= core::kLargeCorrection && !jobs.empty() &&
+                      std::ranges::all_of(jobs, is_by_engine_time);
+  for (core::Job& job : jobs) machine_.Restore(std::move(job), now());
+  return {};
+}
+
+void JobLane::Step(core::JobMachine::Room room) {
+  machine_.Step(now(), room);
+  if (has_progressed_ && std::exchange(uses_engine_time_, false))
+    machine_.ClockSetBack(context_.time.now() - context_.time.clock(), now());
 }
 
 Status JobLane::CheckTarget(const core::Job& job) const {
@@ -152,6 +169,7 @@ void JobLane::PutSettings(const core::Job& job) {
 }
 
 void JobLane::PutProgress(const core::Job& job) {
+  has_progressed_ = true;
   context_.overlay.Put(
       store::NamedKey(store::Family::kJobProgress, job.name),
       EncodeJobProgress(job.progress, context_.host.format() >= kFormatWithJobSkips ? 2 : 1));

@@ -26,10 +26,13 @@ class JobLane final : private core::JobHost {
   /// Also loads the time zones. Errors: those of the records.
   Status Recover(const store::Store& store);
   Reply Run(const JobCommand& command);
+  void Step(core::JobMachine::Room room);
   /// Publishes in the open frame. The events of queues use this too.
   Status Publish(const core::JobMessage& message) override;
 
-  [[nodiscard]] core::JobTime now() const { return {context_.time.now(), context_.time.clock()}; }
+  [[nodiscard]] core::JobTime now() const {
+    return {context_.time.now(), uses_engine_time_ ? context_.time.now() : context_.time.clock()};
+  }
   [[nodiscard]] core::JobMachine& machine() { return machine_; }
   [[nodiscard]] const core::JobMachine& machine() const { return machine_; }
 
@@ -52,6 +55,10 @@ class JobLane final : private core::JobHost {
   MessageLane& messages_;
   const LaneContext context_;
   core::JobMachine machine_;
+  /// Releases that wrote job progress 1 scheduled by the engine's time. If that is far ahead of the
+  /// clock, their jobs keep the stored times until one of them runs or is changed.
+  bool uses_engine_time_ = false;
+  bool has_progressed_ = false;
 };
 
 }  // namespace sluice::engine

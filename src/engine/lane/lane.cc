@@ -180,7 +180,7 @@ void Lane::PutRecord(std::string key, std::string value, Outbox::Action done) {
 void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
   Observe(clock);
   // Jobs come first, so that a backlog of tasks leaves them slots.
-  jobs_.machine().Step(jobs_.now(), RoomForJobs());
+  jobs_.Step(RoomForJobs());
   tasks_.FinishRound();
   messages_.FinishRound();
   if (host_.HasLease(clock.passed)) outbox_.SendThrough(committed_);
