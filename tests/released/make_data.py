@@ -303,7 +303,7 @@ def make_key_records(api, expected):
         api.advance(by="600s")
         request = {"url": target.url, "headers": {"Sluice-Key": "acme", "webhook-id": name}}
         api.tasks.create_task(parent=queue, task={"name": f"{queue}/tasks/{name}", "http_request": request})
-        wait_until(lambda count=count: len(api.letters(queue)) == count, 30, str)
+        wait_until(lambda count=count: len(api.letters(queue)["dead_letters"]) == count, 30, str)
     api.tasks.pause_queue(name=queue)
     [replayed] = api.http("POST", "/admin/v1/tasks:find", {"id": "replayed"})["tasks"]
     api.http("POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [replayed["history_id"]], "replay_id": "1"})
@@ -312,6 +312,18 @@ def make_key_records(api, expected):
     api.http("POST", "/admin/v1/keys:pause", {"queue": queue, "key": "globex"})
     keys = api.http("POST", "/admin/v1/keys:list", {"queue": queue, "idle": True})["keys"]
     expected["key_records"] = [{field: key[field] for field in ("key", "tasks", "status", "settings", "health")} for key in keys]
+
+
+def make_job(api, expected):
+    """A paused job that has skipped some runs."""
+    name = f"{PARENT}/jobs/paused"
+    api.http("POST", f"/v1/{PARENT}/jobs", {"name": name, "schedule": "*/10 * * * *", "httpTarget": {"uri": "http://paused.test/"}})
+    api.http("POST", f"/v1/{name}:pause", {})
+    api.advance(by="1800s")
+    for verb in "resume", "pause":
+        api.http("POST", f"/v1/{name}:{verb}", {})
+    explained = api.http("GET", f"/admin/v1/explain/{name}")
+    expected["job"] = {field: explained[field] for field in ("name", "status", "schedule", "runs_skipped")}
 
 
 def half_a_sink(binary, api, folder, mode):
@@ -351,6 +363,7 @@ def main():
                 "taken": [], "leases": {}}
 
     life = Life(binary, folder, BEGIN)
+    make_job(life.api, expected)
     make_key_records(life.api, expected)
     make_queues(life.api, expected)
     make_tasks(life.api, expected)
