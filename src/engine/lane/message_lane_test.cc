@@ -231,11 +231,12 @@ TEST_F(MessageLaneTest, CallsThatNeedDamagedMessagesFailUntilASeekSkipsThem) {
            engine::Pull{kSub, 1, absl::Seconds(30)}, engine::Pull{kSub, 1, absl::Seconds(30)},
            PeekMessages{kSub, 0, 10}}) {
     const Slot call = Send(command);
-    RunFor(absl::Seconds(1));
-    ASSERT_TRUE(call->has_value());
+    Settle();
+    ASSERT_TRUE(call->has_value()) << command.index();
     EXPECT_TRUE(absl::IsDataLoss((*call)->status())) << (*call)->status();
   }
   EXPECT_GE(unreadable_, 1);
+  RunFor(absl::Seconds(1));
   Expect(Send(Seek{kSub, now_}));
   Publish("new");             // not in memory, like the other
   RunFor(absl::Seconds(21));  // another try was pending before the seek
