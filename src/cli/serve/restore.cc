@@ -57,6 +57,7 @@ StatusOr<StoredBackup> ChooseBackup(const std::vector<StoredBackup>& backups) {
   for (const StoredBackup& each : backups) newest[each.series] = each.time;
   if (newest.size() == 1) return backups.back();
   std::vector<std::string> choices;
+  choices.reserve(newest.size());
   for (const auto& [series, time] : newest)
     choices.push_back(fmt::format("{} (newest: {})", series, TimeText(time)));
   return InvalidArgument(

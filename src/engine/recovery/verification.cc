@@ -97,7 +97,7 @@ Status VerifyMessages(const store::Store& store, env::FileSystem& files, const s
         SLUICE_ASSIGN_OR_RETURN(const LogLocation location, DecodeLogLocation(value));
         const bool reads = !location.is_moved() && log::SegmentOf(location.frame) >= first_segment;
         SLUICE_RETURN_IF_ERROR(pace(value.size() + (reads ? location.bytes : 0)));
-        const Status status = location.is_moved() ? Status() : checker.Check(location, reads);
+        Status status = location.is_moved() ? Status() : checker.Check(location, reads);
         if (!absl::IsDataLoss(status)) return status;
         SLUICE_ASSIGN_OR_RETURN(const auto place,
                                 store::DecodeSequenceKey(store::Family::kMessages, key));

@@ -43,11 +43,11 @@ class FolderTarget final : public BackupTarget {
   }
 
   StatusOr<std::string> Write(const ClusterMark& mark, Time now) override {
-    const std::string path = env::JoinPath(
+    std::string path = env::JoinPath(
         folder_, prefix_ + absl::FormatTime(kBackupTimeFormat, now, absl::UTCTimeZone()));
     const std::string partial = path + kPartialSuffix;
     SLUICE_RETURN_IF_ERROR(parts_.context.engine->Backup(partial));
-    const Status verified =
+    Status verified =
         VerifyBackup(files_, partial, [this](std::uint64_t) { return parts_.CheckRunning(); });
     if (!verified.ok()) {
       IgnoreError(env::RemoveTree(files_, partial), "the next attempt removes it");
