@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import calendar
 import concurrent.futures
 import contextlib
 import http.client
@@ -25,6 +26,7 @@ from server import Server, wait_until
 QUEUE = "projects/p/locations/l/queues/q"
 RATE = 100
 INTERVAL_SECONDS = 60
+BUSY_SECONDS = 15  # from the beginning of a backup; it takes far less
 
 
 def post(connection: http.client.HTTPConnection, path: str, body: object) -> None:
@@ -45,16 +47,20 @@ def fill(address: str, count: int) -> None:
             create(connection, 50_000)
 
 
-def p99_ms(address: str, seconds: float) -> float:
-    """Latencies count from the planned start of a call, so a stall also counts for the calls behind it."""
-    latencies = []
+def latencies_of(address: str, seconds: float) -> dict[float, float]:
+    """By the time of the call. They count from its planned start, so a stall also counts for the calls behind it."""
+    latencies = {}
     with contextlib.closing(http.client.HTTPConnection(address)) as connection:
         begin = time.monotonic()
         for number in range(int(seconds * RATE)):
             planned = begin + number / RATE
             time.sleep(max(0.0, planned - time.monotonic()))
             create(connection, 1024)
-            latencies.append(time.monotonic() - planned)
+            latencies[time.time()] = time.monotonic() - planned
+    return latencies
+
+
+def p99_ms(latencies: list[float]) -> float:
     return 1000 * statistics.quantiles(latencies, n=100)[-1]
 
 
@@ -85,19 +91,22 @@ def bench_backups(b: Any, judge: Judge) -> None:
                 post(connection, f"/v2/{QUEUE}:pause", {})
             list(pool.map(fill, [server.address] * 8, [int(2500 * b.scale)] * 8))
             time.sleep(35)  # for the last flush and its compactions
-            without = p99_ms(server.address, b.pairs * INTERVAL_SECONDS)
             server.stop()
             server = Server(binary, folder / "data", *flags, environment=store.environment).start()
             wait_until(lambda: "backup_written" in server.whole_output(), 600, server.output)
             os.sync()
             first, count = store.objects(), server.whole_output().count("backup_written")
-            with_backups = p99_ms(server.address, b.pairs * INTERVAL_SECONDS)
+            latencies = latencies_of(server.address, b.pairs * INTERVAL_SECONDS)
             server.stop()
             count = server.whole_output().count("backup_written") - count
         objects = store.objects()
+        # A disk's latency drifts, so the comparison is with the quiet part of the same minutes.
+        begins = [calendar.timegm(time.strptime(key.split("-")[-2], "%Y%m%dT%H%M%SZ")) for key in objects if "/backups/" in key]
+        without = p99_ms([each for at, each in latencies.items() if not any(0 <= at - begin < BUSY_SECONDS for begin in begins)])
+        with_backups = p99_ms(list(latencies.values()))
         total, added = sum(first.values()), sum(size for key, size in objects.items() if key not in first)
         print(f"  the first backup has {total / 1e6:.0f} MB, and each of the next {count} adds {added / count / 1e6:.1f} MB on average")
-        print(f"  p99 of creates: {without:.2f} ms without backups, {with_backups:.2f} ms with them")
+        print(f"  p99 of creates: {without:.2f} ms between backups, {with_backups:.2f} ms in all")
         judge("upload of a backup, % of the data", 100 * added / count / total, 10, at_most=True)
         judge("p99 with / without backups", with_backups / without, 1.25, at_most=True)
 

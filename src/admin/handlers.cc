@@ -28,6 +28,7 @@
 #include "admin/whoami.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
+#include "sluice/env/system.h"
 #include "telemetry/history.h"
 #include "telemetry/logging.h"
 
@@ -380,8 +381,9 @@ void GetNodes(Context& api, const Request& /*request*/, const Respond& respond) 
     responses::NodeGroup group{.version = std::string(stats.version)};
     if (api.parts.cluster != nullptr) group.cluster = api.parts.cluster->ViewOfOwner();
     if (stats.upkeep.last_backup != absl::UnixEpoch()) {
+      // The time of a backup is real, even if the server's is virtual.
       group.backup_age_seconds =
-          absl::ToDoubleSeconds(api.parts.clock->Now() - stats.upkeep.last_backup);
+          absl::ToDoubleSeconds(env::SystemClock().Now() - stats.upkeep.last_backup);
     }
     respond(OkResponse(responses::Nodes{.groups = {std::move(group)}}));
   });

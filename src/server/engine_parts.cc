@@ -278,6 +278,7 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
                                  context.data->log_dir(),
                                  *context.host.log,
                                  [&context] { return context.engine->CheckEndOfLog(); },
+                                 [&context] { return CheckKeyFile(context); },
                                  {}};
     if (context.options.cluster.is_on()) {
       parts.give_way = [&context](const Status& damage) { context.membership->GiveWay(damage); };

@@ -23,7 +23,10 @@ constexpr const char* kAdviceForMessages =
     "restore a backup, or give the messages up with `sluice subscriptions seek --time` and a "
     "later time. Until then, backups can fail";
 constexpr const char* kAdviceForEndOfLog =
-    "the next write begins a new file, which ends this alert; do not restart the server before";
+    "the server continues in a new file; do not restart it before this alert has ended";
+constexpr const char* kAdviceForKeys =
+    "copy the file from a backup. Or remove it and restart the server, which then generates new "
+    "keys, so that earlier tokens become invalid";
 constexpr const char* kAdviceForStore =
     "restore a backup; the server exits when it needs the damaged part, and backups can fail";
 
@@ -39,7 +42,7 @@ void Scrubber::Wait(Duration span, const std::stop_token& stop) {
   env::WaitOrStop(mutex_, changed_, stop, span, [this] { return is_urgent_.load(); });
 }
 
-Status Scrubber::RunPass(const std::stop_token& stop) {
+Status Scrubber::RunPass(const std::stop_token& stop, const char** advice) {
   std::uint64_t unpaid = 0;
   const auto check_running = [&stop](std::uint64_t /*bytes*/) {
     return stop.stop_requested() ? Unavailable("the server is stopping") : Status();
@@ -52,13 +55,18 @@ Status Scrubber::RunPass(const std::stop_token& stop) {
   };
   // This comes before all else, because it also moves later writes out of a damaged segment.
   const Status end_of_log = parts_.check_end_of_log();
+  *advice = kAdviceForMessages;
   // A missing segment is found first, because that needs no reading of the log.
   SLUICE_RETURN_IF_ERROR(engine::VerifyMessages(parts_.store, parts_.files, parts_.log_dir,
                                                 std::numeric_limits<std::uint32_t>::max(),
                                                 check_running));
   SLUICE_RETURN_IF_ERROR(
       engine::VerifyMessages(parts_.store, parts_.files, parts_.log_dir, 0, pace));
+  *advice = kAdviceForEndOfLog;
   SLUICE_RETURN_IF_ERROR(end_of_log);
+  *advice = kAdviceForKeys;
+  SLUICE_RETURN_IF_ERROR(parts_.check_keys());
+  *advice = kAdviceForStore;
   return parts_.store.VerifyFiles([&](const std::string&, std::uint64_t bytes) -> StatusOr<bool> {
     SLUICE_RETURN_IF_ERROR(pace(bytes));
     return true;
@@ -71,19 +79,15 @@ void Scrubber::Run(const std::stop_token& stop) {
   Status reported;
   for (Wait(kFirstScrubAfter, stop); !stop.stop_requested();) {
     const bool was_urgent = is_urgent_;
-    const Status status = RunPass(stop);
+    const char* advice = "";
+    const Status status = RunPass(stop, &advice);
     if (stop.stop_requested()) return;
     const bool is_damage = absl::IsDataLoss(status);
     if (status.ok() || is_damage) has_found_damage_ = is_damage;
     if (was_urgent || is_damage) is_urgent_ = false;
     if (is_damage && status != reported) {
-      const bool is_of_log = Message(status).starts_with(parts_.log_dir);
-      const bool is_at_end = Message(status).starts_with("the end of the log");
       parts_.log.Error("data_damaged", {{"reason", Message(status)},
-                                        {"advice", parts_.give_way ? kAdviceForNode
-                                                   : is_at_end     ? kAdviceForEndOfLog
-                                                   : is_of_log     ? kAdviceForMessages
-                                                                   : kAdviceForStore}});
+                                        {"advice", parts_.give_way ? kAdviceForNode : advice}});
     } else if (status != reported) {
       status.ok() ? parts_.log.Info("data_verified")
                   : parts_.log.Warn("data_not_verified", {{"reason", Message(status)}});

@@ -29,6 +29,7 @@ class Scrubber {
     std::string log_dir;
     telemetry::Logger& log;
     std::function<Status()> check_end_of_log;
+    std::function<Status()> check_keys;
     /// Called repeatedly while there is damage; empty unless the server is a node of a cluster.
     std::function<void(const Status&)> give_way;
   };
@@ -46,7 +47,8 @@ class Scrubber {
 
  private:
   void Run(const std::stop_token& stop);
-  Status RunPass(const std::stop_token& stop);
+  /// Sets `advice` for the part that it checks last.
+  Status RunPass(const std::stop_token& stop, const char** advice);
   /// Returns early after CheckSoon, unless damage is already known.
   void Wait(Duration span, const std::stop_token& stop);
 

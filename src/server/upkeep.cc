@@ -29,6 +29,11 @@ void RecordBackup(const Context& context) {
   if (!status.ok()) context.host.log->Warn("backup_time_not_saved", {{"reason", Message(status)}});
 }
 
+Status CheckKeyFile(const Context& context) {
+  // A node of a cluster has the keys in its store, and writes the file when it takes over.
+  return context.options.cluster.is_on() ? Status() : context.keys->CheckFile();
+}
+
 Status VerifyRequestedBackup(const Context& context, const std::string& dir) {
   Status status = VerifyBackup(*context.host.files, dir, [&context](std::uint64_t) {
     return context.backup_worker->is_stopping() ? Unavailable("the server is stopping") : Status();

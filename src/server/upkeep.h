@@ -18,4 +18,7 @@ Status VerifyRequestedBackup(const Context& context, const std::string& dir);
 
 [[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context);
 
+/// As dispatch::KeyRing::CheckFile. Requires: the server has a data directory.
+Status CheckKeyFile(const Context& context);
+
 }  // namespace sluice::server

@@ -115,6 +115,14 @@ class BothStores:
             self.assertEqual(present - found, set())
             self.assertGreaterEqual(self.backlog("billing"), len(added))
 
+    def test_an_overwritten_piece_is_uploaded_again(self):
+        self.back_up(interval="24h")
+        piece = min(self.pieces())
+        self.store.call("PUT", piece, b"?" * self.pieces()[piece])
+        self.sluice("restore", self.store.url, "--verify", code=4)
+        self.next_backup("5m")
+        self.sluice("restore", self.store.url, "--verify")
+
     def test_a_listing_of_several_pages_and_a_missing_bucket(self):
         self.back_up()
         generation = self.written()[0].split("/")[0]
@@ -269,9 +277,11 @@ class S3(BothStores, BucketCase):
                 response = error
             with response:
                 return response.status, {}, response.read()
-        self.back_up(AWS_ENDPOINT_URL=self.enterContext(Target(forward)).url, AWS_REGION="eu-north-1")
+        proxy = self.enterContext(Target(forward)).url
+        self.back_up(AWS_ENDPOINT_URL=proxy, AWS_REGION="eu-north-1")
         self.assertNotIn("backup_failed", self.server.whole_output())
-        self.sluice("restore", self.store.url, "--verify")
+        self.environment["AWS_ENDPOINT_URL"] = proxy
+        self.assertRegex(self.sluice("restore", self.store.url, "--verify").stderr, "SlowDown.*; retrying")
 
     def test_the_roles_of_an_instance_a_container_and_a_pod(self):
         keys = json.dumps({"AccessKeyId": KEY, "SecretAccessKey": SECRET}).encode()

@@ -87,12 +87,11 @@ class Damage(CommandTest):
             segment.write(b"T")
         self.advance("48h")
         wait_until(lambda: "the end of the log is damaged" in self.server.output(), SOON, self.server.output)
-        self.call("POST", f"/v2/{QUEUES}/q/tasks", task)
         self.await_recovery()
         self.server.kill()
         self.server = None
         self.serve()
-        self.assertEqual(len(self.tasks("q")), 11)
+        self.assertEqual(len(self.tasks("q")), 10)
 
     def test_damaged_signing_keys_are_not_backed_up(self):
         self.server = None
@@ -101,6 +100,24 @@ class Damage(CommandTest):
         self.advance("48h")
         wait_until(lambda: "signing-keys.json is damaged" in self.server.output(), SOON, self.server.output)
         wait_until(lambda: list(self.backups.iterdir()) == [self.sound], SOON, self.server.output)
+        wait_until(lambda: metric(self.server, "sluice_data_damaged") == 1, SOON, self.server.output)
+
+    def test_a_lost_key_file_is_reported(self):
+        self.server = None
+        self.serve(*self.flags)
+        self.call("GET", "/jwks")
+        (self.folder / "data/signing-keys.json").unlink()
+        self.advance("1m")
+        wait_until(lambda: "signing-keys.json is missing" in self.server.output(), SOON, self.server.output)
+
+    def test_a_damaged_manifest_of_the_store_is_found(self):
+        self.server = None
+        self.serve(*self.flags)
+        with max((self.folder / "data/store").glob("MANIFEST-*")).open("r+b") as manifest:
+            manifest.seek(12)
+            manifest.write(b"damage")
+        self.advance("48h")
+        wait_until(lambda: metric(self.server, "sluice_data_damaged") == 1, SOON, self.server.output)
 
     def test_a_damaged_table_is_found(self):
         self.change(self.folder / "data/store", self.payloads[4][5000:5100])

@@ -28,12 +28,15 @@ constexpr std::chrono::seconds kRestoreProgressInterval{2};
 /// A source without backups may name a generation or a manifest. `archive` then becomes its prefix.
 StatusOr<std::vector<StoredBackup>> ListSource(env::FileSystem& files, const std::string& source,
                                                std::optional<server::BackupArchive>* archive) {
-  SLUICE_ASSIGN_OR_RETURN(auto whole, server::BackupArchive::Open(files, source));
+  const server::BucketOptions options{
+      .on_retry = [](const Status& error) { PrintError("{}; retrying", Message(error)); }};
+  SLUICE_ASSIGN_OR_RETURN(auto whole, server::BackupArchive::Open(files, source, options));
   SLUICE_ASSIGN_OR_RETURN(auto backups, archive->emplace(std::move(whole)).List());
   const std::size_t slash = source.rfind("/sluice-");
   if (!backups.empty() || slash == std::string::npos || slash == 0 || source[slash - 1] == '/')
     return backups;
-  SLUICE_ASSIGN_OR_RETURN(auto prefix, server::BackupArchive::Open(files, source.substr(0, slash)));
+  SLUICE_ASSIGN_OR_RETURN(auto prefix,
+                          server::BackupArchive::Open(files, source.substr(0, slash), options));
   SLUICE_ASSIGN_OR_RETURN(backups, archive->emplace(std::move(prefix)).List());
   std::erase_if(backups, [folder = env::JoinPath(source, "")](const StoredBackup& each) {
     return !(each.place + '/').starts_with(folder);

@@ -61,6 +61,15 @@ Status KeyRing::Load() {
   return {};
 }
 
+Status KeyRing::CheckFile() {
+  const env::MutexLock lock(mutex_);
+  const StatusOr<std::unique_ptr<KeyRing>> stored = Open(options_);
+  if (absl::IsDataLoss(stored.status())) return DataLoss("{} is damaged", options_.path);
+  if (!keys_.empty() && absl::IsNotFound(options_.files->Stat(options_.path).status()))
+    return DataLoss("{} is missing", options_.path);
+  return stored.status();
+}
+
 StatusOr<std::string> KeyRing::Encode(const std::vector<SigningKey>& keys) const {
   Json json = {{"version", kVersion}, {"keys", Json::array()}};
   for (const SigningKey& key : keys) {

@@ -48,6 +48,9 @@ class KeyRing {
   /// Reads the file again. Requires: there are `files`. Errors: as Open.
   Status Load();
 
+  /// DATA_LOSS if the next start would not find the keys that are in use. Requires: `files`.
+  Status CheckFile();
+
   [[nodiscard]] bool is_in_memory() const { return options_.files == nullptr; }
 
   /// The key for a token that is issued at `now`. It is durable on disk.

@@ -25,6 +25,7 @@
 #include "env/thread_pool.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/mutex.h"
+#include "store/keys.h"
 
 namespace sluice::engine {
 namespace {
@@ -151,7 +152,16 @@ class ThreadedEngine final : public Engine, private LaneHost {
                        dir);
   }
 
-  Status CheckEndOfLog() override { return log_->CheckLastSegment(); }
+  Status CheckEndOfLog() override {
+    Status status = log_->CheckLastSegment();
+    if (absl::IsDataLoss(status)) {
+      // A start passes over the damage once the store has a frame of a later segment.
+      inbox_.PutEvent(LaneCall{[this](Lane& lane) {
+        lane.PutRecord(std::string(store::kMetaKey), "", [this] { FlushSoon(); });
+      }});
+    }
+    return status;
+  }
 
   std::uint64_t identity_key() const override { return identity_key_; }
 

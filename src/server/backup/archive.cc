@@ -80,9 +80,11 @@ StatusOr<std::vector<ManifestName>> ListManifests(Bucket& bucket, const std::str
   SLUICE_ASSIGN_OR_RETURN(const Bucket::Listing listing,
                           bucket.List(generation + kManifestsFolder));
   std::vector<ManifestName> names;
-  for (const auto& [name, bytes] : listing.objects) {
-    if (std::optional<ManifestName> parsed = ManifestName::Parse(name))
-      names.push_back(*std::move(parsed));
+  for (const auto& [name, object] : listing.objects) {
+    std::optional<ManifestName> parsed = ManifestName::Parse(name);
+    if (!parsed) continue;
+    parsed->written_at = object.written_at;
+    names.push_back(*std::move(parsed));
   }
   return names;
 }

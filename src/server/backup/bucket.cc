@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/status.h"
+#include "base/value_text.h"
 #include "env/backoff.h"
 #include "env/sleep.h"
 #include "sluice/env/system.h"
@@ -43,14 +44,14 @@ class FolderBucket final : public Bucket {
 
 }  // namespace
 
-void Bucket::Listing::Add(std::string_view key, std::uint64_t bytes) {
+void Bucket::Listing::Add(std::string_view key, std::uint64_t bytes, std::string_view written_at) {
   const bool is_folder = key.ends_with('/');
   if (is_folder) key.remove_suffix(1);
   const std::string name(key.substr(key.rfind('/') + 1));
   if (is_folder) {
     folders.insert(name);
   } else {
-    objects[name] = bytes;
+    objects[name] = {bytes, ParseTime(written_at).value_or(absl::UnixEpoch())};
   }
 }
 
@@ -77,6 +78,7 @@ StatusOr<std::string> WithRetries(const BucketOptions& options,
   for (int attempt = 1; !options.is_cancelled(); ++attempt) {
     StatusOr<std::string> result = request();
     if (!absl::IsUnavailable(result.status()) || attempt == kBucketAttemptsMax) return result;
+    if (options.on_retry) options.on_retry(result.status());
     env::SleepFor(backoff.Next(random));
   }
   return Unavailable("the request was cancelled");

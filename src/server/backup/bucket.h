@@ -19,6 +19,7 @@
 #include "base/bucket_url.h"
 #include "env/file_system.h"
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::server {
 
@@ -28,16 +29,22 @@ using Variables = std::function<std::string(const char* name)>;
 struct BucketOptions {
   Variables variables = {};                 // empty: those of the process
   std::function<bool()> is_cancelled = {};  // may be empty
+  /// Gets the error of a request that is about to be retried. May be empty.
+  std::function<void(const Status&)> on_retry = {};
 };
 
 class Bucket {
  public:
+  struct Object {
+    std::uint64_t bytes = 0;
+    Time written_at;  // by the clock of the service; the epoch if it is unknown
+  };
   struct Listing {
-    std::map<std::string, std::uint64_t> objects;  // their sizes
+    std::map<std::string, Object> objects;
     std::set<std::string> folders;
 
     /// `key` is the full name of an object, or of a folder with a slash at its end.
-    void Add(std::string_view key, std::uint64_t bytes = 0);
+    void Add(std::string_view key, std::uint64_t bytes = 0, std::string_view written_at = "");
   };
 
   virtual ~Bucket() = default;

@@ -54,6 +54,12 @@ class BucketTarget final : public BackupTarget {
     const StatusOr<Manifest> newest = ReadManifest(*bucket_, PathOf(manifests_.back()));
     if (absl::IsDataLoss(newest.status())) return std::nullopt;
     SLUICE_RETURN_IF_ERROR(newest.status());
+    // Both services keep checksums of their own, so a piece changes only if it is overwritten.
+    for (const std::string& digest : PiecesOf(*newest)) {
+      const auto found = stored_.find(digest);
+      if (found != stored_.end() && found->second.written_at > manifests_.back().written_at)
+        stored_.erase(found);
+    }
     const auto is_stored = [this](const Manifest::File& file) {
       return IsStored(file, file.pieces.size());
     };
@@ -125,7 +131,7 @@ class BucketTarget final : public BackupTarget {
 
   [[nodiscard]] bool HasPiece(const std::string& digest, std::uint64_t bytes) const {
     const auto found = stored_.find(digest);
-    return found != stored_.end() && found->second == bytes;
+    return found != stored_.end() && found->second.bytes == bytes;
   }
 
   /// Whether the bucket has the first `count` pieces.
@@ -202,7 +208,7 @@ class BucketTarget final : public BackupTarget {
       if (HasPiece(digest, bytes)) continue;
       SLUICE_RETURN_IF_ERROR(
           bucket_->Put(generation_.name + kPiecesFolder + digest, std::move(piece)));
-      stored_[digest] = bytes;
+      stored_[digest].bytes = bytes;
     }
     return {};
   }
@@ -214,7 +220,7 @@ class BucketTarget final : public BackupTarget {
       return needed.contains(each.first) || !stored_.contains(each.first);
     });
     std::size_t deleted = 0;
-    for (const auto& [digest, bytes] : stored_) {
+    for (const auto& [digest, object] : stored_) {
       if (needed.contains(digest) || digest.size() != 64) continue;
       const Time since = unneeded_since_.emplace(digest, now).first->second;
       if (now - since <= kPieceGrace || ++deleted > kDeletionsPerRound) continue;
@@ -234,8 +240,8 @@ class BucketTarget final : public BackupTarget {
   std::unique_ptr<Bucket> bucket_;
   Generation generation_;
 
-  std::vector<ManifestName> manifests_;          // in the bucket, oldest first
-  std::map<std::string, std::uint64_t> stored_;  // the pieces in the bucket, with their sizes
+  std::vector<ManifestName> manifests_;                        // in the bucket, oldest first
+  std::map<std::string, Bucket::Object> stored_;               // the pieces in the bucket
   std::map<std::string, std::vector<std::string>> pieces_of_;  // by the path of the manifest
   std::map<std::string, Time> unneeded_since_;                 // by piece
   /// By name. Only this process knows them: after a restore or a failover, a name is another file.

@@ -57,8 +57,9 @@ class GcsBucket final : public Bucket {
 
   StatusOr<Listing> List(const std::string& folder) override {
     const std::string target = fmt::format(
-        "{}?delimiter=%2F&prefix={}&fields=kind,nextPageToken,prefixes,items(name,size)", objects_,
-        Encoded(url_.prefix + folder));
+        "{}?delimiter=%2F&prefix={}&fields=kind,nextPageToken,prefixes,items(name,size,"
+        "timeCreated)",
+        objects_, Encoded(url_.prefix + folder));
     Listing listing;
     std::string token;
     do {
@@ -72,7 +73,8 @@ class GcsBucket final : public Bucket {
         return absl::UnknownError("the endpoint did not respond with a listing of Cloud Storage");
       for (const nlohmann::json& each : page.value("items", nlohmann::json()))
         listing.Add(TextAt(each, "name"),
-                    ParseNumber<std::uint64_t>(TextAt(each, "size")).value_or(0));
+                    ParseNumber<std::uint64_t>(TextAt(each, "size")).value_or(0),
+                    TextAt(each, "timeCreated"));
       for (const nlohmann::json& each : page.value("prefixes", nlohmann::json())) {
         if (each.is_string()) listing.Add(each.get<std::string>());
       }

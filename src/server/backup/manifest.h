@@ -52,7 +52,8 @@ struct ManifestName {
 
   std::uint64_t number = 0;  // counts the backups of a generation, whatever the clock does
   Time time;
-  std::string digest;  // the first digits of the SHA-256 of the content
+  std::string digest;    // the first digits of the SHA-256 of the content
+  Time written_at = {};  // from a listing; not a part of the name
 };
 
 }  // namespace sluice::server

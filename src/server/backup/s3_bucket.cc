@@ -59,7 +59,8 @@ class S3Bucket final : public Bucket {
       }
       for (const std::string_view each : XmlElements(xml, "Contents")) {
         listing.Add(XmlText(each, "Key"),
-                    ParseNumber<std::uint64_t>(XmlText(each, "Size")).value_or(0));
+                    ParseNumber<std::uint64_t>(XmlText(each, "Size")).value_or(0),
+                    XmlText(each, "LastModified"));
       }
       for (const std::string_view each : XmlElements(xml, "CommonPrefixes"))
         listing.Add(XmlText(each, "Prefix"));

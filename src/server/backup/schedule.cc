@@ -8,6 +8,7 @@
 #include "base/hmac.h"
 #include "env/thread_name.h"
 #include "server/scrubber.h"
+#include "server/upkeep.h"
 
 namespace sluice::server {
 namespace {
@@ -75,8 +76,9 @@ void BackupSchedule::Poll() {
     stuck_at_ = env::MonotonicTime::max();
     due_ = next.value_or(context_.clock->Now() + std::min(interval_, kBackupRetryMax));
     if (is_stopping_) return;
-    if (absl::IsDataLoss(next.status()) && context_.scrubber != nullptr)
-      context_.scrubber->CheckSoon();
+    // A backup without the keys is better than none, so their loss raises only the other alert.
+    const bool may_be_damaged = absl::IsDataLoss(next.status()) || !CheckKeyFile(context_).ok();
+    if (may_be_damaged && context_.scrubber != nullptr) context_.scrubber->CheckSoon();
     if (!next.ok()) {
       context_.host.log->Error("backup_failed",
                                {{"dir", options_.to}, {"reason", Message(next.status())}});
