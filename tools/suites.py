@@ -24,7 +24,7 @@ TOOLS = {
     "lint": "clang go node lint",
     "clients": "go java node",
     "flink": "flink",
-    "cluster": "kafka databases buckets",
+    "cluster": "kafka databases buckets go nginx",
     "browser": "node browser",
     "packages": "packages databases go node",
     "manual": "all",

@@ -187,6 +187,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no scheduled backup that is younger than the journal's retention"
 
+      - alert: SluiceClusterNodesDiffer
+        expr: sluice_cluster_differing_settings > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.standby }} has other secrets, tokens or outbound rules than the owner; `sluice cluster` names them"
+
       - alert: SluiceJournalHasForeignRecords
         expr: increase(sluice_cluster_foreign_records_total[15m]) > 0
         labels: {severity: warning}

@@ -71,6 +71,13 @@ Status ClusterApi::CheckCanServe() const {
   return view.has_caught_up ? Status() : Unavailable("this node is catching up with the journal");
 }
 
+Status ClusterApi::CheckTakesCalls() const {
+  const engine::ClusterView view = parts_.node->view();
+  const bool may_wait = !parts_.router->is_serving() && view.has_caught_up &&
+                        parts_.router->link().CheckUsable().ok();
+  return may_wait ? Status() : CheckCanServe();
+}
+
 telemetry::ClusterStats ClusterApi::stats() const {
   const engine::ClusterView view = parts_.node->view();
   telemetry::ClusterStats stats{.is_owner = view.is_owner,
@@ -89,6 +96,7 @@ telemetry::ClusterStats ClusterApi::stats() const {
     if (state == Standby::State::kAbsent) continue;
     if (state == Standby::State::kCaughtUp) ++stats.standbys_caught_up;
     stats.lag_records.emplace_back(standby.node.address, standby.behind_records);
+    stats.differences.emplace_back(standby.node.address, standby.differences.size());
   }
   return stats;
 }
@@ -102,7 +110,9 @@ responses::Cluster ClusterApi::OwnView() const {
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
     nodes.push_back(ClusterNodeOf(standby.node, NameOfState(state), standby.offset));
-    if (state != Standby::State::kAbsent) nodes.back().behind = standby.behind_records;
+    if (state == Standby::State::kAbsent) continue;
+    nodes.back().behind = standby.behind_records;
+    if (!standby.differences.empty()) nodes.back().differences = standby.differences;
   }
   // Stranded nodes do not report to the owner.
   for (const journal::Notice& notice : parts_.node->repair_state().Nodes()) {
@@ -125,20 +135,21 @@ responses::Cluster ClusterApi::OwnView() const {
   return result;
 }
 
-responses::Cluster ClusterApi::ViewOfOwner() const {
+responses::Cluster ClusterApi::Describe() const {
   responses::Cluster view = OwnView();
-  Status problem = CheckReady();
+  Status problem = parts_.router->is_serving() ? Status() : parts_.router->link().Find().status();
+  problem.Update(CheckReady());
   problem.Update(front::cluster::CheckFollowing(parts_.node->view()));
   if (!problem.ok()) view.problem = Message(problem);
   return view;
 }
 
 void ClusterApi::Show(const net::HttpRequest& request, const Respond& respond) const {
-  if (parts_.router->is_serving()) return respond(OkResponse(ViewOfOwner()));
+  if (parts_.router->is_serving()) return respond(OkResponse(Describe()));
   const front::cluster::RouteOr route = parts_.router->link().Find();
   if (!route.ok()) return respond(ViewWithProblem(OwnView(), route.status()));
   front::cluster::SendThroughTunnel(
-      **route, request, kOwnerViewTimeout,
+      front::cluster::OnlyRoute(*route), request, kOwnerViewTimeout,
       [own = OwnView(), respond](StatusOr<HttpResponse> response) {
         respond(response.ok() ? *std::move(response) : ViewWithProblem(own, response.status()));
       });

@@ -50,10 +50,12 @@ class ClusterApi {
   Status CheckReady() const;
   /// The same, but also OK on a standby that has caught up and reaches such an owner.
   Status CheckCanServe() const;
+  /// The same, but also OK while calls to a standby can wait for the next owner.
+  Status CheckTakesCalls() const;
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
-  /// Requires: this node has taken over.
-  [[nodiscard]] responses::Cluster ViewOfOwner() const;
+  /// The view of this node, with the reason why it does not serve.
+  [[nodiscard]] responses::Cluster Describe() const;
   /// A standby queries the owner, and falls back to its own view.
   void Show(const net::HttpRequest& request, const Respond& respond) const;
   /// Responds when the hand-over begins.

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -82,7 +83,14 @@ responses::ClusterRecovery DescribeRecovery(const journal::RepairState& state) {
     }
     return source;
   };
-  add(journal::kFromJournal, state.own.journal, /*is_journal=*/true);
+  responses::RecoverySource& of_journal =
+      add(journal::kFromJournal, state.own.journal, /*is_journal=*/true);
+  const auto has_data = [](const journal::Notice& node) { return node.data.is_known(); };
+  if (of_journal.loses && !state.HasFollower() && std::ranges::none_of(nodes, has_data)) {
+    of_journal.loses->emplace_back(
+        "everything, unless a backup or the journal has the beginning of the history; no reachable "
+        "node has data");
+  }
   for (const journal::Notice& node : nodes) {
     add(node.address, node.data, journal::FollowsJournal(node.standing)).state =
         NameOf(node.standing);

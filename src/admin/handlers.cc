@@ -146,7 +146,9 @@ void GetCaller(Context& api, const Request& request, const Respond& respond) {
   if (caller == nullptr && !api.parts.is_open_to_all) {
     return respond(ErrorResponse(absl::UnauthenticatedError("the request has no credentials")));
   }
-  ShowCaller(caller, api.parts.has_policies, api.overview, respond);
+  // The console needs this response also from a node that cannot list the projects.
+  ShowCaller(caller, api.parts.has_policies, CheckNodeReady(api).ok() ? &api.overview : nullptr,
+             respond);
 }
 
 // --- Health and telemetry ---
@@ -176,7 +178,7 @@ Response GetHealth(Context& api, const Request& /*request*/) {
 
 Response GetReadiness(Context& api, const Request& /*request*/) {
   Status status = CheckPhase(api);
-  if (status.ok() && api.parts.cluster != nullptr) status = api.parts.cluster->CheckCanServe();
+  if (status.ok() && api.parts.cluster != nullptr) status = api.parts.cluster->CheckTakesCalls();
   if (status.ok() && api.parts.shards != nullptr) status = api.parts.shards->CheckCanServe();
   return status.ok() ? OkResponse(responses::ServerStatus{"ready"}) : ErrorResponse(status);
 }
@@ -379,7 +381,7 @@ void GetNodes(Context& api, const Request& /*request*/, const Respond& respond) 
   api.parts.worker->Post([&api, respond] {
     const telemetry::MetricsInput stats = api.parts.collect_stats();
     responses::NodeGroup group{.version = std::string(stats.version)};
-    if (api.parts.cluster != nullptr) group.cluster = api.parts.cluster->ViewOfOwner();
+    if (api.parts.cluster != nullptr) group.cluster = api.parts.cluster->Describe();
     if (stats.upkeep.last_backup != absl::UnixEpoch()) {
       // The time of a backup is real, even if the server's is virtual.
       group.backup_age_seconds =

@@ -12,8 +12,10 @@ namespace {
 
 using net::HttpResponse;
 
-HttpResponse Keys(dispatch::TokenIssuer& issuer, bool is_pem) {
-  StatusOr<std::string> keys = is_pem ? issuer.Certificates() : issuer.KeySet();
+HttpResponse DocumentAt(std::string_view path, dispatch::TokenIssuer& issuer) {
+  if (path == dispatch::kDiscoveryPath) return IssuerDocument(issuer.DiscoveryDocument());
+  StatusOr<std::string> keys =
+      path == dispatch::kCertificatesPath ? issuer.Certificates() : issuer.KeySet();
   return keys.ok() ? IssuerDocument(*std::move(keys)) : ErrorResponse(keys.status());
 }
 
@@ -39,12 +41,13 @@ void IssuerApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
   if (request.method != "GET" && request.method != "HEAD") {
     return responder.Send(MethodNotAllowed(request, "GET"));
   }
-  if (request.path == dispatch::kDiscoveryPath) {
-    return responder.Send(IssuerDocument(issuer_->DiscoveryDocument()));
-  }
-  auto waiting = std::make_shared<net::HttpResponder>(std::move(responder));
-  const bool is_pem = request.path == dispatch::kCertificatesPath;
-  worker_->Post([this, waiting, is_pem] { waiting->Send(LimitCaching(Keys(*issuer_, is_pem))); });
+  if (request.path == dispatch::kDiscoveryPath && !read_shared_)
+    return responder.Send(DocumentAt(request.path, *issuer_));
+  worker_->Post([this, path = request.path, client = std::move(responder)]() mutable {
+    const auto shared = read_shared_ ? read_shared_() : nullptr;
+    if (!shared.ok()) return client.Send(ErrorResponse(shared.status()));
+    client.Send(LimitCaching(DocumentAt(path, *shared != nullptr ? **shared : *issuer_)));
+  });
 }
 
 }  // namespace sluice::admin

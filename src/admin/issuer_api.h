@@ -7,8 +7,11 @@
 // Threading: Handle does not block; the first request for keys generates one on the worker.
 // Ownership: issuer and worker outlive it.
 
+#include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dispatch/tokens/token_issuer.h"
 #include "env/executor.h"
@@ -20,8 +23,11 @@ namespace sluice::admin {
 
 class IssuerApi final : public net::HttpHandler {
  public:
-  IssuerApi(dispatch::TokenIssuer* issuer, env::Executor* worker)
-      : issuer_(issuer), worker_(worker) {}
+  /// On a standby, returns an issuer with the cluster's keys; otherwise null. It may block.
+  using ReadShared = std::function<StatusOr<std::unique_ptr<dispatch::TokenIssuer>>()>;
+
+  IssuerApi(dispatch::TokenIssuer* issuer, env::Executor* worker, ReadShared read_shared = {})
+      : issuer_(issuer), worker_(worker), read_shared_(std::move(read_shared)) {}
 
   [[nodiscard]] static bool Owns(std::string_view path) {
     return path == dispatch::kDiscoveryPath || path == dispatch::kKeysPath ||
@@ -35,6 +41,7 @@ class IssuerApi final : public net::HttpHandler {
  private:
   dispatch::TokenIssuer* const issuer_;
   env::Executor* const worker_;
+  const ReadShared read_shared_;
 };
 
 }  // namespace sluice::admin

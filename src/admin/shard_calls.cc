@@ -44,7 +44,7 @@ std::optional<net::HttpResponse> ShardResponses::FirstFailure() const {
   return ErrorResponse(Unavailable("{}", unavailable.front().reason));
 }
 
-std::vector<std::shared_ptr<net::GrpcClientCall>> ShardCalls::Send(
+std::vector<std::shared_ptr<front::cluster::RelayedCall>> ShardCalls::Send(
     ShardRequests requests, Duration timeout, std::function<void(ShardResponses)> done,
     front::sharding::CallLength length) const {
   std::vector<std::string> shards;
@@ -53,15 +53,11 @@ std::vector<std::shared_ptr<net::GrpcClientCall>> ShardCalls::Send(
                           [shards, done = std::move(done)](HttpGather::Results results) {
                             done(SortResponses(shards, std::move(results)));
                           });
-  std::vector<std::shared_ptr<net::GrpcClientCall>> calls;
+  std::vector<std::shared_ptr<front::cluster::RelayedCall>> calls;
+  calls.reserve(shards.size());
   for (std::size_t i = 0; i < shards.size(); ++i) {
-    const front::cluster::RouteOr route = links->Find(shards[i], length);
-    if (route.ok()) {
-      calls.push_back(front::cluster::SendThroughTunnel(**route, std::move(requests[shards[i]]),
-                                                        timeout, gather.At(i)));
-    } else {
-      gather.At(i)(route.status());
-    }
+    calls.push_back(front::cluster::SendThroughTunnel(
+        links->Finder(shards[i], length), std::move(requests[shards[i]]), timeout, gather.At(i)));
   }
   return calls;
 }

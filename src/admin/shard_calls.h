@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "env/executor.h"
+#include "front/cluster/relayed_call.h"
 #include "front/sharding/shard_links.h"
 #include "net/http.h"
 #include "responses/json.h"
@@ -55,7 +56,7 @@ using ShardRequests = std::map<std::string, net::HttpRequest>;  // by shard
 
 struct ShardCalls {
   /// Returns the calls, for cancellation. Requires: at least one request.
-  std::vector<std::shared_ptr<net::GrpcClientCall>> Send(
+  std::vector<std::shared_ptr<front::cluster::RelayedCall>> Send(
       ShardRequests requests, Duration timeout, std::function<void(ShardResponses)> done,
       front::sharding::CallLength length = front::sharding::CallLength::kShort) const;
 

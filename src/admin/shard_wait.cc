@@ -114,7 +114,7 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
   net::HttpResponder responder_;
   env::MonotonicTime end_;
   env::Mutex mutex_;
-  std::vector<std::shared_ptr<net::GrpcClientCall>> open_ ABSL_GUARDED_BY(mutex_);
+  std::vector<std::shared_ptr<front::cluster::RelayedCall>> open_ ABSL_GUARDED_BY(mutex_);
   bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;
 };
 

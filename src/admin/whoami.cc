@@ -50,13 +50,14 @@ responses::Caller CallerResponse(const access::Caller* caller, bool has_policies
 
 }  // namespace
 
-void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview& overview,
+void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview* overview,
                 const Respond& respond) {
   // Reading all statistics is not for callers without a role that may.
-  if (caller != nullptr && !caller->grants.AllowSomewhere(kMaySeeOverview)) {
+  if (overview == nullptr ||
+      (caller != nullptr && !caller->grants.AllowSomewhere(kMaySeeOverview))) {
     return respond(OkResponse(CallerResponse(caller.get(), has_policies, {})));
   }
-  overview.ListProjects(
+  overview->ListProjects(
       [caller, has_policies, respond](const StatusOr<std::set<std::string>>& existing) {
         if (!existing.ok()) return respond(ErrorResponse(existing.status()));
         respond(OkResponse(CallerResponse(caller.get(), has_policies, *existing)));

@@ -17,8 +17,9 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kCallerProjectsMax = 1000;
 
-/// `caller` is null without access control.
-void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview& overview,
+/// `caller` is null without access control. Without `overview`, only the projects of its roles are
+/// listed.
+void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview* overview,
                 const Respond& respond);
 
 }  // namespace sluice::admin

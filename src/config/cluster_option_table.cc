@@ -74,6 +74,10 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(TextOption("cluster.ca", "FILE",
                  "Issuers of the other nodes' certificates (PEM). Defaults to the system's.",
                  &O::cluster, &C::ca));
+  add(SwitchOption("cluster.allow_plaintext",
+                   "Connect in plain text to nodes and shards that have no certificate yet, while "
+                   "TLS is being turned on.",
+                   &O::cluster, &C::allow_plaintext));
   add(SwitchOption("cluster.skip_topic_check",
                    "Do not check the settings and the replication factor of the topic, for brokers "
                    "that do not report them.",

@@ -23,6 +23,7 @@ struct ClusterOptions {
   std::optional<Duration> retention;  // nothing: journal::kDefaultRetention
   std::uint32_t format = journal::kFormatNewest;
   std::string ca;
+  bool allow_plaintext = false;
   bool skip_topic_check = false;
   bool skip_storage_check = false;
   bool adopt = false;

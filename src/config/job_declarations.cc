@@ -45,6 +45,10 @@ class JobChanges {
       return Add(engine::CreateJob{name, definition, declared.is_paused.value_or(false), true},
                  &report_.created);
     }
+    if (declared.origin.only_creates) {
+      ++report_.unchanged;
+      return;
+    }
     if (present->definition->settings != definition->settings) {
       report_.changes[name] = ChangedJobFields(present->definition->settings, definition->settings);
       Add(engine::UpdateJob{name, present->definition, definition, true}, &report_.updated);
@@ -146,6 +150,7 @@ StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& opt
         FullName(options, "topics", job.pubsub_target().topic_name()));
   }
   JobDeclaration declared;
+  declared.origin.source = json;
   const std::string collection = fmt::format("locations/{}/jobs", options.location);
   SLUICE_ASSIGN_OR_RETURN(declared.name, JobName::Parse(FullName(options, collection, job.name())));
   if (job.state() == Job::ENABLED || job.state() == Job::PAUSED) {

@@ -23,6 +23,7 @@ struct JobDeclaration {
   JobName name;
   core::JobDefinition definition;
   std::optional<bool> is_paused;
+  Declared origin = {};
 };
 
 struct JobDeclarations {

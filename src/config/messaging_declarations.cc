@@ -50,6 +50,7 @@ api::PubsubOptions OptionsWhileParsing() {
 /// The settings of an existing subscription after its declaration is applied.
 StatusOr<core::SubscriptionConfig> WantedConfig(const SubscriptionDeclaration& declared,
                                                 core::SubscriptionConfig config) {
+  if (declared.origin.only_creates) return config;
   if (!declared.is_partial) return declared.config;
   if (declared.has_ack_deadline) config.ack_deadline_seconds = declared.config.ack_deadline_seconds;
   if (declared.config.push.has_value()) {
@@ -85,8 +86,9 @@ class MessagingApplier {
           AskEngine<core::Schema>(engine_, engine::CreateSchema{declared.name, declared.draft})
               .status());
     }
-    if (present.ok() && present->type == declared.draft.type &&
-        present->latest().definition == declared.draft.definition) {
+    if (declared.origin.only_creates ||
+        (present.ok() && present->type == declared.draft.type &&
+         present->latest().definition == declared.draft.definition)) {
       ++report_.unchanged;
       return;
     }
@@ -106,7 +108,8 @@ class MessagingApplier {
     }
     const std::string name = declared.name.ToString();
     if (!present.ok()) return Count(name, nullptr, present.status());
-    if (declared.is_partial || IsSame<pubsub::Topic>(present->config, declared.config)) {
+    if (declared.is_partial || declared.origin.only_creates ||
+        IsSame<pubsub::Topic>(present->config, declared.config)) {
       ++report_.unchanged;
       return;
     }
@@ -192,6 +195,7 @@ StatusOr<SchemaDeclaration> ReadSchema(std::string_view json, const ServerOption
   SLUICE_RETURN_IF_ERROR(front::ParseJson(json, &schema));
   schema.set_name(FullName(options, "schemas", schema.name()));
   SchemaDeclaration declared;
+  declared.origin.source = json;
   SLUICE_ASSIGN_OR_RETURN(declared.name, api::ReadName<SchemaName>(schema.name(), "name"));
   SLUICE_ASSIGN_OR_RETURN(declared.draft, api::DecodeSchemaDraft(schema, "schema"));
   return declared;
@@ -206,6 +210,7 @@ StatusOr<TopicDeclaration> ReadTopic(std::string_view json, const ServerOptions&
     settings.set_schema(FullName(options, "schemas", settings.schema()));
   }
   TopicDeclaration declared;
+  declared.origin.source = json;
   SLUICE_ASSIGN_OR_RETURN(declared.name, api::ReadName<TopicName>(topic.name(), "name"));
   SLUICE_ASSIGN_OR_RETURN(declared.config, api::DecodeTopic(topic, OptionsWhileParsing()));
   return declared;
@@ -222,6 +227,7 @@ StatusOr<SubscriptionDeclaration> ReadSubscription(std::string_view json,
     policy.set_dead_letter_topic(FullName(options, "topics", policy.dead_letter_topic()));
   }
   SubscriptionDeclaration declared;
+  declared.origin.source = json;
   declared.has_ack_deadline = subscription.ack_deadline_seconds() != 0;
   declared.has_expiration_policy = subscription.has_expiration_policy();
   SLUICE_ASSIGN_OR_RETURN(declared.name,

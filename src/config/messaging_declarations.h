@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/message_names.h"
+#include "config/declared.h"
 #include "config/server_options.h"
 #include "core/messages/resources.h"
 #include "core/messages/schema.h"
@@ -25,11 +26,13 @@ namespace sluice::config {
 struct SchemaDeclaration {
   SchemaName name;
   core::SchemaDraft draft;
+  Declared origin = {};
 };
 struct TopicDeclaration {
   TopicName name;
   core::TopicConfig config;
   bool is_partial = false;
+  Declared origin = {};
 };
 struct SubscriptionDeclaration {
   SubscriptionName name;
@@ -38,6 +41,7 @@ struct SubscriptionDeclaration {
   bool is_partial = false;  // it states at most an acknowledgement deadline and a push endpoint
   bool has_ack_deadline = false;
   bool has_expiration_policy = false;  // without one, it does not expire while it is declared
+  Declared origin = {};
 };
 
 // Parse the JSON of a resource. Its name and its references to other resources may be short.

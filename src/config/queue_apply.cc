@@ -125,7 +125,7 @@ class QueueApplier {
         owners.push_back(i);
       } else if (!found[i].ok()) {
         Fail(&work, found[i].status());
-      } else if (work.declaration->is_implied) {
+      } else if (work.declaration->is_implied || work.declaration->origin.only_creates) {
         continue;
       } else if (auto update = Difference(std::get<core::Queue>(*found[i]), &work)) {
         commands.emplace_back(*std::move(update));
@@ -155,6 +155,8 @@ class QueueApplier {
       Work& work = works_[i];
       const std::optional<core::QueueState> declared = work.declaration->state;
       if (work.is_failed || !declared.has_value()) continue;
+      if (work.declaration->origin.only_creates && work.change.kind != QueueChange::Kind::kCreated)
+        continue;
       const core::QueueState current = std::get<core::Queue>(*queues[i]).state;
       if (current == *declared) continue;
       const bool is_pause = *declared == core::QueueState::kPaused;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/names.h"
+#include "config/declared.h"
 #include "config/file_position.h"
 #include "config/header_options.h"
 #include "core/tasks/types.h"
@@ -33,6 +34,7 @@ struct QueueDeclaration {
   bool is_implied = false;
   /// The file has resume_paused_queues, so every reload applies the state RUNNING.
   bool always_resumes = false;
+  Declared origin = {};
 
   /// Those of `http_target`, without `options`.
   [[nodiscard]] std::vector<core::Header> header_overrides() const {

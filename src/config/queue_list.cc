@@ -80,6 +80,7 @@ class QueueReader {
       return reader_.AddError(value_position, fmt::format("{}: {}", path, Message(status)));
     }
     positions.emplace(setting.sets, value_position);
+    draft_.queue.origin.source += fmt::format("{}={}\n", setting.key, *text);
   }
 
   /// What the `set` of the setting takes; nothing after an error.
@@ -160,6 +161,7 @@ void QueueListReader::ReadEntry(const YAML::Node& entry, const std::string& path
   });
   notes_.AddUnknownHeaders(queue.PositionOf("http_target"), queue.header_overrides());
   queue.always_resumes = resumes_;
+  if (resumes_) queue.origin.source += "resumes\n";
   if (is_app_engine) AddAppEngineDefaults(options_.limits, resumes_, &queue);
   const Duration retry_duration = queue.settings.max_retry_duration.value_or(absl::ZeroDuration());
   if (retry_duration % absl::Seconds(1) != absl::ZeroDuration()) {

@@ -36,6 +36,7 @@ Status CheckAlone(const ServerOptions& options) {
       {cluster.linger != defaults.linger, "cluster.linger"},
       {cluster.format < kFirstDefaultFormat, "cluster.format"},
       {!cluster.ca.empty() && !options.shard.is_on(), "cluster.ca"},
+      {cluster.allow_plaintext && !options.shard.is_on(), "cluster.allow_plaintext"},
       {cluster.skip_topic_check, "cluster.skip_topic_check"},
       {cluster.adopt, "cluster.adopt"}};
   for (const auto& [is_set, key] : of_nodes) {

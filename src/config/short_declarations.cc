@@ -111,6 +111,7 @@ Status AddQueue(const ServerOptions& options, std::string_view entry,
   QueueDraft draft{&options, {}};
   QueueDeclaration& queue = draft.queue;
   queue.position.file = kQueueSource;
+  queue.origin.source = entry;
   SLUICE_ASSIGN_OR_RETURN(queue.name, QueueName::Parse(FullQueueName(options, name)));
   std::erase_if(*declared, [&](const QueueDeclaration& each) {
     return each.is_implied && each.name == queue.name;

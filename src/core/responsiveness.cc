@@ -16,6 +16,7 @@ constexpr float kFewFailuresShareMax = 0.125F;
 constexpr std::int64_t kOverdueFactor = 4;
 constexpr std::int64_t kOverdueSlackMicros = 1'000'000;
 constexpr std::int64_t kStalledSlackMicros = 3'000'000;
+constexpr std::int64_t kQuickMicros = 1'000'000;
 
 }  // namespace
 
@@ -56,6 +57,10 @@ bool Responsiveness::HasRecentSuccess(Time now) const {
 
 bool Responsiveness::IsResponding(Time now) const {
   return HasRecentSuccess(now) && !IsOverdue(now, kOverdueSlackMicros);
+}
+
+bool Responsiveness::IsQuick(Time now) const {
+  return HasRecentSuccess(now) && std::max(latency_us_, MeanAgeMicros(now)) < kQuickMicros;
 }
 
 bool Responsiveness::has_few_failures() const {

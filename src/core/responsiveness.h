@@ -6,6 +6,7 @@
 //
 // Threading: one thread. Failure: none.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 
@@ -26,6 +27,14 @@ struct SentRequest {
   Time start_time;
   std::int64_t bytes = 0;
   bool is_retry = false;
+};
+
+/// When the oldest and the youngest of some open requests began.
+struct StartRange {
+  Time oldest = absl::InfiniteFuture();
+  Time youngest = absl::InfinitePast();
+
+  void Add(Time start) { *this = {std::min(oldest, start), std::max(youngest, start)}; }
 };
 
 enum class RequestEnd : std::uint8_t { kSuccess, kFailure, kNoResponse };
@@ -53,6 +62,8 @@ class Responsiveness {
   [[nodiscard]] bool HasRecentSuccess(Time now) const;
   /// Whether it has had a recent success, and its open requests are not overdue.
   [[nodiscard]] bool IsResponding(Time now) const;
+  /// Whether it has had a recent success, and its recent and open requests take under a second.
+  [[nodiscard]] bool IsQuick(Time now) const;
   /// Whether the latest request that ended has failed.
   [[nodiscard]] bool has_failed() const { return failures_in_row_ > 0; }
   [[nodiscard]] std::int64_t failures_in_row() const { return failures_in_row_; }

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::size_t kSigningSecretBytesMin = 24;
 constexpr std::size_t kSigningSecretBytesMax = 64;
+constexpr Duration kSecretWaitMax = absl::Hours(1);
 
 StatusOr<std::string> DecodeSecret(const std::string& word) {
   std::string secret;
@@ -81,6 +82,13 @@ void SigningSecrets::Replace(SecretTable table) {
   auto other = std::make_shared<const SecretTable>(std::move(table));
   const env::MutexLock lock(mutex_);
   table_.swap(other);  // the old table is destroyed after the lock is released
+  std::erase_if(missing_since_,
+                [&table = *table_](const auto& each) { return table.contains(each.first); });
+}
+
+bool SigningSecrets::IsNewlyMissing(std::string_view name, Time now) const {
+  const env::MutexLock lock(mutex_);
+  return now - missing_since_.try_emplace(std::string(name), now).first->second < kSecretWaitMax;
 }
 
 bool SigningSecrets::Has(std::string_view name, std::string_view resource) const {

@@ -14,6 +14,7 @@
 #include "access/resource_pattern.h"
 #include "core/tasks/commands/sign_header.h"
 #include "sluice/env/mutex.h"
+#include "sluice/time.h"
 
 namespace sluice::dispatch {
 
@@ -44,10 +45,15 @@ class SigningSecrets final : public core::SecretDirectory {
   [[nodiscard]] std::shared_ptr<const SecretLine> Find(std::string_view name,
                                                        std::string_view queue) const;
 
+  /// Notes that an attempt lacks a secret. Returns whether that began less than an hour ago.
+  bool IsNewlyMissing(std::string_view name, Time now) const;
+
  private:
   mutable env::Mutex mutex_;
   std::shared_ptr<const SecretTable> table_ ABSL_GUARDED_BY(mutex_) =
       std::make_shared<SecretTable>();
+  // A task can only name a secret that has existed, which limits its size.
+  mutable std::map<std::string, Time, std::less<>> missing_since_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::dispatch

@@ -71,8 +71,8 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     }
     if (parts->headers.Has(kSignHeader)) {
       // Receivers compare the timestamp with the real time, even if ours is virtual.
-      const Status status =
-          SignRequest(start_, targets_->signing_secrets, env::SystemClock().Now(), parts);
+      const Status status = SignRequest(start_, targets_->signing_secrets, env::SystemClock().Now(),
+                                        parts, &awaits_secret_);
       if (!status.ok())
         return FailedPrecondition("nothing was sent, because the request cannot be signed: {}",
                                   Message(status));
@@ -83,6 +83,7 @@ class TaskDispatcher::Attempt final : public TokenExchange {
   void Finished(HttpResult result) override {
     const Duration latency = result.latency;
     core::AttemptOutcome outcome = OutcomeOf(std::move(result));
+    outcome.awaits_secret = awaits_secret_;
     recorder_->Count(outcome, latency);
     finished_(std::move(outcome));
   }
@@ -94,6 +95,7 @@ class TaskDispatcher::Attempt final : public TokenExchange {
   DispatchRecorder* recorder_;
   const Cancellations* cancellations_;
   std::uint64_t generation_;
+  bool awaits_secret_ = false;
 };
 
 TaskDispatcher::TaskDispatcher(const HttpClient::Options& options, TargetOptions targets,

@@ -22,7 +22,7 @@ std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& tas
 }
 
 Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
-                   HttpRequestParts* request) {
+                   HttpRequestParts* request, bool* awaits_secret) {
   HeaderLines& headers = request->headers;
   SLUICE_ASSIGN_OR_RETURN(const auto references,
                           core::ParseSignHeader(headers.Find(kSignHeader).value_or("")));
@@ -40,7 +40,11 @@ Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secr
   std::string signatures;
   for (const core::SecretReference& reference : references) {
     const auto line = secrets == nullptr ? nullptr : secrets->Find(reference.name, resource);
-    if (line == nullptr) return core::UnknownSecret(reference.name, resource);
+    if (line == nullptr) {
+      if (awaits_secret != nullptr && secrets != nullptr)
+        *awaits_secret = secrets->IsNewlyMissing(reference.name, now);
+      return core::UnknownSecret(reference.name, resource);
+    }
     for (const std::string& secret : line->secrets) {
       signatures += signatures.empty() ? "v1," : " v1,";
       signatures += absl::Base64Escape(

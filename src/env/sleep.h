@@ -16,6 +16,18 @@ inline void SleepFor(Duration span) {
   std::this_thread::sleep_for(absl::ToChronoNanoseconds(span));
 }
 
+/// For rare waits, such as those of a shutdown, whose condition has no signal. Tests `is_done`
+/// every few milliseconds, for up to `span`. Returns its last result.
+template <typename Predicate>
+bool PollUntil(Duration span, Predicate is_done) {
+  const MonotonicTime deadline = After(std::chrono::steady_clock::now(), span);
+  while (!is_done()) {
+    if (std::chrono::steady_clock::now() >= deadline) return false;
+    env::SleepFor(absl::Milliseconds(5));
+  }
+  return true;
+}
+
 /// Locks `mutex` and waits until `is_done` holds, a stop is requested, or `span` has passed.
 /// Returns the last result of `is_done`. The thread that requests the stop must not hold the mutex.
 template <typename Predicate>

@@ -32,7 +32,7 @@ sluice_library(sluice_front
 sluice_library(sluice_front_services
   SOURCES
     cluster/forwarded_call.cc cluster/http_tunnel.cc cluster/owner_link.cc cluster/proof.cc cluster/roster.cc
-    cluster/copy_donor.cc cluster/copy_source.cc cluster/router.cc
+    cluster/copy_donor.cc cluster/copy_source.cc cluster/relayed_call.cc cluster/router.cc
     jobs/service.cc
     pubsub/ack_failure.cc pubsub/grpc.cc pubsub/iam.cc pubsub/publisher.cc pubsub/pull_stream.cc
     pubsub/rest.cc pubsub/schema_service.cc pubsub/service.cc pubsub/stream_outbox.cc

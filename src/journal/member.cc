@@ -199,6 +199,10 @@ Status Member::OnOwnLink() {
 // --- Reading ---
 
 void Member::OnRecord(Offset offset, std::string_view record) {
+  if (is_watching_ && offset > end().link.offset && IsOurs(record)) {
+    const StatusOr<Record> decoded = DecodeRecord(record);
+    if (decoded.ok()) IgnoreError(chain_.Read(offset, *decoded).status(), "the node has left");
+  }
   if (role_ != Role::kEnded) FailIfError(Read(offset, record));
   FailIfError(FinishSurveyIfDue());
 }

@@ -86,6 +86,12 @@ class Member final : public JournalListener {
   Status RaiseFormat(std::uint32_t format);
   /// `successor` may be empty. Requires: the node has stopped serving, whatever its lease says.
   void Leave(std::string successor) { successor_ = std::move(successor); }
+  /// After the leave, `end` follows the chain again, so that it shows the next owner. The node
+  /// keeps no frames, and writes nothing.
+  void Watch() {
+    is_watching_ = true;
+    ReadFrom(end().link.offset + 1);
+  }
 
   // --- Repair ---
 
@@ -162,6 +168,7 @@ class Member final : public JournalListener {
   void PostIfDue();
 
   const MemberOptions options_;
+  bool is_watching_ = false;
   const Dependencies deps_;
   Role role_ = Role::kJoining;
   Chain chain_;

@@ -6,9 +6,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <future>
 #include <optional>
 #include <utility>
 
+#include "env/sleep.h"
 #include "env/thread_name.h"
 #include "net/thread_signals.h"
 
@@ -101,8 +103,18 @@ void Listener::Update() {
   for (const auto& acceptor : acceptors_) acceptor->SetPaused(is_full);
 }
 
-void Listener::Stop() {
+void Listener::Stop(Duration linger) {
   if (!thread_.joinable()) return;
+  if (linger > absl::ZeroDuration()) {
+    std::promise<void> closed;
+    loop_->Post([this, &closed] {
+      for (const auto& acceptor : acceptors_) acceptor->AcceptNow();
+      acceptors_.clear();
+      closed.set_value();
+    });
+    closed.get_future().wait();
+    env::PollUntil(linger, [this] { return pending_.counters().pending == 0; });
+  }
   places_->EndWaiting();
   loop_->Stop();
   thread_.join();

@@ -75,8 +75,9 @@ class Listener {
   ~Listener() { Stop(); }
 
   /// Closes the listening sockets and all pending connections. Connections that were passed to the
-  /// sink are not affected. The sink is not called after Stop returns.
-  void Stop();
+  /// sink are not affected. The sink is not called after Stop returns. With `linger`, the clients
+  /// that have already connected get so long for their first bytes.
+  void Stop(Duration linger = absl::ZeroDuration());
 
   [[nodiscard]] ListenerStats stats() const;
 

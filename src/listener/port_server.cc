@@ -13,6 +13,8 @@
 namespace sluice::listener {
 namespace {
 
+constexpr Duration kFirstBytesWait = absl::Milliseconds(100);
+
 StatusOr<std::vector<BoundSocket>> Bind(const PortServerOptions& options) {
   if (options.listen.empty()) return InvalidArgument("no listen address is given");
   std::vector<ListenEntry> entries;
@@ -87,7 +89,9 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
 }
 
 PortServer::PortServer(const PortServerOptions& options)
-    : drain_deadline_(options.drain_deadline), tls_files_(options.tls) {}
+    : drain_deadline_(options.drain_deadline),
+      lingers_in_drain_(options.http.lingers_in_drain),
+      tls_files_(options.tls) {}
 
 PortServer::~PortServer() { Stop(); }
 
@@ -128,11 +132,11 @@ ListenerStats PortServer::stats() const {
 
 void PortServer::DismissClients() { transport_->DismissClients(); }
 
-void PortServer::Stop() {
+void PortServer::Stop(const std::function<void()>& after_drain) {
   if (listener_ == nullptr) return;  // Start has failed
   health_.SetServing(false);         // open watches get this before they end
-  listener_->Stop();
-  transport_->Stop(drain_deadline_);
+  listener_->Stop(lingers_in_drain_ ? kFirstBytesWait : absl::ZeroDuration());
+  transport_->Stop(drain_deadline_, after_drain);
 }
 
 }  // namespace sluice::listener

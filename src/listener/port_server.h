@@ -113,14 +113,16 @@ class PortServer : private ConnectionSink {
   [[nodiscard]] ListenerStats stats() const;
 
   /// Stops accepting, waits for open calls and requests until the drain deadline, fails the rest
-  /// with an error and closes all connections. Idempotent.
-  void Stop();
+  /// with an error and closes all connections. Idempotent. `after_drain` is as in
+  /// net::Server::Stop.
+  void Stop(const std::function<void()>& after_drain = {});
 
  private:
   explicit PortServer(const PortServerOptions& options);
   void Take(AcceptedConnection connection) override;
 
   const Duration drain_deadline_;
+  const bool lingers_in_drain_;
   const std::optional<TlsFiles> tls_files_;
   std::vector<std::string> addresses_;
   std::uint16_t port_ = 0;

@@ -33,6 +33,8 @@ class Acceptor final : private FdWatcher, private Timer {
   [[nodiscard]] bool Start();
   /// While paused, clients wait in the kernel's backlog.
   void SetPaused(bool is_paused);
+  /// Accepts connections that are waiting, which closing the socket would reset.
+  void AcceptNow() { OnReady(0); }
 
  private:
   void OnReady(std::uint32_t events) override;

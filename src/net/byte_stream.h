@@ -44,6 +44,8 @@ class ByteStream {
   [[nodiscard]] virtual std::string_view protocol() const { return {}; }
   /// The name in the peer's verified certificate (certificate_name.h); empty without one.
   [[nodiscard]] virtual std::string peer_name() const { return {}; }
+  /// Whether the peer has sent nothing in response to a TLS handshake.
+  [[nodiscard]] virtual bool is_handshake_ignored() const { return false; }
   /// Reads into the front of `buffer`; `*size` is valid for kDone and at least 1.
   virtual IoResult Read(std::span<char> buffer, std::size_t* size) = 0;
   /// Whether Read may return buffered bytes or an EOF that epoll will not report.

@@ -68,6 +68,11 @@ void GrpcCall::Abort() {
   Reset(NGHTTP2_CANCEL);
 }
 
+void GrpcCall::Refuse() {
+  MarkFinished();
+  Reset(NGHTTP2_REFUSED_STREAM);
+}
+
 void GrpcCall::HoldRequest(std::size_t bytes) {
   request_bytes_ = bytes;
   AccountForRequest();

@@ -61,6 +61,10 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   void Finish(const GrpcStatus& status);
   /// Resets the stream without a status. The handler gets no more callbacks.
   void Abort();
+  /// Like Abort, but tells the client that the call has not begun, so that it may send it again.
+  void Refuse();
+  /// Keeps `object` until the stream has closed.
+  void Keep(std::shared_ptr<const void> object) { kept_ = std::move(object); }
   /// Sets the memory that the handler holds for this call.
   void HoldRequest(std::size_t bytes);
   /// Until ResumeReading, the handler gets neither messages nor the half-close, and the stream's
@@ -143,6 +147,7 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   GrpcMessageReader reader_;
   const HeaderBlock* request_headers_ = nullptr;
   std::shared_ptr<const void> caller_;
+  std::shared_ptr<const void> kept_;
   std::unique_ptr<Metadata> metadata_;  // of the response; null if there is none
   std::unique_ptr<GrpcStatus> error_;   // found in the headers, or sent after the messages
   env::MonotonicTime deadline_ = env::MonotonicTime::max();

@@ -19,6 +19,8 @@ struct GrpcStatus {
   absl::StatusCode code = absl::StatusCode::kOk;
   std::string message = {};
   std::string details = {};  ///< A serialised google.rpc.Status, or empty.
+  /// On a client, with UNAVAILABLE: the server has provably not begun the call.
+  bool is_unsent = false;
 };
 
 /// The value of grpc-message: percent-encodes '%' and everything but printable ASCII.

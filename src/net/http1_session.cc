@@ -62,12 +62,14 @@ void Http1Session::Produce(Output* output) {
 
 void Http1Session::BeginDrain() {
   is_last_ = true;
+  if (!std::exchange(is_draining_, true) && context_->options.lingers_in_drain) return;
   if (IsRequestOpen() || phase_ == Phase::kClosed) return;
   Enter(Phase::kClosed);
   CloseConnection();
 }
 
 void Http1Session::Cancel() {
+  is_draining_ = true;
   if (phase_ == Phase::kResponse || !IsRequestOpen()) return BeginDrain();
   if (exchange_ != nullptr) std::exchange(exchange_, nullptr)->Abandon();
   Refuse(ServerIsStopping());

@@ -100,6 +100,7 @@ class Http1Session final : public Session,
   bool has_waited_for_memory_ = false;      // in this phase
   bool must_send_continue_ = false;
   bool is_head_ = false;
+  bool is_draining_ = false;
   bool is_last_ = false;  // the connection closes after the response
 };
 

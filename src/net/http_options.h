@@ -27,6 +27,9 @@ struct HttpOptions {
   Duration response_deadline = absl::Seconds(60);
   /// From the end of a response to the first line of the next request.
   Duration idle_deadline = absl::Seconds(75);
+  /// When a drain begins, a connection without a request stays open for one more, which may be in
+  /// transit. A load balancer cannot send such a request to another server.
+  bool lingers_in_drain = false;
 };
 
 }  // namespace sluice::net

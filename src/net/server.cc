@@ -53,7 +53,7 @@ void Server::DismissClients() {
   for (const auto& worker : workers_) worker->DismissClients();
 }
 
-void Server::Stop(Duration within) {
+void Server::Stop(Duration within, const std::function<void()>& after_drain) {
   if (workers_.empty()) return;
   if (within > absl::ZeroDuration()) {
     group_.pending_drain_notices = static_cast<int>(workers_.size());
@@ -61,6 +61,7 @@ void Server::Stop(Duration within) {
     const env::MutexLock lock(group_.mutex);
     group_.all_closed.WaitFor(group_.mutex, within, [this] { return group_.connections == 0; });
   }
+  if (after_drain) after_drain();
   for (const auto& worker : workers_) worker->BeginStop();
   for (const auto& worker : workers_) worker->Join();
   workers_.clear();

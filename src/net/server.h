@@ -10,6 +10,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -41,7 +42,8 @@ class Server {
   void DismissClients();
   /// Drains for at most `within`, then fails the remaining calls and requests and waits for their
   /// work. Unresponsive idle clients add at most three seconds. Idempotent; not thread-safe.
-  void Stop(Duration within = absl::ZeroDuration());
+  /// `after_drain` may extend the drain by blocking.
+  void Stop(Duration within = absl::ZeroDuration(), const std::function<void()>& after_drain = {});
 
   [[nodiscard]] std::size_t connections() const { return group_.connections; }
   /// The total numbers of HTTP/2 and HTTP/1.1 connections.

@@ -33,6 +33,7 @@ class TlsStream final : public ByteStream {
   /// "http/1.1" when ALPN was not used.
   [[nodiscard]] std::string_view protocol() const override;
   [[nodiscard]] std::string peer_name() const override;
+  [[nodiscard]] bool is_handshake_ignored() const override;
   IoResult Read(std::span<char> buffer, std::size_t* size) override;
   [[nodiscard]] bool HasPending() const override { return has_pending_; }
   IoResult Write(Output* output) override;

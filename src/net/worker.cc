@@ -89,6 +89,12 @@ std::unique_ptr<Session> Worker::MakeSession(Connection* connection) {
   const std::string_view protocol = connection->stream().protocol();
   const bool is_http2 = protocol.empty() ? entry.is_http2 : protocol == "h2";
   entry.peer.certificate_name = connection->stream().peer_name();
+  if (phase_ == Phase::kDraining && group_->options.http.lingers_in_drain) {
+    loop_->Post([this, connection] {
+      if (connections_.contains(connection) && connection->session() != nullptr)
+        connection->session()->BeginDrain();
+    });
+  }
   ++(is_http2 ? group_->http2_total : group_->http1_total);
   if (!is_http2) return std::make_unique<Http1Session>(&http_, &entry.peer);
   Http2Session::Factory* const factory = &entry;

@@ -68,7 +68,10 @@ struct ClusterNode {
   std::int64_t offset = 0;
   std::optional<std::int64_t> behind;
   std::optional<std::string> activity;
-  SLUICE_RESPONSE_FIELDS(address, state, version, format_max, offset, behind, activity);
+  /// The keys of the settings in which the node differs from the owner.
+  std::optional<std::vector<std::string>> differences;
+  SLUICE_RESPONSE_FIELDS(address, state, version, format_max, offset, behind, activity,
+                         differences);
 };
 
 struct ClusterBackups {

@@ -8,6 +8,7 @@ sluice_library(sluice_server
   SOURCES
     access_control.cc
     access_sources.cc
+    applied_declarations.cc
     backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_target.cc backup/folder_target.cc
       backup/gcs_bucket.cc backup/generation.cc backup/manifest.cc backup/restore.cc backup/s3_bucket.cc backup/schedule.cc
       backup/verify.cc
@@ -37,6 +38,7 @@ sluice_library(sluice_server
     shared_issuer.cc
     signing_file.cc
     start_check.cc
+    text_digest.cc
     upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka

@@ -52,6 +52,7 @@ class AccessControl {
   [[nodiscard]] front::CallAccess* calls() { return &calls_; }
   [[nodiscard]] front::RefusalStats stats() const { return refusals_.stats(); }
   [[nodiscard]] bool has_failed_source() const { return sources_.has_failed(); }
+  [[nodiscard]] std::uint64_t tokens_digest() const { return sources_.tokens_digest(); }
 
  private:
   void Warn(const front::Refusal& refusal);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "server/http_fetch.h"
+#include "server/text_digest.h"
 
 namespace sluice::server {
 namespace {
@@ -121,6 +122,7 @@ void AccessSources::Revoke(Source* source) {
   if (source->text.empty() && !source->has_expired) return;
   if (source->issuer.empty()) {
     authenticator_.SetTokens({});
+    tokens_digest_ = 0;
   } else {
     authenticator_.SetKeys(source->issuer, access::KeySet::Revoked());
   }
@@ -166,6 +168,7 @@ Status AccessSources::Apply(const Source& source, const std::string& text) {
   if (source.issuer.empty()) {
     SLUICE_ASSIGN_OR_RETURN(access::TokenTable tokens, access::TokenTable::Parse(text));
     authenticator_.SetTokens(std::move(tokens));
+    tokens_digest_ = DigestOfLines(text);
     return absl::OkStatus();
   }
   if (text.find_first_not_of(" \t\r\n") == std::string::npos)

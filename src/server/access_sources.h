@@ -12,6 +12,7 @@
 // remain in use, keys only until they reach access.keys_max_age.
 
 #include <atomic>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,8 @@ class AccessSources {
   void Refresh();
   /// Whether the last read of any source has failed.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
+  /// Of the token file in use.
+  [[nodiscard]] std::uint64_t tokens_digest() const { return tokens_digest_; }
 
  private:
   struct Source {
@@ -74,6 +77,7 @@ class AccessSources {
   telemetry::Logger& log_;
   std::vector<Source> sources_;
   std::atomic<bool> has_failed_ = false;
+  std::atomic<std::uint64_t> tokens_digest_ = 0;
   env::ThreadPool reader_{{.name = "access"}};
 };
 

@@ -100,8 +100,8 @@ Status CopyFetcher::TryPeer(const std::string& donor) {
   std::string token;
   while (token.size() < Hmac::kBytes) ByteWriter(&token).U64(random_.Bits());
   parts_.node.Announce("requesting a copy from " + donor, front::cluster::GrantOf(token, donor));
-  SLUICE_ASSIGN_OR_RETURN(auto source,
-                          front::cluster::OpenPeerCopy(donor, parts_.secure, token, is_stopping_));
+  SLUICE_ASSIGN_OR_RETURN(
+      auto source, front::cluster::OpenPeerCopy(donor, parts_.security, token, is_stopping_));
   return Fetch(std::move(source), donor);
 }
 

@@ -34,7 +34,7 @@ class CopyFetcher {
     env::FileSystem& files;
     const env::Clock& clock;
     telemetry::Logger& log;
-    net::MakeSecureStream secure;
+    front::cluster::NodeSecurity security;
     std::function<StatusOr<std::unique_ptr<journal::PolledJournal>>()> open_journal;
     /// Called once: the process must restart or, after an error, exit.
     std::function<void(const Status&)> on_done;

@@ -30,8 +30,8 @@ config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::En
   return report;
 }
 
-bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine,
-                            telemetry::Logger& log) {
+std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
+                                                engine::Engine& engine, telemetry::Logger& log) {
   config::MessagingReport report = config::ApplyMessaging(config.messaging, engine);
   const std::vector<core::JobWarning> warnings = config::ApplyJobs(config.jobs, engine, &report);
   for (const std::string& name : report.deleted) log.Info("resource_deleted", {{"name", name}});
@@ -43,7 +43,7 @@ bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine
     log.Error("resource_refused", {{"reason", failure}});
   }
   LogJobWarnings(warnings, log);
-  return report.failures.empty();
+  return std::move(report.failures);
 }
 
 void LogJobWarnings(const std::vector<core::JobWarning>& warnings, telemetry::Logger& log) {

@@ -16,9 +16,9 @@ namespace sluice::server {
 
 config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
                                         telemetry::Logger& log);
-/// Applies everything except queues. Returns false if a resource was refused.
-bool ApplyDeclaredResources(const config::Config& config, engine::Engine& engine,
-                            telemetry::Logger& log);
+/// Applies everything except queues. Returns the refusals.
+std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
+                                                engine::Engine& engine, telemetry::Logger& log);
 
 /// Warns of declared service accounts that a non-empty tokens.service_accounts lacks. This is not
 /// an error, since the same operator controls both.

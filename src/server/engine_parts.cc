@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <optional>
@@ -23,6 +24,7 @@
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
+#include "server/applied_declarations.h"
 #include "server/backup/schedule.h"
 #include "server/cluster_mark.h"
 #include "server/declarations.h"
@@ -171,6 +173,14 @@ engine::Engine::Dependencies TakeEngineDependencies(Context& context) {
   return dependencies;
 }
 
+/// A single server has in files what the owners of a cluster share in the store.
+Status KeepSharedValues(const Context& context, const store::Store& store) {
+  env::FileSystem& files = *context.host.files;
+  SLUICE_RETURN_IF_ERROR(DetachSigningKeys(store, files, context.data->signing_keys_path()));
+  SLUICE_RETURN_IF_ERROR(DetachShardState(store, files, context.data->shard_state_path()));
+  return context.keys->Load();
+}
+
 }  // namespace
 
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects) {
@@ -301,9 +311,12 @@ std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
     if (!created.ok()) return DataFailure("memory", created.status());
     context.engine = context.memory_engine = objects.Own(*std::move(created));
   } else {
-    const auto open = options.cluster.detach ? engine::OpenDetached : engine::Engine::Open;
+    const engine::Options engine = EngineOptionsOf(context);
     auto opened =
-        open(EngineOptionsOf(context), TakeEngineDependencies(context), &context.recovery);
+        options.cluster.detach
+            ? engine::OpenDetached(engine, TakeEngineDependencies(context), &context.recovery,
+                                   std::bind_front(KeepSharedValues, std::cref(context)))
+            : engine::Engine::Open(engine, TakeEngineDependencies(context), &context.recovery);
     if (!opened.ok()) return DataFailure(options.data_dir, opened.status());
     context.engine = objects.Own(*std::move(opened));
     if (const Status status = WriteClusterMark(*context.host.files, options.data_dir, {});
@@ -329,11 +342,13 @@ std::optional<Failure> JoinCluster(Context& context, PartObjects& objects) {
                                                       : context.backup_schedule->Describe();
           },
           context.damage_mark});
-  if (auto failure = membership->Join(EngineOptionsOf(context),
-                                      {.engine = TakeEngineDependencies(context),
-                                       .cluster_id = context.cluster_id,
-                                       .damage = context.damage},
-                                      &context.recovery)) {
+  if (auto failure = membership->Join(
+          EngineOptionsOf(context),
+          {.engine = TakeEngineDependencies(context),
+           .cluster_id = context.cluster_id,
+           .outdated_when_alone = {kSharedKeysName, kSharedShardsName, kSharedDeclarationsName},
+           .damage = context.damage},
+          &context.recovery)) {
     return failure;
   }
   context.engine = &membership->engine();

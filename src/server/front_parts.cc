@@ -25,6 +25,7 @@
 #include "server/parts.h"
 #include "server/process_stats.h"
 #include "server/reset.h"
+#include "server/shared_issuer.h"
 #include "server/upkeep.h"
 
 namespace sluice::server {
@@ -53,6 +54,7 @@ listener::PortServerOptions PortOptionsOf(const Context& context) {
   port.is_remote_plaintext_allowed = options.allow_plaintext_remote;
   port.connections.connections_max = context.host.connections_max;
   port.drain_deadline = options.cluster.is_on() ? kNodeDrainDeadline : options.shutdown_grace;
+  port.http.lingers_in_drain = options.cluster.is_on();
   return port;
 }
 
@@ -201,7 +203,15 @@ std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects
 std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
   const config::ServerOptions& options = context.options;
   const ApiServices services = MakeServices(context, objects);
-  auto* issuer_api = objects.Make<admin::IssuerApi>(context.issuer, context.worker);
+  admin::IssuerApi::ReadShared read_shared;
+  if (context.router != nullptr) {
+    read_shared = [&context]() -> StatusOr<std::unique_ptr<dispatch::TokenIssuer>> {
+      if (context.router->is_serving()) return nullptr;
+      return ViewSharedIssuer(context.membership->node(), context.options, context.host.files,
+                              context.host.clock);
+    };
+  }
+  auto* issuer_api = objects.Make<admin::IssuerApi>(context.issuer, context.worker, read_shared);
   const pages::Pages* ui = nullptr;
   if (options.ui != config::UiMode::kOff) {
     ui = objects.Make<pages::Pages>(context.host.version, options.ui == config::UiMode::kReadOnly);

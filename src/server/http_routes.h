@@ -112,7 +112,16 @@ class HttpRoutes final : public net::HttpHandler {
     return path != "/" && path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
   }
 
-  void Admit(net::HttpRequest request, net::HttpResponder responder) {
+  /// What an operator or a receiver needs also while the cluster has no owner.
+  [[nodiscard]] bool HasFallback(const net::HttpRequest& request) const {
+    return IsPublic(request) || (request.method == "GET" && (request.path == "/admin/v1/nodes" ||
+                                                             request.path == "/admin/v1/whoami"));
+  }
+
+  void Admit(net::HttpRequest request, net::HttpResponder client) {
+    const bool may_wait_long = request.path == admin::kWaitPath || request.path.ends_with(":pull");
+    net::HttpResponder responder =
+        router_ == nullptr || may_wait_long ? std::move(client) : router_->Track(std::move(client));
     if (guard_ != nullptr) {
       if (std::optional<net::HttpResponse> refusal =
               guard_->Refuse(&request, IsForApi(request.path),
@@ -143,10 +152,17 @@ class HttpRoutes final : public net::HttpHandler {
   }
 
   void Route(net::HttpRequest request, net::HttpResponder responder) {
-    if (IsForOtherNode(request)) {
-      const bool ends_with_client = request.path == admin::kWaitPath;
-      router_->Forward(std::move(request), std::move(responder), ends_with_client);
-    } else if (IsForPages(request)) {
+    if (!IsForOtherNode(request)) return Serve(std::move(request), std::move(responder));
+    if (HasFallback(request)) {
+      return router_->ForwardOr(std::move(request), std::move(responder),
+                                std::bind_front(&HttpRoutes::Serve, this));
+    }
+    const bool ends_with_client = request.path == admin::kWaitPath;
+    router_->Forward(std::move(request), std::move(responder), ends_with_client);
+  }
+
+  void Serve(net::HttpRequest request, net::HttpResponder responder) {
+    if (IsForPages(request)) {
       responder.Send(pages_->Respond(request));
     } else if (request.path == "/" && request.method == "GET") {
       if (pages_ != nullptr && pages::Pages::IsBrowser(request)) {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/membership.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <functional>
 #include <string_view>
 #include <utility>
 
+#include "env/sleep.h"
 #include "journal/inspection.h"
 #include "journal/kafka_journal.h"
 #include "journal/postgres_journal.h"
@@ -13,6 +15,7 @@
 #include "kafka/names.h"
 #include "kafka/properties.h"
 #include "postgres/url.h"
+#include "server/backup/archive.h"
 #include "server/cluster_mark.h"
 #include "server/node_tls.h"
 
@@ -59,7 +62,7 @@ StatusOr<front::cluster::LinkOptions> LinkOptionsOf(const config::ServerOptions&
   link.self = {config::AdvertisedAddress(options).ToString(), std::string(version),
                options.cluster.format};
   link.wait_max = 2 * options.cluster.lease + absl::Seconds(1);  // outlasts a takeover
-  SLUICE_ASSIGN_OR_RETURN(link.secure, TlsBetweenNodes(options));
+  SLUICE_ASSIGN_OR_RETURN(link.security, TlsBetweenNodes(options));
   return link;
 }
 
@@ -107,7 +110,7 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   auto link = LinkOptionsOf(options_, parts_.version);
   if (!link.ok()) return SettingsFailure(link.status());
   link->on_lease_overdue = [this] { parts_.readiness->DismissClients(); };
-  secure_ = link->secure;
+  security_ = link->security;
   engine_options_ = engine;
   auto loop = net::LoopThread::Start();
   if (!loop.ok()) return SettingsFailure(loop.status());
@@ -119,6 +122,7 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   if (!journal.ok()) return SettingsFailure(journal.status());
   parts_.readiness->SetActive(false);
   retention_ = (*journal)->retention();
+  const bool is_new = (*journal)->bounds().end == 0 && !options_.cluster.adopt;
   dependencies.journal = *std::move(journal);
   dependencies.listener = this;
   dependencies.random = &random_;
@@ -129,6 +133,8 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
     return Failure{Failure::Kind::kOther, std::string(Message(node.status()))};
   if (!node.ok()) return DataFailure(options_.data_dir, node.status());
   node_ = *std::move(node);
+  if (const Status status = is_new ? CheckFounding() : Status(); !status.ok())
+    return SettingsFailure(status);
   engine_ = std::make_unique<NodeEngine>(node_.get());
   MakeDonor();
 
@@ -141,6 +147,28 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   return std::nullopt;
 }
 
+Status Membership::CheckFounding() const {
+  const std::string& name = options_.cluster.name;
+  if (options_.backup.to.empty()) return {};
+  const StatusOr<BackupArchive> archive = BackupArchive::Open(*parts_.files, options_.backup.to);
+  const StatusOr<std::string> backup = archive.ok() ? archive->FindCluster(name) : archive.status();
+  if (absl::IsNotFound(backup.status())) return {};
+  if (!backup.ok() || name == config::ClusterOptions().name) {
+    parts_.log->Warn("cluster_may_exist",
+                     {{"reason", backup.ok() ? *backup + " is of a cluster with the default name"
+                                             : std::string(Message(backup.status()))},
+                      {"effect", "this node founds a new, empty cluster"}});
+    return {};
+  }
+  // Another node may have founded the cluster, and backed it up, since this one began to start.
+  if (env::PollUntil(absl::Seconds(1), [this] { return node_->view().epoch > 0; })) return {};
+  return FailedPrecondition(
+      "the journal is empty, but {} is a backup of a cluster named \"{}\". Check the URL of the "
+      "journal. If the journal is lost, run `sluice restore` and start once with --cluster-adopt. "
+      "For a new, empty cluster, choose another --cluster-name, or start once with --cluster-adopt",
+      *backup, name);
+}
+
 void Membership::MakeDonor() {
   donor_ = std::make_unique<front::cluster::CopyDonor>(front::cluster::CopyDonor::Dependencies{
       config::AdvertisedAddress(options_).ToString(), parts_.files,
@@ -149,13 +177,22 @@ void Membership::MakeDonor() {
       [this](const std::string& dir, const std::string& peer) {
         parts_.log->Info("copy_requested", {{"peer", peer}});
         return engine_->StageBackup(dir);
+      },
+      [this](const std::string& peer, const Status& refusal) {
+        const std::string who = peer.substr(0, peer.rfind(':'));
+        refusals_.Warn(who, [who, refusal](telemetry::Logger& log) {
+          log.Warn(
+              "access_refused",
+              {{"who", who}, {"call", front::cluster::kCopyPath}, {"reason", Message(refusal)}});
+        });
       }});
 }
 
-void Membership::Begin() {
+void Membership::Begin(std::function<front::cluster::OwnerLink::Settings()> read_settings) {
+  router()->link().CompareSettings(std::move(read_settings));
   node_->AllowClaims();
   fetcher_ = std::make_unique<CopyFetcher>(CopyFetcher::Dependencies{
-      options_, engine_options_, *node_, *parts_.files, *parts_.clock, *parts_.log, secure_,
+      options_, engine_options_, *node_, *parts_.files, *parts_.clock, *parts_.log, security_,
       [this] { return OpenJournal(options_.cluster, nullptr); },
       [this](const Status& status) {
         status.ok() ? parts_.process->RequestRestart("the copy is ready")
@@ -204,12 +241,19 @@ void Membership::BeginHandOver(std::string successor) {
 }
 
 void Membership::PrepareStop() {
-  router()->link().BeginDrain();
-  if (!router()->is_serving()) return;
+  front::cluster::Router& calls = *router();
+  calls.link().Withdraw();
+  if (!calls.is_serving()) return;
   env::MutexLock lock(mutex_);
   std::string successor = successor_;
   lock.Unlock();
   node_->PrepareHandOver(std::move(successor), options_.shutdown_grace);
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  const auto is_present = [now](const front::cluster::Standby& each) {
+    return each.StateAt(now) != front::cluster::Standby::State::kAbsent;
+  };
+  std::ranges::any_of(calls.roster().List(now), is_present) ? calls.Leave()
+                                                            : calls.link().BeginDrain();
 }
 
 void Membership::OnChanged(const engine::ClusterView& view) {

@@ -26,6 +26,7 @@
 #include "sluice/env/mutex.h"
 #include "sluice/env/system.h"
 #include "telemetry/logging.h"
+#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 
@@ -76,12 +77,13 @@ class Membership final : private engine::ClusterListener {
   // --- After Join ---
 
   /// The node may now be elected, or fetch a copy of the data. Requires: the port is open.
-  void Begin();
+  void Begin(std::function<front::cluster::OwnerLink::Settings()> read_settings);
   /// Calls are served here from now on. Requires: the engine has taken over.
   void BeginServing();
   /// Restarts the node to fetch a copy, if another node can serve meanwhile. Any thread.
   void GiveWay(const Status& damage);
   /// On the owner, waits up to `shutdown_grace` for attempts in flight, while still serving calls.
+  /// If there is a standby, new calls then wait for it.
   void PrepareStop();
   /// Cancels the calls to the owner. The router and the node call each other from their threads, so
   /// this precedes the node's destruction. Idempotent.
@@ -97,6 +99,8 @@ class Membership final : private engine::ClusterListener {
  private:
   void OnChanged(const engine::ClusterView& view) override;
   void OnFailed(const Status& status) override;
+  /// An error if the backups show that the cluster which this node would found already exists.
+  Status CheckFounding() const;
   void MakeDonor();
   void BeginHandOver(std::string successor);
 
@@ -104,7 +108,7 @@ class Membership final : private engine::ClusterListener {
   const Dependencies parts_;
   env::SystemRandom random_;
   engine::Options engine_options_;
-  net::MakeSecureStream secure_;
+  front::cluster::NodeSecurity security_;
   Duration retention_;
   const env::MonotonicTime started_ = std::chrono::steady_clock::now();
 
@@ -116,6 +120,7 @@ class Membership final : private engine::ClusterListener {
   std::unique_ptr<engine::ClusterNode> node_;
   std::unique_ptr<NodeEngine> engine_;
   std::unique_ptr<admin::ClusterApi> api_;
+  telemetry::WarningLimiter refusals_{"access_refused", "who", parts_.log, parts_.log_writer};
   std::unique_ptr<front::cluster::CopyDonor> donor_;
   std::unique_ptr<CopyFetcher> fetcher_;
 };

@@ -6,18 +6,20 @@
 #include <utility>
 
 #include "config/server_options.h"
-#include "net/client/grpc_channel_options.h"
+#include "front/cluster/node_security.h"
 #include "net/tls_client_context.h"
 #include "sluice/status.h"
 
 namespace sluice::server {
 
-/// TLS if this node has a certificate, otherwise empty. Errors: INVALID_ARGUMENT.
-inline StatusOr<net::MakeSecureStream> TlsBetweenNodes(const config::ServerOptions& options) {
-  if (options.tls_cert.empty()) return net::MakeSecureStream();
+/// TLS if this node has a certificate. Errors: INVALID_ARGUMENT.
+inline StatusOr<front::cluster::NodeSecurity> TlsBetweenNodes(
+    const config::ServerOptions& options) {
+  if (options.tls_cert.empty()) return front::cluster::NodeSecurity();
   auto tls = net::TlsClientContext::Make(options.cluster.ca);
   if (!tls.ok()) return InvalidArgument("cluster.ca: {}", Message(tls.status()));
-  return net::TlsClientContext::ConnectWith(*std::move(tls), "h2");
+  return front::cluster::NodeSecurity{net::TlsClientContext::ConnectWith(*std::move(tls), "h2"),
+                                      options.cluster.allow_plaintext};
 }
 
 }  // namespace sluice::server

@@ -129,6 +129,12 @@ struct Context {
   std::future<void> background_drain;
 };
 
+// --- server.cc ---
+/// In a cluster, leaves the resources alone whose declarations it has applied before. Logs
+/// failures.
+void ApplyChangedDeclarations(const Context& context, config::Config declared,
+                              engine::Engine& engine);
+
 // --- engine_parts.cc ---
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects);
 std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects);

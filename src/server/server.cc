@@ -7,9 +7,11 @@
 #include <algorithm>
 #include <chrono>
 #include <future>
+#include <set>
 #include <utility>
 
 #include "config/messaging_rules.h"
+#include "server/applied_declarations.h"
 #include "server/backup/schedule.h"
 #include "server/declarations.h"
 #include "server/parts.h"
@@ -84,6 +86,22 @@ std::optional<Failure> StartShardPolls(Context& context, PartObjects& /*objects*
   return std::nullopt;
 }
 
+/// The settings in which a standby must equal the owner, or a failover would change what the
+/// cluster accepts and sends.
+front::cluster::OwnerLink::Settings ComparedSettings(const Context& context) {
+  const auto as_set = [](const std::vector<std::string>& list) {
+    return fmt::format("{}", fmt::join(std::set(list.begin(), list.end()), ","));
+  };
+  const config::ServerOptions& options = context.options;
+  return {{"access.tokens",
+           std::to_string(context.access == nullptr ? 0 : context.access->tokens_digest())},
+          {"dispatch.allow", as_set(options.delivery.allow)},
+          {"dispatch.deny", as_set(options.delivery.deny)},
+          {"dispatch.signing_secrets", std::to_string(context.signing_file->digest())},
+          {"tokens.issuer", options.tokens_issuer},
+          {"tokens.service_accounts", as_set(options.tokens_service_accounts)}};
+}
+
 void BecomeUnready(Context& context) {
   context.readiness->End();
   if (context.scrubber != nullptr) context.scrubber->Stop();
@@ -91,16 +109,22 @@ void BecomeUnready(Context& context) {
   if (context.faults != nullptr) context.faults->Stop();
 }
 
+void StopPort(Context& context) {
+  context.port->Stop([&context] {
+    if (context.router != nullptr) context.router->FinishCalls();
+  });
+}
+
 void DrainPort(Context& context) {
   if (context.router != nullptr && context.router->is_serving()) {
     // No node serves until this engine has stopped, so it must not wait for slow clients.
-    context.background_drain = std::async(std::launch::async, [&context] { context.port->Stop(); });
+    context.background_drain = std::async(std::launch::async, [&context] { StopPort(context); });
     context.background_drain.wait_for(kHandOverDrain);
     context.attempts_grace = absl::ZeroDuration();
     return;
   }
   const auto begin = std::chrono::steady_clock::now();
-  context.port->Stop();
+  StopPort(context);
   const Duration grace = context.options.shutdown_grace;
   const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - begin);
   context.attempts_grace = std::max(grace - spent, std::min(grace, kLastAttemptsGrace));
@@ -182,11 +206,26 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
 
 }  // namespace
 
+void ApplyChangedDeclarations(const Context& context, config::Config declared,
+                              engine::Engine& engine) {
+  std::optional<AppliedDeclarations> applied;
+  if (context.membership != nullptr)
+    applied.emplace(context.membership->node(), declared).KeepSettings(&declared);
+  telemetry::Logger& log = *context.host.log;
+  std::vector<std::string> failures = ApplyDeclaredQueues(declared, engine, log).failures;
+  std::ranges::move(ApplyDeclaredResources(declared, engine, log), std::back_inserter(failures));
+  if (applied) IgnoreError(applied->Save(failures), "the next owner applies them again");
+}
+
 std::variant<std::unique_ptr<Server>, Failure> Server::Start(const Settings& settings,
                                                              const Host& host) {
   std::unique_ptr<Server> server(new Server(settings, host));
   if (auto failure = server->parts_.Start(PartsOf(settings))) return *std::move(failure);
   return server;
+}
+
+void Server::BeginMembership() {
+  context_.membership->Begin([&context = context_] { return ComparedSettings(context); });
 }
 
 std::optional<Failure> Server::TakeOver() {
@@ -202,9 +241,7 @@ std::optional<Failure> Server::TakeOver() {
   context_.issuer->SetIssuer(*std::move(issuer_url));
   if (auto failure = OpenShardState(context_)) return failure;
   // A declaration that does not fit is only logged: it would make one node after another exit.
-  const config::Config own = OwnDeclarations(context_);
-  ApplyDeclaredQueues(own, *context_.engine, *context_.host.log);
-  ApplyDeclaredResources(own, *context_.engine, *context_.host.log);
+  ApplyChangedDeclarations(context_, OwnDeclarations(context_), *context_.engine);
   context_.is_standby = false;
   BeginWork(context_);
   context_.membership->BeginServing();
@@ -257,11 +294,15 @@ void Server::Reload(const Settings& settings) {
     log.Info("queues_reloaded", {{"summary", "will be applied when this standby takes over"}});
   } else {
     config::Config own = OwnDeclarations(context_);
+    std::optional<AppliedDeclarations> applied;
+    if (context_.membership != nullptr) applied.emplace(context_.membership->node(), own);
     config::KeepPauses(previous, &own);
     const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
-    const bool is_applied = ApplyDeclaredResources(own, *context_.engine, log);
-    context_.has_config_reload_failed = !is_applied || !report.failures.empty();
+    std::vector<std::string> failures = ApplyDeclaredResources(own, *context_.engine, log);
+    failures.insert(failures.end(), report.failures.begin(), report.failures.end());
+    if (applied) IgnoreError(applied->Save(failures), "the next owner applies them again");
+    context_.has_config_reload_failed = !failures.empty();
   }
   if (settings.is_access_controlled() != (context_.access != nullptr)) {
     log.Warn("option_needs_restart", {{"key", "access.bindings"}});

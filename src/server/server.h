@@ -33,7 +33,7 @@ class Server {
   Server& operator=(const Server&) = delete;
 
   /// Lets a standby be elected, or fetch a copy of the data.
-  void BeginMembership() { context_.membership->Begin(); }
+  void BeginMembership();
   /// Completes the start of a standby that was elected.
   std::optional<Failure> TakeOver();
 
@@ -49,7 +49,8 @@ class Server {
 
   /// Accepts no new calls, gives calls and attempts in flight `shutdown_grace` to finish and the
   /// last attempts up to one more second, then makes everything durable. An owner waits for its
-  /// attempts first, and only briefly for calls. Idempotent; no other method may follow.
+  /// attempts first, and passes its last calls to its successor. Idempotent; no other method may
+  /// follow.
   void Stop() { parts_.Stop(); }
 
   [[nodiscard]] const std::vector<std::string>& addresses() const {

@@ -54,7 +54,7 @@ std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
   const StatusOr<ShardIdentity> identity = IdentityOf(context);
   if (!identity.ok()) return SettingsFailure(identity.status());
   if (!identity->name.empty()) {
-    StatusOr<net::MakeSecureStream> secure = TlsBetweenNodes(context.options);
+    StatusOr<front::cluster::NodeSecurity> secure = TlsBetweenNodes(context.options);
     if (!secure.ok()) return SettingsFailure(secure.status());
     auto loop = net::LoopThread::Start();
     if (!loop.ok()) return SettingsFailure(loop.status());
@@ -63,9 +63,8 @@ std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
     };
     const auto declare = [&context](const shards::ShardState& state, engine::Engine& engine) {
       const env::MutexLock lock(context.declarations_mutex);
-      const config::Config declared = config::DeclaredFor(state, context.settings.config);
-      ApplyDeclaredQueues(declared, engine, *context.host.log);
-      ApplyDeclaredResources(declared, engine, *context.host.log);
+      ApplyChangedDeclarations(context, config::DeclaredFor(state, context.settings.config),
+                               engine);
     };
     context.shard =
         objects.Make<ShardMember>(identity->name, identity->list,

@@ -2,12 +2,12 @@
 #include "server/shard_store.h"
 
 #include <cstdint>
-#include <string_view>
+
+#include "engine/records/cluster_records.h"
 
 namespace sluice::server {
 namespace {
 
-constexpr std::string_view kSharedShardsName = "shards";
 constexpr std::uint64_t kShardStateBytesMax = std::uint64_t{64} << 20;
 
 Status RemoveStateFile(env::FileSystem& files, const std::string& path) {
@@ -54,6 +54,14 @@ Status ShardStore::Leave() const {
   }
   if (node != nullptr) SLUICE_RETURN_IF_ERROR(node->WriteShared(kSharedShardsName, ""));
   return RemoveStateFile(*files, path);
+}
+
+Status DetachShardState(const store::Store& store, env::FileSystem& files,
+                        const std::string& path) {
+  const StatusOr<std::string> text = engine::ReadSharedValue(store, kSharedShardsName);
+  if (!text.ok()) return absl::IsNotFound(text.status()) ? Status() : text.status();
+  return text->empty() ? RemoveStateFile(files, path)
+                       : env::WriteFileAtomically(files, path, *text);
 }
 
 }  // namespace sluice::server

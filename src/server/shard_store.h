@@ -31,4 +31,9 @@ struct ShardStore {
   engine::ClusterNode* node = nullptr;  // null without a cluster
 };
 
+inline constexpr char kSharedShardsName[] = "shards";
+
+/// Copies the state from the store of a node that leaves its cluster to the file.
+Status DetachShardState(const store::Store& store, env::FileSystem& files, const std::string& path);
+
 }  // namespace sluice::server

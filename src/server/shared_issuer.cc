@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "dispatch/tokens/key_ring.h"
+#include "engine/records/cluster_records.h"
 
 namespace sluice::server {
 namespace {
 
-constexpr std::string_view kSharedKeysName = "signing-keys";
 constexpr std::string_view kSharedIssuerName = "issuer";
 
 }  // namespace
@@ -37,6 +37,31 @@ StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
   }
   if (url.ok()) SLUICE_RETURN_IF_ERROR(config::CheckOwnIssuer(options.access, *url));
   return url;
+}
+
+Status DetachSigningKeys(const store::Store& store, env::FileSystem& files,
+                         const std::string& path) {
+  const StatusOr<std::string> keys = engine::ReadSharedValue(store, kSharedKeysName);
+  if (!keys.ok()) return absl::IsNotFound(keys.status()) ? Status() : keys.status();
+  return env::WriteFileAtomically(files, path, *keys);
+}
+
+StatusOr<std::unique_ptr<dispatch::TokenIssuer>> ViewSharedIssuer(
+    engine::ClusterNode& node, const config::ServerOptions& options, env::FileSystem* files,
+    env::Clock* clock) {
+  const StatusOr<std::string> keys = node.ReadShared(kSharedKeysName);
+  const StatusOr<std::string> url =
+      options.tokens_issuer.empty() ? node.ReadShared(kSharedIssuerName) : options.tokens_issuer;
+  if (!keys.ok() || !url.ok())
+    return Unavailable("no owner responds, and this node does not know the cluster's keys");
+  SLUICE_ASSIGN_OR_RETURN(
+      auto ring,
+      dispatch::KeyRing::View(
+          {.files = files, .path = "", .life_time = options.tokens_key_lifetime}, *keys));
+  auto issuer = std::make_unique<dispatch::TokenIssuer>(
+      dispatch::TokenIssuer::Dependencies{std::move(ring), clock});
+  issuer->SetIssuer(*url);
+  return issuer;
 }
 
 }  // namespace sluice::server

@@ -7,9 +7,11 @@
 // Threading: any thread, on a node that has taken over; blocks.
 // Failure: as ClusterNode::WriteShared.
 
+#include <memory>
 #include <string>
 
 #include "config/server_options.h"
+#include "dispatch/tokens/token_issuer.h"
 #include "engine/cluster/cluster_node.h"
 #include "env/file_system.h"
 #include "sluice/status.h"
@@ -27,5 +29,17 @@ Status ShareSigningKeys(engine::ClusterNode& node, std::string keys);
 /// Errors: also INVALID_ARGUMENT if access control trusts that issuer.
 StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
                                       const config::ServerOptions& options);
+
+inline constexpr char kSharedKeysName[] = "signing-keys";
+
+/// Copies the keys from the store of a node that leaves its cluster to the file.
+Status DetachSigningKeys(const store::Store& store, env::FileSystem& files,
+                         const std::string& path);
+
+/// An issuer that shows the public keys of the cluster, as far as a standby knows them.
+/// Errors: UNAVAILABLE.
+StatusOr<std::unique_ptr<dispatch::TokenIssuer>> ViewSharedIssuer(
+    engine::ClusterNode& node, const config::ServerOptions& options, env::FileSystem* files,
+    env::Clock* clock);
 
 }  // namespace sluice::server

@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "server/text_digest.h"
+
 namespace sluice::server {
 
 Status SigningFile::Load() {
@@ -28,6 +30,7 @@ Status SigningFile::Apply(const FileWatch::Content& content) {
   if (!table.ok())
     return InvalidArgument("dispatch.signing_secrets {}: {}", path_, Message(table.status()));
   secrets_.Replace(*std::move(table));
+  digest_ = DigestOfLines(*content);
   return {};
 }
 

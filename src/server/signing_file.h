@@ -8,6 +8,7 @@
 // Failure: a reload that fails is logged once, and the previous secrets stay in use.
 
 #include <atomic>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -31,6 +32,8 @@ class SigningFile {
 
   [[nodiscard]] const dispatch::SigningSecrets* secrets() const { return &secrets_; }
   [[nodiscard]] bool has_failed() const { return has_failed_; }
+  /// Of the secrets in use.
+  [[nodiscard]] std::uint64_t digest() const { return digest_; }
 
  private:
   void Reload(const FileWatch::Content& content);
@@ -41,6 +44,7 @@ class SigningFile {
   telemetry::Logger& log_;
   dispatch::SigningSecrets secrets_;
   std::atomic<bool> has_failed_ = false;
+  std::atomic<std::uint64_t> digest_ = 0;
   std::optional<FileWatch> watch_;
 };
 

@@ -191,6 +191,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "On the owner: standbys that report and have caught up."},
       {"sluice_cluster_standby_lag_records", kGauge, "records", "standby",
        "On the owner: how far a standby was behind at its last report."},
+      {"sluice_cluster_differing_settings", kGauge, "settings", "standby",
+       "On the owner: how many of a standby's secrets, tokens and outbound rules differ."},
       {"sluice_cluster_foreign_records_total", kCounter, "records", "",
        "Records of other writers in the journal, which were skipped."},
       {"sluice_cluster_forwarded_calls_total", kCounter, "calls", "",

@@ -230,6 +230,9 @@ void AddCluster(const ClusterStats& cluster, Page* page) {
   for (const auto& [address, records] : cluster.lag_records) {
     page->Set("sluice_cluster_standby_lag_records", records, {{"standby", address}});
   }
+  for (const auto& [address, count] : cluster.differences) {
+    page->Set("sluice_cluster_differing_settings", count, {{"standby", address}});
+  }
 }
 
 void AddShards(const ShardStats& shards, Page* page) {

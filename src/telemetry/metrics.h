@@ -45,6 +45,7 @@ struct ClusterStats {
   bool is_restorable = false;
   int standbys_caught_up = 0;
   std::vector<std::pair<std::string, std::int64_t>> lag_records = {};  // by address
+  std::vector<std::pair<std::string, std::int64_t>> differences = {};
 };
 
 struct ShardStats {

@@ -161,6 +161,36 @@ class Objects(unittest.TestCase):
         self.assertEqual([[shard.get("resources") for shard in each["shards"]["list"]] for each in configs],
                          [[["projects/shop"], None], [[], None], [None]])
 
+    def test_a_shard_that_is_in_use_is_not_dropped(self):
+        installed = {}
+
+        def api_server(request):
+            listing = {"groupVersion": "v1", "resources": [{"name": "configmaps", "kind": "ConfigMap", "namespaced": True, "verbs": ["get"]}]}
+            documents = {"/version": {"gitVersion": "v1.30.0"}, "/api": {"versions": ["v1"]}, "/apis": {"groups": []}, "/api/v1": listing,
+                         "/api/v1/namespaces/jobs/configmaps/sluice-main": installed}
+            document = documents.get(request.path.partition("?")[0])
+            return (200, {"Content-Type": "application/json"}, json.dumps(document).encode()) if document else 404
+
+        def drop(patterns, version):
+            installed.update(render({"shards": {"secretName": "peers", "list": [{**SHOP, "patterns": patterns}]}})["ConfigMap"]["sluice-main"])
+            with Target(api_server) as server:
+                helm("template", "sluice", CHART, "--dry-run=server", "--kube-apiserver", server.url,
+                     values=json.dumps({**REQUIRED, "shards": {"secretName": "peers", "mainOnly": True, "version": version}}))
+        self.assertRaisesRegex(AssertionError, "shop still has patterns", drop, ["projects/shop"], 2)
+        self.assertRaisesRegex(AssertionError, "higher shards.version", drop, [], 1)
+        self.assertRaisesRegex(AssertionError, "download openapi", drop, [], 2)  # the templates have passed; this mock has no schemas
+
+    def test_a_cluster_with_backups_needs_no_volumes(self):
+        values = {**CLUSTER, "persistence": {"enabled": False}}
+        self.assertRaisesRegex(AssertionError, "config.backup.to", render, values)
+        spec = render({**values, "config": {"backup": {"to": "s3://backups"}}})["StatefulSet"]["sluice-main"]["spec"]
+        self.assertNotIn("volumeClaimTemplates", spec)
+        self.assertEqual(spec["template"]["spec"]["volumes"][-1], {"name": "data", "emptyDir": {"sizeLimit": "20Gi"}})
+
+    def test_plain_text_is_allowed_while_tls_is_turned_on(self):
+        arguments = template_of(render({**CLUSTER, "tls": {"secretName": "tls", "allowPlaintext": True}}))["spec"]["containers"][0]["args"]
+        self.assertLess({"--allow-plaintext-remote=true", "--cluster-allow-plaintext"}, set(arguments))
+
     def test_pod_settings_are_passed_on(self):
         settings = {"imagePullSecrets": [{"name": "pull"}], "serviceAccountName": "account", "priorityClassName": "high",
                     "nodeSelector": {"disk": "ssd"}, "tolerations": [{"operator": "Exists"}],

@@ -94,6 +94,28 @@ class Failover(ShardCase):
             stored = self.clients(shards["b"]).tasks.list_tasks(request={"parent": name, "page_size": 1000})
             self.assertLessEqual(tasks, {task.name for task in stored})
 
+    def test_restarting_the_nodes_of_a_shard_fails_no_call_from_another(self):
+        shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
+        entry = self.roles(shards, "main")[0]
+        self.clients(entry).create_queue(queue("q-a"))
+        callers = [Caller(self.clients(entry), queue("q-a")) for _ in range(3)]
+        for caller in callers:
+            self.addCleanup(caller.stop)
+        for _ in range(ROUNDS):
+            owner, standby = self.roles(shards, "a")
+            wait_until(lambda owner=owner: [each["state"] for each in owner.status()["nodes"]] == ["OWNER", "STANDBY"], READY_SECONDS, shards.output)
+            owner.process.terminate()
+            while not standby.is_ready():
+                self.call(entry, "GET", f"/v2/{queue('q-a')}")
+            owner.process.wait()
+            shards.start()
+            callers[0].await_progress()
+        for caller in callers:
+            caller.stop()
+        self.assertEqual([error for caller in callers for error in caller.errors], [], shards.output())
+        stored = self.clients(entry).tasks.list_tasks(request={"parent": queue("q-a"), "page_size": 1000})
+        self.assertCountEqual([task.name for task in stored], [name for caller in callers for name in caller.created])
+
     def test_long_error_details_pass_through_a_standby_and_another_shard(self):
         shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
         name = subscription("orders-a")

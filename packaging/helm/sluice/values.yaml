@@ -36,6 +36,7 @@ config: {}
 tls:
   secretName: "" # with tls.crt and tls.key; mounted at /etc/sluice/tls. Without it, traffic is not encrypted
   caKey: ca.crt # the key with the CA certificate that pods verify each other with; "" for the system's
+  allowPlaintext: false # for the first of the two upgrades that turn on TLS
 
 # The file that `sluice token create` writes. Roles are assigned in config.access.bindings.
 accessTokens:
@@ -47,6 +48,7 @@ startupSeconds: 1800 # how long recovery may take before the container is restar
 
 # Kubernetes refuses to change these in an existing StatefulSet. To grow a volume, edit its PersistentVolumeClaim.
 persistence:
+  enabled: true # without a volume, a pod fetches the data at each start; this needs a journal and config.backup.to
   size: 20Gi
   storageClass: "" # the default class
 

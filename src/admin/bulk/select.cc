@@ -31,7 +31,7 @@ responses::SelectedTasks WaitingIds(const TaskSelection& selection, const engine
     if (task.progress.schedule_time <= due_after) continue;
     if (!selection.Selects(body, task.queue_targets, body.create_time)) continue;
     result.ids.push_back(body.task_id);
-    if (due_after != absl::InfinitePast() && task.progress.dispatch_count == 0)
+    if (due_after != absl::InfinitePast() && !task.progress.first_dispatch_time)
       result.never_attempted = result.never_attempted.value_or(0) + 1;
     bytes += body.task_id.size();
     if (result.ids.size() == kBatchIdsMax || bytes > kBatchIdBytesMax) {

@@ -56,7 +56,7 @@ void AddWaitsAndSummary(const TaskName& name, const core::Explanation& explanati
 TaskState StateOf(const core::Task& task, Time now) {
   const core::TaskProgress& progress = task.progress;
   if (progress.last_attempt && !progress.last_attempt->response_time) return TaskState::kInFlight;
-  if (progress.dispatch_count > 0) return TaskState::kRetrying;
+  if (progress.dispatch_count > 0 || progress.last_attempt) return TaskState::kRetrying;
   return progress.schedule_time > now ? TaskState::kScheduled : TaskState::kDue;
 }
 

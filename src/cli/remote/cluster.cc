@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/remote/cluster.h"
 
+#include <fmt/ranges.h>
+
 #include <chrono>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <string_view>
+#include <vector>
 
 #include "admin/cluster_api.h"
 #include "cli/common/flags.h"
@@ -48,6 +51,16 @@ StatusOr<responses::Cluster> AwaitNextOwner(const std::string& server, std::uint
   });
 }
 
+std::vector<std::string> DifferenceWarnings(const responses::Cluster& cluster) {
+  std::vector<std::string> warnings;
+  for (const responses::ClusterNode& node : cluster.nodes) {
+    if (!node.differences) continue;
+    warnings.push_back(fmt::format("warning: {} differs from {} in {}", node.address, cluster.owner,
+                                   fmt::join(*node.differences, ", ")));
+  }
+  return warnings;
+}
+
 void PrintCluster(const responses::Cluster& cluster) {
   const std::string& owner = cluster.owner;
   PrintLine("cluster {}: owner {}, epoch {}, format {}", cluster.name,
@@ -61,6 +74,7 @@ void PrintCluster(const responses::Cluster& cluster) {
   for (const responses::ClusterNode& node : cluster.nodes) {
     if (node.activity) PrintLine("{}: {}", node.address, node.activity.value_or(""));
   }
+  for (const std::string& warning : DifferenceWarnings(cluster)) PrintLine("{}", warning);
   if (!cluster.problem) return;
   PrintLine("problem reported by {}: {}", cluster.view_of, cluster.problem.value_or(""));
 }
@@ -142,6 +156,10 @@ CommandResult ClusterCommands::Show() const {
 }
 
 CommandResult ClusterCommands::HandOver() const {
+  // The caller may lack the permission to see the nodes.
+  for (const std::string& each :
+       DifferenceWarnings(GetCluster(server_).value_or(responses::Cluster())))
+    PrintError("{}", each);
   const AdminRequest request{server_, std::string(admin::kHandOverPath),
                              BodyOf({{"to", successor_}})};
   SLUICE_ASSIGN_OR_RETURN(const responses::HandOver started,

@@ -35,6 +35,7 @@
 #include "core/messages/requests.h"
 #include "core/messages/resources.h"
 #include "core/messages/schema.h"
+#include "core/responsiveness.h"
 #include "sluice/status.h"
 
 namespace sluice::core {
@@ -140,6 +141,9 @@ class MessageMachine {
   /// No push request starts between these two calls. Initially, requests start.
   void HoldPushes();
   void StartPushes(Time now);
+  /// From now on, only endpoints that acknowledge quickly get pushes.
+  void WindDown();
+  void AddOpenPushes(StartRange* starts) const;
 
   // --- Removal from a backlog, also of leased messages, in ascending order. Errors: NOT_FOUND;
   // FAILED_PRECONDITION when detached. ---

@@ -80,6 +80,7 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
 // A request has one message. Each has its own key owner, so that only one request of a key is open.
 void SendPushes(MessageState& s, SubscriptionState& sub) {
   if (!s.is_pushing) return;
+  if (s.is_winding_down && (!sub.pushes.IsQuick(s.now) || sub.pushes.IsFailing(s.now))) return;
   const Duration timeout = absl::Seconds(sub.resource.config.ack_deadline_seconds);
   const Receiver endpoint;
   sub.window.OnUse(s.now, sub.pushes.open());
@@ -109,6 +110,12 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
 }
 
 void MessageMachine::HoldPushes() { state_->is_pushing = false; }
+
+void MessageMachine::WindDown() { state_->is_winding_down = true; }
+
+void MessageMachine::AddOpenPushes(StartRange* starts) const {
+  for (const auto& [id, push] : state_->pushes) starts->Add(push.request.start_time);
+}
 
 void MessageMachine::StartPushes(Time now) {
   MessageState& s = *state_;

@@ -242,6 +242,7 @@ struct MessageState {
   std::uint64_t next_query = 1;
   PushId next_push = 1;
   bool is_pushing = true;
+  bool is_winding_down = false;
   Time now = absl::InfinitePast();  // the latest time that a call passed; never decreases
   Time maintenance_due = absl::InfinitePast();
   ClockDoubt clock_doubt;

@@ -389,4 +389,8 @@ std::vector<QueueName> TaskMachine::QueueNames(const std::optional<QueueName>& a
 
 std::int32_t TaskMachine::in_flight() const { return impl_->state.attempts.count(); }
 
+StartRange TaskMachine::OpenAttemptStarts() const { return impl_->state.attempts.Starts(); }
+
+void TaskMachine::WindDown() { impl_->state.is_winding_down = true; }
+
 }  // namespace sluice::core

@@ -24,6 +24,7 @@
 
 #include "core/clock_doubt.h"
 #include "core/id_map.h"
+#include "core/responsiveness.h"
 #include "core/tasks/effects.h"
 #include "core/tasks/ledger.h"
 #include "core/tasks/model.h"
@@ -205,6 +206,10 @@ class TaskMachine {
       const std::optional<QueueName>& after = std::nullopt,
       std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
   [[nodiscard]] std::int32_t in_flight() const;
+  [[nodiscard]] StartRange OpenAttemptStarts() const;
+  /// Before a hand-over. From now on, only attempts start that will most likely end within a
+  /// second, and that the next owner could repeat.
+  void WindDown();
 
  private:
   class Impl;

@@ -152,7 +152,11 @@ struct AttemptOutcome {
   Duration retry_after = absl::ZeroDuration();
   SharedResponse response = nullptr;  // of a failure
   bool is_unreachable = false;        // no connection was made, so nothing was sent
+  /// This server lacks the signing secret, which may soon arrive. The attempt does not count, and
+  /// is repeated after kSecretRetryDelay.
+  bool awaits_secret = false;
 };
+inline constexpr Duration kSecretRetryDelay = absl::Seconds(5);
 
 struct Explanation {
   Task task;

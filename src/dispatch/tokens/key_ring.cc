@@ -30,13 +30,25 @@ StatusOr<std::unique_ptr<KeyRing>> KeyRing::Open(Options options) {
   return ring;
 }
 
+StatusOr<std::unique_ptr<KeyRing>> KeyRing::View(Options options, const std::string& text) {
+  std::unique_ptr<KeyRing> ring(new KeyRing(std::move(options)));
+  ring->is_view_ = true;
+  const env::MutexLock lock(ring->mutex_);
+  SLUICE_RETURN_IF_ERROR(ring->Decode(text));
+  return ring;
+}
+
 Status KeyRing::Load() {
   const env::MutexLock lock(mutex_);
   keys_.clear();
   const StatusOr<std::string> text = ReadFile(*options_.files, options_.path, kKeyFileBytesMax);
   if (absl::IsNotFound(text.status())) return {};
   SLUICE_RETURN_IF_ERROR(text.status());
-  const Json json = ParseBoundedJson<Json>(*text);
+  return Decode(*text);
+}
+
+Status KeyRing::Decode(const std::string& text) {
+  const Json json = ParseBoundedJson<Json>(text);
   if (!json.is_object() || !json.contains("keys") || !json["keys"].is_array()) {
     return Damaged(options_.path, "not the JSON of signing keys");
   }
@@ -83,7 +95,7 @@ StatusOr<std::string> KeyRing::Encode(const std::vector<SigningKey>& keys) const
 Status KeyRing::Renew(Time now) {
   const Time renewed_before = now - options_.life_time + kPublishAhead;
   const bool needs_key = keys_.empty() || keys_.front().created() <= renewed_before;
-  if (!needs_key) return {};
+  if (!needs_key || is_view_) return {};
   std::vector<SigningKey> keys;
   SLUICE_ASSIGN_OR_RETURN(SigningKey fresh, SigningKey::Generate(FloorToSeconds(now)));
   keys.push_back(std::move(fresh));

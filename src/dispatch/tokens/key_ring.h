@@ -45,6 +45,9 @@ class KeyRing {
   /// Reads the file if it exists. Errors: DATA_LOSS with the name of the file.
   static StatusOr<std::unique_ptr<KeyRing>> Open(Options options);
 
+  /// The keys in the content of another server's file. They are never renewed. Errors: as Open.
+  static StatusOr<std::unique_ptr<KeyRing>> View(Options options, const std::string& text);
+
   /// Reads the file again. Requires: there are `files`. Errors: as Open.
   Status Load();
 
@@ -61,10 +64,12 @@ class KeyRing {
  private:
   explicit KeyRing(Options options) : options_(std::move(options)) {}
 
+  Status Decode(const std::string& text) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   Status Renew(Time now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] StatusOr<std::string> Encode(const std::vector<SigningKey>& keys) const;
 
   const Options options_;
+  bool is_view_ = false;
   env::Mutex mutex_;
   std::vector<SigningKey> keys_ ABSL_GUARDED_BY(mutex_);  // newest first
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/cluster/cluster_node.h"
 
+#include <algorithm>
 #include <atomic>
 #include <future>
 #include <map>
@@ -17,7 +18,7 @@
 namespace sluice::engine {
 namespace {
 
-constexpr Duration kOpenAttemptsPollInterval = absl::Milliseconds(10);
+constexpr Duration kLastRequestsWait = absl::Seconds(1);
 
 Options OptionsOfNode(Options options) {
   options.log.durability = log::Durability::kOs;
@@ -103,11 +104,19 @@ class ThreadedNode final : public ClusterNode {
   void PrepareHandOver(std::string successor, Duration grace) override {
     member_->SetSuccessor(std::move(successor));
     const Duration end = Now() + grace;
-    const auto hold = [](Lane& lane, const Promise& promise) {
-      lane.HoldDispatch();
-      promise->set_value(lane.in_flight() > 0);
+    const auto is_clear = [this](bool (Lane::*has_requests)() const) {
+      return !AskLane([has_requests](Lane& lane, const Promise& promise) {
+        promise->set_value((lane.*has_requests)());
+      });
     };
-    while (AskLane(hold) && Now() < end) env::SleepFor(kOpenAttemptsPollInterval);
+    // A receiver that was quick may turn slow, and is then waited for like the others.
+    do {
+      member_->CallLane({[](Lane& lane) { lane.WindDown(/*sends_quick=*/true); }});
+      env::PollUntil(end - Now(), [&] { return is_clear(&Lane::HasAwaitedRequests); });
+      member_->CallLane({[](Lane& lane) { lane.WindDown(/*sends_quick=*/false); }});
+      env::PollUntil(std::min(grace, kLastRequestsWait),
+                     [&] { return is_clear(&Lane::HasYoungRequests); });
+    } while (Now() < end && !is_clear(&Lane::HasAwaitedRequests));
   }
 
   Status RaiseFormat(std::uint32_t format) override { return member_->RaiseFormat(format); }
@@ -117,11 +126,7 @@ class ThreadedNode final : public ClusterNode {
     const env::MutexLock lock(shared_mutex_);
     if (const auto found = written_.find(key); found != written_.end()) return found->second;
     if (store_ == nullptr) return Unavailable("the data of this node is damaged");
-    std::string value;
-    SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
-                            store_->Get(key, store::ReadMode::kBlocking, &value));
-    if (lookup == store::Lookup::kAbsent) return NotFound("the cluster has no {}", name);
-    return value;
+    return ReadSharedValue(*store_, name);
   }
 
   Status WriteShared(std::string_view name, std::string value) override {
@@ -146,6 +151,11 @@ class ThreadedNode final : public ClusterNode {
     SLUICE_ASSIGN_OR_RETURN(Recovered recovered, RecoverData(options_, deps_.engine, report));
     SLUICE_ASSIGN_OR_RETURN(journal::LocalData data, ReadLocalData(*deps_.engine.store));
     store_ = std::move(deps_.engine.store);
+    if (!data.is_empty && data.position.is_beginning()) {
+      store::Batch batch;
+      for (const std::string& name : deps_.outdated_when_alone) batch.Delete(SharedValueKey(name));
+      SLUICE_RETURN_IF_ERROR(store_->Apply(batch));
+    }
     log_ = recovered.log;
     *standby = std::make_unique<Standby>(options_, std::move(recovered), *store_, Now());
     return data;
@@ -185,11 +195,13 @@ StatusOr<std::unique_ptr<ClusterNode>> ClusterNode::Open(const journal::MemberOp
   return std::unique_ptr<ClusterNode>(std::move(node));
 }
 
-StatusOr<std::unique_ptr<Engine>> OpenDetached(const Options& options,
-                                               Engine::Dependencies dependencies,
-                                               log::RecoveryReport* report) {
+StatusOr<std::unique_ptr<Engine>> OpenDetached(
+    const Options& options, Engine::Dependencies dependencies, log::RecoveryReport* report,
+    const std::function<Status(const store::Store&)>& on_detach) {
   SLUICE_ASSIGN_OR_RETURN(const Recovered recovered, RecoverData(options, dependencies, report));
   std::shared_ptr<store::Store> store = std::move(dependencies.store);
+  SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, ReadLocalData(*store));
+  if (!data.position.is_beginning()) SLUICE_RETURN_IF_ERROR(on_detach(*store));
   return StartEngine(options, dependencies, std::move(store), recovered, nullptr);
 }
 

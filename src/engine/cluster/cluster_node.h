@@ -11,9 +11,11 @@
 // Options and Engine::Dependencies point to outlive the node.
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "engine/cluster/cluster_view.h"
 #include "engine/engine.h"
@@ -34,6 +36,8 @@ class ClusterNode {
     Engine::Dependencies engine;    // with the system's clock
     /// The cluster to which the data is known to belong, or 0. Without it, damage is an error.
     std::uint64_t cluster_id = 0;
+    /// The shared values that a server without a cluster does not keep up to date.
+    std::vector<std::string> outdated_when_alone = {};
     Status damage = {};  // what the caller has found; the store may then be null
   };
 
@@ -70,8 +74,9 @@ class ClusterNode {
 
   // --- Between TakeOver and the end of its engine ---
 
-  /// Starts no more attempts and pushes, and waits up to `grace` for open attempts, while commands
-  /// still complete. `successor`: the address of the node that may claim first, or empty.
+  /// Waits up to `grace` for open attempts and pushes, and meanwhile starts only quick ones. Then
+  /// it starts none, and waits up to a second for those. Commands still complete. `successor`: the
+  /// address of the node that may claim first, or empty.
   virtual void PrepareHandOver(std::string successor, Duration grace) = 0;
 
   /// Blocks until the journal has the new format. Errors: INVALID_ARGUMENT for one below the
@@ -86,9 +91,9 @@ class ClusterNode {
 };
 
 /// Engine::Open for data that may be those of a node, which Engine::Open refuses. They do not
-/// belong to their cluster afterwards.
-StatusOr<std::unique_ptr<Engine>> OpenDetached(const Options& options,
-                                               Engine::Dependencies dependencies,
-                                               log::RecoveryReport* report);
+/// belong to their cluster afterwards. If they still do, `on_detach` first gets the store.
+StatusOr<std::unique_ptr<Engine>> OpenDetached(
+    const Options& options, Engine::Dependencies dependencies, log::RecoveryReport* report,
+    const std::function<Status(const store::Store&)>& on_detach);
 
 }  // namespace sluice::engine

@@ -254,6 +254,8 @@ void MemberThread::Leave() {
   member_.Leave(successor_);
   member_.Tick();
   while (!has_left_) changed_.Wait(mutex_);
+  member_.Watch();
+  deps_.journal.Wake();
 }
 
 }  // namespace sluice::engine

@@ -228,8 +228,11 @@ void Lane::OnApplied(FrameNumber frame) {
 core::JobMachine::Room Lane::RoomForJobs() const {
   if (are_jobs_held_ || is_stopping_) return {};
   const std::int32_t slots = options_.limits.in_flight_max;
-  return {.requests = std::min(slots - in_flight(),
-                               core::JobAttemptsMax(slots) - jobs_.machine().in_flight()),
+  // Most jobs have a single attempt, and nothing is known about their latency.
+  return {.requests = wound_down_at_
+                          ? 0
+                          : std::min(slots - in_flight(),
+                                     core::JobAttemptsMax(slots) - jobs_.machine().in_flight()),
           .message_bytes = is_space_low_ ? 0 : frame_bytes_left()};
 }
 
@@ -249,6 +252,31 @@ void Lane::StartDispatch(const env::ClockReading& clock) {
   are_jobs_held_ = false;
   tasks_.StartDispatch();
   messages_.StartPushes();
+}
+
+void Lane::WindDown(bool sends_quick) {
+  if (!std::exchange(wound_down_at_, now())) was_held_ = are_jobs_held_;
+  tasks_.WindDown();
+  messages_.WindDown();
+  if (!sends_quick || was_held_) return HoldDispatch();
+  are_jobs_held_ = false;
+  tasks_.StartDispatch();
+  messages_.StartPushes();
+}
+
+core::StartRange Lane::OpenRequestStarts() const {
+  core::StartRange starts = tasks_.machine().OpenAttemptStarts();
+  messages_.machine().AddOpenPushes(&starts);
+  return starts;
+}
+
+bool Lane::HasAwaitedRequests() const {
+  return jobs_.machine().in_flight() > 0 ||
+         OpenRequestStarts().oldest <= wound_down_at_.value_or(absl::InfinitePast());
+}
+
+bool Lane::HasYoungRequests() const {
+  return OpenRequestStarts().youngest > now() - absl::Seconds(1);
 }
 
 void Lane::StopDispatch() {

@@ -19,6 +19,7 @@
 // Threading: one thread. Ownership: store and host outlive the lane.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "core/messages/machine.h"
@@ -119,6 +120,13 @@ class Lane {
   /// Nothing is sent before StartDispatch, other than attempts that a command asks for.
   void HoldDispatch();
   void StartDispatch(const env::ClockReading& clock);
+  /// Before a hand-over. From now on, the lane starts only requests that will most likely end
+  /// within a second, or without `sends_quick` none at all.
+  void WindDown(bool sends_quick);
+  /// Whether an attempt or push is still open that was so at the last WindDown.
+  [[nodiscard]] bool HasAwaitedRequests() const;
+  /// Whether an open attempt or push began less than a second ago.
+  [[nodiscard]] bool HasYoungRequests() const;
   /// Holds dispatch permanently and ends background work, for a graceful stop.
   void StopDispatch();
   /// Fails the pulls that wait for messages with UNAVAILABLE. Requires: no round follows.
@@ -152,6 +160,7 @@ class Lane {
   [[nodiscard]] const EngineTime& time() const { return time_; }
 
  private:
+  [[nodiscard]] core::StartRange OpenRequestStarts() const;
   /// Brings the engine's time up to date; the first step of every call that gets a clock.
   void Observe(const env::ClockReading& clock);
   /// Begins the id blocks of this process, as soon as the cluster's format has them.
@@ -174,6 +183,8 @@ class Lane {
   MessageLane messages_;
   JobLane jobs_;
   bool are_jobs_held_ = false;
+  std::optional<Time> wound_down_at_;
+  bool was_held_ = false;  // before the first WindDown
   bool is_stopping_ = false;
 
   std::uint64_t generated_id_key_ = 0;

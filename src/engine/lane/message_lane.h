@@ -49,6 +49,7 @@ class MessageLane {
   /// See Lane::EndWaitingPulls.
   void EndWaitingPulls();
   void HoldPushes() { machine_.HoldPushes(); }
+  void WindDown() { machine_.WindDown(); }
   void StartPushes() { machine_.StartPushes(now()); }
   void BeginIds(core::MessageId first) { machine_.BeginIds(first); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }

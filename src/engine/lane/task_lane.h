@@ -38,6 +38,7 @@ class TaskLane {
 
   /// While held, no attempt starts except those that RunTask asks for.
   void HoldDispatch() { is_dispatching_ = false; }
+  void WindDown() { machine_.WindDown(); }
   void StartDispatch() { is_dispatching_ = true; }
   /// Holds dispatch permanently and ends background work.
   void StopDispatch() {

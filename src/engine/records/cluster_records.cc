@@ -48,4 +48,12 @@ std::string SharedValueKey(std::string_view name) {
   return store::NamedKey(store::Family::kCluster, name);
 }
 
+StatusOr<std::string> ReadSharedValue(const store::Store& store, std::string_view name) {
+  std::string value;
+  SLUICE_ASSIGN_OR_RETURN(const store::Lookup lookup,
+                          store.Get(SharedValueKey(name), store::ReadMode::kBlocking, &value));
+  if (lookup == store::Lookup::kAbsent) return NotFound("the cluster has no {}", name);
+  return value;
+}
+
 }  // namespace sluice::engine

@@ -24,5 +24,7 @@ StatusOr<journal::LocalData> ReadLocalData(const store::Store& store);
 
 /// Requires: a name that is not empty.
 [[nodiscard]] std::string SharedValueKey(std::string_view name);
+/// Errors: NOT_FOUND for a value that was never written.
+StatusOr<std::string> ReadSharedValue(const store::Store& store, std::string_view name);
 
 }  // namespace sluice::engine

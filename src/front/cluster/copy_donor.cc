@@ -11,6 +11,8 @@
 namespace sluice::front::cluster {
 
 constexpr Duration kTransferIdleMax = absl::Seconds(30);
+constexpr Duration kGrantDelayMax = absl::Seconds(3);
+constexpr std::size_t kAwaitedGrantsMax = 100;
 
 class CopyDonor::Call final : public net::GrpcUnaryCall {
  public:
@@ -60,9 +62,7 @@ StatusOr<wire::CopyResponse> CopyDonor::Serve(const wire::CopyRequest& request,
   const bool is_begin = request.step() == wire::CopyRequest::BEGIN;
   if (is_begin && parts_.take_grant(grant)) return Begin(grant, peer);
   const auto found = transfers_.find(grant);
-  if (is_begin || found == transfers_.end()) {
-    return absl::PermissionDeniedError("the journal has no current grant for this token");
-  }
+  if (is_begin || found == transfers_.end()) return Refuse(grant, peer);
   wire::CopyResponse response;
   Transfer& transfer = found->second;
   if (request.step() == wire::CopyRequest::END) {
@@ -76,7 +76,21 @@ StatusOr<wire::CopyResponse> CopyDonor::Serve(const wire::CopyRequest& request,
   return response;
 }
 
+// A node repeats its request until its grant has arrived through the journal. That is not reported.
+Status CopyDonor::Refuse(const std::string& grant, const std::string& peer) {
+  Status refusal = absl::PermissionDeniedError("the journal has no current grant for this token");
+  if (awaited_grants_.size() >= kAwaitedGrantsMax) {
+    parts_.on_refused(peer, refusal);
+  } else if (awaited_grants_.insert(grant).second) {
+    thread_.PostAfter(kGrantDelayMax, [this, grant, peer, refusal] {
+      if (awaited_grants_.erase(grant) > 0) parts_.on_refused(peer, refusal);
+    });
+  }
+  return refusal;
+}
+
 StatusOr<wire::CopyResponse> CopyDonor::Begin(const std::string& grant, const std::string& peer) {
+  awaited_grants_.erase(grant);
   const std::string dir = env::JoinPath(parts_.dir, std::to_string(++begun_));
   SLUICE_RETURN_IF_ERROR(parts_.files->CreateDirectory(parts_.dir));
   SLUICE_RETURN_IF_ERROR(parts_.write_backup(dir, peer));

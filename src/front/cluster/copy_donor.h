@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 
 #include "env/thread_pool.h"
@@ -28,6 +29,7 @@ class CopyDonor {
     std::string dir;  // for the backups, which mostly consist of hard links; it is emptied
     std::function<bool(const std::string& grant)> take_grant;
     std::function<Status(const std::string& dir, const std::string& peer)> write_backup;
+    std::function<void(const std::string& peer, const Status& refusal)> on_refused;
   };
 
   explicit CopyDonor(Dependencies dependencies);
@@ -46,11 +48,13 @@ class CopyDonor {
 
   StatusOr<wire::CopyResponse> Serve(const wire::CopyRequest& request, const std::string& peer);
   StatusOr<wire::CopyResponse> Begin(const std::string& grant, const std::string& peer);
+  Status Refuse(const std::string& grant, const std::string& peer);
   void ExpireIfIdle(const std::string& grant);
   void Remove(const std::string& dir) const;
 
   const Dependencies parts_;
   std::map<std::string, Transfer> transfers_;  // by grant
+  std::set<std::string> awaited_grants_;
   std::uint64_t begun_ = 0;
   env::ThreadPool thread_{{.name = "copy-donor"}};
 };

@@ -150,16 +150,15 @@ std::string GrantOf(const std::string& token, std::string_view donor) {
 }
 
 StatusOr<std::unique_ptr<CopySource>> OpenPeerCopy(const std::string& donor,
-                                                   net::MakeSecureStream secure, std::string token,
+                                                   const NodeSecurity& security, std::string token,
                                                    const std::atomic<bool>& is_cancelled) {
   SLUICE_ASSIGN_OR_RETURN(auto loop, net::LoopThread::Start());
   net::GrpcChannelOptions options{.target = donor,
-                                  .secure = std::move(secure),
                                   .connect_timeout = kDonorSilenceMax,
                                   .ping_after = kDonorSilenceMax,
                                   .ping_timeout = kDonorSilenceMax};
-  auto copy = std::make_unique<PeerCopy>(std::move(loop), std::move(options), std::move(token),
-                                         is_cancelled);
+  auto copy = std::make_unique<PeerCopy>(std::move(loop), security.AppliedTo(std::move(options)),
+                                         std::move(token), is_cancelled);
   SLUICE_RETURN_IF_ERROR(copy->Open());
   return copy;
 }

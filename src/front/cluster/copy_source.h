@@ -14,6 +14,7 @@
 
 #include "engine/recovery/backup.h"
 #include "env/file_system.h"
+#include "front/cluster/node_security.h"
 #include "net/client/grpc_channel_options.h"
 
 namespace sluice::front::cluster {
@@ -38,7 +39,7 @@ StatusOr<std::unique_ptr<CopySource>> OpenFolderCopy(env::FileSystem& files, con
 /// Lets the node at `donor` write a backup. Waits a few seconds for it to read the grant of
 /// `token`. `is_cancelled` must outlive the result. Errors: UNAVAILABLE.
 StatusOr<std::unique_ptr<CopySource>> OpenPeerCopy(const std::string& donor,
-                                                   net::MakeSecureStream secure, std::string token,
+                                                   const NodeSecurity& security, std::string token,
                                                    const std::atomic<bool>& is_cancelled);
 
 }  // namespace sluice::front::cluster

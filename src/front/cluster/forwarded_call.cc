@@ -35,8 +35,13 @@ bool IsForOwner(std::string_view name) {
 // Lives until the call to the owner has ended, which is the last thing that is posted for it.
 class ForwardedCall final : public net::GrpcHandler {
  public:
-  explicit ForwardedCall(net::GrpcCall* call)
-      : context_(call->context()), call_(call), path_(call->request_headers().Find(":path")) {
+  ForwardedCall(net::GrpcCall* call, FindRoute find, bool is_unary)
+      : context_(call->context()),
+        call_(call),
+        path_(call->request_headers().Find(":path")),
+        find_(std::move(find)),
+        is_unary_(is_unary),
+        wait_{.deadline = call->deadline()} {
     const net::HeaderBlock& headers = call->request_headers();
     for (std::size_t i = 0; i < headers.size(); ++i) {
       if (!IsForOwner(headers.name(i))) continue;
@@ -46,27 +51,17 @@ class ForwardedCall final : public net::GrpcHandler {
     call_->HoldRequest(kForwardedCallBytes);
   }
 
-  void Open(Route& route, bool is_unary = false) {
-    const Duration timeout = call_->deadline() == env::MonotonicTime::max()
-                                 ? absl::InfiniteDuration()
-                                 : absl::FromChrono(call_->deadline() - context_.loop->now());
-    on_unavailable_ = route.counterpart.on_unavailable;
-    const env::MutexLock lock(opening_);
-    upstream_ =
-        route.channel.Open(route.Request(path_, call_->peer(), timeout, std::move(metadata_)),
-                           std::make_unique<Responses>(this, is_unary));
-  }
-
-  void Open(OwnerLink* link) {
-    if (const RouteOr route = link->Find(); route.ok()) return Open(**route);
-    call_->PauseReading();
-    link->Await([this](const RouteOr& route) {
+  void AwaitRoute() {
+    find_(wait_, [this](const RouteOr& route) {
+      // Only an immediate result arrives on this thread.
+      if (route.ok() && context_.loop->IsOwnThread()) return Open(**route);
       context_.loop->Post([this, route] {
         if (call_ == nullptr || !route.ok()) return End(ToGrpcStatus(route.status()));
         Open(**route);
         call_->ResumeReading();
       });
     });
+    if (upstream_ == nullptr) call_->PauseReading();
   }
 
  private:
@@ -77,7 +72,11 @@ class ForwardedCall final : public net::GrpcHandler {
         : forwarded_(forwarded), is_unary_(is_unary) {}
 
     void OnHeader() override {
-      if (!is_unary_) Post([](ForwardedCall& to) { to.call_->SendInitialHeaders(); });
+      if (is_unary_) return;
+      Post([](ForwardedCall& to) {
+        to.ForgetRequest();
+        to.call_->SendInitialHeaders();
+      });
     }
     void OnMessage(std::string_view message) override {
       if (message.starts_with(net::kLongDetailsMarker)) {
@@ -108,7 +107,7 @@ class ForwardedCall final : public net::GrpcHandler {
       forwarded_->context_.loop->Post(
           [to = forwarded_, response = std::move(response_), whole = std::move(whole)] {
             if (to->call_ != nullptr && response.size > 0) to->call_->Send(response);
-            to->End(whole);
+            to->OnUpstreamEnd(whole);
           });
     }
 
@@ -133,27 +132,66 @@ class ForwardedCall final : public net::GrpcHandler {
   void OnMessage(std::string_view message) override {
     net::Payload payload = net::ToGrpcPayload(message);
     burst_bytes_ += payload.size;
+    if (may_repeat_) {
+      request_bytes_ += payload.size;
+      request_.push_back(payload);
+      if (request_.size() > 1 && request_bytes_ > kBurstBytes) ForgetRequest();
+    }
     upstream_->Send(std::move(payload));
-    call_->HoldRequest(kForwardedCallBytes + burst_bytes_);
+    AccountForRequest();
     if (burst_bytes_ < kBurstBytes) return;
     call_->PauseReading();
     upstream_->AwaitDrained();
   }
-  void OnHalfClose() override { upstream_->HalfClose(); }
-  void OnDrained() override { upstream_->Resume(); }
+  void OnHalfClose() override {
+    is_half_closed_ = true;
+    upstream_->HalfClose();
+  }
+  void OnDrained() override {
+    if (upstream_ != nullptr) upstream_->Resume();
+  }
   void OnCancel() override {
     call_ = nullptr;
+    request_.clear();
     if (upstream_ != nullptr) upstream_->Cancel();
   }
 
   void ReadOn() {
     burst_bytes_ = 0;
-    call_->HoldRequest(kForwardedCallBytes);
+    AccountForRequest();
     call_->ResumeReading();
   }
 
+  void AccountForRequest() {
+    call_->HoldRequest(kForwardedCallBytes + std::max(burst_bytes_, request_bytes_));
+  }
+
+  void ForgetRequest() {
+    may_repeat_ = false;
+    request_.clear();
+    request_bytes_ = 0;
+    AccountForRequest();
+  }
+
+  void Open(Route& route) {
+    peer_ = route.counterpart.name;
+    on_unavailable_ = route.counterpart.on_unavailable;
+    const env::MutexLock lock(opening_);
+    upstream_ = route.channel.Open(route.Request(path_, call_->peer(), wait_.TimeLeft(), metadata_),
+                                   std::make_unique<Responses>(this, is_unary_));
+    for (const net::Payload& message : request_) upstream_->Send(message);
+    if (is_half_closed_) upstream_->HalfClose();
+  }
+
+  void OnUpstreamEnd(const net::GrpcStatus& status) {
+    if (status.code == absl::StatusCode::kUnavailable) on_unavailable_();
+    if (call_ == nullptr || !status.is_unsent || !may_repeat_) return End(status);
+    upstream_ = nullptr;
+    wait_.failure = Unavailable("{} is unreachable: {}", peer_, status.message);
+    AwaitRoute();
+  }
+
   void End(const net::GrpcStatus& status) {
-    if (status.code == absl::StatusCode::kUnavailable && on_unavailable_) on_unavailable_();
     if (call_ != nullptr) {
       if (status.code == absl::StatusCode::kUnauthenticated) {
         call_->AddTrailer(kAuthenticateHeader, std::string(kAuthenticateBearer));
@@ -167,24 +205,26 @@ class ForwardedCall final : public net::GrpcHandler {
   net::GrpcContext& context_;
   net::GrpcCall* call_;  // of the client; null when it is over
   const std::string path_;
+  const FindRoute find_;
+  const bool is_unary_;
+  RouteWait wait_;
   std::vector<net::HttpHeader> metadata_;
+  std::vector<net::Payload> request_;  // the messages so far, while the call may be sent again
+  std::size_t request_bytes_ = 0;
+  bool may_repeat_ = true;
+  bool is_half_closed_ = false;
+  std::string peer_;
   env::Mutex opening_;  // the owner may respond before `upstream_` is set
-  std::shared_ptr<net::GrpcClientCall> upstream_;
+  std::shared_ptr<net::GrpcClientCall> upstream_;  // null while reading is paused for a route
   std::function<void()> on_unavailable_;
   std::size_t burst_bytes_ = 0;
 };
 
 }  // namespace
 
-net::GrpcHandler* ForwardCall(net::GrpcCall* call, OwnerLink* link) {
-  auto* const forwarded = new ForwardedCall(call);
-  forwarded->Open(link);
-  return forwarded;
-}
-
-net::GrpcHandler* ForwardCall(net::GrpcCall* call, Route& route, bool is_unary) {
-  auto* const forwarded = new ForwardedCall(call);
-  forwarded->Open(route, is_unary);
+net::GrpcHandler* ForwardCall(net::GrpcCall* call, FindRoute find, bool is_unary) {
+  auto* const forwarded = new ForwardedCall(call, std::move(find), is_unary);
+  forwarded->AwaitRoute();
   return forwarded;
 }
 

@@ -28,13 +28,13 @@ void UnpackContent(Wire* from, Http* to) {
   to->body = std::move(*from->mutable_body());
 }
 
-StatusOr<net::HttpResponse> UnpackResponse(const Counterpart& counterpart, net::GrpcStatus status,
-                                           std::string_view bytes) {
+StatusOr<net::HttpResponse> UnpackResponse(net::GrpcStatus status, std::string_view bytes,
+                                           std::string_view peer) {
+  if (peer.empty()) return Unavailable("{}", status.message);
   wire::ForwardResponse packed;
   if (status.code == absl::StatusCode::kOk) status = net::ParseGrpcMessage(bytes, &packed);
   if (status.code != absl::StatusCode::kOk) {
-    if (status.code == absl::StatusCode::kUnavailable) counterpart.on_unavailable();
-    return Unavailable("{} has not responded: {}", counterpart.name, status.message);
+    return Unavailable("{} has not responded: {}", peer, status.message);
   }
   net::HttpResponse response;
   response.status = packed.status();
@@ -108,8 +108,8 @@ class TunnelEnd final : public net::GrpcMethod {
 
 }  // namespace
 
-std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
-    Route& route, net::HttpRequest request, Duration timeout,
+std::shared_ptr<RelayedCall> SendThroughTunnel(
+    FindRoute find, net::HttpRequest request, Duration timeout,
     absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done) {
   wire::ForwardRequest packed;
   packed.set_method(request.method);
@@ -117,13 +117,12 @@ std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
   packed.set_query(request.query);
   PackContent(&request, &packed);
   const net::PeerInfo client{.address = request.peer, .certificate_name = request.certificate_name};
-  return route.channel.Call(route.Request(route.counterpart.tunnel_path, client, timeout),
-                            net::ToGrpcPayload(packed),
-                            // The channel ends its calls before the rest of the route is destroyed.
-                            [&counterpart = route.counterpart, done = std::move(done)](
-                                const net::GrpcStatus& status, std::string_view bytes) mutable {
-                              done(UnpackResponse(counterpart, status, bytes));
-                            });
+  return RelayedCall::Start(
+      std::move(find), {"", client, timeout, {}, net::ToGrpcPayload(packed)},
+      [done = std::move(done)](const net::GrpcStatus& status, std::string_view bytes,
+                               std::string_view peer) mutable {
+        done(UnpackResponse(status, bytes, peer));
+      });
 }
 
 std::unique_ptr<net::GrpcMethod> MakeTunnelEnd(HandleRequest handle) {

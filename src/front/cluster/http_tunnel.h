@@ -10,15 +10,15 @@
 #include <memory>
 
 #include "absl/functional/any_invocable.h"
-#include "front/cluster/route.h"
+#include "front/cluster/relayed_call.h"
 #include "net/grpc_handler.h"
 #include "net/http.h"
 
 namespace sluice::front::cluster {
 
 /// The sender's end. `done` gets the other node's response, or UNAVAILABLE.
-std::shared_ptr<net::GrpcClientCall> SendThroughTunnel(
-    Route& route, net::HttpRequest request, Duration timeout,
+std::shared_ptr<RelayedCall> SendThroughTunnel(
+    FindRoute find, net::HttpRequest request, Duration timeout,
     absl::AnyInvocable<void(StatusOr<net::HttpResponse>)> done);
 
 using HandleRequest = std::function<void(net::HttpRequest, net::HttpResponder)>;

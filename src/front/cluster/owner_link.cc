@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/hmac.h"
 #include "env/thread_name.h"
 #include "net/grpc_message.h"
 
@@ -18,6 +19,7 @@ constexpr auto kReportInterval = std::chrono::milliseconds(500);
 /// Short, since it adds to the gap of a hand-over.
 constexpr auto kRetryInterval = std::chrono::milliseconds(25);
 constexpr Duration kOwnerSilenceMax = absl::Seconds(2);
+constexpr auto kPreviousRouteKept = std::chrono::milliseconds(750);
 
 Status NoOwner() { return Unavailable("the cluster has no owner at the moment"); }
 
@@ -26,13 +28,13 @@ Status Unreachable(std::string_view owner, std::string_view reason) {
 }
 
 net::GrpcChannelOptions ChannelTo(const std::string& owner, const LinkOptions& link) {
-  return {.target = owner,
-          .secure = link.secure,
-          .message_bytes_max = net::LoopThread::kMemoryBytesMax / 2,
-          .connect_timeout = kOwnerSilenceMax,
-          .backoff = {absl::FromChrono(kRetryInterval), absl::FromChrono(kReportInterval)},
-          .ping_after = kOwnerSilenceMax,
-          .ping_timeout = link.wait_max};
+  return link.security.AppliedTo(
+      {.target = owner,
+       .message_bytes_max = net::LoopThread::kMemoryBytesMax / 2,
+       .connect_timeout = kOwnerSilenceMax,
+       .backoff = {absl::FromChrono(kRetryInterval), absl::FromChrono(kReportInterval)},
+       .ping_after = kOwnerSilenceMax,
+       .ping_timeout = link.wait_max});
 }
 
 }  // namespace
@@ -64,6 +66,7 @@ OwnerLink::~OwnerLink() {
   ReleaseWaiting();
   lock.Lock();
   const std::shared_ptr<Route> last = std::move(route_);
+  const std::shared_ptr<Route> previous = std::move(previous_);
   lock.Unlock();
 }
 
@@ -73,9 +76,33 @@ void OwnerLink::Wake() {
   woken_.NotifyOne();
 }
 
-void OwnerLink::OnLeaseLost() {
+void OwnerLink::OnOwnerUnavailable(Status reason) {
   const env::MutexLock lock(mutex_);
-  reachability_ = NoLease();
+  reachability_ = std::move(reason);
+}
+
+void OwnerLink::CompareSettings(std::function<Settings()> read) {
+  const env::MutexLock lock(mutex_);
+  read_settings_ = std::move(read);
+}
+
+OwnerLink::Settings OwnerLink::SettingMacs() const {
+  if (!read_settings_ || is_draining_) return {};
+  thread_local Hmac hmac;
+  const std::string secret = node_.view().secret;
+  Settings settings = read_settings_();
+  for (auto& [key, value] : settings) value = hmac.Of(secret, {"setting ", key, "=", value});
+  return settings;
+}
+
+std::vector<std::string> OwnerLink::Differences(const wire::ReportRequest& report) const {
+  const env::MutexLock lock(mutex_);
+  std::vector<std::string> keys;
+  for (const auto& [key, mac] : SettingMacs()) {
+    const auto found = report.settings().find(key);
+    if (found != report.settings().end() && found->second != mac) keys.push_back(key);
+  }
+  return keys;
 }
 
 RouteOr OwnerLink::Find() const {
@@ -85,16 +112,34 @@ RouteOr OwnerLink::Find() const {
   return reachability_;
 }
 
-void OwnerLink::Await(Found found) {
+Status OwnerLink::CheckUsable() const {
+  SLUICE_RETURN_IF_ERROR(CheckFollowing(node_.view()));
+  const env::MutexLock lock(mutex_);
+  const bool may_wait =
+      reached_at_ > std::chrono::steady_clock::now() - absl::ToChronoNanoseconds(options_.wait_max);
+  return may_wait ? Status() : reachability_;
+}
+
+void OwnerLink::Await(const RouteWait& wait, FoundRoute found) {
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  const env::MonotonicTime until = wait.Until(options_.wait_max);
+  const bool is_first = wait.failure.ok();
   env::MutexLock lock(mutex_);
-  if (reachability_.ok() || is_draining_ || waiting_.size() >= kWaitingCallsMax) {
+  const bool may_wait = !is_draining_ && waiting_.size() < kWaitingCallsMax && now < until;
+  if (!may_wait || (is_first && reachability_.ok())) {
     lock.Unlock();
-    return found(Find());
+    return found(is_first ? Find() : wait.failure);
   }
-  waiting_.push_back(
-      {env::After(std::chrono::steady_clock::now(), options_.wait_max), std::move(found)});
+  waiting_.push_back({is_first ? now : now + kRetryInterval, until, std::move(found)});
+  if (waiting_.size() > 1) return;  // the thread is already polling
   lock.Unlock();
   Wake();
+}
+
+void OwnerLink::ReportSoon() {
+  const env::MutexLock lock(mutex_);
+  if (report_at_ != env::MonotonicTime::max())
+    report_at_ = std::min(report_at_, std::chrono::steady_clock::now() + kRetryInterval);
 }
 
 void OwnerLink::BeginDrain() {
@@ -117,7 +162,8 @@ void OwnerLink::Run() {
       if (now >= overdue_at) options_.on_lease_overdue();
       overdue_at = env::After(now, options_.wait_max);
     }
-    if (view.is_owner && !view.has_lease) OnLeaseLost();  // a report may have succeeded just before
+    if (view.is_owner && !view.has_lease)
+      OnOwnerUnavailable(NoLease());  // a report may have succeeded just before
     Follow(view);
     ReportIfDue(view);
     ReleaseWaiting();
@@ -131,14 +177,20 @@ void OwnerLink::Run() {
 }
 
 void OwnerLink::Follow(const engine::ClusterView& view) {
-  std::shared_ptr<Route> earlier;  // released after the mutex
+  std::vector<std::shared_ptr<Route>> closed;  // released after the mutex
   const env::MutexLock lock(mutex_);
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  if (previous_ != nullptr && now >= previous_until_) closed.push_back(std::move(previous_));
   if (view.owner.empty()) {
     reachability_ = NoOwner();  // the route stays for the last responses of the one that has left
   } else if (route_ == nullptr || route_->key.epoch != view.epoch) {
-    earlier =
-        std::exchange(route_, std::make_shared<Route>(ProofKey{view.secret, view.epoch}, loop_,
-                                                      ChannelTo(view.owner, options_)));
+    // An owner that has been silent for long is frozen or gone, and will not respond any more.
+    const bool may_respond = reached_at_ > now - absl::ToChronoNanoseconds(kOwnerSilenceMax);
+    closed.push_back(may_respond ? std::exchange(previous_, route_) : route_);
+    previous_until_ = now + kPreviousRouteKept;
+    route_ = std::make_shared<Route>(ProofKey{view.secret, view.epoch}, loop_,
+                                     ChannelTo(view.owner, options_),
+                                     Counterpart{.on_unavailable = [this] { ReportSoon(); }});
     reachability_ = Unreachable(view.owner, "it has not responded yet");
     report_at_ = {};
   }
@@ -151,7 +203,9 @@ void OwnerLink::ReportIfDue(const engine::ClusterView& view) {
   if (!needs_owner || view.owner.empty() || std::chrono::steady_clock::now() < report_at_) return;
   report_at_ = env::MonotonicTime::max();
   wire::ReportRequest report;
-  report.set_address(options_.self.address);
+  // The owner ignores a report with its own address.
+  report.set_address(is_withdrawn_ ? view.owner : options_.self.address);
+  for (const auto& [key, mac] : SettingMacs()) (*report.mutable_settings())[key] = mac;
   report.set_version(options_.self.version);
   report.set_format_max(options_.self.format_max);
   report.set_offset(view.offset);
@@ -168,6 +222,7 @@ void OwnerLink::OnReported(const Route* route, const Status& status) {
     const env::MutexLock lock(mutex_);
     if (route != route_.get()) return;
     reachability_ = status;
+    if (status.ok()) reached_at_ = std::chrono::steady_clock::now();
     report_at_ =
         std::chrono::steady_clock::now() + (status.ok() ? kReportInterval : kRetryInterval);
   }
@@ -177,15 +232,16 @@ void OwnerLink::OnReported(const Route* route, const Status& status) {
 void OwnerLink::ReleaseWaiting() {
   const RouteOr route = Find();
   const env::MonotonicTime now = std::chrono::steady_clock::now();
-  std::vector<Found> released;
+  std::vector<FoundRoute> released;
   {
     const env::MutexLock lock(mutex_);
-    while (!waiting_.empty() && (route.ok() || is_draining_ || waiting_.front().until <= now)) {
-      released.push_back(std::move(waiting_.front().found));
-      waiting_.pop_front();
+    for (Waiting& each : waiting_) {
+      if ((route.ok() && each.from <= now) || is_draining_ || each.until <= now)
+        released.push_back(std::exchange(each.found, nullptr));
     }
+    std::erase_if(waiting_, [](const Waiting& each) { return each.found == nullptr; });
   }
-  for (Found& found : released) found(route);
+  for (FoundRoute& found : released) found(route);
 }
 
 }  // namespace sluice::front::cluster

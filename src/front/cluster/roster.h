@@ -40,6 +40,7 @@ struct Standby {
   std::int64_t offset = 0;
   std::int64_t behind_records = 0;  // when it reported
   env::MonotonicTime reported_at;
+  std::vector<std::string> differences = {};  // the keys of settings that are not the owner's
 
   [[nodiscard]] State StateAt(env::MonotonicTime now) const;
 };

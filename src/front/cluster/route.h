@@ -6,6 +6,8 @@
 //
 // Threading: any thread, except that the loop's must not destroy it.
 
+#include <algorithm>
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <string>
@@ -13,9 +15,11 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/any_invocable.h"
 #include "front/cluster/proof.h"
 #include "front/cluster/protocol.h"
 #include "net/client/grpc_channel.h"
+#include "sluice/env/monotonic_clock.h"
 #include "sluice/status.h"
 
 namespace sluice::front::cluster {
@@ -49,5 +53,37 @@ struct Route {
   net::GrpcChannel channel;
 };
 using RouteOr = StatusOr<std::shared_ptr<Route>>;
+
+/// A call that needs a route.
+struct RouteWait {
+  env::MonotonicTime since = std::chrono::steady_clock::now();
+  env::MonotonicTime deadline = env::MonotonicTime::max();
+  /// Why the last route has not delivered the call; OK before the first.
+  Status failure = {};
+
+  [[nodiscard]] env::MonotonicTime Until(Duration wait_max) const {
+    return std::min(deadline, env::After(since, wait_max));
+  }
+  [[nodiscard]] Duration TimeLeft() const {
+    return deadline == env::MonotonicTime::max()
+               ? absl::InfiniteDuration()
+               : absl::FromChrono(deadline - std::chrono::steady_clock::now());
+  }
+};
+
+/// Called once. Must not block.
+using FoundRoute = absl::AnyInvocable<void(const RouteOr&)>;
+/// Finds a route, and waits a few seconds if there is none. It may call back before it returns, but
+/// after a failure only with an error: the caller may then be on the thread of a route's loop.
+using FindRoute = std::function<void(const RouteWait&, FoundRoute)>;
+
+/// For a call that neither waits nor is sent again.
+[[nodiscard]] inline FindRoute OnlyRoute(const std::shared_ptr<Route>& route) {
+  return [weak = std::weak_ptr(route)](const RouteWait& wait, FoundRoute found) {
+    if (!wait.failure.ok()) return found(wait.failure);
+    const std::shared_ptr<Route> held = weak.lock();
+    found(held != nullptr ? RouteOr(held) : Unavailable("the other node is no longer used"));
+  };
+}
 
 }  // namespace sluice::front::cluster

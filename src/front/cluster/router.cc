@@ -6,16 +6,23 @@
 #include <cstddef>
 #include <string>
 
+#include "env/sleep.h"
 #include "front/cluster/forwarded_call.h"
 #include "front/errors_grpc.h"
 #include "front/rest/json_text.h"
 #include "net/grpc_function.h"
-#include "sluice/env/mutex.h"
 
 namespace sluice::front::cluster {
 namespace {
 
 constexpr std::string_view kHealthPrefix = "/grpc.health.v1.Health/";
+/// No node serves meanwhile. Commands that have reached the engine complete in any case.
+constexpr Duration kOwnCallsWaitMax = absl::Milliseconds(250);
+
+/// Long enough for a hand-over.
+constexpr auto kFallbackAfter = std::chrono::seconds(1);
+
+Status HandingOver() { return Unavailable("the owner of the cluster is handing over"); }
 
 /// Also one without a value.
 bool HasProofHeader(const net::HeaderBlock& headers) {
@@ -25,28 +32,21 @@ bool HasProofHeader(const net::HeaderBlock& headers) {
   return false;
 }
 
-/// Cancels a call that may not have started yet.
-class LateCancellation {
+class TrackedResponder final : public net::HttpResponder::Target {
  public:
-  void Attach(const std::shared_ptr<net::GrpcClientCall>& call) {
-    env::MutexLock lock(mutex_);
-    call_ = call;
-    const bool is_cancelled = is_cancelled_;
-    lock.Unlock();
-    if (is_cancelled) call->Cancel();
+  TrackedResponder(net::HttpResponder client, std::shared_ptr<const void> token)
+      : client_(std::move(client)), token_(std::move(token)) {}
+  void Respond(net::HttpResponse response) override {
+    client_.Send(std::move(response));
+    token_ = nullptr;
   }
-  void Cancel() {
-    env::MutexLock lock(mutex_);
-    is_cancelled_ = true;
-    const std::shared_ptr<net::GrpcClientCall> call = call_.lock();
-    lock.Unlock();
-    if (call != nullptr) call->Cancel();
+  void WhenClientLeaves(std::function<void()> callback) override {
+    client_.WhenClientLeaves(std::move(callback));
   }
 
  private:
-  env::Mutex mutex_;
-  std::weak_ptr<net::GrpcClientCall> call_ ABSL_GUARDED_BY(mutex_);
-  bool is_cancelled_ ABSL_GUARDED_BY(mutex_) = false;
+  net::HttpResponder client_;
+  std::shared_ptr<const void> token_;
 };
 
 }  // namespace
@@ -58,7 +58,7 @@ class Router::RoutedMethod final : public net::GrpcMethod {
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
     if (router_.takes_calls()) return local_.Begin(call);
     ++router_.forwarded_;
-    return ForwardCall(call, &router_.link_);
+    return ForwardCall(call, router_.link_.finder(), /*is_unary=*/false);
   }
   void BeginDrain() override { local_.BeginDrain(); }
 
@@ -87,21 +87,60 @@ net::GrpcMethods Router::Wrap(net::GrpcMethods local, HandleRequest handle) {
 void Router::Forward(net::HttpRequest request, net::HttpResponder responder,
                      bool ends_with_client) {
   ++forwarded_;
-  std::shared_ptr<LateCancellation> cancellation;
+  const auto client = std::make_shared<net::HttpResponder>(std::move(responder));
+  // The callback runs on this thread, and so only after `call` is set.
+  const auto call = std::make_shared<std::weak_ptr<RelayedCall>>();
   if (ends_with_client) {
-    cancellation = std::make_shared<LateCancellation>();
-    responder.WhenClientLeaves([cancellation] { cancellation->Cancel(); });
+    client->WhenClientLeaves([call] {
+      if (const std::shared_ptr<RelayedCall> open = call->lock()) open->Cancel();
+    });
   }
-  auto done = [responder = std::move(responder)](StatusOr<net::HttpResponse> response) mutable {
-    responder.Send(response.ok() ? *std::move(response) : JsonError(response.status(), {}));
+  *call = SendThroughTunnel(
+      link_.finder(), std::move(request), absl::InfiniteDuration(),
+      [client](StatusOr<net::HttpResponse> response) {
+        client->Send(response.ok() ? *std::move(response) : JsonError(response.status(), {}));
+      });
+}
+
+void Router::ForwardOr(net::HttpRequest request, net::HttpResponder responder,
+                       HandleRequest fallback) {
+  if (!link_.CheckUsable().ok()) return fallback(std::move(request), std::move(responder));
+  ++forwarded_;
+  const auto find_soon = [find = link_.finder()](RouteWait wait, FoundRoute found) {
+    wait.deadline = wait.since + kFallbackAfter;
+    find(wait, std::move(found));
   };
-  link_.Await([request = std::move(request), done = std::move(done),
-               cancellation](const RouteOr& route) mutable {
-    if (!route.ok()) return done(route.status());
-    const auto call =
-        SendThroughTunnel(**route, std::move(request), absl::InfiniteDuration(), std::move(done));
-    if (cancellation != nullptr) cancellation->Attach(call);
+  SendThroughTunnel(find_soon, request, absl::InfiniteDuration(),
+                    [request, client = std::move(responder),
+                     fallback = std::move(fallback)](StatusOr<net::HttpResponse> response) mutable {
+                      if (response.ok()) return client.Send(*std::move(response));
+                      fallback(std::move(request), std::move(client));
+                    });
+}
+
+std::shared_ptr<const void> Router::TokenOfNewCall() const {
+  // It is counted before the test, so that Leave cannot miss it.
+  std::shared_ptr<const void> token = own_calls_;
+  return takes_calls() ? token : passed_calls_;
+}
+
+net::HttpResponder Router::Track(net::HttpResponder responder) const {
+  return net::HttpResponder(
+      std::make_shared<TrackedResponder>(std::move(responder), TokenOfNewCall()));
+}
+
+void Router::Leave() {
+  link_.OnOwnerUnavailable(HandingOver());
+  is_leaving_ = true;
+  env::PollUntil(kOwnCallsWaitMax, [this] { return own_calls_.use_count() == 1; });
+}
+
+void Router::FinishCalls() {
+  env::PollUntil(link_.wait_max() + kOwnCallsWaitMax, [this] {
+    const bool waits_for_itself = !is_leaving_ && node_.view().is_owner;
+    return waits_for_itself || (own_calls_.use_count() == 1 && passed_calls_.use_count() == 1);
   });
+  link_.BeginDrain();
 }
 
 void Router::BeginServing() {
@@ -111,7 +150,7 @@ void Router::BeginServing() {
 
 void Router::SetLease(bool has_lease) {
   // First, since a call that still found the way to this node would return here at once.
-  if (is_serving_ && !has_lease) link_.OnLeaseLost();
+  if (is_serving_ && !has_lease) link_.OnOwnerUnavailable(NoLease());
   has_lease_ = has_lease;
 }
 
@@ -120,10 +159,13 @@ bool Router::Admit(std::string_view path, net::GrpcCall* call) {
   const bool is_for_nodes = path == kReportPath || path == kForwardPath;
   if (is_for_nodes || HasProofHeader(call->request_headers())) {
     if (const Status status = AdmitFromNode(path, call); !status.ok()) {
-      call->Finish(ToGrpcStatus(status));
+      // The other node then sends the call to the next owner.
+      absl::IsUnavailable(status) && path != kReportPath ? call->Refuse()
+                                                         : call->Finish(ToGrpcStatus(status));
       return false;
     }
   }
+  if (local_.Find(path) != nullptr && !path.ends_with("Pull")) call->Keep(TokenOfNewCall());
   if (path.starts_with(kHealthPrefix)) call->AddHeader(kOwnerHeader, node_.view().owner);
   return is_for_nodes || local_.guard() == nullptr || local_.guard()->Admit(path, call);
 }
@@ -133,6 +175,7 @@ Status Router::AdmitFromNode(std::string_view path, net::GrpcCall* call) const {
   const std::string_view proof = call->request_headers().Find(kProofHeader);
   SLUICE_ASSIGN_OR_RETURN(net::PeerInfo client, CheckProof({view.secret, view.epoch}, path, proof));
   if (!is_serving()) return Unavailable("{} has not taken over", link_.self().address);
+  if (is_leaving_) return HandingOver();
   call->SetPeer(std::move(client));
   return {};
 }
@@ -144,7 +187,8 @@ void Router::Note(const wire::ReportRequest& report) {
   roster_.Note({.node = {report.address(), report.version(), report.format_max()},
                 .offset = report.offset(),
                 .behind_records = behind,
-                .reported_at = std::chrono::steady_clock::now()});
+                .reported_at = std::chrono::steady_clock::now(),
+                .differences = link_.Differences(report)});
 }
 
 }  // namespace sluice::front::cluster

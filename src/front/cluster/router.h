@@ -2,12 +2,14 @@
 #pragma once
 
 // Decides where the calls to a node of a cluster are served: by the owner until this node serves,
-// and here from then on. While it has no lease, calls wait as they do on a standby.
+// and here from then on. While it has no lease, calls wait as they do on a standby. Once it
+// hands over, it refuses the calls of other nodes as not begun, and forwards its own to its
+// successor.
 //
 // A call passes the access control of both nodes, each time as its client; a node has no rights of
 // its own. Only a node that serves takes calls from other nodes, so none passes a third one.
 //
-// Threading: any thread; nothing blocks.
+// Threading: any thread; only Leave and FinishCalls block.
 // Ownership: the node outlives it, and it outlives the server that has its methods.
 
 #include <atomic>
@@ -39,11 +41,22 @@ class Router final : private net::GrpcGuard {
   void Forward(net::HttpRequest request, net::HttpResponder responder,
                bool ends_with_client = false);
 
+  /// Like Forward, but `fallback` gets the request if no owner responds or is likely to.
+  void ForwardOr(net::HttpRequest request, net::HttpResponder responder, HandleRequest fallback);
+
+  /// Makes Leave and FinishCalls wait for the response to a request.
+  [[nodiscard]] net::HttpResponder Track(net::HttpResponder responder) const;
+  /// The owner takes no more calls, and waits briefly for those that it has begun.
+  void Leave();
+  /// The port accepts no more calls. Waits for the open ones, as long as they may wait for an
+  /// owner.
+  void FinishCalls();
+
   /// This node has taken over.
   void BeginServing();
   [[nodiscard]] bool is_serving() const { return is_serving_; }
   /// Whether it also has its lease, so that new calls go to its engine.
-  [[nodiscard]] bool takes_calls() const { return is_serving_ && has_lease_; }
+  [[nodiscard]] bool takes_calls() const { return is_serving_ && has_lease_ && !is_leaving_; }
   void SetLease(bool has_lease);
 
   [[nodiscard]] OwnerLink& link() { return link_; }
@@ -56,6 +69,7 @@ class Router final : private net::GrpcGuard {
   bool Admit(std::string_view path, net::GrpcCall* call) override;
   /// Makes the client for which another node calls the peer of the call.
   Status AdmitFromNode(std::string_view path, net::GrpcCall* call) const;
+  [[nodiscard]] std::shared_ptr<const void> TokenOfNewCall() const;
   void Note(const wire::ReportRequest& report);
 
   const engine::ClusterNode& node_;
@@ -63,6 +77,10 @@ class Router final : private net::GrpcGuard {
   Roster roster_;
   std::atomic<bool> is_serving_ = false;
   std::atomic<bool> has_lease_ = true;
+  std::atomic<bool> is_leaving_ = false;
+  // Each open call has a copy of one of these, except for those that wait for messages.
+  const std::shared_ptr<const void> own_calls_ = std::make_shared<int>();
+  const std::shared_ptr<const void> passed_calls_ = std::make_shared<int>();
   std::atomic<std::uint64_t> forwarded_ = 0;
   OwnerLink link_;
 };

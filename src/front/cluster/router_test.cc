@@ -198,7 +198,7 @@ TEST_F(RouterTest, AnHttpRequestKeepsItsClient) {
   request.certificate_name = "shop";
   std::promise<StatusOr<net::HttpResponse>> done;
   auto answered = done.get_future();
-  SendThroughTunnel(**standby_.router.link().Find(), request, absl::Seconds(20),
+  SendThroughTunnel(standby_.router.link().finder(), request, absl::Seconds(20),
                     [done = std::move(done)](const auto& got) mutable { done.set_value(got); });
   const auto response = answered.get();
   ASSERT_TRUE(response.ok());
@@ -240,6 +240,7 @@ TEST_F(RouterTest, OpenCallsEndWhenTheOwnerChanges) {
   ASSERT_TRUE(Eventually([&] { return owner_.counts.held == 1; }));
   Elect(standby_, 2);
   EXPECT_EQ(outcome.get().status.code, StatusCode::kUnavailable);
+  EXPECT_EQ(standby_.counts.held, 0) << "a call that may have begun is not sent again";
 }
 
 TEST_F(RouterTest, ACallWaitsWhileItsOwnNodeTakesOver) {
@@ -251,6 +252,25 @@ TEST_F(RouterTest, ACallWaitsWhileItsOwnNodeTakesOver) {
   EXPECT_EQ(outcome.get().status.code, StatusCode::kOk);
 }
 
+TEST_F(RouterTest, CallsThatAnOwnerHasNotBegunReachItsSuccessor) {
+  Elect(owner_);
+  ASSERT_EQ(client_.Call(kScript, "").status.code, StatusCode::kOk);
+  owner_.router.Leave();
+  const std::string large(std::size_t{5} << 20, 'x');
+  ChannelClient direct(owner_.server.port());
+  auto through_standby = client_.Start({kScript}, large);
+  auto through_owner = direct.Start({kScript}, "m");
+  const auto http = std::make_shared<LeavingClient>();
+  standby_.router.Forward({}, net::HttpResponder(http));
+  ASSERT_TRUE(Eventually([&] { return !standby_.router.link().Find().ok(); }));
+  EXPECT_TRUE(standby_.router.link().CheckUsable().ok());
+  Elect(standby_, 2);
+  owner_.See(standby_, 2);
+  EXPECT_TRUE(through_standby.get().response == large + "  false");
+  EXPECT_EQ(through_owner.get().response, "m  false");
+  EXPECT_TRUE(Eventually([&] { return http->status == 418; }));
+}
+
 TEST_F(RouterTest, WithoutAnOwnerTheWaitEnds) {
   const RoutedServer alone("c:1", absl::Milliseconds(10));
   EXPECT_EQ(ChannelClient(alone.server.port()).Call(kScript, "m").status.code,
@@ -258,7 +278,9 @@ TEST_F(RouterTest, WithoutAnOwnerTheWaitEnds) {
 }
 
 TEST_F(RouterTest, WaitingCallsAreLimited) {
-  const auto wait = [&] { standby_.router.link().Await([&](const RouteOr&) { ++received_; }); };
+  const auto wait = [&] {
+    standby_.router.link().finder()({}, [&](const RouteOr&) { ++received_; });
+  };
   for (std::size_t i = 0; i < kWaitingCallsMax; ++i) wait();
   EXPECT_EQ(received_, 0);
   wait();

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <set>
 
+#include "front/cluster/relayed_call.h"
 #include "front/errors_grpc.h"
 #include "net/grpc_message.h"
 
@@ -21,10 +22,12 @@ constexpr Duration kSuspicionDelay = absl::Milliseconds(10);
 constexpr Duration kNodeSilenceMax = absl::Seconds(2);
 /// Longer than a takeover, for which calls wait at a standby.
 constexpr Duration kUnaryCallTimeout = absl::Seconds(10);
+constexpr Duration kRouteWaitMax = absl::Seconds(5);
+/// Long enough for the poll that a failed call causes.
+constexpr Duration kRouteRetryInterval = absl::Milliseconds(25);
 
-net::GrpcChannelOptions ChannelToNode(const std::string& address, net::MakeSecureStream secure) {
+net::GrpcChannelOptions ChannelToNode(const std::string& address) {
   return {.target = address,
-          .secure = std::move(secure),
           .message_bytes_max = net::LoopThread::kMemoryBytesMax / 2,
           .connect_timeout = kNodeSilenceMax,
           .backoff = {kSuspicionDelay, kUnsettledPollInterval},
@@ -70,7 +73,7 @@ ShardLinks::Node& ShardLinks::NodeAt(const std::string& shard, const std::string
   node.report = {shard, address, Unavailable("it has not responded yet")};
   const auto make_route = [&] {
     return std::make_shared<cluster::Route>(
-        options_.secrets.signing_key(), loop_, ChannelToNode(address, options_.secure),
+        options_.secrets.signing_key(), loop_, options_.security.AppliedTo(ChannelToNode(address)),
         cluster::Counterpart{"shard " + shard, cluster::kShardProofHeader,
                              cluster::kShardForwardPath, [this, &node] { Suspect(node); }});
   };
@@ -146,6 +149,7 @@ void ShardLinks::OnResponse(Node& node, const StatusOr<wire::Description>& descr
                            report.refusal != before.refusal;
   node.tag = report.state == nullptr ? 0 : description->tag();
   node.is_polling = false;
+  if (state.ok()) node.responded_at = std::chrono::steady_clock::now();
   responded_.NotifyAll();
 
   const Node* const best = Best(report.shard);
@@ -234,18 +238,45 @@ cluster::RouteOr ShardLinks::Find(const std::string& shard, CallLength length) c
                      Message(report.status));
 }
 
+bool ShardLinks::MayWait(const std::string& shard, CallLength length,
+                         const cluster::RouteWait& wait) const {
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  if (timer_.is_stopping() || now >= wait.Until(kRouteWaitMax)) return false;
+  const env::MutexLock lock(mutex_);
+  const auto found = listed_.find(shard);
+  if (found == listed_.end() || (is_draining_ && length == CallLength::kUnbounded)) return false;
+  return std::ranges::any_of(found->second, [now](const Node* node) {
+    return node->responded_at > now - absl::ToChronoNanoseconds(kRouteWaitMax);
+  });
+}
+
+void ShardLinks::Await(const std::string& shard, CallLength length, cluster::RouteWait wait,
+                       cluster::FoundRoute found) const {
+  const cluster::RouteOr route =
+      wait.failure.ok() ? Find(shard, length) : std::exchange(wait.failure, {});
+  if (route.ok() || !MayWait(shard, length, wait)) return found(route);
+  timer_.PostAfter(kRouteRetryInterval,
+                   [this, shard, length, wait, found = std::move(found)]() mutable {
+                     Await(shard, length, wait, std::move(found));
+                   });
+}
+
+cluster::FindRoute ShardLinks::Finder(const std::string& shard, CallLength length) const {
+  return std::bind_front(&ShardLinks::Await, this, shard, length);
+}
+
 void ShardLinks::Call(const std::string& shard, std::string_view path, const Client& client,
                       std::string_view request,
                       std::function<void(StatusOr<std::string>)> done) const {
-  const cluster::RouteOr route = Find(shard);
-  if (!route.ok()) return done(route.status());
   std::vector<net::HttpHeader> metadata;
   if (!client.authorization.empty()) metadata.push_back({"authorization", client.authorization});
   const Duration timeout = std::min(client.time_left, kUnaryCallTimeout);
-  (*route)->channel.Call(
-      (*route)->Request(path, client.peer, timeout, std::move(metadata)),
-      net::ToGrpcPayload(request),
-      [shard, done = std::move(done)](const net::GrpcStatus& status, std::string_view response) {
+  cluster::RelayedCall::Start(
+      Finder(shard),
+      {std::string(path), client.peer, timeout, std::move(metadata), net::ToGrpcPayload(request)},
+      [shard, done = std::move(done)](const net::GrpcStatus& status, std::string_view response,
+                                      std::string_view peer) {
+        if (peer.empty()) return done(FromGrpcStatus(status));
         if (status.code == absl::StatusCode::kOk) return done(std::string(response));
         const bool is_silent = status.code == absl::StatusCode::kUnavailable ||
                                status.code == absl::StatusCode::kDeadlineExceeded;

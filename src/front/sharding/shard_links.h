@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "env/thread_pool.h"
+#include "front/cluster/node_security.h"
 #include "front/cluster/route.h"
 #include "front/sharding/shard_secrets.h"
 #include "shards/shard_state.h"
@@ -42,7 +43,7 @@ class ShardLinks {
  public:
   struct Options {
     ShardSecrets secrets;
-    net::MakeSecureStream secure = {};  // none: plain text
+    cluster::NodeSecurity security = {};
     /// A report has changed. Must not block.
     std::function<void()> on_change = {};
   };
@@ -70,8 +71,9 @@ class ShardLinks {
                                                 std::string_view parent) const;
   [[nodiscard]] const ShardSecrets& secrets() const { return options_.secrets; }
 
-  [[nodiscard]] cluster::RouteOr Find(const std::string& shard,
-                                      CallLength length = CallLength::kShort) const;
+  /// Calls wait only for a shard that has responded within the last few seconds.
+  [[nodiscard]] cluster::FindRoute Finder(const std::string& shard,
+                                          CallLength length = CallLength::kShort) const;
   /// A unary call with a serialized request. `done` may run before it returns.
   void Call(const std::string& shard, std::string_view path, const Client& client,
             std::string_view request, std::function<void(StatusOr<std::string>)> done) const;
@@ -82,6 +84,7 @@ class ShardLinks {
     std::uint64_t tag = 0;  // of report.state
     std::shared_ptr<cluster::Route> calls;
     std::shared_ptr<cluster::Route> streams;  // null after BeginDrain
+    env::MonotonicTime responded_at = env::MonotonicTime::min();
     bool is_listed = false;
     bool is_polling = false;
     std::uint64_t poll_count = 0;  // a timer set before the last poll does nothing
@@ -90,6 +93,11 @@ class ShardLinks {
 
   Node& NodeAt(const std::string& shard, const std::string& address)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] cluster::RouteOr Find(const std::string& shard, CallLength length) const;
+  [[nodiscard]] bool MayWait(const std::string& shard, CallLength length,
+                             const cluster::RouteWait& wait) const;
+  void Await(const std::string& shard, CallLength length, cluster::RouteWait wait,
+             cluster::FoundRoute found) const;
   /// Null if no node of the shard responds.
   [[nodiscard]] const Node* Best(const std::string& shard) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -100,7 +108,7 @@ class ShardLinks {
 
   const Options options_;
   const std::shared_ptr<net::LoopThread> loop_;
-  env::ThreadPool timer_{env::ThreadPool::Options{.name = "shard-links"}};
+  mutable env::ThreadPool timer_{env::ThreadPool::Options{.name = "shard-links"}};
 
   mutable env::Mutex mutex_;
   env::CondVar responded_;

@@ -37,13 +37,14 @@ bool HasShardProof(const net::HeaderBlock& headers) {
 
 class Forwarding final : public net::GrpcMethod {
  public:
-  Forwarding(cluster::Route* route, bool is_unary) : route_(*route), is_unary_(is_unary) {}
+  Forwarding(cluster::FindRoute find, bool is_unary)
+      : find_(std::move(find)), is_unary_(is_unary) {}
   net::GrpcHandler* Begin(net::GrpcCall* call) override {
-    return cluster::ForwardCall(call, route_, is_unary_);
+    return cluster::ForwardCall(call, find_, is_unary_);
   }
 
  private:
-  cluster::Route& route_;
+  const cluster::FindRoute find_;
   const bool is_unary_;
 };
 
@@ -106,10 +107,8 @@ class ShardRouter::RoutedMethod final : public net::GrpcMethod {
       call.Delegate(local_, headers, message);
       return {};
     }
-    SLUICE_ASSIGN_OR_RETURN(const std::shared_ptr<cluster::Route> route,
-                            router_.parts_.links->Find(
-                                *shard, is_stream_ ? CallLength::kUnbounded : CallLength::kShort));
-    Forwarding forwarding(route.get(), !is_stream_);
+    const CallLength length = is_stream_ ? CallLength::kUnbounded : CallLength::kShort;
+    Forwarding forwarding(router_.parts_.links->Finder(*shard, length), !is_stream_);
     call.Delegate(forwarding, headers, message);
     return {};
   }
@@ -238,15 +237,14 @@ bool ShardRouter::Take(std::string_view name, net::HttpRequest& request,
                        net::HttpResponder& responder) {
   const auto shard = Locate(shards::ResourceIn(name), IsFromShard(request));
   if (shard.ok() && !shard->has_value()) return false;
-  const cluster::RouteOr route = shard.ok() ? parts_.links->Find(**shard) : shard.status();
   auto done = [client = std::move(responder)](StatusOr<net::HttpResponse> response) mutable {
     client.Send(response.ok() ? *std::move(response) : JsonError(response.status(), {}));
   };
-  if (route.ok()) {
-    cluster::SendThroughTunnel(**route, std::move(request), absl::InfiniteDuration(),
-                               std::move(done));
+  if (shard.ok()) {
+    cluster::SendThroughTunnel(parts_.links->Finder(**shard), std::move(request),
+                               absl::InfiniteDuration(), std::move(done));
   } else {
-    done(route.status());
+    done(shard.status());
   }
   return true;
 }

@@ -205,8 +205,9 @@ void GrpcChannel::Connect() {
     return loop_->timers().Set(this, connect_after_);
   }
   GrpcConnection::Owner* const owner = this;
-  connections_.push_back(
-      std::make_unique<GrpcConnection>(loop_, thread_->budget(), &options_, *target_, owner));
+  const bool is_secure = options_.secure != nullptr && !std::exchange(is_next_plain_, false);
+  connections_.push_back(std::make_unique<GrpcConnection>(loop_, thread_->budget(), &options_,
+                                                          *target_, is_secure, owner));
 }
 
 void GrpcChannel::OnEnd(GrpcConnection* connection, const Status& cause) {
@@ -217,6 +218,8 @@ void GrpcChannel::OnEnd(GrpcConnection* connection, const Status& cause) {
   connections_.erase(found);
   if (ended->is_used()) {
     backoff_.Reset();
+  } else if (ended->lacks_tls() && options_.may_fall_back_to_plain_text) {
+    is_next_plain_ = true;
   } else {
     last_error_ = cause;
     connect_after_ = env::After(loop_->now(), backoff_.Next(random_));

@@ -109,6 +109,7 @@ class GrpcChannel final : private GrpcClientCall::Channel,
   env::Backoff backoff_;
   env::MonotonicTime connect_after_;  // the end of the backoff
   Status last_error_;
+  bool is_next_plain_ = false;
   bool is_run_scheduled_ = false;
 };
 

@@ -20,6 +20,8 @@ struct GrpcChannelOptions {
   std::string target;  ///< `host:port`
   /// Its handshake must require "h2". Empty: plain text.
   MakeSecureStream secure = {};
+  /// If the server closes the connection instead of responding to TLS, the next one is plain text.
+  bool may_fall_back_to_plain_text = false;
   std::shared_ptr<CallCredentials> credentials = {};  ///< Null: no `authorization` header.
   HostSettings host = {};
   std::string user_agent = "sluice";

@@ -139,6 +139,7 @@ void GrpcClientCall::Open(Http2ClientSession* session, const std::string* reason
   stream_ = stream.get();
   session->Open(std::move(stream), fields);
   ++attempts_;
+  may_have_begun_ = true;
   for (const Payload& message : retry_buffer_) stream_->Send(message);
   if (is_half_closed_) stream_->HalfClose();
   LimitRetryBuffer();
@@ -157,6 +158,7 @@ void GrpcClientCall::ClearRetryBuffer() {
 
 void GrpcClientCall::End(GrpcStatus status) {
   if (std::exchange(is_finished_, true)) return;
+  status.is_unsent = status.code == StatusCode::kUnavailable && !may_have_begun_;
   if (status.code == absl::StatusCode::kUnauthenticated && !authorization_.empty() &&
       common_->channel->ReplaceToken(authorization_)) {
     status.code = absl::StatusCode::kUnavailable;  // so that the caller retries with the new token
@@ -235,6 +237,7 @@ void GrpcClientCall::OnDrained() { handler_->OnDrained(); }
 
 void GrpcClientCall::OnReset(std::uint32_t code) {
   stream_ = nullptr;
+  if (code == NGHTTP2_REFUSED_STREAM && !response_.has_begun()) may_have_begun_ = false;
   if (code == NGHTTP2_REFUSED_STREAM && may_retry_ && attempts_ < kAttemptsMax) {
     return common_->channel->FindConnection(this);
   }

@@ -156,6 +156,7 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
   bool is_paused_ = false;
   bool is_finished_ = false;
   bool was_disconnected_ = false;
+  bool may_have_begun_ = false;
 };
 
 }  // namespace sluice::net

@@ -19,12 +19,14 @@ KeepAlive NoKeepAlive() { return {.handshake_max = absl::InfiniteDuration()}; }
 }  // namespace
 
 GrpcConnection::GrpcConnection(EventLoop* loop, MemoryBudget* budget,
-                               const GrpcChannelOptions* options, const HostPort& to, Owner* owner)
+                               const GrpcChannelOptions* options, const HostPort& to,
+                               bool is_secure, Owner* owner)
     : loop_(loop),
       budget_(budget),
       options_(options),
       to_(to.ToString()),
       host_(to.host),
+      is_secure_(is_secure),
       owner_(owner),
       connect_deadline_(env::After(loop->now(), options->connect_timeout)),
       connector_(loop, options->host, to, connect_deadline_) {
@@ -36,8 +38,8 @@ GrpcConnection::~GrpcConnection() { loop_->timers().Clear(this); }
 void GrpcConnection::OnSocket(StatusOr<UniqueFd> socket) {
   if (!socket.ok()) return End(std::string(Message(socket.status())));
   StatusOr<std::unique_ptr<ByteStream>> stream =
-      options_->secure != nullptr ? options_->secure(*std::move(socket), host_)
-                                  : std::make_unique<SocketStream>(*std::move(socket));
+      is_secure_ ? options_->secure(*std::move(socket), host_)
+                 : std::make_unique<SocketStream>(*std::move(socket));
   if (!stream.ok()) return End(std::string(Message(stream.status())));
   Connection::Owner* const owner = this;
   connection_ =
@@ -77,6 +79,7 @@ void GrpcConnection::OnPingAck() {
 
 void GrpcConnection::OnEnd(Connection* connection) {
   if (session_ == nullptr) {
+    lacks_tls_ = connection->stream().is_handshake_ignored();
     return End(fmt::format("no connection to {}: {}", to_, Message(connection->error())));
   }
   if (!session_->closing_reason().empty()) {

@@ -38,7 +38,7 @@ class GrpcConnection final : private Connection::Owner,
 
   /// `options` outlive the connection.
   GrpcConnection(EventLoop* loop, MemoryBudget* budget, const GrpcChannelOptions* options,
-                 const HostPort& to, Owner* owner);
+                 const HostPort& to, bool is_secure, Owner* owner);
   ~GrpcConnection() override;
 
   /// The server speaks HTTP/2.
@@ -52,6 +52,9 @@ class GrpcConnection final : private Connection::Owner,
   [[nodiscard]] std::size_t calls() const { return session_ == nullptr ? 0 : session_->streams(); }
   /// Whether a call was ever sent.
   [[nodiscard]] bool is_used() const { return is_used_; }
+
+  /// After its end: whether the server seems to serve only plain text.
+  [[nodiscard]] bool lacks_tls() const { return lacks_tls_; }
 
   /// The session for one more call. Requires: HasCapacity.
   Http2ClientSession* Use();
@@ -73,6 +76,7 @@ class GrpcConnection final : private Connection::Owner,
   const GrpcChannelOptions* const options_;
   const std::string to_;    // for messages
   const std::string host_;  // to be verified
+  const bool is_secure_;
   GrpcConnection::Owner* const owner_;
   const env::MonotonicTime connect_deadline_;
   std::string reason_;
@@ -82,6 +86,7 @@ class GrpcConnection final : private Connection::Owner,
   int pings_ = 0;                           // since the last message
   bool is_ping_pending_ = false;
   bool is_used_ = false;
+  bool lacks_tls_ = false;
   bool was_ready_ = false;        // the timer is for the SETTINGS ack
   bool was_established_ = false;  // the timer is for keepalive
   bool is_over_budget_ = false;

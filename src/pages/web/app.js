@@ -84,7 +84,9 @@ class Visit {
   async update() {
     try {
       await loadSession();
-      await Promise.all([this.page.load(), countLetters()]);
+      // Without an owner, the count would delay the one page that still works.
+      const counting = countLetters();
+      await Promise.all([this.page.load(), this.page.section !== 'nodes' && counting]);
       this.isLoaded = true;
       this.error = null;
     } catch (error) {

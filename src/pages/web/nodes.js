@@ -29,10 +29,14 @@ function backupState({cluster, backup_age_seconds}) {
 }
 
 /** @param {Admin.ClusterNode} node */
-const nodeRow = ({address, state, behind, version, activity}) => ({
+const nodeRow = ({address, state, behind, version, activity, differences}) => ({
   key: address,
   cells: [
-    [address, activity && h('small', {}, capitalised(activity))],
+    [
+      address,
+      activity && h('small', {}, capitalised(activity)),
+      differences && h('small', {}, badge('Differs from the owner', 'warn'), ` in ${differences.join(', ')}`),
+    ],
     badge(...(ROLES[state] ?? [state, 'calm'])),
     behind === undefined ? '–' : counted(behind, 'record'),
     version || '–',

@@ -4,10 +4,13 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/status.h"
+#include "engine/records/cluster_records.h"
 #include "env/thread_pool.h"
+#include "server/backup/verify.h"
 #include "server/data_directory.h"
 #include "sluice/env/mutex.h"
 
@@ -161,6 +164,31 @@ StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup) const {
   const ClusterMark mark = manifest.mark;
   return OpenedBackup{std::make_unique<BucketCopy>(*bucket_, backup.series, std::move(manifest)),
                       mark};
+}
+
+StatusOr<std::string> BackupArchive::ClusterNameOf(const StoredBackup& backup) const {
+  if (!backup.manifest.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(*bucket_, backup.manifest));
+    return std::move(manifest.cluster_name);
+  }
+  if (ReadClusterMark(files_, backup.place).cluster_id == 0) return "";
+  StatusOr<std::string> name =
+      env::ReadFile(files_, env::JoinPath(backup.place, kClusterNameFile), kObjectBytesMax);
+  if (name.ok()) return name;
+  // Earlier releases have the name only in the store, from its first frame on.
+  SLUICE_ASSIGN_OR_RETURN(const auto store, OpenStoreOfBackup(backup.place));
+  SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, engine::ReadLocalData(*store));
+  return data.position.terms.cluster;
+}
+
+StatusOr<std::string> BackupArchive::FindCluster(const std::string& name) const {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<StoredBackup> backups, List());
+  std::map<std::string, const StoredBackup*> newest;
+  for (const StoredBackup& each : backups) newest[each.series] = &each;
+  for (const auto& [series, backup] : newest) {
+    if (ClusterNameOf(*backup).value_or("") == name) return backup->place;
+  }
+  return NotFound("no backup is of the cluster {}", name);
 }
 
 std::uint64_t BytesOf(const CopySource& source) {

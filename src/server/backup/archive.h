@@ -47,12 +47,15 @@ class BackupArchive {
   /// By series, and the oldest of each first. If `cluster_id` is not zero, only of that cluster.
   [[nodiscard]] StatusOr<std::vector<StoredBackup>> List(std::uint64_t cluster_id = 0) const;
   [[nodiscard]] StatusOr<OpenedBackup> Read(const StoredBackup& backup) const;
+  /// The place of a backup that a cluster of this name has written. Errors: NOT_FOUND.
+  [[nodiscard]] StatusOr<std::string> FindCluster(const std::string& name) const;
 
  private:
   BackupArchive(env::FileSystem& files, std::string source, std::unique_ptr<Bucket> bucket)
       : files_(files), source_(std::move(source)), bucket_(std::move(bucket)) {}
 
   [[nodiscard]] std::optional<StoredBackup> InFolder(const std::string& path) const;
+  [[nodiscard]] StatusOr<std::string> ClusterNameOf(const StoredBackup& backup) const;
 
   env::FileSystem& files_;
   std::string source_;

@@ -72,6 +72,7 @@ class BucketTarget final : public BackupTarget {
     if (mark.cluster_id == 0 && !generation_.last)
       SLUICE_RETURN_IF_ERROR(generation_.Save(files_, data_dir_));
     Manifest manifest{now, mark, {}};
+    if (mark.cluster_id != 0) manifest.cluster_name = parts_.context.options.cluster.name;
     const Status uploaded = UploadFiles(&manifest);
     const Status allowed = CheckMayContinue();
     held_.clear();

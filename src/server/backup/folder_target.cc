@@ -54,6 +54,10 @@ class FolderTarget final : public BackupTarget {
       return verified;
     }
     SLUICE_RETURN_IF_ERROR(WriteClusterMark(files_, partial, mark));
+    if (mark.cluster_id != 0) {
+      SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(
+          files_, env::JoinPath(partial, kClusterNameFile), parts_.context.options.cluster.name));
+    }
     if (!backups_.empty() && backups_.back().path == path) {  // it is unusable, and of this second
       SLUICE_RETURN_IF_ERROR(env::RemoveTree(files_, path));
       backups_.pop_back();

@@ -43,7 +43,7 @@ StatusOr<Manifest> ReadManifest(const nlohmann::json& json) {
   const StatusOr<Time> time = ParseTime(json.at("time").get<std::string>());
   const auto cluster = ParseNumber<std::uint64_t>(json.at("cluster_id").get<std::string>());
   if (!time.ok() || !cluster) return DataLoss("its time or its cluster is invalid");
-  Manifest manifest{*time, {*cluster, json.at("recoveries")}, {}};
+  Manifest manifest{*time, {*cluster, json.at("recoveries")}, {}, json.value("cluster_name", "")};
   std::set<std::string> names;
   for (const nlohmann::json& each : json.at("files")) {
     Manifest::File file{each.at("name"), each.at("bytes"), each.at("pieces")};
@@ -81,9 +81,10 @@ std::string Manifest::Encode() const {
                                  {"time", TimeText(time)},
                                  {"cluster_id", std::to_string(mark.cluster_id)},
                                  {"recoveries", mark.recoveries}};
+  if (!cluster_name.empty()) json["cluster_name"] = cluster_name;
   for (const File& file : files)
     json["files"].push_back({{"name", file.name}, {"bytes", file.bytes}, {"pieces", file.pieces}});
-  return json.dump() + "\n";
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 
 std::optional<ManifestName> ManifestName::Parse(std::string_view name) {

@@ -22,6 +22,8 @@ inline constexpr int kBucketFormat = 1;
 /// Every piece has this size, except for the last one of a file.
 inline constexpr std::uint64_t kPieceBytes = 4u << 20;
 inline constexpr char kBackupTimeFormat[] = "%E4Y%m%dT%H%M%SZ";
+/// The file with the name of the cluster, in a backup in a folder.
+inline constexpr char kClusterNameFile[] = "cluster-name";
 /// The folders within a generation.
 inline constexpr char kManifestsFolder[] = "/backups/";
 inline constexpr char kPiecesFolder[] = "/pieces/";
@@ -42,6 +44,7 @@ struct Manifest {
   Time time;
   ClusterMark mark;
   std::vector<File> files;
+  std::string cluster_name = {};
 };
 
 struct ManifestName {

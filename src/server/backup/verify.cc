@@ -9,14 +9,18 @@
 
 namespace sluice::server {
 
+StatusOr<std::unique_ptr<store::Store>> OpenStoreOfBackup(const std::string& dir) {
+  constexpr std::uint64_t kCacheBytes = 1u << 20;
+  return store::OpenRocksDb({.path = env::JoinPath(dir, engine::kStoreDirName),
+                             .block_cache_bytes = kCacheBytes,
+                             .write_buffer_bytes = kCacheBytes,
+                             .create_if_missing = false,
+                             .is_read_only = true});
+}
+
 Status VerifyBackup(env::FileSystem& files, const std::string& dir, const engine::Pace& pace,
                     const std::set<std::string>& verified) {
-  constexpr std::uint64_t kCacheBytes = 1u << 20;
-  const auto store = store::OpenRocksDb({.path = env::JoinPath(dir, engine::kStoreDirName),
-                                         .block_cache_bytes = kCacheBytes,
-                                         .write_buffer_bytes = kCacheBytes,
-                                         .create_if_missing = false,
-                                         .is_read_only = true});
+  const auto store = OpenStoreOfBackup(dir);
   if (absl::IsNotFound(store.status())) return DataLoss("{}", Message(store.status()));
   SLUICE_RETURN_IF_ERROR(store.status());
   const auto is_new = [&](const std::string& name, std::uint64_t bytes) -> StatusOr<bool> {

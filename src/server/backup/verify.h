@@ -6,6 +6,7 @@
 //
 // Threading: any thread; it blocks. Failure: DATA_LOSS for damage; the errors of `pace`.
 
+#include <memory>
 #include <set>
 #include <string>
 
@@ -17,5 +18,8 @@ namespace sluice::server {
 /// `verified` has the names, relative to `dir`, of complete files that need not be read again.
 Status VerifyBackup(env::FileSystem& files, const std::string& dir, const engine::Pace& pace,
                     const std::set<std::string>& verified = {});
+
+/// It can only be read.
+StatusOr<std::unique_ptr<store::Store>> OpenStoreOfBackup(const std::string& dir);
 
 }  // namespace sluice::server

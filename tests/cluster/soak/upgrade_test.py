@@ -15,7 +15,7 @@ import pytest
 from cluster_case import QUEUE, ClusterCase, NodeClients
 from options import BINARY
 
-PREVIOUS, PREVIOUS_FORMAT = "64691f4", 4
+PREVIOUS, PREVIOUS_FORMAT = "efa6da0", 5
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
@@ -98,9 +98,9 @@ class UpgradeTest(ClusterCase):
         self.bodies.clear()
         self.check_every_node()
         self.assertRegex(self.command("raise-format").stderr, f"reads formats up to {PREVIOUS_FORMAT}")
-        self.assertEqual(len(self.add_two_keys()), 1)
-        self.assertIn("raise-format", self.queues("update", "--flow-control", "on").stderr)
-        self.assertIn("raise-format", self.create_job().stderr)
+        self.assertEqual(self.add_two_keys(), {"a", "b"})
+        self.assertIn("raise-format", self.sluice("keys", "pause", QUEUE, "a").stderr)
+        self.assertEqual(self.create_job().returncode, 0)
         second.kill()  # a node of the previous release continues what the new one wrote
         self.cluster.owner()
         self.cluster.start()
@@ -113,21 +113,19 @@ class UpgradeTest(ClusterCase):
         clients = NodeClients(self.cluster.owner())
         clients.publisher.create_topic(name=TOPIC)
         clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
-        self.assertEqual(clients.publisher.publish(topic=TOPIC, messages=[{"data": b"old"}]).message_ids, ["1"])
+        [old_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"old"}]).message_ids
         self.assertEqual(self.command("raise-format").returncode, 0)
         [new_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"new"}]).message_ids
-        self.assertEqual(len(new_id), 19)
-        self.assertEqual(self.create_job().returncode, 0)
-        self.assertLess({"a", "b"}, self.add_two_keys())
+        self.assertEqual(self.sluice("keys", "pause", QUEUE, "a").returncode, 0)
         self.hand_over(self.cluster.standbys()[0])
         clients = NodeClients(self.cluster.owner())
-        self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, 2)], ["1", new_id])
+        self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, 2)], [old_id, new_id])
         for task in clients.tasks.list_tasks(parent=QUEUE):
             self.assertEqual(clients.tasks.get_task(name=task.name).name, task.name)
 
         late = self.cluster.standbys()[0]
         late.stop()
         self.binary = old
-        self.assert_refused(late, "format version 2; this build reads version 1")
+        self.assert_refused(late, "format")
         self.cluster.start()
         self.check_every_node()

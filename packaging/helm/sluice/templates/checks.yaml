@@ -37,6 +37,9 @@
   {{- if and (has "--cluster-adopt" .extraArgs) (gt (int .replicas) 1) }}
     {{- fail (printf "%s: --cluster-adopt needs replicas: 1, or a pod without data could create the cluster first" .name) }}
   {{- end }}
+  {{- if and (not (dig "enabled" true .persistence)) (not (and .journal.url (dig "backup" "to" "" $config))) }}
+    {{- fail (printf "%s: pods without a volume need journal.url and config.backup.to, or a restart would lose the data" .name) }}
+  {{- end }}
   {{- if not .journal.url }}
     {{- if or (gt (int .replicas) 1) .journal.secretName .journal.clusterName }}
       {{- fail (printf "%s: set journal.url; several replicas and the other journal values need it" .name) }}
@@ -51,4 +54,17 @@
 {{- end }}
 {{- if and $config.cluster (not $journals) }}
   {{- fail "config.cluster needs journal.url" }}
+{{- end }}
+
+{{- /* Dropping an entry deletes the pods of its shard at once. `helm template` finds nothing here. */}}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace (print (include "sluice.fullname" .) "-main") }}
+{{- $running := dig "data" "sluice.yaml" "" $installed | fromYaml }}
+{{- range dig "shards" "list" list $running }}
+  {{- if not (has .name $names) }}
+    {{- if .resources }}
+      {{- fail (printf "the shard %s still has patterns; move its resources, and upgrade with `patterns: []` first" .name) }}
+    {{- else if le (int $.Values.shards.version) (int $running.shards.version) }}
+      {{- fail (printf "removing the shard %s needs a higher shards.version" .name) }}
+    {{- end }}
+  {{- end }}
 {{- end }}

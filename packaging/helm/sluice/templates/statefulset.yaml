@@ -62,7 +62,10 @@ spec:
             # The image sets these three by variables, which would override the file.
             - --listen=:8085
             - --data-dir=/data/sluice
-            - --allow-plaintext-remote={{ empty .Values.tls.secretName }}
+            - --allow-plaintext-remote={{ or (empty .Values.tls.secretName) (not (not .Values.tls.allowPlaintext)) }}
+            {{- if and .Values.tls.allowPlaintext (or $shard.journal.url (include "sluice.isSharded" .)) }}
+            - --cluster-allow-plaintext
+            {{- end }}
             {{- if $shard.journal.url }}
             - --advertise=$(POD_NAME).{{ include "sluice.podDomain" . }}:8085
             {{- end }}
@@ -113,6 +116,10 @@ spec:
           secret: {secretName: {{ quote $secret }}, defaultMode: 288} # 0440, readable through fsGroup
         {{- end }}{{ end }}
         {{- with .Values.extraVolumes }}{{ toYaml . | nindent 8 }}{{ end }}
+  {{- if not (dig "enabled" true $shard.persistence) }}
+        - name: data
+          emptyDir: {sizeLimit: {{ $shard.persistence.size }}}
+  {{- else }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
@@ -125,5 +132,6 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ $shard.persistence.size }}}
+  {{- end }}
 {{- end }}
 {{- end }}

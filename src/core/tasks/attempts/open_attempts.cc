@@ -21,4 +21,10 @@ std::optional<OpenAttempt> OpenAttempts::Close(AttemptId id) {
   return attempt;
 }
 
+StartRange OpenAttempts::Starts() const {
+  StartRange starts;
+  for (const auto& [id, attempt] : open_) starts.Add(attempt.request.start_time);
+  return starts;
+}
+
 }  // namespace sluice::core

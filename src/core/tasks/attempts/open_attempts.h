@@ -49,10 +49,11 @@ class OpenAttempts {
   /// RunTask ignores it.
   [[nodiscard]] const Capacity& capacity() const { return capacity_; }
   [[nodiscard]] std::int32_t count() const { return static_cast<std::int32_t>(open_.size()); }
+  [[nodiscard]] StartRange Starts() const;
 
  private:
   Capacity capacity_;
-  absl::flat_hash_map<AttemptId, OpenAttempt> open_;  // for lookup, never iterated
+  absl::flat_hash_map<AttemptId, OpenAttempt> open_;
   AttemptId next_id_ = 1;
 };
 

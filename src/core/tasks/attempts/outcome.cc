@@ -174,6 +174,7 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   if (state.limits.dead_letters_max > 0 || attempt.response != nullptr) {
     AddPastAttempt(attempt, &progress.past);
   }
+  if (outcome.awaits_secret && --progress.dispatch_count == 0) progress.first_dispatch_time = now;
   if (queue.IsExpired(body, state.sure_now())) {
     MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExpired, now);
     return;
@@ -183,6 +184,10 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
     state.ledger.PutProgress(queue.incarnation(), in_flight.task, progress);
     in_flight.task.progress = std::move(progress);
     return;
+  }
+  if (outcome.awaits_secret) {
+    progress.schedule_time = is_outdated ? now : RetryTime(now, kSecretRetryDelay);
+    return ScheduleRetry(state, queue, in_flight.task, progress);
   }
   const RetryConfig& retry = RetryConfigOf(body, queue.queue.config);
   const bool is_final =

@@ -3,8 +3,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <utility>
 
+#include "core/tasks/attempts/retry.h"
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/keys/key_request.h"
 
@@ -75,6 +77,18 @@ void WaitFor(const std::shared_ptr<Destination>& destination, QueueRuntime& queu
                   destination->throttle.next_send() > now ? now : now + kAdmissionRetry);
 }
 
+/// A key without a record of its own is judged by its destination.
+bool MaySendInHandOver(const QueueRuntime& queue, const Flow& flow, const Destination* destination,
+                       const Task& task, Time now) {
+  const Responsiveness& own = flow.attempts;
+  const bool is_new = own.open() == 0 && !own.last_success() && !own.has_failed();
+  if (!(is_new && destination != nullptr ? destination->probes : own).IsQuick(now)) return false;
+  TaskProgress after = task.progress;
+  after.first_dispatch_time = after.first_dispatch_time.value_or(now);
+  if (after.dispatch_count < std::numeric_limits<std::int32_t>::max()) ++after.dispatch_count;
+  return !IsExhausted(RetryConfigOf(*task.body, queue.queue.config), after, now);
+}
+
 }  // namespace
 
 Capacities CapacitiesOf(const MachineState& state, const QueueRuntime& queue) {
@@ -88,7 +102,8 @@ bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
   // The hanging keys of a queue must not use up the share of its healthy ones.
   const std::int64_t share = Capacity::kShare * (queue.uses_flow_control() ? Capacity::kShare : 1);
   if (!server.has_room() || !server.IsWithinShare(queue.attempts.load(), share)) return false;
-  return queue.takes_turns() ||
+  if (queue.takes_turns()) return true;
+  return !queue.waits_for_next_owner &&
          CapacitiesOf(state, queue).ClaimOf(queue.flows.only().attempts, state.now).has_value();
 }
 
@@ -109,6 +124,11 @@ std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& f
   }
   Admission admission = ForceAdmission(state, queue, flow, *task.body);
   const std::shared_ptr<Destination>& destination = admission.destination;
+  if (state.is_winding_down && !MaySendInHandOver(queue, flow, destination.get(), task, now)) {
+    if (queue.takes_turns()) turns.Defer(flow, now + kAdmissionRetry, queue.queue.config.rate, now);
+    queue.waits_for_next_owner = true;
+    return std::nullopt;
+  }
   const Capacities capacities = CapacitiesOf(state, queue);
   const std::optional<Claim> claim =
       capacities.ClaimOf(flow.attempts, now, destination ? &destination->probes : nullptr);

@@ -88,6 +88,7 @@ struct QueueRuntime {
   std::int32_t attempts_of_live_tasks = 0;
 
   // The next task to be sent, while its body is being loaded.
+  bool waits_for_next_owner = false;  // its only flow may not send during the hand-over
   std::optional<Sequence> loading_front;
   // The first task that was loaded last. If it is cold again, it is loaded alone: the others may
   // have evicted it from a small cache.

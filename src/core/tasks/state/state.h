@@ -63,6 +63,8 @@ struct MachineState {
   /// with them.
   bool can_store_keys = true;
 
+  bool is_winding_down = false;  // see TaskMachine::WindDown
+
   FlowCache flow_cache;
   Destinations destinations;
   /// Queues whose flows may be waiting because the server's reserve is reached.

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/applied_declarations.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/codec.h"
+#include "server/text_digest.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::uint8_t kDeclarationsFormat = 1;
+
+bool DeclaresRunning(const config::QueueDeclaration& queue) {
+  return queue.state == core::QueueState::kRunning;
+}
+bool DeclaresRunning(const config::JobDeclaration& job) { return job.is_paused == false; }
+bool DeclaresRunning(const auto& /*other*/) { return false; }
+
+void ForgetState(config::QueueDeclaration* queue) { queue->state.reset(); }
+void ForgetState(config::JobDeclaration* job) { job->is_paused.reset(); }
+void ForgetState(const void* /*other*/) {}
+
+void ForEachDeclaration(auto& config, const auto& visit) {
+  std::ranges::for_each(config.queues, visit);
+  std::ranges::for_each(config.messaging.schemas, visit);
+  std::ranges::for_each(config.messaging.topics, visit);
+  std::ranges::for_each(config.messaging.subscriptions, visit);
+  std::ranges::for_each(config.jobs.list, visit);
+}
+
+}  // namespace
+
+AppliedDeclarations::AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared)
+    : node_(node) {
+  ForEachDeclaration(declared, [this](const auto& each) {
+    declared_[each.name.ToString()] = {DigestOf(each.origin.source), DeclaresRunning(each)};
+  });
+  // Without a readable record, everything is applied, as on a single server.
+  const std::string bytes = node_.ReadShared(kSharedDeclarationsName).value_or("");
+  ByteReader reader(bytes);
+  if (reader.U8() != kDeclarationsFormat) return;
+  while (true) {
+    const std::uint64_t name = reader.U64();
+    const Entry entry{reader.U64(), reader.U8() != 0};
+    if (!reader.ok()) return;
+    stored_[name] = entry;
+  }
+}
+
+void AppliedDeclarations::KeepSettings(config::Config* declared) const {
+  ForEachDeclaration(*declared, [this](auto& each) {
+    const std::string name = each.name.ToString();
+    const auto before = stored_.find(DigestOf(name));
+    if (before == stored_.end()) return;
+    each.origin.only_creates = before->second == declared_.at(name);
+    if (before->second.is_running && DeclaresRunning(each)) ForgetState(&each);
+  });
+}
+
+Status AppliedDeclarations::Save(const std::vector<std::string>& failures) {
+  std::map<std::uint64_t, Entry> applied;
+  for (const auto& [name, entry] : declared_) {
+    const auto names_it = [prefix = name + ": "](const std::string& failure) {
+      return failure.find(prefix) != std::string::npos;
+    };
+    const std::uint64_t key = DigestOf(name);
+    if (std::ranges::none_of(failures, names_it)) {
+      applied[key] = entry;
+    } else if (const auto before = stored_.find(key); before != stored_.end()) {
+      applied.insert(*before);
+    }
+  }
+  if (applied == stored_) return {};
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(kDeclarationsFormat);
+  for (const auto& [name, entry] : applied) {
+    writer.U64(name);
+    writer.U64(entry.digest);
+    writer.U8(entry.is_running ? 1 : 0);
+  }
+  return node_.WriteShared(kSharedDeclarationsName, std::move(bytes));
+}
+
+}  // namespace sluice::server

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/text_digest.h"
+
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
+#include <string>
+#include <vector>
+
+#include "base/codec.h"
+#include "base/hmac.h"
+#include "base/text_encoding.h"
+
+namespace sluice::server {
+
+std::uint64_t DigestOf(std::string_view text) {
+  thread_local Hmac hmac;
+  return ByteReader(hmac.Of("sluice", {text})).U64();
+}
+
+std::uint64_t DigestOfLines(std::string_view file) {
+  const std::string text = TextFileToUtf8(file).value_or("");
+  std::uint64_t sum = 0;
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::vector<std::string> words =
+        absl::StrSplit(line.substr(0, line.find('#')), absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
+    if (!words.empty()) sum += DigestOf(absl::StrJoin(words, " "));
+  }
+  return sum;
+}
+
+}  // namespace sluice::server

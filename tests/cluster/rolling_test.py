@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Three nodes behind nginx are restarted one by one, while Google's clients for Python and Go create 200 tasks a second.
+
+SLUICE_SOAK_ROUNDS sets the number of rolling restarts, up to 20.
+"""
+
+import base64
+import collections
+import concurrent.futures
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import pathlib
+import socket
+import ssl
+import subprocess
+import threading
+import time
+
+import grpc
+from google.api_core.exceptions import GoogleAPIError
+from google.cloud import tasks_v2
+from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
+
+from certificates import Authority
+from cluster_case import ClusterCase, PostgresCase
+from options import DEPS, ROOT
+from ports import free_ports
+from server import READY_SECONDS, Target, wait_until
+
+ROUNDS = min(20, int(os.environ.get("SLUICE_SOAK_ROUNDS", "1")))
+PAUSE_MAX_SECONDS = 1.5
+QUEUE = "projects/local/locations/local/queues/mail"
+Call = collections.namedtuple("Call", "body begin end error")
+
+
+class Clients:
+    """Each call begins on time, whether or not earlier ones have ended. A fifth of Python's calls use REST."""
+
+    def __init__(self, address, ca, url, folder):
+        self.address, self.url, self.context = address, url, ssl.create_default_context(cafile=ca)
+        self.channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(pathlib.Path(ca).read_bytes()))
+        self.tasks = tasks_v2.CloudTasksClient(transport=CloudTasksGrpcTransport(channel=self.channel))
+        self.calls, self.is_ending, self.lines = [], threading.Event(), folder / "go-calls"
+        with self.lines.open("w") as output:
+            self.go = subprocess.Popen([ROOT / "tests/conformance/go/run", DEPS / "go", "--run", "steady_creates", address, ca, QUEUE, url],
+                                       stdin=subprocess.PIPE, stdout=output)
+        wait_until(lambda: self.go.poll() is not None or self.lines.stat().st_size, 600, lambda: "the Go client made no call")
+        self.pacer = threading.Thread(target=self.pace)
+        self.pacer.start()
+
+    def over_rest(self, body):
+        task = {"httpRequest": {"url": self.url, "body": base64.b64encode(body.encode()).decode()}}
+        with contextlib.closing(http.client.HTTPSConnection(self.address, context=self.context)) as connection:
+            connection.request("POST", f"/v2/{QUEUE}/tasks", json.dumps({"task": task}), {"Content-Type": "application/json"})
+            response = connection.getresponse()
+            if response.status != 200:
+                raise OSError(response.read())
+
+    def create(self, number):
+        body, begin, error = f"python-{number}", time.time(), ""
+        try:
+            if number % 5 == 0:
+                self.over_rest(body)
+            else:
+                self.tasks.create_task(parent=QUEUE, task={"http_request": {"url": self.url, "body": body.encode()}})
+        except (GoogleAPIError, OSError, http.client.HTTPException) as failure:
+            error = repr(failure)
+        self.calls.append(Call(body, begin, time.time(), error))
+
+    def pace(self):
+        with concurrent.futures.ThreadPoolExecutor(600) as pool:
+            begin = time.monotonic()
+            for number in itertools.count():
+                if self.is_ending.wait(begin + number / 100 - time.monotonic()):
+                    return
+                pool.submit(self.create, number)
+
+    def stop(self):
+        self.is_ending.set()
+        self.go.stdin.close()
+        self.pacer.join()
+        self.channel.close()
+        assert self.go.wait(READY_SECONDS) == 0
+
+    def all_calls(self):
+        rows = (line.split(" ", 3) for line in self.lines.read_text().splitlines())
+        return self.calls + [Call(body, float(begin), float(end), error) for body, begin, end, error in rows]
+
+
+class Rolling:
+    def setUp(self):
+        super().setUp()
+        self.cluster = self.new_cluster(self.journal(), "--queues", "mail").start()
+        self.target = self.enterContext(Target())
+        folder = pathlib.Path(self.cluster.folder)
+        authority, [port] = Authority(folder, "ca"), free_ports(1)
+        servers = "; server ".join(f"{node.address} max_fails=0" for node in self.cluster.nodes)
+        nginx = subprocess.Popen([ROOT / "tests/support/nginx", folder, str(port), servers, *authority.sign("nginx")], stderr=subprocess.DEVNULL)
+        self.addCleanup(nginx.wait)
+        self.addCleanup(nginx.kill)
+
+        def is_listening():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+        wait_until(is_listening, READY_SECONDS, lambda: "nginx did not start")
+        self.clients = Clients(f"localhost:{port}", str(authority.certificate), self.target.url, folder)
+        self.addCleanup(self.clients.stop)
+
+    def await_traffic(self):
+        self.target.wait_for(self.target.count() + 100)
+
+    def finish(self):
+        """Returns all calls, once each task that was acknowledged has arrived."""
+        self.clients.stop()
+        calls = self.clients.all_calls()
+        created = {call.body.encode() for call in calls if not call.error}
+        wait_until(lambda: created <= set(self.target.bodies()), READY_SECONDS, self.cluster.output)
+        return calls
+
+    def pauses(self, begin):
+        """The longest time since `begin` that a call took, and that passed between two deliveries."""
+        arrivals = sorted(request.wall for request in list(self.target.requests) if request.wall > begin)
+        return (max(call.end - call.begin for call in self.clients.all_calls() if call.begin > begin),
+                max(later - earlier for earlier, later in itertools.pairwise(arrivals)))
+
+    def roll(self):
+        begin = time.time()
+        self.await_traffic()
+        for node in self.cluster.nodes:
+            node.stop()
+            self.cluster.start()
+            self.await_traffic()
+        return self.pauses(begin)
+
+    def test_rolling_restarts_fail_no_call(self):
+        pauses = [self.roll() for _ in range(ROUNDS)]
+        for _ in range(3 if ROUNDS == 1 else 0):  # a busy machine delays some rounds, but a wait in the server delays all
+            if max(pauses[0]) > PAUSE_MAX_SECONDS:
+                pauses = [self.roll()]
+        calls = self.finish()
+        print(f"{len(calls)} calls; the slowest took {max(each[0] for each in pauses):.2f} s, "
+              f"and deliveries paused for up to {max(each[1] for each in pauses):.2f} s")
+        self.assertEqual([call for call in calls if call.error], [], self.cluster.output())
+        self.assertEqual([body for body, count in collections.Counter(self.target.bodies()).items() if count > 1], [])
+        self.assertLess(max(map(max, pauses)), PAUSE_MAX_SECONDS, pauses)
+
+    def test_a_kill_fails_only_calls_that_were_sent_to_the_owner(self):
+        self.await_traffic()
+        begin = time.time()
+        self.cluster.owner().kill()
+        killed = time.time()
+        self.cluster.owner()
+        self.await_traffic()
+        failed = [call for call in self.finish() if call.error]
+        print(f"{len(failed)} calls failed; the slowest took {self.pauses(begin)[0]:.2f} s")
+        # nginx and the standbys need a moment to notice that their connections have closed.
+        self.assertEqual([call for call in failed if call.begin > killed + 0.1], [], self.cluster.output())
+
+
+class OnPostgres(Rolling, PostgresCase):
+    def journal(self):
+        return self.url
+
+
+class OnKafka(Rolling, ClusterCase):
+    def journal(self):
+        return self.brokers.url(self.topic)
