@@ -118,7 +118,7 @@ RULES = [
          f"{STORAGE} src/front src/server"),
     Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
     Rule("audit|flow_control|history|http_in_practice|jobs|keys|project_hints|queue_options|signatures", f"{ADMIN} {API}"),
-    Rule("deliveries|https", "src/dispatch src/config src/engine src/net"),
+    Rule("connection_reuse|deliveries|https", "src/dispatch src/config src/engine src/net"),
     Rule(".*commands|dead_letters|operations|queue_faults|removals|reset|restarts|pubsub_(settings|faults|explain)",
          f"{ADMIN} {ENGINE}"),
 ]

@@ -8,7 +8,7 @@ if(NOT SLUICE_CORE_ONLY)
   find_package(nlohmann_json REQUIRED GLOBAL)
 
   sluice_library(sluice_dispatch
-    SOURCES app_engine.cc connection_pool.cc curl_reactor.cc curl_trust.cc header_lines.cc host_pattern.cc
+    SOURCES app_engine.cc connection_pool.cc idle_limit.cc curl_reactor.cc curl_trust.cc header_lines.cc host_pattern.cc
             http_client.cc http_connector.cc http_transfer.cc http_worker.cc ip_address.cc name_resolver.cc
             outbound_policy.cc proxy_table.cc push_sender.cc redirect.cc request_headers.cc retry_after.cc route_cache.cc
             signing_secrets.cc stats.cc target.cc task_dispatcher.cc tls_handshake.cc token_exchange.cc
@@ -26,7 +26,7 @@ if(NOT SLUICE_CORE_ONLY)
       app_engine_test.cc dispatcher_targets_test.cc header_lines_test.cc http_client_limits_test.cc
       http_client_test.cc push_sender_test.cc redirect_test.cc request_headers_test.cc stats_test.cc
       host_pattern_test.cc http_client_routes_test.cc outbound_policy_test.cc proxy_table_test.cc route_cache_test.cc
-      http_client_pool_test.cc http_client_responses_test.cc retry_after_test.cc
+      idle_limit_test.cc http_client_pool_test.cc http_client_responses_test.cc retry_after_test.cc
       task_dispatcher_test.cc uri_override_test.cc url_test.cc tokens/token_issuer_test.cc webhook_signature_test.cc
     DEPS sluice_dispatch sluice_env_sim sluice_http_target)
   # Separate, because it replaces getaddrinfo for the whole process.

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/connection_pool.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/socket.h>
 
+#include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <utility>
 
@@ -14,6 +19,12 @@ namespace {
 
 /// Connections that were opened together must not all need a new handshake at the same time.
 constexpr env::Jitter kAgeJitter = {0.75, 1};
+/// Of each destination. A burst must not hold the receiver's connections for a minute.
+constexpr std::ptrdiff_t kKeptPerRouteMax = 8;
+/// A receiver that serves one connection at a time responds only when the others have been closed.
+constexpr auto kFirstResponseWait = std::chrono::seconds(1);
+/// Long enough for the kernel to retransmit a request three times.
+constexpr auto kAcknowledgementWait = std::chrono::seconds(2);
 
 /// A connection to a proxy serves all plain HTTP targets. Any other connection serves one route.
 const void* PoolKey(const Route& route) {
@@ -21,29 +32,77 @@ const void* PoolKey(const Route& route) {
   return &route;
 }
 
-}  // namespace
-
-bool ConnectionPool::Idle::IsUsable(env::MonotonicTime now) const {
-  if (now >= expiry || now >= connection->retire_at) return false;
-  if (connection->verification != nullptr && !connection->verification->IsValid(now)) return false;
-  // Input on an idle connection means that the server is closing it. libcurl 7.88 would take a TLS
-  // close_notify alert as a sign of life, and the request would fail.
-  pollfd input{.fd = socket, .events = POLLIN};
-  return ::poll(&input, 1, 0) == 0;
+/// Whether the peer has acknowledged nothing for a while, although data is outstanding. A NAT that
+/// has forgotten the connection may drop its packets silently.
+bool IsUnacknowledged(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+         info.tcpi_state == TCP_ESTABLISHED && info.tcpi_unacked > 0 &&
+         std::chrono::milliseconds(info.tcpi_last_ack_recv) >= kAcknowledgementWait;
 }
 
-std::unique_ptr<PooledConnection> ConnectionPool::Take(const Route& route, env::MonotonicTime now) {
-  const auto found = by_route_.find(PoolKey(route));
-  if (found == by_route_.end()) return nullptr;
-  std::vector<std::list<Idle>::iterator>& candidates = found->second;
-  std::unique_ptr<PooledConnection> taken;
-  while (taken == nullptr && !candidates.empty()) {
-    if (candidates.back()->IsUsable(now)) taken = std::move(candidates.back()->connection);
-    idle_.erase(candidates.back());
-    candidates.pop_back();
+}  // namespace
+
+bool ConnectionPool::Observe(const Idle& idle, env::MonotonicTime now) {
+  // Input on an idle connection means that the server is closing it. libcurl 7.88 would take a TLS
+  // close_notify alert as a sign of life, and the request would fail.
+  const PooledConnection& connection = *idle.connection;
+  pollfd input{.fd = connection.socket, .events = POLLIN};
+  const bool is_open = ::poll(&input, 1, 0) == 0;
+  IdleLimit& limit = connection.route->idle_limit;
+  if (is_open) {
+    limit.StayedOpen(absl::FromChrono(now - idle.since));
+  } else {
+    const env::MonotonicTime closed_at = reactor_.IdleInputAt(connection.socket).value_or(now);
+    limit.Closed(absl::FromChrono(closed_at - idle.since), now);
   }
-  if (candidates.empty()) by_route_.erase(found);
-  return taken;
+  return is_open;
+}
+
+const std::vector<ConnectionPool::Place>& ConnectionPool::PlacesOf(const Route& route) const {
+  static const std::vector<Place> kNone;
+  const auto found = by_route_.find(PoolKey(route));
+  return found == by_route_.end() ? kNone : found->second;
+}
+
+std::unique_ptr<PooledConnection> ConnectionPool::Remove(Place place) {
+  std::unique_ptr<PooledConnection> connection = std::move(place->connection);
+  const auto found = by_route_.find(PoolKey(*connection->route));
+  std::vector<Place>& places = found->second;
+  places.erase(places.back() == place ? places.end() - 1 : std::ranges::find(places, place));
+  if (places.empty()) by_route_.erase(found);
+  (place->is_kept ? kept_ : recent_).erase(place);
+  return connection;
+}
+
+std::unique_ptr<PooledConnection> ConnectionPool::Take(const Route& route, bool is_last_attempt,
+                                                       env::MonotonicTime now) {
+  const Duration assumed = options_.idle_time_max;
+  while (!PlacesOf(route).empty()) {
+    const auto newest = PlacesOf(route).back();
+    const auto oldest = PlacesOf(route).front();
+    const Duration idle = absl::FromChrono(now - newest->since);
+    const bool is_long = idle >= assumed;
+    if (is_long && oldest != newest && !Observe(*oldest, now)) {
+      Remove(oldest);
+      continue;
+    }
+    if (!Observe(*newest, now)) {
+      Remove(newest);
+      continue;
+    }
+    if (idle >= route.idle_limit.Get(assumed, now) || (is_long && is_last_attempt)) break;
+    std::unique_ptr<PooledConnection> taken = Remove(newest);
+    if (now >= taken->retire_at) continue;
+    if (taken->verification != nullptr && !taken->verification->IsValid(now)) continue;
+    if (!is_long) return taken;
+    taken->long_idle = idle;
+    taken->trial = std::make_shared<const PooledConnection*>(taken.get());
+    late_reuses_.push_back({now + kAcknowledgementWait, taken->trial});
+    return taken;
+  }
+  return nullptr;
 }
 
 std::unique_ptr<PooledConnection> ConnectionPool::Create(std::shared_ptr<const Route> route,
@@ -59,29 +118,75 @@ std::unique_ptr<PooledConnection> ConnectionPool::Create(std::shared_ptr<const R
   if (route->proxy == nullptr) curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
   connection->route = std::move(route);
   connection->retire_at = env::After(now, kAgeJitter.Apply(options_.age_max, random_));
+  connection->trial = std::make_shared<const PooledConnection*>(connection.get());
+  first_requests_.push_back({now + kFirstResponseWait, connection->trial});
   return connection;
 }
 
 void ConnectionPool::Return(std::unique_ptr<PooledConnection> connection, int socket,
                             env::MonotonicTime now) {
   const void* const key = PoolKey(*connection->route);
-  idle_.push_back({std::move(connection), socket, env::After(now, options_.idle_time_max)});
-  by_route_[key].push_back(std::prev(idle_.end()));
-  if (idle_.size() > options_.idle_connections_max) CloseOldest();
+  connection->socket = socket;
+  connection->long_idle = absl::ZeroDuration();
+  connection->trial = nullptr;
+  recent_.push_back({std::move(connection), now});
+  by_route_[key].push_back(std::prev(recent_.end()));
+  if (recent_.size() + kept_.size() > options_.idle_connections_max) CloseOldest();
 }
 
 bool ConnectionPool::CloseOldest() {
-  if (idle_.empty()) return false;
-  const auto found = by_route_.find(PoolKey(*idle_.front().connection->route));
-  found->second.erase(found->second.begin());
-  if (found->second.empty()) by_route_.erase(found);
-  idle_.pop_front();
-  return true;
+  std::list<Idle>& oldest = kept_.empty() ? recent_ : kept_;
+  return !oldest.empty() && Remove(oldest.begin()) != nullptr;
 }
 
-env::MonotonicTime ConnectionPool::CloseExpired(env::MonotonicTime now) {
-  while (!idle_.empty() && idle_.front().expiry <= now) CloseOldest();
-  return idle_.empty() ? env::MonotonicTime::max() : idle_.front().expiry;
+void ConnectionPool::KeepOldestRecent(env::MonotonicTime now) {
+  const auto place = recent_.begin();
+  const Route& route = *place->connection->route;
+  if (PoolKey(route) != &route || !Observe(*place, now) ||
+      !route.idle_limit.MayExceed(options_.idle_time_max, now)) {
+    Remove(place);
+    return;
+  }
+  place->is_kept = true;
+  kept_.splice(kept_.end(), recent_, place);
+  // The oldest stays, because it shows the most.
+  const std::vector<Place>& places = PlacesOf(route);
+  if (std::ranges::find(places, place) - places.begin() >= kKeptPerRouteMax) Remove(places[1]);
+}
+
+void ConnectionPool::CloseKept(const Route& route) {
+  while (!PlacesOf(route).empty() && PlacesOf(route).front()->is_kept)
+    Remove(PlacesOf(route).front());
+}
+
+env::MonotonicTime ConnectionPool::Maintain(env::MonotonicTime now) {
+  env::MonotonicTime next = env::MonotonicTime::max();
+  const auto is_due = [&](env::MonotonicTime time) {
+    if (time > now) next = std::min(next, time);
+    return time <= now;
+  };
+  const auto run_trials = [&](std::deque<Trial>& trials, const auto& check) {
+    for (; !trials.empty(); trials.pop_front()) {
+      const auto connection = trials.front().connection.lock();
+      if (connection == nullptr) continue;
+      if (!is_due(trials.front().due)) return;
+      check(**connection);
+    }
+  };
+  run_trials(first_requests_, [&](const PooledConnection& waiting) {
+    waiting.route->idle_limit.Closed(absl::ZeroDuration(), now);
+    CloseKept(*waiting.route);
+  });
+  run_trials(late_reuses_, [](const PooledConnection& reused) {
+    if (IsUnacknowledged(reused.socket)) ::shutdown(reused.socket, SHUT_RDWR);  // libcurl fails it
+  });
+  while (!recent_.empty() && is_due(env::After(recent_.front().since, options_.idle_time_max)))
+    KeepOldestRecent(now);
+  while (!kept_.empty() && is_due(env::After(kept_.front().since, kIdleWatchMax))) {
+    Observe(kept_.front(), now);
+    Remove(kept_.begin());
+  }
+  return next;
 }
 
 }  // namespace sluice::dispatch

@@ -121,6 +121,7 @@ void CurlReactor::HandleEvent(int fd, std::uint32_t events) {
     // Until then, the event must not wake us repeatedly.
     Register(EPOLL_CTL_DEL, fd, 0);
     slot.events = 0;
+    slot.input_at = std::chrono::steady_clock::now();
     return;
   }
   // Errors and hang-ups are reported as readiness: the following read or write returns the error,

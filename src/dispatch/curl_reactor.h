@@ -17,6 +17,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "sluice/env/monotonic_clock.h"
@@ -41,6 +42,11 @@ class CurlReactor {
   /// Whether OpenSocket would find a descriptor now.
   [[nodiscard]] bool HasDescriptor() const;
 
+  /// When input, usually its end, arrived on an idle connection; nothing if Run has not seen any.
+  [[nodiscard]] std::optional<env::MonotonicTime> IdleInputAt(int fd) {
+    return SlotOf(fd).input_at;
+  }
+
   /// Starts a transfer, which progresses in the next Run.
   void Add(CURL* easy);
   /// Ends a transfer, completed or not. Does not wait for a DNS lookup.
@@ -63,6 +69,7 @@ class CurlReactor {
     std::uint32_t events = 0;    // registered with epoll; zero: not registered
     bool is_wanted = false;      // libcurl waits for events
     bool is_connection = false;  // opened by OpenSocket and not closed yet
+    std::optional<env::MonotonicTime> input_at = {};
   };
 
   static int OnSocket(CURL* easy, curl_socket_t fd, int what, void* reactor, void* unused);

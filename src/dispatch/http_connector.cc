@@ -61,8 +61,10 @@ void HttpConnector::SetTlsOptions(const HttpTransferOptions& options) {
   }
 }
 
-void HttpConnector::Reset(std::shared_ptr<Route> route, env::MonotonicTime now) {
+void HttpConnector::Reset(std::shared_ptr<Route> route, bool is_last_attempt,
+                          env::MonotonicTime now) {
   route_ = std::move(route);
+  is_last_attempt_ = is_last_attempt;
   begun_at_ = now;
   failure_.reset();
   has_allowed_address_ = false;
@@ -82,7 +84,7 @@ HttpConnector::Step HttpConnector::Attach(env::MonotonicTime now) {
     lookup_ = nullptr;
   }
   if (route_->failure.has_value()) return Fail(*route_->failure);
-  if (std::unique_ptr<PooledConnection> idle = pool_->Take(*route_, now)) {
+  if (std::unique_ptr<PooledConnection> idle = pool_->Take(*route_, is_last_attempt_, now)) {
     return Use(std::move(idle));
   }
   return AttachNew(now);
@@ -166,9 +168,23 @@ HttpConnector::Step HttpConnector::Fail(std::string why) {
   return Step::kFailed;
 }
 
+void HttpConnector::OnSending() {
+  const curl_tlssessioninfo* info = nullptr;
+  if (connection_->verification != nullptr) curl_easy_getinfo(easy_, CURLINFO_TLS_SSL_PTR, &info);
+  tls_ = info == nullptr ? nullptr : static_cast<const SSL*>(info->internals);
+}
+
+void HttpConnector::OnBroken(env::MonotonicTime now) {
+  if (connection_->long_idle > absl::ZeroDuration())
+    route_->idle_limit.Failed(connection_->long_idle, now);
+}
+
 void HttpConnector::Detach(bool was_sent, env::MonotonicTime now) {
   curl_socket_t socket = CURL_SOCKET_BAD;
   if (was_sent) curl_easy_getinfo(easy_, CURLINFO_ACTIVESOCKET, &socket);
+  // The next request would take bytes that follow this response for the beginning of its own.
+  if (socket != CURL_SOCKET_BAD && tls_ != nullptr && SSL_has_pending(tls_) == 1)
+    socket = CURL_SOCKET_BAD;
   reactor_->Remove(easy_);
   curl_easy_setopt(easy_, CURLOPT_SHARE, nullptr);
   // After a failed handshake, the next one must be a full one. The saved session may be the cause,

@@ -43,9 +43,13 @@ class HttpConnector {
   HttpConnector& operator=(const HttpConnector&) = delete;
 
   /// Begins a request on `route`.
-  void Reset(std::shared_ptr<Route> route, env::MonotonicTime now);
+  void Reset(std::shared_ptr<Route> route, bool is_last_attempt, env::MonotonicTime now);
   /// Attaches a connection to the handle, if that is possible now.
   Step Attach(env::MonotonicTime now);
+  /// The request is about to be sent.
+  void OnSending();
+  /// The connection has broken before any response. Requires: it is attached.
+  void OnBroken(env::MonotonicTime now);
   /// Removes the handle from the reactor, and returns its connection to the pool if it is still
   /// open. `was_sent` tells whether the request got as far as being sent.
   void Detach(bool was_sent, env::MonotonicTime now);
@@ -91,6 +95,8 @@ class HttpConnector {
   env::MonotonicTime begun_at_;
   env::MonotonicTime retry_at_;
   std::optional<std::string> failure_;
+  const SSL* tls_ = nullptr;  // of the connection, as long as that is open
+  bool is_last_attempt_ = false;
   bool has_allowed_address_ = false;
   bool lacks_descriptor_ = false;
 };

@@ -32,6 +32,7 @@ struct HttpRequestParts {
   Duration deadline;      // for the whole request, DNS lookup included; real time
   bool may_redirect = true;  // false: a redirect is the result, even if the client follows others
   bool is_signed = false;
+  bool is_last_attempt = false;  // no retry would follow a failure
 };
 
 struct HttpResult {

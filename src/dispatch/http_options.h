@@ -36,6 +36,7 @@ inline constexpr int kRedirectsMax = 3;
 struct ConnectionPoolOptions {
   /// The limit on idle connections. It is reduced to a quarter of the process's file descriptors.
   std::size_t idle_connections_max = 2000;
+  /// The limit until a destination is known to allow more (idle_limit.h).
   /// Some servers, such as gunicorn, close a connection after two idle seconds, and a request that
   /// is on its way at that moment fails. This value leaves half a second for the round trip.
   Duration idle_time_max = absl::Milliseconds(1500);

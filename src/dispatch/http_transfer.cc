@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "base/redact.h"
 #include "dispatch/delivery_marks.h"
 #include "dispatch/redirect.h"
@@ -130,6 +131,7 @@ HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) 
   parts_.body = {};
   parts_.may_redirect = true;
   parts_.is_signed = false;
+  parts_.is_last_attempt = false;
   const Status status = exchange_->Describe(&parts_);
   if (!status.ok()) {
     result_ = {.message = Bounded(std::string(Message(status)))};
@@ -155,7 +157,7 @@ bool HttpTransfer::EndIfCancelled() {
 HttpTransfer::State HttpTransfer::StartHop(env::MonotonicTime now) {
   result_ = {};
   connect_deadline_ = std::min(env::After(now, options_.connect_timeout), deadline_);
-  connector_.Reset(routes_->Find(parts_.url), now);
+  connector_.Reset(routes_->Find(parts_.url), parts_.is_last_attempt, now);
   return Connect(now);
 }
 
@@ -252,7 +254,9 @@ void HttpTransfer::SetHeaders() {
 /// The target may have processed it already, so only the caller may decide to retry.
 int HttpTransfer::OnRequest(void* self, char* /*target_ip*/, char* /*own_ip*/, int /*target_port*/,
                             int /*own_port*/) {
-  const bool was_sent = std::exchange(static_cast<HttpTransfer*>(self)->is_sent_, true);
+  auto* const transfer = static_cast<HttpTransfer*>(self);
+  transfer->connector_.OnSending();
+  const bool was_sent = std::exchange(transfer->is_sent_, true);
   return was_sent ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
@@ -263,6 +267,10 @@ std::size_t HttpTransfer::OnHead(char* data, std::size_t size, std::size_t count
   if (transfer->head_bytes_ > transfer->options_.response_head_bytes_max) {
     transfer->is_head_too_long_ = true;
     return 0;  // ends the transfer
+  }
+  if (constexpr std::string_view kName = "keep-alive:";
+      absl::StartsWithIgnoreCase({line.data(), line.size()}, {kName.data(), kName.size()})) {
+    transfer->connector_.route().idle_limit.Announced(line.substr(kName.size()));
   }
   if (line == "\r\n" || line == "\n") {
     const std::int32_t status = StatusOf(transfer->easy_);
@@ -285,6 +293,7 @@ std::size_t HttpTransfer::OnBody(char* data, std::size_t size, std::size_t count
 
 HttpTransfer::State HttpTransfer::Continue(CURLcode code) {
   const env::MonotonicTime now = std::chrono::steady_clock::now();
+  if (is_sent_ && head_bytes_ == 0 && code != CURLE_OPERATION_TIMEDOUT) connector_.OnBroken(now);
   connector_.Detach(is_sent_, now);
   if (!is_sent_ && code == CURLE_COULDNT_CONNECT && connector_.lacks_descriptor()) return Resume();
   SetResult(code);

@@ -44,7 +44,7 @@ HttpWorker::HttpWorker(const HttpClientOptions& options, OnClosed on_closed)
                   has_lookup_ended_ = true;
                   Wake();
                 }),
-      pool_(PoolOptionsPerThread(options)),
+      pool_(PoolOptionsPerThread(options), &reactor_),
       thread_([this] { Run(); }) {}
 
 void HttpWorker::Submit(std::size_t destination, std::unique_ptr<HttpExchange> exchange,
@@ -83,12 +83,13 @@ void HttpWorker::Run() {
     if (has_cancellations_) FinishCancelled();
     ResumeWaiting();
     StartSubmitted();
-    const env::MonotonicTime next_expiry = pool_.CloseExpired(std::chrono::steady_clock::now());
+    const env::MonotonicTime next_expiry = pool_.Maintain(std::chrono::steady_clock::now());
     reactor_.Run(std::min(next_expiry, resume_at_), is_work_waiting, completed);
   }
   // Connections are closed on this thread, where SIGPIPE is blocked.
   transfers_.clear();
-  pool_.CloseExpired(env::MonotonicTime::max());
+  while (pool_.CloseOldest()) {
+  }
 }
 
 void HttpWorker::StartSubmitted() {

@@ -18,6 +18,7 @@
 
 #include "dispatch/host_pattern.h"
 #include "dispatch/http_options.h"
+#include "dispatch/idle_limit.h"
 #include "dispatch/lru_cache.h"
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
@@ -37,6 +38,7 @@ struct Route {
   /// That lookup found addresses, and OutboundPolicy::ExposesResponses holds for each.
   bool has_exposed_addresses = false;
   std::shared_ptr<SavedSession> tls_session = std::make_shared<SavedSession>();
+  mutable IdleLimit idle_limit = {};
 
   /// Whether the name must be resolved and checked before a request goes to the proxy.
   [[nodiscard]] bool NeedsLookup() const {

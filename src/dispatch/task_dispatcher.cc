@@ -63,6 +63,7 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     parts->method = target.method;
     parts->deadline = target.deadline;
     parts->may_redirect = target.may_redirect;
+    parts->is_last_attempt = start_.may_be_last || !start_.job.empty();
     parts->body = start_.task.body->request.body;
     SLUICE_RETURN_IF_ERROR(AddAttemptHeaders(start_, &parts->headers));
     if (start_.is_manual_run && !targets_->compatibility.is_strict()) {

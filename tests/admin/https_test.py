@@ -156,7 +156,7 @@ class Trust(HttpsTest):
 
 
 class Connections(HttpsTest):
-    def test_a_connection_is_not_reused_after_two_idle_seconds(self):
+    def test_a_connection_to_an_unknown_receiver_is_not_reused_after_two_idle_seconds(self):
         self.serve()
         target = self.https_target()
         self.assertEqual(self.attempt(target.url), "ok")
@@ -164,7 +164,6 @@ class Connections(HttpsTest):
         wait_until(lambda: time.monotonic() > idle_since + 1.9, SOON, str)
         self.assertEqual(self.attempt(target.url), "ok")
         self.assertIsNot(*(request.connection for request in target.requests))
-        wait_until(lambda: target.requests[1].connection.fileno() < 0, SOON, lambda: "an idle connection stays open")
 
     def test_a_connection_that_the_target_has_shut_down_fails_no_attempt(self):
         is_idle, is_shut_down = threading.Event(), threading.Event()

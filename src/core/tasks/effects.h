@@ -41,6 +41,7 @@ struct StartAttempt {
   std::string job = {};
   bool is_manual_run = false;
   std::string user_agent = {};  // empty: that of the service
+  bool may_be_last = false;     // the task has reached its max_attempts
 };
 
 /// Read the next entries of a flow's schedule, in order, from `after`

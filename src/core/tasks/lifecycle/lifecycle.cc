@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "core/tasks/attempts/retry.h"
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
@@ -108,6 +109,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                                       .flow = &flow,
                                       .redirections = flow.redirections});
   ++queue.attempts_of_live_tasks;
+  const std::int32_t attempts_max = RetryConfigOf(*task.body, queue.queue.config).max_attempts;
   state.effects.attempts.push_back(StartAttempt{
       .id = in_flight.latest,
       .queue = queue.queue.name,
@@ -117,7 +119,8 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
       .omits_key_headers = queue.has_key_settings() || (state.CanStoreFlows(queue) &&
                                                         queue.options.flow_mode != FlowMode::kOff),
       .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict(),
-      .user_agent = queue.options.user_agent});
+      .user_agent = queue.options.user_agent,
+      .may_be_last = attempts_max >= 0 && in_flight.task.progress.dispatch_count >= attempts_max});
   Task started = in_flight.task;
   UpdateFlow(state, queue, flow);
   return started;

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "dispatch/idle_limit.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+
+namespace sluice::dispatch {
+namespace {
+
+// A receiver may have closed a connection because it restarted, and a network may change.
+constexpr auto kCloseRemembered = std::chrono::minutes(10);
+constexpr auto kFailureRemembered = std::chrono::hours(24);
+
+/// The margin covers a round trip, and receivers that look at their timers only once a second.
+Duration SafePartOf(Duration idle) {
+  return std::min(idle - absl::Milliseconds(1500), idle * 3 / 4);
+}
+
+}  // namespace
+
+Duration IdleLimit::Get(Duration assumed, env::MonotonicTime now) const {
+  const Duration learned = std::min(SafePartOf(std::min(open_for_, kIdleWatchMax)), CeilingAt(now));
+  return std::min(std::max(assumed, learned), announced_ * 3 / 4);
+}
+
+void IdleLimit::Announced(std::string_view keep_alive) {
+  constexpr std::string_view kName = "timeout=";
+  const std::size_t at = keep_alive.find(kName);
+  if (at == std::string_view::npos) return;
+  keep_alive.remove_prefix(at + kName.size());
+  int seconds = 0;
+  std::from_chars(keep_alive.data(), keep_alive.data() + keep_alive.size(), seconds);
+  if (seconds > 0) open_for_ = announced_ = absl::Seconds(seconds);
+}
+
+void IdleLimit::StayedOpen(Duration idle) { open_for_ = std::max(open_for_, idle); }
+
+void IdleLimit::Closed(Duration idle, env::MonotonicTime now) {
+  open_for_ = idle;
+  Lower(SafePartOf(idle), now + kCloseRemembered, now);
+}
+
+void IdleLimit::Failed(Duration idle, env::MonotonicTime now) {
+  Lower(idle / 2, now + kFailureRemembered, now);
+}
+
+Duration IdleLimit::CeilingAt(env::MonotonicTime now) const {
+  return now < ceiling_until_ ? ceiling_ : absl::InfiniteDuration();
+}
+
+void IdleLimit::Lower(Duration ceiling, env::MonotonicTime until, env::MonotonicTime now) {
+  if (ceiling > CeilingAt(now)) return;
+  ceiling_ = ceiling;
+  ceiling_until_ = std::max(ceiling_until_, until);
+}
+
+}  // namespace sluice::dispatch

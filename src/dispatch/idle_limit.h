@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// What is known about how long a destination keeps idle connections. A request fails if the
+// receiver closes its connection just then, so the limit stays well below that time.
+//
+// Pure; the time is an argument.
+
+#include <string_view>
+
+#include "sluice/env/monotonic_clock.h"
+#include "sluice/time.h"
+
+namespace sluice::dispatch {
+
+/// No connection is kept longer. The limit is at most three quarters of this.
+inline constexpr Duration kIdleWatchMax = absl::Seconds(60);
+
+class IdleLimit {
+ public:
+  /// How long a connection may have been idle. `assumed` holds until something is known.
+  [[nodiscard]] Duration Get(Duration assumed, env::MonotonicTime now) const;
+  /// Whether a connection that has been idle for `assumed` is of any use.
+  [[nodiscard]] bool MayExceed(Duration assumed, env::MonotonicTime now) const {
+    return CeilingAt(now) > assumed;
+  }
+
+  /// A response had this value in its header Keep-Alive.
+  void Announced(std::string_view keep_alive);
+  void StayedOpen(Duration idle);
+  void Closed(Duration idle, env::MonotonicTime now);
+  /// A request got no response on a connection that had been idle for so long.
+  void Failed(Duration idle, env::MonotonicTime now);
+
+ private:
+  [[nodiscard]] Duration CeilingAt(env::MonotonicTime now) const;
+  void Lower(Duration ceiling, env::MonotonicTime until, env::MonotonicTime now);
+
+  Duration open_for_;                              // the longest that was seen or announced
+  Duration announced_ = absl::InfiniteDuration();  // by the latest response
+  Duration ceiling_;                               // after a close or a failure
+  env::MonotonicTime ceiling_until_ = env::MonotonicTime::min();
+};
+
+}  // namespace sluice::dispatch

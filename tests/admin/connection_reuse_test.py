@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How many connections a light load needs, and that reusing idle ones fails no attempt. The receivers run side by side."""
+
+import concurrent.futures
+import contextlib
+import ctypes
+import socket
+import ssl
+import struct
+import threading
+import time
+
+from certificates import Authority
+from commands import QUEUES, CommandTest
+from pubsub import SOON, metric
+from server import wait_until
+
+GAP_SECONDS = 2.1
+OK = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n"
+
+
+def drop_all_packets(connection):
+    """Like a NAT that has forgotten the connection."""
+    attach_filter, program = 26, ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))  # return 0
+    connection.setsockopt(socket.SOL_SOCKET, attach_filter, struct.pack("HP", 1, ctypes.addressof(program)))
+
+
+class Receiver:
+    def __init__(self, response=OK + b"\r\n", closes_after=None, is_serial=False, is_forgotten=False, tls=None):
+        self.response, self.closes_after, self.is_serial, self.is_forgotten, self.tls = response, closes_after, is_serial, is_forgotten, tls
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.listener.getsockname()[1]}/"
+        self.connections = self.requests = 0
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self):
+        with contextlib.suppress(OSError):
+            while True:
+                thread = threading.Thread(target=self.serve, args=self.listener.accept()[:1], daemon=True)
+                self.connections += 1
+                thread.start()
+                if self.is_serial:
+                    thread.join()
+
+    def serve(self, connection):
+        with contextlib.suppress(OSError), self.tls.wrap_socket(connection, server_side=True) if self.tls else connection as stream:
+            stream.settimeout(self.closes_after)
+            while stream.recv(65536):
+                self.requests += 1
+                stream.sendall(self.response)
+                if self.is_forgotten:
+                    time.sleep(0.5)  # for the acknowledgement of the response
+                    drop_all_packets(stream)
+
+
+class ConnectionReuse(CommandTest):
+    receivers = ()
+
+    def receiver(self, **options):
+        receiver = Receiver(**options)
+        self.addCleanup(receiver.listener.close)
+        self.receivers = (*self.receivers, receiver)
+        return receiver
+
+    def send(self, receiver, count, gap=GAP_SECONDS, queue="q"):
+        """Returns the longest time to a delivery."""
+        delays = []
+        for number in range(count):
+            time.sleep(gap if number else 0)
+            begin = time.monotonic()
+            self.call("POST", f"/v2/{QUEUES}/{queue}/tasks", {"task": {"httpRequest": {"url": receiver.url}}})
+            wait_until(lambda number=number: receiver.requests > number, SOON, self.server.output)
+            delays.append(time.monotonic() - begin)
+        return max(delays)
+
+    def failed_attempts(self):
+        """Those whose request has not arrived."""
+        self.sluice("wait")
+        return metric(self.server, "sluice_attempts_started_total") - sum(each.requests for each in self.receivers)
+
+    def test_a_light_load_reuses_connections_and_fails_no_attempt(self):
+        self.serve("--queues", "q")
+        silent, announcing = self.receiver(), self.receiver(response=OK + b"Keep-Alive: timeout=30\r\n\r\n")
+        closing, serial = self.receiver(closes_after=2), self.receiver(is_serial=True)
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            sent = [pool.submit(self.send, *each) for each in ((silent, 5), (announcing, 5), (closing, 5, 1.999), (serial, 5))]
+        self.assertLess(max(each.result() for each in sent), 10)
+        self.assertLessEqual(silent.connections, 3)  # 2, unless a busy machine has stretched a gap
+        self.assertEqual((announcing.connections, self.failed_attempts()), (1, 0))
+
+    def test_a_connection_that_a_nat_has_dropped_costs_one_attempt_but_never_the_last(self):
+        self.serve("--queues", "q,once")
+        self.sluice("queues", "update", "once", "--max-attempts", "1")
+        first, second = (self.receiver(response=OK + b"Keep-Alive: timeout=30\r\n\r\n", is_forgotten=True) for _ in range(2))
+        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+            sent = [pool.submit(self.send, first, 4), pool.submit(self.send, second, 4, queue="once")]
+        self.assertLess(max(each.result() for each in sent), 10)
+        self.assertEqual(self.failed_attempts(), 1)
+
+    def test_bytes_after_a_response_are_not_taken_for_the_next_one(self):
+        authority, tls = Authority(self.folder, "authority"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*authority.sign("receiver"))
+        self.serve("--queues", "q", "--dispatch-ca", authority.certificate)
+        self.send(self.receiver(response=b"HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\n" + b"x" * 9002, tls=tls), 5, gap=0.05)
+        self.sluice("wait")
+        self.assertEqual(metric(self.server, "sluice_attempts_started_total"), 5)
