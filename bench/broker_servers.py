@@ -210,11 +210,12 @@ class RabbitMq(Broker):
             yield
 
 
-class PostgreSql(Broker):
-    name = protocol = "postgresql"
-    CONFIG = {"fsync": "on", "synchronous_commit": "on"}
-    settings = ", ".join(f"{name} {value}" for name, value in CONFIG.items()) + ", enable_seqscan off in the sessions"
-    count_divisor = 2
+class River(Broker):
+    """Its server is PostgreSQL."""
+
+    name = protocol = "river"
+    CONFIG = {"fsync": "on", "synchronous_commit": "on", "shared_buffers": "1GB", "max_wal_size": "4GB"}
+    settings = ", ".join(f"{name} {value}" for name, value in CONFIG.items()) + "; River fetches jobs at least every 20 ms"
 
     def is_installed(self) -> bool:
         return postgres.find_programs() is not None

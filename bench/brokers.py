@@ -25,7 +25,7 @@ GOALS = (
     ("moderate", "p99_ms", "p99", 1.25),
     ("moderate", "cpu_us", "server CPU", 1.25),
     ("single", "cpu_us", "server CPU", 0.8),
-    ("single", "rate", "rate", 0.85),
+    ("single", "rate", "rate", 1.0),
     ("batches", "cpu_us", "server CPU", 0.42),
     ("batches", "rate", "rate", 2.1),
 )

@@ -41,12 +41,10 @@ var brokerKinds = map[string]struct {
 	connect     func(context.Context, options) (broker, error)
 	hasFeatures bool // several subscriptions, ordering keys, confirmed acknowledgements and backlogs
 }{
-	"sluice":       {connectPubSub, true},
-	"valkey":       {connectValkey, true},
-	"nats":         {connectNATS, true},
-	"rabbitmq":     {connectRabbitMQ, false},
-	"sluice-tasks": {connectTasks, false},
-	"postgresql":   {connectJobTable, false},
+	"sluice":   {connectPubSub, true},
+	"valkey":   {connectValkey, true},
+	"nats":     {connectNATS, true},
+	"rabbitmq": {connectRabbitMQ, false},
 }
 
 func (o options) subscriptionName(index int) string {

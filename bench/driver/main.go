@@ -41,14 +41,14 @@ type options struct {
 
 func parseOptions() (options, error) {
 	var o options
-	flag.StringVar(&o.broker, "broker", "", "sluice, valkey, nats or rabbitmq; for tasks, sluice-tasks or postgresql")
+	flag.StringVar(&o.broker, "broker", "", "sluice, valkey, nats or rabbitmq")
 	flag.StringVar(&o.address, "address", "", "HOST:PORT of the server")
 	flag.Func("pid", "a process of the server, measured with its descendants; can be repeated", func(text string) error {
 		pid, err := strconv.Atoi(text)
 		o.pids = append(o.pids, pid)
 		return err
 	})
-	flag.StringVar(&o.name, "name", "bench", "name of the topic, stream, queue or table")
+	flag.StringVar(&o.name, "name", "bench", "name of the topic, stream or queue")
 	flag.StringVar(&o.phase, "phase", phaseBoth, "fill only publishes, drain only receives, both does both at once")
 	flag.IntVar(&o.messages, "messages", 1000, "number of messages")
 	flag.IntVar(&o.rate, "rate", 0, "calls per second, each started without waiting for earlier ones")
