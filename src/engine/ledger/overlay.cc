@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/ledger/overlay.h"
 
-#include <algorithm>
-
 #include "sluice/status.h"
 
 namespace sluice::engine {
@@ -19,26 +17,45 @@ std::size_t ValueBytes(const std::optional<std::string>& value) {
 
 }  // namespace
 
+Overlay::Family& Overlay::FamilyOf(std::string_view key) const {
+  return families_[key.empty() ? 0 : static_cast<unsigned char>(key.front())];
+}
+
 void Overlay::Set(std::string key, std::optional<std::string> value) {
   const std::size_t key_bytes = key.size();
   const std::size_t value_bytes = ValueBytes(value);
-  auto it = entries_.lower_bound(key);
-  if (it == entries_.end() || it->first != key) {
-    it = entries_.emplace_hint(it, std::move(key), Entry{});
+  const auto found = entries_.lazy_emplace(key, [&](const auto& construct) {
+    std::vector<Entry*>& unsorted = FamilyOf(key).unsorted;
+    auto added = std::make_unique<Entry>(Entry{std::move(key), std::nullopt, 0, unsorted.size()});
+    unsorted.push_back(added.get());
     bytes_ += key_bytes + kEntryOverheadBytes;
-  } else {
-    bytes_ -= ValueBytes(it->second.value);
-  }
-  if (it->second.frame != open_frame_) {
-    it->second.frame = open_frame_;
-    open_.push_back(it);
+    construct(std::string_view(unsorted.back()->key), std::move(added));
+  });
+  Entry& entry = *found->second;
+  bytes_ -= ValueBytes(entry.value);
+  if (entry.frame != open_frame_) {
+    entry.frame = open_frame_;
+    open_.push_back(&entry);
     open_bytes_ += key_bytes + 16;
   } else {
-    open_bytes_ -= ValueBytes(it->second.value);
+    open_bytes_ -= ValueBytes(entry.value);
   }
   open_bytes_ += value_bytes;
   bytes_ += value_bytes;
-  it->second.value = std::move(value);
+  entry.value = std::move(value);
+}
+
+void Overlay::Erase(Entry& entry) {
+  bytes_ -= entry.key.size() + kEntryOverheadBytes + ValueBytes(entry.value);
+  Family& family = FamilyOf(entry.key);
+  if (const std::optional<std::size_t> index = entry.unsorted_at) {
+    family.unsorted.back()->unsorted_at = index;
+    family.unsorted[*index] = family.unsorted.back();
+    family.unsorted.pop_back();
+  } else {
+    family.sorted.erase(entry.key);
+  }
+  entries_.erase(entries_.find(entry.key));
 }
 
 void Overlay::Put(std::string key, std::string value) { Set(std::move(key), std::move(value)); }
@@ -52,13 +69,21 @@ void Overlay::DeleteRange(store::KeyRange range) {
 
 const std::optional<std::string>* Overlay::Find(std::string_view key) const {
   const auto it = entries_.find(key);
-  return it == entries_.end() ? nullptr : &it->second.value;
+  return it == entries_.end() ? nullptr : &it->second->value;
 }
 
 void Overlay::CaptureRange(const store::KeyRange& range, Capture* out) const {
-  const auto end = entries_.lower_bound(range.to);
-  for (auto it = entries_.lower_bound(range.from); it != end; ++it) {
-    out->emplace(it->first, it->second.value);
+  for (Family* family = &FamilyOf(range.from); family <= &FamilyOf(range.to); ++family) {
+    // The range of a whole family ends with the first byte of the next one.
+    if (family == &FamilyOf(range.to) && range.to.size() <= 1) break;
+    for (Entry* const entry : family->unsorted) {
+      entry->unsorted_at.reset();
+      family->sorted.emplace(entry->key, entry);
+    }
+    family->unsorted.clear();
+    const auto end = family->sorted.end();
+    for (auto it = family->sorted.lower_bound(range.from); it != end && it->first < range.to; ++it)
+      out->emplace(it->first, it->second->value);
   }
 }
 
@@ -66,17 +91,13 @@ store::Batch Overlay::CloseFrame() {
   SLUICE_CHECK(!is_open_frame_empty(), "an empty frame is never written");
   store::Batch batch;
   batch.Reserve(open_bytes_ + kCommitterBytes);
-  // Sorted keys are faster for the store to insert. Each key is here once, so the order does not
-  // matter otherwise.
-  std::sort(open_.begin(), open_.end(),
-            [](const auto& a, const auto& b) { return a->first < b->first; });
   // Ranges come last, because keys in them may have changed earlier in this frame. No key is put
   // into a range after the range was erased.
-  for (const auto& it : open_) {
-    if (it->second.value) {
-      batch.Put(it->first, *it->second.value);
+  for (const Entry* const entry : open_) {
+    if (entry->value) {
+      batch.Put(entry->key, *entry->value);
     } else {
-      batch.Delete(it->first);
+      batch.Delete(entry->key);
     }
   }
   for (const store::KeyRange& range : open_ranges_) batch.DeleteRange(range.from, range.to);
@@ -90,11 +111,9 @@ store::Batch Overlay::CloseFrame() {
 
 void Overlay::Applied(FrameNumber frame) {
   while (!closed_.empty() && closed_.front().first <= frame) {
-    for (const auto& it : closed_.front().second) {
-      // A later frame changed the key again and will remove the entry.
-      if (it->second.frame != closed_.front().first) continue;
-      bytes_ -= it->first.size() + kEntryOverheadBytes + ValueBytes(it->second.value);
-      entries_.erase(it);
+    for (Entry* const entry : closed_.front().second) {
+      // Otherwise a later frame changed the key again and will remove the entry.
+      if (entry->frame == closed_.front().first) Erase(*entry);
     }
     closed_.pop_front();
   }

@@ -5,17 +5,24 @@
 // frame (ARCHITECTURE.md, rule 1); until then, later commands read it here. If a key changes
 // several times in one frame, only the last value is written.
 //
+// A task makes about twenty changes, but few keys are ever scanned here. So they are in a hash
+// table, and those of a family are sorted only when a range of it is captured.
+//
 // Threading: the lane's thread. A `Capture` is a copy and may go to another thread.
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
+#include "absl/container/flat_hash_map.h"
 #include "store/batch.h"
 #include "store/keys.h"
 
@@ -58,20 +65,29 @@ class Overlay {
 
  private:
   struct Entry {
-    FrameNumber frame = 0;  // the last one that changed the key
+    std::string key;
     std::optional<std::string> value;
+    FrameNumber frame = 0;                   // the last one that changed the key
+    std::optional<std::size_t> unsorted_at;  // its index in Family::unsorted
   };
-  using Entries = std::map<std::string, Entry, std::less<>>;
+  /// The entries whose keys have the same first byte. Each is in one of the two.
+  struct Family {
+    std::vector<Entry*> unsorted;
+    absl::btree_map<std::string_view, const Entry*> sorted;
+  };
 
   void Set(std::string key, std::optional<std::string> value);
+  void Erase(Entry& entry);
+  Family& FamilyOf(std::string_view key) const;
 
-  Entries entries_;
-  std::vector<Entries::iterator> open_;  // changed in the open frame, each once
+  absl::flat_hash_map<std::string_view, std::unique_ptr<Entry>> entries_;
+  mutable std::array<Family, 256> families_;
+  std::vector<Entry*> open_;  // changed in the open frame, each once
   std::vector<store::KeyRange> open_ranges_;
   std::size_t open_bytes_ = 0;
   std::size_t bytes_ = 0;
   FrameNumber open_frame_ = 1;
-  std::deque<std::pair<FrameNumber, std::vector<Entries::iterator>>> closed_;  // oldest first
+  std::deque<std::pair<FrameNumber, std::vector<Entry*>>> closed_;  // oldest first
 };
 
 }  // namespace sluice::engine

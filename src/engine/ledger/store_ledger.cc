@@ -121,7 +121,8 @@ void StoreLedger::EraseQueueReservation(const QueueName& name) {
 void StoreLedger::PutTask(core::Incarnation queue, std::shared_ptr<const core::TaskBody> body) {
   overlay_.Put(store::BodyKey(queue, body->sequence), EncodeBody(*body));
   overlay_.Put(ScheduleKeyOf(queue, *body, body->schedule_time), "");
-  if (body->schedule_time - body->create_time > kCachedAheadMax) return;
+  if (body->schedule_time - body->create_time > kCachedAheadMax || cache_.IsFullOfBacklog(queue))
+    return;
   core::Task task{std::move(body), {}};
   task.progress.schedule_time = task.body->schedule_time;
   cache_.Put(queue, task);
@@ -144,7 +145,8 @@ void StoreLedger::EraseTask(core::Incarnation queue, const core::Task& task) {
   NoteChange(queue, sequence);
   overlay_.Delete(store::BodyKey(queue, sequence));
   // A task that was never attempted has no progress record.
-  if (task.progress.dispatch_count > 0 || task.progress.schedule_time != task.body->schedule_time) {
+  if (task.progress.dispatch_count > 0 || task.progress.last_attempt ||
+      task.progress.schedule_time != task.body->schedule_time) {
     overlay_.Delete(store::ProgressKey(queue, sequence));
   }
   overlay_.Delete(ScheduleKeyOf(queue, *task.body, task.progress.schedule_time));

@@ -44,6 +44,11 @@ void TaskCache::Put(core::Incarnation queue, const core::Task& task) {
   EvictTo(bytes_max_);
 }
 
+bool TaskCache::IsFullOfBacklog(core::Incarnation queue) const {
+  return bytes_ > bytes_max_ - bytes_max_ / 8 && rows_.back().key.queue == queue &&
+         !rows_.back().task.progress.last_attempt;
+}
+
 void TaskCache::Erase(core::Incarnation queue, core::Sequence sequence) {
   const auto it = index_.find(Key{queue, sequence});
   if (it == index_.end()) return;

@@ -21,6 +21,9 @@ class TaskCache {
   /// Null when not cached. Valid until the next call that is not const.
   const core::Task* Find(core::Incarnation queue, core::Sequence sequence);
   void Put(core::Incarnation queue, const core::Task& task);
+  /// Whether a new task would push out an older one of its queue that has not been attempted yet,
+  /// and that will be needed first.
+  [[nodiscard]] bool IsFullOfBacklog(core::Incarnation queue) const;
   void Erase(core::Incarnation queue, core::Sequence sequence);
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
