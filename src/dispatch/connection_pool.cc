@@ -142,7 +142,10 @@ bool ConnectionPool::CloseOldest() {
 void ConnectionPool::KeepOldestRecent(env::MonotonicTime now) {
   const auto place = recent_.begin();
   const Route& route = *place->connection->route;
-  if (PoolKey(route) != &route || !Observe(*place, now) ||
+  // Without TLS a new connection costs little, and the receiver may be a development server that
+  // serves nobody else while one is open.
+  const bool is_worth_keeping = route.is_https || route.idle_limit.is_announced();
+  if (!is_worth_keeping || PoolKey(route) != &route || !Observe(*place, now) ||
       !route.idle_limit.MayExceed(options_.idle_time_max, now)) {
     Remove(place);
     return;
@@ -173,11 +176,14 @@ env::MonotonicTime ConnectionPool::Maintain(env::MonotonicTime now) {
       check(**connection);
     }
   };
-  run_trials(first_requests_, [&](const PooledConnection& waiting) {
+  const auto stop_keeping = [&](const PooledConnection& waiting) {
     waiting.route->idle_limit.Closed(absl::ZeroDuration(), now);
     CloseKept(*waiting.route);
-  });
-  run_trials(late_reuses_, [](const PooledConnection& reused) {
+  };
+  run_trials(first_requests_, stop_keeping);
+  run_trials(late_reuses_, [&](const PooledConnection& reused) {
+    // A relay may acknowledge a request and drop it. A receiver that is merely slow loses little.
+    stop_keeping(reused);
     if (IsUnacknowledged(reused.socket)) ::shutdown(reused.socket, SHUT_RDWR);  // libcurl fails it
   });
   while (!recent_.empty() && is_due(env::After(recent_.front().since, options_.idle_time_max)))

@@ -48,7 +48,7 @@ class HttpConnector {
   Step Attach(env::MonotonicTime now);
   /// The request is about to be sent.
   void OnSending();
-  /// The connection has broken before any response. Requires: it is attached.
+  /// The connection has broken or timed out before any response. Requires: it is attached.
   void OnBroken(env::MonotonicTime now);
   /// Removes the handle from the reactor, and returns its connection to the pool if it is still
   /// open. `was_sent` tells whether the request got as far as being sent.

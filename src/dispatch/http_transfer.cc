@@ -293,7 +293,7 @@ std::size_t HttpTransfer::OnBody(char* data, std::size_t size, std::size_t count
 
 HttpTransfer::State HttpTransfer::Continue(CURLcode code) {
   const env::MonotonicTime now = std::chrono::steady_clock::now();
-  if (is_sent_ && head_bytes_ == 0 && code != CURLE_OPERATION_TIMEDOUT) connector_.OnBroken(now);
+  if (is_sent_ && head_bytes_ == 0) connector_.OnBroken(now);
   connector_.Detach(is_sent_, now);
   if (!is_sent_ && code == CURLE_COULDNT_CONNECT && connector_.lacks_descriptor()) return Resume();
   SetResult(code);

@@ -38,21 +38,15 @@ void IdleLimit::StayedOpen(Duration idle) { open_for_ = std::max(open_for_, idle
 
 void IdleLimit::Closed(Duration idle, env::MonotonicTime now) {
   open_for_ = idle;
-  Lower(SafePartOf(idle), now + kCloseRemembered, now);
+  after_close_.Lower({SafePartOf(idle), now + kCloseRemembered}, now);
 }
 
 void IdleLimit::Failed(Duration idle, env::MonotonicTime now) {
-  Lower(idle / 2, now + kFailureRemembered, now);
+  after_failure_.Lower({idle / 2, now + kFailureRemembered}, now);
 }
 
 Duration IdleLimit::CeilingAt(env::MonotonicTime now) const {
-  return now < ceiling_until_ ? ceiling_ : absl::InfiniteDuration();
-}
-
-void IdleLimit::Lower(Duration ceiling, env::MonotonicTime until, env::MonotonicTime now) {
-  if (ceiling > CeilingAt(now)) return;
-  ceiling_ = ceiling;
-  ceiling_until_ = std::max(ceiling_until_, until);
+  return std::min(after_close_.At(now), after_failure_.At(now));
 }
 
 }  // namespace sluice::dispatch

@@ -20,6 +20,7 @@ class IdleLimit {
  public:
   /// How long a connection may have been idle. `assumed` holds until something is known.
   [[nodiscard]] Duration Get(Duration assumed, env::MonotonicTime now) const;
+  [[nodiscard]] bool is_announced() const { return announced_ != absl::InfiniteDuration(); }
   /// Whether a connection that has been idle for `assumed` is of any use.
   [[nodiscard]] bool MayExceed(Duration assumed, env::MonotonicTime now) const {
     return CeilingAt(now) > assumed;
@@ -33,13 +34,24 @@ class IdleLimit {
   void Failed(Duration idle, env::MonotonicTime now);
 
  private:
+  struct Ceiling {
+    [[nodiscard]] Duration At(env::MonotonicTime now) const {
+      return now < until ? idle : absl::InfiniteDuration();
+    }
+    void Lower(const Ceiling& to, env::MonotonicTime now) {
+      if (to.idle <= At(now)) *this = to;
+    }
+
+    Duration idle;
+    env::MonotonicTime until = env::MonotonicTime::min();
+  };
+
   [[nodiscard]] Duration CeilingAt(env::MonotonicTime now) const;
-  void Lower(Duration ceiling, env::MonotonicTime until, env::MonotonicTime now);
 
   Duration open_for_;                              // the longest that was seen or announced
   Duration announced_ = absl::InfiniteDuration();  // by the latest response
-  Duration ceiling_;                               // after a close or a failure
-  env::MonotonicTime ceiling_until_ = env::MonotonicTime::min();
+  Ceiling after_close_;
+  Ceiling after_failure_;
 };
 
 }  // namespace sluice::dispatch

@@ -41,7 +41,9 @@ TEST(IdleLimit, TheEarliestCloseOrFailureOutweighsLaterEvidenceForAWhile) {
   EXPECT_EQ(limit.Get(kAssumed, kNow), Seconds(6));
   const env::MonotonicTime later = kNow + std::chrono::minutes(10);
   EXPECT_EQ(limit.Get(kAssumed, later), Seconds(45));
+  limit.Closed(Seconds(0), later);  // forgotten long before the failure
   limit.Failed(Seconds(30), later);
+  limit.StayedOpen(Seconds(60));
   EXPECT_EQ(limit.Get(kAssumed, later + std::chrono::hours(23)), Seconds(15));
   limit.Failed(Seconds(2), later);
   EXPECT_FALSE(limit.MayExceed(kAssumed, later));

@@ -17,6 +17,7 @@ from server import wait_until
 
 GAP_SECONDS = 2.1
 OK = b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n"
+ANNOUNCING = OK + b"Keep-Alive: timeout=30\r\n\r\n"
 
 
 def drop_all_packets(connection):
@@ -26,7 +27,8 @@ def drop_all_packets(connection):
 
 
 class Receiver:
-    def __init__(self, response=OK + b"\r\n", closes_after=None, is_serial=False, is_forgotten=False, tls=None):
+    def __init__(self, response=OK + b"\r\n", closes_after=None, is_serial=False, is_forgotten=False, responds_once=False, tls=None):
+        self.responds_once = responds_once
         self.response, self.closes_after, self.is_serial, self.is_forgotten, self.tls = response, closes_after, is_serial, is_forgotten, tls
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.listener.getsockname()[1]}/"
@@ -45,9 +47,12 @@ class Receiver:
     def serve(self, connection):
         with contextlib.suppress(OSError), self.tls.wrap_socket(connection, server_side=True) if self.tls else connection as stream:
             stream.settimeout(self.closes_after)
+            response = self.response
             while stream.recv(65536):
                 self.requests += 1
-                stream.sendall(self.response)
+                stream.sendall(response)
+                if self.responds_once:
+                    response = b""
                 if self.is_forgotten:
                     time.sleep(0.5)  # for the acknowledgement of the response
                     drop_all_packets(stream)
@@ -61,6 +66,13 @@ class ConnectionReuse(CommandTest):
         self.addCleanup(receiver.listener.close)
         self.receivers = (*self.receivers, receiver)
         return receiver
+
+    def serve_for_https(self):
+        """Returns the context for receivers that the server trusts."""
+        authority, tls = Authority(self.folder, "authority"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*authority.sign("receiver"))
+        self.serve("--queues", "q", "--dispatch-ca", authority.certificate)
+        return tls
 
     def send(self, receiver, count, gap=GAP_SECONDS, queue="q"):
         """Returns the longest time to a delivery."""
@@ -79,9 +91,9 @@ class ConnectionReuse(CommandTest):
         return metric(self.server, "sluice_attempts_started_total") - sum(each.requests for each in self.receivers)
 
     def test_a_light_load_reuses_connections_and_fails_no_attempt(self):
-        self.serve("--queues", "q")
-        silent, announcing = self.receiver(), self.receiver(response=OK + b"Keep-Alive: timeout=30\r\n\r\n")
-        closing, serial = self.receiver(closes_after=2), self.receiver(is_serial=True)
+        tls = self.serve_for_https()
+        silent, announcing = self.receiver(tls=tls), self.receiver(response=ANNOUNCING)
+        closing, serial = self.receiver(closes_after=2, tls=tls), self.receiver(is_serial=True, tls=tls)
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             sent = [pool.submit(self.send, *each) for each in ((silent, 5), (announcing, 5), (closing, 5, 1.999), (serial, 5))]
         self.assertLess(max(each.result() for each in sent), 10)
@@ -91,16 +103,28 @@ class ConnectionReuse(CommandTest):
     def test_a_connection_that_a_nat_has_dropped_costs_one_attempt_but_never_the_last(self):
         self.serve("--queues", "q,once")
         self.sluice("queues", "update", "once", "--max-attempts", "1")
-        first, second = (self.receiver(response=OK + b"Keep-Alive: timeout=30\r\n\r\n", is_forgotten=True) for _ in range(2))
+        first, second = (self.receiver(response=ANNOUNCING, is_forgotten=True) for _ in range(2))
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             sent = [pool.submit(self.send, first, 4), pool.submit(self.send, second, 4, queue="once")]
         self.assertLess(max(each.result() for each in sent), 10)
         self.assertEqual(self.failed_attempts(), 1)
 
+    def test_a_relay_that_swallows_requests_after_an_idle_time_delays_one_task(self):
+        self.serve("--queues", "q")
+        relay = self.receiver(response=ANNOUNCING, responds_once=True)
+        self.send(relay, 5, gap=3)
+        self.assertEqual(relay.connections, 4)
+
+    def test_a_development_server_remains_free_for_other_clients(self):
+        self.serve("--queues", "q")
+        serial = self.receiver(is_serial=True)
+        self.send(serial, 1)
+        with socket.create_connection(serial.listener.getsockname(), timeout=10) as other:
+            other.sendall(b"GET / HTTP/1.1\r\n\r\n")
+            self.assertEqual(other.recv(100), serial.response)
+
     def test_bytes_after_a_response_are_not_taken_for_the_next_one(self):
-        authority, tls = Authority(self.folder, "authority"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        tls.load_cert_chain(*authority.sign("receiver"))
-        self.serve("--queues", "q", "--dispatch-ca", authority.certificate)
+        tls = self.serve_for_https()
         self.send(self.receiver(response=b"HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\n" + b"x" * 9002, tls=tls), 5, gap=0.05)
         self.sluice("wait")
         self.assertEqual(metric(self.server, "sluice_attempts_started_total"), 5)
