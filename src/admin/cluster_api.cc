@@ -171,11 +171,18 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
   return to;
 }
 
-void ClusterApi::HandOver(std::string_view body, const Respond& respond) const {
+void ClusterApi::HandOver(std::string_view body, env::Executor& worker,
+                          const Respond& respond) const {
   StatusOr<std::string> successor = SuccessorIn(body);
   if (!successor.ok()) return respond(ErrorResponse(successor.status()));
-  respond(OkResponse(responses::HandOver{parts_.node->view().epoch}));
-  parts_.hand_over(*std::move(successor));
+  worker.Post([this, successor = *std::move(successor), respond] {
+    if (const Status status = parts_.check_restart(); !status.ok()) {
+      return respond(ErrorResponse(
+          FailedPrecondition("the owner could not restart as a standby: {}", Message(status))));
+    }
+    respond(OkResponse(responses::HandOver{parts_.node->view().epoch}));
+    parts_.hand_over(successor);
+  });
 }
 
 StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {

@@ -39,6 +39,8 @@ class ClusterApi {
     std::string name;
     engine::ClusterNode* node = nullptr;
     front::cluster::Router* router = nullptr;
+    /// Whether this node could start again after a hand-over. Blocks.
+    std::function<Status()> check_restart;
     /// Begins a hand-over to the node with this address, or to any. Must not block.
     std::function<void(std::string)> hand_over;
     /// Called on the owner. Must not block.
@@ -59,7 +61,7 @@ class ClusterApi {
   /// A standby queries the owner, and falls back to its own view.
   void Show(const net::HttpRequest& request, const Respond& respond) const;
   /// Responds when the hand-over begins.
-  void HandOver(std::string_view body, const Respond& respond) const;
+  void HandOver(std::string_view body, env::Executor& worker, const Respond& respond) const;
   /// `worker` waits for the journal.
   void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;
   /// GET describes the choices. POST responds when this node begins to write one to the journal.

@@ -26,6 +26,7 @@
 #include "admin/task_search.h"
 #include "admin/virtual_time.h"
 #include "admin/whoami.h"
+#include "base/bucket_url.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
 #include "sluice/env/system.h"
@@ -79,7 +80,7 @@ StatusOr<std::string> BackupDirectory(const Request& request) {
   }
   SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(request.body, {"dir"}));
   std::string dir = OptionalText(json, "dir").value_or("");
-  if (!dir.starts_with('/') || dir.find('\0') != std::string::npos) {
+  if (!(dir.starts_with('/') || BucketUrl::IsMeant(dir)) || dir.find('\0') != std::string::npos) {
     return InvalidArgument("dir: must be an absolute path");
   }
   return dir;
@@ -357,6 +358,12 @@ void WriteBackup(Context& api, const Request& request, const Respond& respond) {
     return respond(ErrorResponse(Aborted("another backup is being written; try again later")));
   }
   api.parts.backup_worker->Post([&api, dir = *requested, respond] {
+    if (BucketUrl::IsMeant(dir)) {
+      const StatusOr<std::string> place = api.parts.back_up_to_bucket(dir);
+      api.is_backup_running = false;
+      return respond(place.ok() ? OkResponse(responses::Backup{*place})
+                                : ErrorResponse(place.status()));
+    }
     Status status = api.parts.engine->Backup(dir);
     if (status.ok() && api.parts.verify_backup) status = api.parts.verify_backup(dir);
     if (status.ok() && api.parts.on_backup) api.parts.on_backup();
@@ -398,7 +405,7 @@ Response GetShards(Context& api, const Request& /*request*/) {
 
 void HandOver(Context& api, const Request& request, const Respond& respond) {
   if (api.parts.cluster == nullptr) return respond(NotInCluster());
-  api.parts.cluster->HandOver(request.body, respond);
+  api.parts.cluster->HandOver(request.body, *api.parts.worker, respond);
 }
 
 void RecoverCluster(Context& api, const Request& request, const Respond& respond) {

@@ -64,6 +64,8 @@ struct Dependencies {
   telemetry::Logger* log = nullptr;
   telemetry::AuditLog* audit_log = nullptr;                     // may be null
   std::function<Status(const std::string& dir)> verify_backup;  // may be null
+  /// Returns where the backup is.
+  std::function<StatusOr<std::string>(const std::string& url)> back_up_to_bucket;
   std::function<void()> on_backup;      // may be null; called when a backup is complete
   const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
   const ShardApi* shards = nullptr;     // null: the server is not a shard

@@ -142,7 +142,10 @@ class Commands {
     version_ =
         app->add_subcommand("version", "Print the version and the commit it was built from.");
     backup_ = app->add_subcommand("backup", "Back up a running server.");
-    backup_->add_option("DIR", backup_dir_, "A new directory on the server's machine")->required();
+    backup_
+        ->add_option("DIR", backup_dir_,
+                     "A new directory on the server's machine, or the bucket of its backup.to")
+        ->required();
     restore_.AddTo(app);
     explain_ = app->add_subcommand("explain",
                                    "Explain why a task, a queue, a message or a job is waiting.");

@@ -180,8 +180,8 @@ class Engine {
   virtual Status Backup(const std::string& dir) = 0;
   /// The same with BackupSource::is_staged, for a `dir` on the disk of the data.
   virtual Status StageBackup(const std::string& dir) { return Backup(dir); }
-  /// See log::Log::CheckLastSegment. After damage, the engine writes such a frame. Any thread.
-  virtual Status CheckEndOfLog() { return {}; }
+  /// See log::Log::CheckOpens. After damage, the engine writes such a frame. Any thread.
+  virtual Status CheckLogOpens() { return {}; }
 
   [[nodiscard]] virtual EngineMetrics Metrics() const = 0;
 

@@ -175,9 +175,10 @@ class Log {
   virtual StatusOr<std::string> Read(Position position, std::uint64_t offset,
                                      std::uint64_t bytes) const = 0;
 
-  /// Reads the synced frames of the last segment, which every Open reads. After DATA_LOSS, the next
-  /// frame begins a new segment, so that an Open with that frame applied passes over the damage.
-  virtual Status CheckLastSegment() = 0;
+  /// Reads what every Open reads: the synced frames of the last segment, and the first frame of the
+  /// others. After damage to the last segment, the next frame begins a new one, so that an Open
+  /// with that frame applied passes over the damage.
+  virtual Status CheckOpens() = 0;
 
   /// While space is low, each call also retries the creation of segments, so polling is enough to
   /// notice free space.

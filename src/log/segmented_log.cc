@@ -80,13 +80,14 @@ class SegmentedLog : public Log {
   std::unique_ptr<Pin> PinSegments() override;
   StatusOr<std::string> Read(Position position, std::uint64_t offset,
                              std::uint64_t bytes) const override;
-  Status CheckLastSegment() override;
+  Status CheckOpens() override;
   [[nodiscard]] Stats stats() const override;
 
  private:
   StatusOr<std::shared_ptr<env::File>> OpenForReading(std::uint32_t segment) const;
   void ForgetReader(std::uint32_t segment);
 
+  Status CheckLastSegment();
   Status CheckUsable() const;
   Status Fail(const Status& cause);
   Status MoveToNextSegment(std::uint64_t bytes_needed);
@@ -171,10 +172,26 @@ StatusOr<std::string> SegmentedLog::Read(Position position, std::uint64_t offset
   return out;
 }
 
+Status SegmentedLog::CheckOpens() {
+  const std::unique_ptr<Pin> pin = PinSegments();
+  SLUICE_RETURN_IF_ERROR(CheckLastSegment());
+  for (std::size_t i = 1; i < pin->files().size() && pin->files()[i].is_complete; ++i) {
+    const PinnedFile& each = pin->files()[i];
+    const std::string path = env::JoinPath(dir_, each.name);
+    StatusOr<std::unique_ptr<env::File>> file = fs_.Open(path, env::OpenMode::kRead);
+    if (absl::IsNotFound(file.status())) return DataLoss("{} is missing", path);
+    SLUICE_RETURN_IF_ERROR(file.status());
+    SegmentReader reader(*std::move(file), ParseSegmentFileName(each.name).value_or(0),
+                         each.synced_bytes, log_id_);
+    if (!reader.FrameAt(kSegmentHeaderBytes).value_or(std::nullopt))
+      return DataLoss("the first frame of {} is damaged", path);
+  }
+  return {};
+}
+
 Status SegmentedLog::CheckLastSegment() {
   std::uint32_t segment = 0;
   std::uint64_t end = 0;
-  const std::unique_ptr<Pin> pin = PinSegments();
   {
     const env::MutexLock lock(mutex_);
     if (segments_.empty()) return {};
@@ -380,7 +397,7 @@ Status SegmentedLog::DropAllBut(const NeededSegments& needed) {
     ForgetReader(number);  // an open file cannot be freed gradually
     // One at a time, oldest first, each removal synced: a crash in DropBefore leaves no gap.
     if (const Status removed = fs_.Remove(env::JoinPath(dir_, SegmentFileName(number)));
-        !removed.ok()) {
+        !removed.ok() && !absl::IsNotFound(removed)) {
       return Fail(removed);
     }
     ForgetReader(number);  // a read may have opened it again before the removal

@@ -34,8 +34,17 @@ void ForEachDeclaration(auto& config, const auto& visit) {
 
 }  // namespace
 
-AppliedDeclarations::AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared)
-    : node_(node) {
+DeclaredVersion DeclaredVersion::Of(const config::Config& config, Time read_at) {
+  DeclaredVersion version{.read_at = read_at};
+  ForEachDeclaration(config, [&version](const auto& each) {
+    version.digest += DigestOf(each.name.ToString() + each.origin.source);
+  });
+  return version;
+}
+
+AppliedDeclarations::AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared,
+                                         const DeclaredVersion& version)
+    : node_(node), version_(version) {
   ForEachDeclaration(declared, [this](const auto& each) {
     declared_[each.name.ToString()] = {DigestOf(each.origin.source), DeclaresRunning(each)};
   });
@@ -43,12 +52,19 @@ AppliedDeclarations::AppliedDeclarations(engine::ClusterNode& node, const config
   const std::string bytes = node_.ReadShared(kSharedDeclarationsName).value_or("");
   ByteReader reader(bytes);
   if (reader.U8() != kDeclarationsFormat) return;
+  stored_version_ = {reader.U64(), FromMicros(static_cast<std::int64_t>(reader.U64()))};
   while (true) {
     const std::uint64_t name = reader.U64();
     const Entry entry{reader.U64(), reader.U8() != 0};
     if (!reader.ok()) return;
     stored_[name] = entry;
   }
+}
+
+bool AppliedDeclarations::IsOutdated(Time now) const {
+  // A time in the future comes from a wrong clock, and must not block changes until then.
+  return version_.digest != stored_version_.digest && version_.read_at < stored_version_.read_at &&
+         stored_version_.read_at <= now;
 }
 
 void AppliedDeclarations::KeepSettings(config::Config* declared) const {
@@ -74,10 +90,14 @@ Status AppliedDeclarations::Save(const std::vector<std::string>& failures) {
       applied.insert(*before);
     }
   }
-  if (applied == stored_) return {};
+  const bool is_same_file = version_.digest == stored_version_.digest;
+  if (is_same_file && applied == stored_) return {};
   std::string bytes;
   ByteWriter writer(&bytes);
   writer.U8(kDeclarationsFormat);
+  writer.U64(version_.digest);
+  const Time read_at = is_same_file ? stored_version_.read_at : version_.read_at;
+  writer.U64(static_cast<std::uint64_t>(ToMicros(read_at)));
   for (const auto& [name, entry] : applied) {
     writer.U64(name);
     writer.U64(entry.digest);

@@ -3,6 +3,7 @@
 
 // The declarations that the owners of a cluster have applied (docs/format/records.md). A takeover
 // applies only those that have changed, so that it undoes nothing that an operator has done since.
+// For the same reason, a node applies none if the cluster has applied a file that was read later.
 //
 // Threading: one thread; calls block. Ownership: the node outlives it.
 
@@ -18,11 +19,22 @@ namespace sluice::server {
 
 inline constexpr char kSharedDeclarationsName[] = "declarations";
 
+/// Identifies the declarations of a configuration file, including those for other shards.
+struct DeclaredVersion {
+  [[nodiscard]] static DeclaredVersion Of(const config::Config& config, Time read_at);
+
+  std::uint64_t digest = 0;
+  Time read_at;
+};
+
 class AppliedDeclarations {
  public:
   /// `declared` is what is about to be applied.
-  AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared);
+  AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared,
+                      const DeclaredVersion& version);
 
+  /// Whether the cluster has applied other declarations, which a node has read more recently.
+  [[nodiscard]] bool IsOutdated(Time now) const;
   /// Marks the declarations that are unchanged. A changed one does not end a pause if it declared
   /// the resource as running before, too.
   void KeepSettings(config::Config* declared) const;
@@ -37,6 +49,8 @@ class AppliedDeclarations {
   };
 
   engine::ClusterNode& node_;
+  const DeclaredVersion version_;
+  DeclaredVersion stored_version_;
   std::map<std::uint64_t, Entry> stored_;  // by the digest of the name
   std::map<std::string, Entry> declared_;  // by name
 };

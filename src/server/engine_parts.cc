@@ -287,7 +287,7 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
                                  *context.host.files,
                                  context.data->log_dir(),
                                  *context.host.log,
-                                 [&context] { return context.engine->CheckEndOfLog(); },
+                                 [&context] { return context.engine->CheckLogOpens(); },
                                  [&context] { return CheckKeyFile(context); },
                                  {}};
     if (context.options.cluster.is_on()) {

@@ -173,6 +173,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.worker = context.worker;
   api.backup_worker = context.backup_worker;
   api.verify_backup = std::bind_front(VerifyRequestedBackup, std::cref(context));
+  api.back_up_to_bucket = std::bind_front(WriteBackupToBucket, std::cref(context));
   api.on_backup = [&context] { RecordBackup(context); };
   api.audit_log = context.audit_log;
   api.log = context.host.log;

@@ -119,9 +119,10 @@ class HttpRoutes final : public net::HttpHandler {
   }
 
   void Admit(net::HttpRequest request, net::HttpResponder client) {
-    const bool may_wait_long = request.path == admin::kWaitPath || request.path.ends_with(":pull");
     net::HttpResponder responder =
-        router_ == nullptr || may_wait_long ? std::move(client) : router_->Track(std::move(client));
+        router_ == nullptr || request.path == admin::kWaitPath
+            ? std::move(client)
+            : router_->Track(std::move(client), request.path.ends_with(":pull"));
     if (guard_ != nullptr) {
       if (std::optional<net::HttpResponse> refusal =
               guard_->Refuse(&request, IsForApi(request.path),

@@ -143,6 +143,7 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
       std::make_unique<front::cluster::Router>(*std::move(link), node_.get(), *std::move(loop));
   api_ = std::make_unique<admin::ClusterApi>(admin::ClusterApi::Dependencies{
       options_.cluster.name, node_.get(), router_.get(),
+      [this] { return parts_.process->CheckRestart(); },
       [this](std::string successor) { BeginHandOver(std::move(successor)); }, parts_.backups});
   return std::nullopt;
 }
@@ -151,8 +152,12 @@ Status Membership::CheckFounding() const {
   const std::string& name = options_.cluster.name;
   if (options_.backup.to.empty()) return {};
   const StatusOr<BackupArchive> archive = BackupArchive::Open(*parts_.files, options_.backup.to);
+  // The first backup creates the folder. If its parent is missing too, a mount may be.
+  const std::string& to = options_.backup.to;
+  const std::string parent = env::ParentPath(to.substr(0, to.find_last_not_of('/') + 1));
+  if (absl::IsNotFound(archive.status()) && parts_.files->Stat(parent).ok()) return {};
   const StatusOr<std::string> backup = archive.ok() ? archive->FindCluster(name) : archive.status();
-  if (absl::IsNotFound(backup.status())) return {};
+  if (backup.ok() && backup->empty()) return {};
   if (!backup.ok() || name == config::ClusterOptions().name) {
     parts_.log->Warn("cluster_may_exist",
                      {{"reason", backup.ok() ? *backup + " is of a cluster with the default name"

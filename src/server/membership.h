@@ -40,6 +40,8 @@ class NodeProcess {
   virtual void OnElected() = 0;
   /// The process must call Server::Stop, and then restart. `reason` is a constant. Must not block.
   virtual void RequestRestart(const char* reason) = 0;
+  /// Fails if the process could not start again with the settings that are now on disk. Blocks.
+  virtual Status CheckRestart() = 0;
   /// Exits or restarts the process, as engine::ClusterListener::OnFailed requires.
   virtual void OnFailed(const Status& status) = 0;
 

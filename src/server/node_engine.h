@@ -38,7 +38,7 @@ class NodeEngine final : public engine::Engine {
   Status Backup(const std::string& dir) override {
     return is_open_ ? engine_->Backup(dir) : node_.Backup(dir, /*is_staged=*/false);
   }
-  Status CheckEndOfLog() override { return is_open_ ? engine_->CheckEndOfLog() : Status(); }
+  Status CheckLogOpens() override { return is_open_ ? engine_->CheckLogOpens() : Status(); }
   Status StageBackup(const std::string& dir) override {
     return is_open_ ? engine_->StageBackup(dir) : node_.Backup(dir, /*is_staged=*/true);
   }

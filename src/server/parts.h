@@ -70,6 +70,7 @@ struct Context {
   const config::ServerOptions& options = settings.options;
   const Host host;
   const Time start_time = host.clock->Now();
+  Time declarations_read_at = start_time;
   bool is_standby = options.cluster.is_on();
   log::RecoveryReport recovery;
   config::ApplyReport applied;

@@ -20,10 +20,13 @@ constexpr Duration kFirstScrubAfter = absl::Seconds(1);
 
 constexpr const char* kAdviceForNode = "the node fetches a copy as soon as another one can serve";
 constexpr const char* kAdviceForMessages =
-    "restore a backup, or give the messages up with `sluice subscriptions seek --time` and a "
-    "later time. Until then, backups can fail";
-constexpr const char* kAdviceForEndOfLog =
-    "the server continues in a new file; do not restart it before this alert has ended";
+    "to lose nothing, restore the newest backup to another directory, and run `dd conv=notrunc "
+    "if=COPY of=FILE` with its copy of the file. Or give the messages up: seek the subscriptions "
+    "past them, and remove any snapshot or retention that keeps them. Until then, backups can fail";
+constexpr const char* kAdviceForStart =
+    "do not restart the server before this alert has ended. If it does not end by itself, restore "
+    "the newest backup to another directory, and run `dd conv=notrunc if=COPY of=FILE` with its "
+    "copy of the file";
 constexpr const char* kAdviceForKeys =
     "copy the file from a backup. Or remove it and restart the server, which then generates new "
     "keys, so that earlier tokens become invalid";
@@ -54,7 +57,7 @@ Status Scrubber::RunPass(const std::stop_token& stop, const char** advice) {
     return check_running(0);
   };
   // This comes before all else, because it also moves later writes out of a damaged segment.
-  const Status end_of_log = parts_.check_end_of_log();
+  const Status log_opens = parts_.check_log_opens();
   *advice = kAdviceForMessages;
   // A missing segment is found first, because that needs no reading of the log.
   SLUICE_RETURN_IF_ERROR(engine::VerifyMessages(parts_.store, parts_.files, parts_.log_dir,
@@ -62,8 +65,8 @@ Status Scrubber::RunPass(const std::stop_token& stop, const char** advice) {
                                                 check_running));
   SLUICE_RETURN_IF_ERROR(
       engine::VerifyMessages(parts_.store, parts_.files, parts_.log_dir, 0, pace));
-  *advice = kAdviceForEndOfLog;
-  SLUICE_RETURN_IF_ERROR(end_of_log);
+  *advice = kAdviceForStart;
+  SLUICE_RETURN_IF_ERROR(log_opens);
   *advice = kAdviceForKeys;
   SLUICE_RETURN_IF_ERROR(parts_.check_keys());
   *advice = kAdviceForStore;

@@ -28,7 +28,7 @@ class Scrubber {
     env::FileSystem& files;
     std::string log_dir;
     telemetry::Logger& log;
-    std::function<Status()> check_end_of_log;
+    std::function<Status()> check_log_opens;
     std::function<Status()> check_keys;
     /// Called repeatedly while there is damage; empty unless the server is a node of a cluster.
     std::function<void(const Status&)> give_way;

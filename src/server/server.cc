@@ -10,6 +10,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "config/messaging_rules.h"
 #include "server/applied_declarations.h"
 #include "server/backup/schedule.h"
@@ -90,7 +91,9 @@ std::optional<Failure> StartShardPolls(Context& context, PartObjects& /*objects*
 /// cluster accepts and sends.
 front::cluster::OwnerLink::Settings ComparedSettings(const Context& context) {
   const auto as_set = [](const std::vector<std::string>& list) {
-    return fmt::format("{}", fmt::join(std::set(list.begin(), list.end()), ","));
+    std::set<std::string> names;
+    for (const std::string& each : list) names.insert(absl::AsciiStrToLower(each));
+    return fmt::format("{}", fmt::join(names, ","));
   };
   const config::ServerOptions& options = context.options;
   return {{"access.tokens",
@@ -100,6 +103,10 @@ front::cluster::OwnerLink::Settings ComparedSettings(const Context& context) {
           {"dispatch.signing_secrets", std::to_string(context.signing_file->digest())},
           {"tokens.issuer", options.tokens_issuer},
           {"tokens.service_accounts", as_set(options.tokens_service_accounts)}};
+}
+
+DeclaredVersion VersionOf(const Context& context) {
+  return DeclaredVersion::Of(context.settings.config, context.declarations_read_at);
 }
 
 void BecomeUnready(Context& context) {
@@ -209,9 +216,16 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
 void ApplyChangedDeclarations(const Context& context, config::Config declared,
                               engine::Engine& engine) {
   std::optional<AppliedDeclarations> applied;
-  if (context.membership != nullptr)
-    applied.emplace(context.membership->node(), declared).KeepSettings(&declared);
   telemetry::Logger& log = *context.host.log;
+  if (context.membership != nullptr) {
+    applied.emplace(context.membership->node(), declared, VersionOf(context));
+    if (applied->IsOutdated(context.host.clock->Now())) {
+      return log.Warn("declarations_outdated",
+                      {{"reason", "the cluster has applied a file that another node read later"},
+                       {"advice", "to apply the file of this node, send SIGHUP to it"}});
+    }
+    applied->KeepSettings(&declared);
+  }
   std::vector<std::string> failures = ApplyDeclaredQueues(declared, engine, log).failures;
   std::ranges::move(ApplyDeclaredResources(declared, engine, log), std::back_inserter(failures));
   if (applied) IgnoreError(applied->Save(failures), "the next owner applies them again");
@@ -283,6 +297,7 @@ void Server::Reload(const Settings& settings) {
   env::MutexLock lock(context_.declarations_mutex);
   // A takeover, a reset or a confirmed shard list applies the new declarations, too.
   const config::Config previous = std::exchange(context_.settings.config, settings.config);
+  context_.declarations_read_at = context_.host.clock->Now();
   if (context_.options.shard.is_on() &&
       settings.options.shard.name == context_.options.shard.name) {
     lock.Unlock();  // the shard's thread takes it while it changes the state
@@ -295,7 +310,8 @@ void Server::Reload(const Settings& settings) {
   } else {
     config::Config own = OwnDeclarations(context_);
     std::optional<AppliedDeclarations> applied;
-    if (context_.membership != nullptr) applied.emplace(context_.membership->node(), own);
+    if (context_.membership != nullptr)
+      applied.emplace(context_.membership->node(), own, VersionOf(context_));
     config::KeepPauses(previous, &own);
     const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});

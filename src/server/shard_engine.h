@@ -32,7 +32,7 @@ class ShardEngine final : public engine::Engine {
   void Stop(Duration grace) override { engine_.Stop(grace); }
   Status Backup(const std::string& dir) override { return engine_.Backup(dir); }
   Status StageBackup(const std::string& dir) override { return engine_.StageBackup(dir); }
-  Status CheckEndOfLog() override { return engine_.CheckEndOfLog(); }
+  Status CheckLogOpens() override { return engine_.CheckLogOpens(); }
   [[nodiscard]] engine::EngineMetrics Metrics() const override { return engine_.Metrics(); }
   [[nodiscard]] std::uint64_t identity_key() const override { return engine_.identity_key(); }
   [[nodiscard]] Time now() const override { return engine_.now(); }

@@ -29,6 +29,22 @@ void RecordBackup(const Context& context) {
   if (!status.ok()) context.host.log->Warn("backup_time_not_saved", {{"reason", Message(status)}});
 }
 
+std::optional<Time> LastBackupTime(const Context& context) {
+  struct stat mark = {};
+  if (context.data == nullptr || ::stat(BackupMarkPath(context).c_str(), &mark) != 0)
+    return std::nullopt;
+  return absl::FromTimeT(mark.st_mtime);
+}
+
+StatusOr<std::string> WriteBackupToBucket(const Context& context, const std::string& url) {
+  if (env::JoinPath(url, "") != env::JoinPath(context.options.backup.to, "") ||
+      context.backup_schedule == nullptr) {
+    return FailedPrecondition("{} is not the server's backup.to, the only bucket that it writes",
+                              url);
+  }
+  return context.backup_schedule->WriteNow();
+}
+
 Status CheckKeyFile(const Context& context) {
   // A node of a cluster has the keys in its store, and writes the file when it takes over.
   return context.options.cluster.is_on() ? Status() : context.keys->CheckFile();
@@ -53,10 +69,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
   if (context.backup_schedule != nullptr)
     stats.backup_failed = context.backup_schedule->has_failed();
   if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
-  struct stat mark = {};
-  if (context.data != nullptr && ::stat(BackupMarkPath(context).c_str(), &mark) == 0) {
-    stats.last_backup = absl::FromTimeT(mark.st_mtime);
-  }
+  stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {
     stats.certificate_expiry["server"] = *tls->expiry();
   }

@@ -12,6 +12,9 @@ namespace sluice::server {
 
 /// Records the time of a backup, as the modification time of an empty file in the data directory.
 void RecordBackup(const Context& context);
+[[nodiscard]] std::optional<Time> LastBackupTime(const Context& context);
+/// Writes the next scheduled backup now, if `url` is backup.to. Returns where it is. Blocks.
+StatusOr<std::string> WriteBackupToBucket(const Context& context, const std::string& url);
 
 /// A damaged backup is kept, since it may be all that the operator can get.
 Status VerifyRequestedBackup(const Context& context, const std::string& dir);

@@ -45,7 +45,8 @@ MetricsInput FullInput() {
   input.dispatch.latency[0].buckets[1] = 2;
   input.dispatch.latency[0].buckets.back() = 1;
   input.dispatch.latency[0].sum_us = 1'500'000;
-  input.cluster = ClusterStats{.is_owner = true, .lag_records = {{"b:1", 3}}};
+  input.cluster =
+      ClusterStats{.is_owner = true, .lag_records = {{"b:1", 3}}, .differences = {{"b:1", 1}}};
   input.shards = ShardStats{.list_version = 2, .agreeing = {{"main", true}}};
   input.engine.history_kept_since = absl::FromUnixSeconds(1000);
   input.upkeep = {.reload_failed = {{"tls", true}},

@@ -70,6 +70,17 @@ class BucketCase(CommandTest):
 
 
 class BothStores:
+    def test_a_backup_can_be_requested_and_an_empty_server_points_to_it(self):
+        self.back_up(interval="24h")
+        self.paused_queue("q")
+        self.add_task("before the move")
+        self.assertIn("backup.to", self.sluice("backup", self.store.url + "-other", code=1).stderr)
+        self.assertIn("/backups/", self.sluice("backup", self.store.url).stdout)
+        self.restore("moved")
+        self.assertNotIn("backups_of_other_data", self.back_up("moved").whole_output())
+        self.assertEqual(len(self.tasks("q")), 1)
+        self.assertIn("backups_of_other_data", self.back_up("empty").whole_output())
+
     def test_a_restore_has_what_was_acknowledged_before_the_last_backup_began(self):
         seed = random.randrange(10**6)
         print("seed", seed)
@@ -234,6 +245,9 @@ class S3(BothStores, BucketCase):
         self.store.call("PUT", piece, self.store.call("GET", piece)[:-1] + b"?")
         self.assertRegex(self.restore("new", code=4).stderr, f"(?s){piece}.* is damaged.*--time")
         self.sluice("restore", self.store.url, "--verify", code=4)
+        self.assertIn(piece, self.restore("salvaged", "--accept-damage").stderr)
+        self.start("salvaged")
+        self.assertEqual(self.call("GET", f"/v2/{QUEUES}/q")["state"], "PAUSED")
         for number, name in enumerate(["../outside", "log/../../outside", str(self.folder / "outside")], 3):
             manifest["files"][0]["name"] = name
             text = json.dumps(manifest).encode()

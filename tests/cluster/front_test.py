@@ -157,7 +157,7 @@ class ThreeNodes(ClusterTest):
         self.assertEqual([metric(node, "sluice_cluster_is_owner") for node in (self.owner, self.standby)], [1, 0])
         self.assertEqual(metric(self.owner, "sluice_cluster_standbys"), 2)
         for name in re.findall(r"sluice_cluster_\w+", (ROOT / "packaging/monitoring/alerts.yaml").read_text()):
-            self.assertIn(f"\n{name} ", self.owner.http("GET", "/metrics")[1])
+            self.assertRegex(self.owner.http("GET", "/metrics")[1], f"\n{name}[ {{]")
         self.sluice(self.standby, "backup", f"{self.cluster.folder}/backup")
         self.assertIn("backup_written", self.standby.output())
 

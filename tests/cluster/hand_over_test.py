@@ -3,10 +3,13 @@
 
 import base64
 import collections
+import concurrent.futures
 import json
 import pathlib
+import signal
 import tempfile
 import threading
+import time
 
 from buckets import Minio
 from certificates import Authority
@@ -69,11 +72,42 @@ class HandOver(PostgresCase):
         publish("news", "quick push")
         await_bodies("new key", "quick push")
         self.assertEqual((target.count(), owner.is_running), (9, True))
+        self.assertIn("until the next owner", self.command(standby, "explain", "queues/once").stdout)
         released.set()
         self.assertEqual(owner.process.wait(READY_SECONDS), 0)
         await_bodies("last attempt", "second slow task")
         self.command(standby, "wait")
         self.assertEqual(set(collections.Counter(target.bodies()).values()), {1})
+
+    def test_a_request_that_begins_late_in_the_grace_period_is_not_repeated(self):
+        released = threading.Event()
+        self.addCleanup(released.set)
+        seconds = {b"first": 0, b"endless": 60, b"late": 4}
+        target = self.enterContext(Target(lambda request: released.wait(seconds[request.body]) * 0 + 200))
+        owner, standby = self.pair("--queues", "mail,reports", "--shutdown-grace", "6s")
+        self.create(owner, "mail", target.url, "first")
+        self.create(owner, "reports", target.url, "endless")
+        target.wait_for(2)
+        owner.process.terminate()
+        time.sleep(4.5)  # the moment within the grace period
+        self.create(standby, "mail", target.url, "late")
+        self.assertEqual(owner.process.wait(READY_SECONDS), 0)
+        self.command(standby, "wait", "queues/mail")
+        self.assertEqual(target.bodies().count(b"late"), 1)
+
+    def test_calls_that_wait_outlast_the_owner(self):
+        owner, standby = self.pair("--queues", "mail", "--topics", "news:reader", "--pubsub-pull-wait", "60s")
+        self.command(owner, "queues", "pause", "mail")
+        self.create(owner, "mail", self.enterContext(Target()).url)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            pulls = [pool.submit(self.call, node, "POST", "/v1/projects/local/subscriptions/reader:pull", {"maxMessages": 1}) for node in (owner, standby)]
+            wait = pool.submit(self.command, standby, "wait", "queues/mail")
+            wait_until(lambda: "sluice_cluster_forwarded_calls_total 2" in standby.http("GET", "/metrics")[1], READY_SECONDS, standby.output)
+            self.call(standby, "GET", f"/v2/{QUEUES}/mail")  # follows the other two to the owner
+            owner.stop()
+            self.assertEqual([each.result() for each in pulls], [{}, {}])
+            self.command(standby, "queues", "resume", "mail")
+            wait.result()
 
     def test_only_changed_declarations_are_applied_again(self):
         config = self.folder / "sluice.yaml"
@@ -102,6 +136,17 @@ class HandOver(PostgresCase):
         self.assertEqual(settings(), ("PAUSED", 50, 1, 30, "PAUSED"))
         self.command(self.cluster.start().owner(), "cluster", "hand-over")  # to the node that has read the new file
         self.assertEqual(settings(), ("PAUSED", 60, 1, 30, "PAUSED"))
+        wait_until(self.cluster.standbys, READY_SECONDS, self.cluster.output)
+        self.await_kept(self.cluster)
+        owner = self.cluster.owner()
+        config.write_text("queues: [")
+        self.assertIn("could not restart", owner.http("POST", "/admin/v1/cluster:hand-over", {})[1])
+        declare(70)
+        owner.process.send_signal(signal.SIGHUP)  # the standby keeps what it has read
+        self.await_output(owner, "queues_reloaded")
+        reloaded = settings()
+        owner.stop()
+        self.assertEqual((settings(), reloaded[1]), (reloaded, 70))
 
     def test_a_standby_without_a_secret_is_reported_and_uses_up_no_attempts(self):
         target, files = self.enterContext(Target()), [self.folder / "first", self.folder / "second"]
@@ -145,6 +190,8 @@ class HandOver(PostgresCase):
                 new_node("b", "--cluster-name", name).start()
             for node in new_node("b", "--cluster-name", name, "--cluster-adopt"), new_node("c", "--cluster-name", "other"):
                 wait_until(node.start().is_ready, READY_SECONDS, node.output)
+        for suffix, place in ("d", self.folder / "unmounted/backups"), ("e", "s3://no-such-bucket/prefix"):
+            self.await_output(new_node(suffix, "--cluster-name", "shop").start(), "cluster_may_exist")
 
     def test_detaching_and_adopting_keep_the_current_keys(self):
         owner, standby = self.pair()

@@ -3,7 +3,9 @@
 
 import base64
 import os
+import re
 import shutil
+import subprocess
 
 from commands import NOWHERE, QUEUES, CommandTest
 from pubsub import SOON, http_call, metric
@@ -51,8 +53,9 @@ class Damage(CommandTest):
 
     def await_recovery(self):
         def has_recovered():
-            self.advance("5m")
-            return metric(self.server, "sluice_data_damaged") + metric(self.server, "sluice_backup_failed") == 0
+            is_damaged = metric(self.server, "sluice_data_damaged")
+            self.advance("1s" if is_damaged else "5m")  # so that the damaged messages do not just expire
+            return is_damaged + metric(self.server, "sluice_backup_failed") == 0
         wait_until(has_recovered, 2 * SOON, self.server.output)
 
     def test_a_damaged_message_fails_its_calls_until_it_is_given_up(self):
@@ -75,6 +78,36 @@ class Damage(CommandTest):
         self.server = None
         self.serve()
         self.assertEqual((self.backlog("billing"), len(self.tasks("q"))), (40, 9))
+
+    def test_the_server_outlives_a_missing_segment_that_it_no_longer_needs(self):
+        self.server = None
+        self.serve(*self.flags)
+        (self.folder / "data/log/0000000001.log").unlink()
+        self.advance("48h")
+        wait_until(lambda: metric(self.server, "sluice_data_damaged") == 1, SOON, self.server.output)
+        self.sluice("subscriptions", "purge", "billing")
+        self.await_recovery()
+
+    def test_a_file_is_repaired_from_a_backup_without_losing_later_work(self):
+        self.sluice("restore", self.backups, "copy")
+        self.server = None
+        self.serve(*self.flags)
+        self.call("POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": "eA=="}]})
+        copies = sorted((self.folder / "copy/log").iterdir())
+        last = copies[-1].read_bytes()
+        for copy, offset, reason in (copies[-1], last.rindex(b"message "), "it has messages of"), (copies[1], 4096 + 8, "the first frame of"):
+            damaged = self.folder / "data/log" / copy.name
+            with damaged.open("r+b") as segment:
+                segment.seek(offset)
+                segment.write(b"damage")
+            self.advance("25h")
+            wait_until(lambda reason=reason: re.search(f"data_damaged .*{reason}.*dd conv=notrunc", self.server.whole_output()), SOON, self.server.output)
+            subprocess.run(["dd", "conv=notrunc", f"if={copy}", f"of={damaged}"], check=True, capture_output=True)
+            self.await_recovery()
+        self.server.kill()
+        self.server = None
+        self.serve()
+        self.assertEqual(self.backlog("billing"), 41)
 
     def test_damage_at_the_end_of_the_log_is_left_behind(self):
         self.server = None
@@ -125,7 +158,7 @@ class Damage(CommandTest):
 
     def test_a_backup_that_is_damaged_or_gone_does_not_count(self):
         before = {path: path.read_bytes() for path in self.sound.rglob("*") if path.is_file()}
-        self.sluice("restore", self.backups, "--verify")
+        self.assertNotIn("left out", self.sluice("restore", self.sound, "--verify").stderr)
         self.assertEqual({path: path.read_bytes() for path in self.sound.rglob("*") if path.is_file()}, before)
         shutil.copytree(self.sound, self.folder / "inspected")
         Server(self.binary, self.folder / "inspected").start().stop()

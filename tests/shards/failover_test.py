@@ -116,6 +116,20 @@ class Failover(ShardCase):
         stored = self.clients(entry).tasks.list_tasks(request={"parent": queue("q-a"), "page_size": 1000})
         self.assertCountEqual([task.name for task in stored], [name for caller in callers for name in caller.created])
 
+    def test_the_first_call_to_a_starting_node_reaches_another_shard(self):
+        shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
+        owner, standby = self.roles(shards, "main")
+        self.clients(owner).create_queue(queue("q-a"))
+        for _ in range(3):
+            standby.stop()
+            starting, code, is_starting = threading.Thread(target=standby.start), None, True
+            starting.start()
+            while code is None and is_starting:
+                is_starting = starting.is_alive()
+                code, text = standby.http("GET", f"/v2/{queue('q-a')}")
+            starting.join()
+            self.assertEqual(code, 200, text)
+
     def test_long_error_details_pass_through_a_standby_and_another_shard(self):
         shards = self.clusters({"a": BY_SUFFIX["a"], "main": None})
         name = subscription("orders-a")

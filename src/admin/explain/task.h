@@ -28,7 +28,8 @@ inline constexpr std::string_view kThrottleAdvice =
     "the setting dispatch.throttle turns throttling off (--dispatch-throttle=false)";
 
 inline constexpr std::string_view kDeliveriesAreHeld =
-    "deliveries are held; the server sends nothing until it is started without --hold-deliveries";
+    "deliveries are held until the server is started without --hold-deliveries, or, during a "
+    "hand-over, until the next owner takes over";
 
 enum class TaskState : std::uint8_t {
   kScheduled,  // its first attempt is due in the future

@@ -20,27 +20,26 @@ constexpr std::string_view kBackupPathAdvice =
 }  // namespace
 
 CommandResult Backup(const std::string& server, const std::string& dir) {
-  if (BucketUrl::IsMeant(dir))
-    return InvalidArgument(
-        "this command writes to a folder; for a bucket, set backup.to on the server");
+  const bool is_bucket = BucketUrl::IsMeant(dir);
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(dir, error);
   if (dir.empty() || error) return InvalidArgument("invalid directory name \"{}\"", dir);
   AdminRequest request;
   request.server = server;
   request.path = "/admin/v1/backup";
-  const std::string path = absolute.lexically_normal().string();
+  const std::string path = is_bucket ? dir : absolute.lexically_normal().string();
   request.json_body = BodyOf({{"dir", path}});
   request.has_timeout = false;
   const auto response = CallAdmin<responses::Backup>(request);
   if (!response.ok()) {
     const std::string_view reason = Message(response.status());
-    const bool is_of_path = reason.find(path + ": ") != std::string_view::npos;
+    const bool is_of_path = !is_bucket && reason.find(path + ": ") != std::string_view::npos;
     return Status(response.status().code(),
                   fmt::format("backup failed: {}{}", reason, is_of_path ? kBackupPathAdvice : ""));
   }
   PrintLine("backup written to {}", response->dir);
-  if (std::filesystem::status(path, error).type() == std::filesystem::file_type::not_found) {
+  if (!is_bucket &&
+      std::filesystem::status(path, error).type() == std::filesystem::file_type::not_found) {
     PrintError(
         "warning: only the server sees this folder; a container's own files and a service's "
         "private /tmp are deleted with it");

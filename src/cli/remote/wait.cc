@@ -2,6 +2,7 @@
 #include "cli/remote/wait.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
@@ -12,6 +13,7 @@
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_client.h"
+#include "env/sleep.h"
 
 namespace sluice::cli {
 namespace {
@@ -25,6 +27,26 @@ std::string CommonProject(const std::vector<std::string>& names) {
   const bool is_common = std::ranges::all_of(
       names, [&project](const std::string& name) { return name.starts_with(project + "/"); });
   return is_common ? project : std::string();
+}
+
+/// Resumes a wait that the restart of a node interrupts. A retry that fails at once ends it.
+StatusOr<responses::IdleReport> AwaitIdle(const std::string& server, Json body, Duration timeout) {
+  constexpr Duration kRetryDelay = absl::Milliseconds(500);
+  AdminRequest request{server, std::string(admin::kWaitPath), std::nullopt};
+  for (bool is_retry = false;; is_retry = true) {
+    body["timeout"] = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
+    request.json_body = BodyOf(body);
+    request.server_wait = timeout;
+    const auto begin = std::chrono::steady_clock::now();
+    auto report = CallAdmin<responses::IdleReport>(request);
+    const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - begin);
+    timeout -= spent + kRetryDelay;
+    if (!absl::IsUnavailable(report.status()) || timeout <= absl::ZeroDuration() ||
+        (is_retry && spent < kRetryDelay)) {
+      return report;
+    }
+    env::SleepFor(kRetryDelay);
+  }
 }
 
 void PrintBusy(const responses::IdleReport& report) {
@@ -70,7 +92,7 @@ CommandResult WaitCommand::Run() const {
     if (name.starts_with("projects/")) continue;
     return InvalidArgument("\"{}\" is not queues/Q, subscriptions/S or a full name", name);
   }
-  Json body = {{"names", names}, {"timeout", timeout_}, {"ignore_scheduled", ignores_scheduled_}};
+  Json body = {{"names", names}, {"ignore_scheduled", ignores_scheduled_}};
   if (!names.empty()) {
     body["project"] = CommonProject(names);
   } else if (command_->count("--location") > 0) {
@@ -79,12 +101,7 @@ CommandResult WaitCommand::Run() const {
     body["project"] = names_.Project();
   }
 
-  AdminRequest request;
-  request.server = server_;
-  request.path = admin::kWaitPath;
-  request.json_body = BodyOf(body);
-  request.server_wait = *timeout;
-  SLUICE_ASSIGN_OR_RETURN(const auto report, CallAdmin<responses::IdleReport>(request));
+  SLUICE_ASSIGN_OR_RETURN(const auto report, AwaitIdle(server_, std::move(body), *timeout));
   if (is_json_) PrintJson(report);
   if (report.dead_letters) {
     PrintError("the queues hold {}; see `sluice tasks dead-letters list`",

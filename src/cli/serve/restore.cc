@@ -49,7 +49,7 @@ void ReportOpenedFolders(const env::FileSystem& files, const std::string& source
   for (const std::string& name : files.List(source).value_or(std::vector<std::string>()))
     paths.push_back(env::JoinPath(source, name));
   for (const std::string& path : paths) {
-    if (server::DataDirectory::WasOpened(files, path))
+    if (files.List(path).ok() && server::DataDirectory::WasOpened(files, path))
       PrintError("{} is left out because a server has run on it; to use it, copy the folder", path);
   }
 }
@@ -97,6 +97,8 @@ void RestoreCommand::AddTo(CLI::App* app) {
       command_->add_flag("--list", only_lists_, "Only list the backups")->excludes(dir);
   command_->add_flag("--verify", only_verifies_, "Only verify the backup; nothing is written")
       ->excludes(dir, list);
+  command_->add_flag("--accept-damage", accepts_damage_, "Restore a damaged backup as it is")
+      ->needs(dir);
   command_->add_flag("--json", is_json_, "With --list, print one JSON object per line")
       ->needs(list);
 }
@@ -136,18 +138,22 @@ CommandResult RestoreCommand::Run() const {
   const StoredBackup& backup = backups.back();
   const std::string name =
       fmt::format("the backup of {} from {}", TimeText(backup.time), backup.series);
+  const auto warn = [](const Status& damage) { PrintError("warning: {}", Message(damage)); };
   auto report_at = std::chrono::steady_clock::now();
-  const Status status =
-      server::Restore(*archive, backup, files, dir_, [&](std::uint64_t done, std::uint64_t total) {
+  const Status status = server::Restore(
+      *archive, backup, files, dir_,
+      [&](std::uint64_t done, std::uint64_t total) {
         if (std::chrono::steady_clock::now() < report_at) return;
         report_at = std::chrono::steady_clock::now() + kRestoreProgressInterval;
         PrintError("reading {}: {} of {} MiB", name, done >> 20, (total >> 20) + 1);
-      });
+      },
+      accepts_damage_ ? server::AcceptDamage(warn) : nullptr);
   if (absl::IsDataLoss(status)) {
     PrintError("{} is damaged: {}", name, Message(status));
     if (backups.size() > 1)
       PrintError("for the one before it, pass --time {}",
                  TimeText(backups[backups.size() - 2].time));
+    if (!accepts_damage_) PrintError("if no backup is sound, restore one with --accept-damage");
     return ExitCode::kDataDamaged;
   }
   SLUICE_RETURN_IF_ERROR(status);

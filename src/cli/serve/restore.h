@@ -25,6 +25,7 @@ class RestoreCommand {
   std::string time_;
   bool only_lists_ = false;
   bool only_verifies_ = false;
+  bool accepts_damage_ = false;
   bool is_json_ = false;
 };
 

@@ -116,12 +116,21 @@ void Reload(const FlagValues& flags, env::FileSystem& files, server::Server& ser
 /// An owner becomes a standby again only by a restart, which the process performs itself.
 class ServerProcess final : public server::NodeProcess {
  public:
-  ServerProcess(Signals& signals, telemetry::Logger& log) : signals_(signals), log_(log) {}
+  ServerProcess(const FlagValues& flags, Signals& signals, telemetry::Logger& log)
+      : flags_(flags), signals_(signals), log_(log) {}
 
   void OnElected() override { signals_.Post(Signals::Event::kElected); }
   void RequestRestart(const char* reason) override {
     restart_reason_ = reason;
     signals_.Post(Signals::Event::kRestart);
+  }
+  Status CheckRestart() override {
+    env::PosixFileSystem files;
+    env::SystemClock clock;
+    SLUICE_ASSIGN_OR_RETURN(const server::Settings settings, Load(flags_, files));
+    telemetry::Logger errors(telemetry::LogLevel::kError, settings.options.log_format, clock);
+    const auto failures = server::CheckStart(settings, files, clock, errors);
+    return failures.empty() ? Status() : FailedPrecondition("{}", failures.front().message);
   }
   [[nodiscard]] const char* restart_reason() const { return restart_reason_; }
   // Acts on the calling thread, since the main one may wait for the engine.
@@ -139,6 +148,7 @@ class ServerProcess final : public server::NodeProcess {
   }
 
  private:
+  const FlagValues& flags_;
   Signals& signals_;
   telemetry::Logger& log_;
   std::atomic<const char*> restart_reason_ = "";
@@ -196,7 +206,7 @@ ExitCode Serve(const FlagValues& flags) {
     if (!status.ok() && !absl::IsNotFound(status)) return FailPortFile(options.port_file, status);
   }
 
-  ServerProcess process(signals, log);
+  ServerProcess process(flags, signals, log);
   auto started = server::Server::Start(
       *settings, {.log = &log,
                   .clock = &clock,

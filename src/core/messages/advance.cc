@@ -46,7 +46,8 @@ void MessageMachine::MessagesDamaged(const LoadMessages& request, const Status& 
   if (found == s.topics_by_incarnation.end()) return;
   TopicState& topic = *found->second;
   const Status error = DataLoss(
-      "a message of {} is damaged on the server's disk ({}); restore a backup, or seek past it",
+      "a message of {} is damaged on the server's disk ({}); repair the file from a backup, or "
+      "seek past it",
       topic.topic ? topic.topic->name.ToString() : "the deleted topic", Message(cause));
   topic.damage = {request.sequence, error};
   for (const auto& [incarnation, sub] : topic.readers) {

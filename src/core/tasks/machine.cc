@@ -360,7 +360,8 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   } else if (const Window& window = queue->flows.only().window; !window.empty()) {
     stats.next_schedule_time = window.front().time;
   }
-  if (stats.next_schedule_time && *stats.next_schedule_time <= now) {
+  stats.is_held = queue->waits_for_next_owner;
+  if (!stats.is_held && stats.next_schedule_time && *stats.next_schedule_time <= now) {
     stats.lacks_server_capacity =
         !HasCapacity(impl_->state, *queue) ||
         (stats.keys.held > 0 && impl_->state.attempts.capacity().is_reserve_reached());

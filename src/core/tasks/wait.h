@@ -33,7 +33,7 @@ struct Wait {
     kKeyOrder,         // an earlier task of its ordered key has not ended
     kTurn,             // for the turn of its key
     kKeyPaused,
-    kHeld,  // the server sends nothing; the engine adds this reason
+    kHeld,  // the server sends nothing, or leaves the task to the next owner
   };
   Reason reason;
   std::optional<Time> until;

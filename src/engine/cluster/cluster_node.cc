@@ -19,6 +19,8 @@ namespace sluice::engine {
 namespace {
 
 constexpr Duration kLastRequestsWait = absl::Seconds(1);
+/// The time that a request gets if it began shortly before the end of the grace period.
+constexpr Duration kLateRequestsWait = absl::Seconds(6);
 
 Options OptionsOfNode(Options options) {
   options.log.durability = log::Durability::kOs;
@@ -104,19 +106,26 @@ class ThreadedNode final : public ClusterNode {
   void PrepareHandOver(std::string successor, Duration grace) override {
     member_->SetSuccessor(std::move(successor));
     const Duration end = Now() + grace;
-    const auto is_clear = [this](bool (Lane::*has_requests)() const) {
-      return !AskLane([has_requests](Lane& lane, const Promise& promise) {
-        promise->set_value((lane.*has_requests)());
+    const auto has_no_awaited = [this] {
+      return !AskLane([](Lane& lane, const Promise& promise) {
+        promise->set_value(lane.HasAwaitedRequests());
+      });
+    };
+    const auto await_younger_than = [this](Duration age) {
+      env::PollUntil(age, [&] {
+        return !AskLane([age](Lane& lane, const Promise& promise) {
+          promise->set_value(lane.HasRequestsYoungerThan(age));
+        });
       });
     };
     // A receiver that was quick may turn slow, and is then waited for like the others.
     do {
       member_->CallLane({[](Lane& lane) { lane.WindDown(/*sends_quick=*/true); }});
-      env::PollUntil(end - Now(), [&] { return is_clear(&Lane::HasAwaitedRequests); });
+      env::PollUntil(end - Now(), has_no_awaited);
       member_->CallLane({[](Lane& lane) { lane.WindDown(/*sends_quick=*/false); }});
-      env::PollUntil(std::min(grace, kLastRequestsWait),
-                     [&] { return is_clear(&Lane::HasYoungRequests); });
-    } while (Now() < end && !is_clear(&Lane::HasAwaitedRequests));
+      await_younger_than(std::min(grace, kLastRequestsWait));
+    } while (Now() < end && !has_no_awaited());
+    await_younger_than(std::min(grace, kLateRequestsWait));
   }
 
   Status RaiseFormat(std::uint32_t format) override { return member_->RaiseFormat(format); }

@@ -275,8 +275,8 @@ bool Lane::HasAwaitedRequests() const {
          OpenRequestStarts().oldest <= wound_down_at_.value_or(absl::InfinitePast());
 }
 
-bool Lane::HasYoungRequests() const {
-  return OpenRequestStarts().youngest > now() - absl::Seconds(1);
+bool Lane::HasRequestsYoungerThan(Duration age) const {
+  return OpenRequestStarts().youngest > now() - age;
 }
 
 void Lane::StopDispatch() {

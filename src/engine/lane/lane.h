@@ -125,12 +125,13 @@ class Lane {
   void WindDown(bool sends_quick);
   /// Whether an attempt or push is still open that was so at the last WindDown.
   [[nodiscard]] bool HasAwaitedRequests() const;
-  /// Whether an open attempt or push began less than a second ago.
-  [[nodiscard]] bool HasYoungRequests() const;
+  /// Whether an open attempt or push began less than `age` ago.
+  [[nodiscard]] bool HasRequestsYoungerThan(Duration age) const;
   /// Holds dispatch permanently and ends background work, for a graceful stop.
   void StopDispatch();
-  /// Fails the pulls that wait for messages with UNAVAILABLE. Requires: no round follows.
-  void EndWaitingPulls() { messages_.EndWaitingPulls(); }
+  /// Fails the pulls that wait for messages with UNAVAILABLE, or after WindDown replies without
+  /// messages. Requires: no round follows.
+  void EndWaitingPulls() { messages_.EndWaitingPulls(wound_down_at_.has_value()); }
   void set_end_observer(EndObserver observer) { tasks_.set_end_observer(std::move(observer)); }
 
   /// Checks the invariants of the three machines. Slow; for tests and the simulator.

@@ -343,9 +343,10 @@ void MessageLane::Deliver(core::DeliverMessages& hand) {
   });
 }
 
-void MessageLane::EndWaitingPulls() {
+void MessageLane::EndWaitingPulls(bool is_hand_over) {
   for (auto& [receiver, done] : std::exchange(pulls_, {})) {
-    done(Unavailable("the server is stopping"));
+    done(is_hand_over ? Reply(Result(MessageResult(core::PulledMessages())))
+                      : Unavailable("the server is stopping"));
   }
 }
 

@@ -47,7 +47,7 @@ class MessageLane {
   void OnApplied(FrameNumber frame) { ledger_.cache().OnApplied(frame); }
 
   /// See Lane::EndWaitingPulls.
-  void EndWaitingPulls();
+  void EndWaitingPulls(bool is_hand_over);
   void HoldPushes() { machine_.HoldPushes(); }
   void WindDown() { machine_.WindDown(); }
   void StartPushes() { machine_.StartPushes(now()); }

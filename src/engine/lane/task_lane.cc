@@ -128,8 +128,9 @@ class TaskLane::CommandRunner {
   }
   Reply operator()(const ExplainTask& c) {
     SLUICE_ASSIGN_OR_RETURN(core::Explanation explanation, m_.ExplainTask(c.name, now_));
-    if (lane_.is_held())
-      explanation.waits.insert(explanation.waits.begin(), {core::Wait::Reason::kHeld, {}});
+    constexpr auto kHeld = core::Wait::Reason::kHeld;
+    if (lane_.is_held() && std::ranges::count(explanation.waits, kHeld, &core::Wait::reason) == 0)
+      explanation.waits.insert(explanation.waits.begin(), {kHeld, {}});
     return Result(std::move(explanation));
   }
   Reply operator()(const UpdateKey& c) { return ToReply(m_.UpdateKey(c.name, c.patch, now_)); }
@@ -153,7 +154,7 @@ class TaskLane::CommandRunner {
       const StatusOr<core::Queue> queue = m_.GetQueue(name);
       if (!queue.ok()) continue;  // the caller's list may name deleted queues
       SLUICE_ASSIGN_OR_RETURN(core::QueueStats stats, m_.Stats(name, now_));
-      stats.is_held = lane_.is_held();
+      stats.is_held |= lane_.is_held();
       all.push_back({name, queue->state, stats});
     }
     return Result(std::move(all));

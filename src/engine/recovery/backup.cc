@@ -42,6 +42,7 @@ Status CheckRoom(const BackupSource& source, const std::string& dir, std::uint64
 /// `bytes_left`: of the whole backup, including this file.
 Status CopyPrefix(const BackupSource& source, const FileCopy& file, std::uint64_t bytes_left) {
   const auto& [from, to, bytes, is_complete] = file;
+  if (absl::IsNotFound(source.files.Stat(from).status())) return DataLoss("{} is missing", from);
   SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> in,
                           source.files.Open(from, env::OpenMode::kRead));
   SLUICE_ASSIGN_OR_RETURN(const std::unique_ptr<env::File> out,

@@ -120,10 +120,10 @@ Status VerifyLogOpens(const store::Store& store, env::FileSystem& files, const s
     return DecodeFrame(payload).status();
   };
   const std::string log_dir = env::JoinPath(dir, kLogDirName);
-  SLUICE_RETURN_IF_ERROR(
-      log::Log::Open(view, log_dir, options, meta.applied, decode, &report).status());
-  // A backup has only synced frames, so none can be torn.
-  return report.bytes_cut == 0 ? Status() : DataLoss("{}: {}", log_dir, report.cut_reason);
+  const Status opened =
+      log::Log::Open(view, log_dir, options, meta.applied, decode, &report).status();
+  // A backup has only synced frames, so none can be torn. Open then also fails to read its repair.
+  return report.bytes_cut == 0 ? opened : DataLoss("{}: {}", log_dir, report.cut_reason);
 }
 
 }  // namespace sluice::engine

@@ -152,8 +152,8 @@ class ThreadedEngine final : public Engine, private LaneHost {
                        dir);
   }
 
-  Status CheckEndOfLog() override {
-    Status status = log_->CheckLastSegment();
+  Status CheckLogOpens() override {
+    Status status = log_->CheckOpens();
     if (absl::IsDataLoss(status)) {
       // A start passes over the damage once the store has a frame of a later segment.
       inbox_.PutEvent(LaneCall{[this](Lane& lane) {

@@ -209,7 +209,7 @@ class ForwardedCall final : public net::GrpcHandler {
   const bool is_unary_;
   RouteWait wait_;
   std::vector<net::HttpHeader> metadata_;
-  std::vector<net::Payload> request_;  // the messages so far, while the call may be sent again
+  std::vector<net::Payload> request_;  // the messages so far, while the call may be retried
   std::size_t request_bytes_ = 0;
   bool may_repeat_ = true;
   bool is_half_closed_ = false;

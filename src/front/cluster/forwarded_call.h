@@ -4,7 +4,7 @@
 // Passes a gRPC call of any kind on to another node, without decoding its messages: metadata,
 // deadline and cancellation one way, the status with its details the other. A side that does not
 // read slows the other one down. A call that has provably not begun there waits for the next
-// route and is sent again; any other is not.
+// route and is retried; any other is not.
 //
 // Threading: the thread of the call's loop.
 // Ownership: the handler deletes itself; what `find` refers to outlives the server.

@@ -2,7 +2,7 @@
 #pragma once
 
 // A unary call to another node on behalf of a client. If it has provably not begun there, it waits
-// for the next route and is sent again. A call that may have begun never is.
+// for the next route and is retried. A call that may have begun never is.
 //
 // Threading: any thread. Callbacks must not block. Ownership: it keeps itself until it has ended.
 

@@ -77,7 +77,7 @@ using FoundRoute = absl::AnyInvocable<void(const RouteOr&)>;
 /// after a failure only with an error: the caller may then be on the thread of a route's loop.
 using FindRoute = std::function<void(const RouteWait&, FoundRoute)>;
 
-/// For a call that neither waits nor is sent again.
+/// For a call that neither waits nor is retried.
 [[nodiscard]] inline FindRoute OnlyRoute(const std::shared_ptr<Route>& route) {
   return [weak = std::weak_ptr(route)](const RouteWait& wait, FoundRoute found) {
     if (!wait.failure.ok()) return found(wait.failure);

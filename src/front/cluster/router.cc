@@ -118,15 +118,16 @@ void Router::ForwardOr(net::HttpRequest request, net::HttpResponder responder,
                     });
 }
 
-std::shared_ptr<const void> Router::TokenOfNewCall() const {
+std::shared_ptr<const void> Router::TokenOfNewCall(bool is_pull) const {
+  if (is_pull) return passed_calls_;  // it ends when the engine stops, so Leave must not wait
   // It is counted before the test, so that Leave cannot miss it.
   std::shared_ptr<const void> token = own_calls_;
   return takes_calls() ? token : passed_calls_;
 }
 
-net::HttpResponder Router::Track(net::HttpResponder responder) const {
+net::HttpResponder Router::Track(net::HttpResponder responder, bool is_pull) const {
   return net::HttpResponder(
-      std::make_shared<TrackedResponder>(std::move(responder), TokenOfNewCall()));
+      std::make_shared<TrackedResponder>(std::move(responder), TokenOfNewCall(is_pull)));
 }
 
 void Router::Leave() {
@@ -165,7 +166,8 @@ bool Router::Admit(std::string_view path, net::GrpcCall* call) {
       return false;
     }
   }
-  if (local_.Find(path) != nullptr && !path.ends_with("Pull")) call->Keep(TokenOfNewCall());
+  if (local_.Find(path) != nullptr && !path.ends_with("/StreamingPull"))
+    call->Keep(TokenOfNewCall(path.ends_with("/Pull")));
   if (path.starts_with(kHealthPrefix)) call->AddHeader(kOwnerHeader, node_.view().owner);
   return is_for_nodes || local_.guard() == nullptr || local_.guard()->Admit(path, call);
 }

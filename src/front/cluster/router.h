@@ -45,7 +45,7 @@ class Router final : private net::GrpcGuard {
   void ForwardOr(net::HttpRequest request, net::HttpResponder responder, HandleRequest fallback);
 
   /// Makes Leave and FinishCalls wait for the response to a request.
-  [[nodiscard]] net::HttpResponder Track(net::HttpResponder responder) const;
+  [[nodiscard]] net::HttpResponder Track(net::HttpResponder responder, bool is_pull) const;
   /// The owner takes no more calls, and waits briefly for those that it has begun.
   void Leave();
   /// The port accepts no more calls. Waits for the open ones, as long as they may wait for an
@@ -69,7 +69,7 @@ class Router final : private net::GrpcGuard {
   bool Admit(std::string_view path, net::GrpcCall* call) override;
   /// Makes the client for which another node calls the peer of the call.
   Status AdmitFromNode(std::string_view path, net::GrpcCall* call) const;
-  [[nodiscard]] std::shared_ptr<const void> TokenOfNewCall() const;
+  [[nodiscard]] std::shared_ptr<const void> TokenOfNewCall(bool is_pull) const;
   void Note(const wire::ReportRequest& report);
 
   const engine::ClusterNode& node_;

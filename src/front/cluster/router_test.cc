@@ -240,7 +240,7 @@ TEST_F(RouterTest, OpenCallsEndWhenTheOwnerChanges) {
   ASSERT_TRUE(Eventually([&] { return owner_.counts.held == 1; }));
   Elect(standby_, 2);
   EXPECT_EQ(outcome.get().status.code, StatusCode::kUnavailable);
-  EXPECT_EQ(standby_.counts.held, 0) << "a call that may have begun is not sent again";
+  EXPECT_EQ(standby_.counts.held, 0) << "a call that may have begun is not retried";
 }
 
 TEST_F(RouterTest, ACallWaitsWhileItsOwnNodeTakesOver) {

@@ -148,7 +148,7 @@ void ShardLinks::OnResponse(Node& node, const StatusOr<wire::Description>& descr
   const bool has_changed = report.status != before.status || report.state != before.state ||
                            report.refusal != before.refusal;
   node.tag = report.state == nullptr ? 0 : description->tag();
-  node.is_polling = false;
+  node.is_polling = node.is_unknown = false;
   if (state.ok()) node.responded_at = std::chrono::steady_clock::now();
   responded_.NotifyAll();
 
@@ -243,10 +243,11 @@ bool ShardLinks::MayWait(const std::string& shard, CallLength length,
   const env::MonotonicTime now = std::chrono::steady_clock::now();
   if (timer_.is_stopping() || now >= wait.Until(kRouteWaitMax)) return false;
   const env::MutexLock lock(mutex_);
+  if (is_draining_ && length == CallLength::kUnbounded) return false;
   const auto found = listed_.find(shard);
-  if (found == listed_.end() || (is_draining_ && length == CallLength::kUnbounded)) return false;
+  if (found == listed_.end()) return listed_.empty();  // the port opens before the first Follow
   return std::ranges::any_of(found->second, [now](const Node* node) {
-    return node->responded_at > now - absl::ToChronoNanoseconds(kRouteWaitMax);
+    return node->is_unknown || node->responded_at > now - absl::ToChronoNanoseconds(kRouteWaitMax);
   });
 }
 

@@ -71,7 +71,8 @@ class ShardLinks {
                                                 std::string_view parent) const;
   [[nodiscard]] const ShardSecrets& secrets() const { return options_.secrets; }
 
-  /// Calls wait only for a shard that has responded within the last few seconds.
+  /// Calls wait only for a shard that has responded within the last few seconds, or has not been
+  /// polled yet.
   [[nodiscard]] cluster::FindRoute Finder(const std::string& shard,
                                           CallLength length = CallLength::kShort) const;
   /// A unary call with a serialized request. `done` may run before it returns.
@@ -86,6 +87,7 @@ class ShardLinks {
     std::shared_ptr<cluster::Route> streams;  // null after BeginDrain
     env::MonotonicTime responded_at = env::MonotonicTime::min();
     bool is_listed = false;
+    bool is_unknown = true;  // until its first poll has ended
     bool is_polling = false;
     std::uint64_t poll_count = 0;  // a timer set before the last poll does nothing
     std::atomic<bool> is_suspected = false;

@@ -112,7 +112,7 @@ export const heldBanner = () =>
     'p',
     {class: 'banner warn'},
     icon('alert'),
-    h('span', {}, 'Deliveries are held. The server sends no tasks or pushes until it is started without ', h('code', {}, '--hold-deliveries'), '.'),
+    h('span', {}, 'Deliveries are held. They continue when the server is started without ', h('code', {}, '--hold-deliveries'), ', or when a hand-over has ended.'),
   );
 
 /** Links to the first failing keys of a queue, and to the list of the others. @param {Admin.Queue} queue */

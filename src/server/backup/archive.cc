@@ -21,8 +21,11 @@ using front::cluster::CopySource;
 
 class BucketCopy final : public CopySource {
  public:
-  BucketCopy(Bucket& bucket, std::string generation, Manifest manifest)
-      : bucket_(bucket), generation_(std::move(generation)), manifest_(std::move(manifest)) {
+  BucketCopy(Bucket& bucket, std::string generation, Manifest manifest, AcceptDamage accept)
+      : bucket_(bucket),
+        generation_(std::move(generation)),
+        manifest_(std::move(manifest)),
+        accept_(std::move(accept)) {
     for (const Manifest::File& file : manifest_.files) files_.push_back({file.name, file.bytes});
   }
 
@@ -33,22 +36,26 @@ class BucketCopy final : public CopySource {
     const std::string& digest = file.pieces.at(offset / kPieceBytes);
     const std::string name = generation_ + kPiecesFolder + digest;
     StatusOr<std::string> piece = bucket_.Get(name);
-    if (absl::IsNotFound(piece.status()))
-      return DataLoss("the object {}, a piece of {}, is missing", name, file.name);
-    SLUICE_RETURN_IF_ERROR(piece.status());
-    if (piece->size() != file.BytesOfPiece(offset / kPieceBytes) || Sha256Hex(*piece) != digest) {
-      return DataLoss(
-          "the object {}, a piece of {}, is damaged; if its server still has that file, delete the "
-          "object, and the server uploads it again",
-          name, file.name);
-    }
-    return piece;
+    const std::uint64_t bytes = file.BytesOfPiece(offset / kPieceBytes);
+    if (!piece.ok() && !absl::IsNotFound(piece.status())) return piece;
+    if (piece.ok() && piece->size() == bytes && Sha256Hex(*piece) == digest) return piece;
+    Status damage = DataLoss(
+        "the object {}, a piece of {}, is {}", name, file.name,
+        piece.ok() ? "damaged; if its server still has that file, delete the object, and the "
+                     "server uploads it again"
+                   : "missing");
+    if (!accept_) return damage;
+    accept_(damage);
+    std::string remains = std::move(piece).value_or("");
+    remains.resize(bytes);
+    return remains;
   }
 
  private:
   Bucket& bucket_;
   const std::string generation_;
   const Manifest manifest_;
+  const AcceptDamage accept_;
   std::vector<File> files_;
 };
 
@@ -153,7 +160,7 @@ StatusOr<std::vector<StoredBackup>> BackupArchive::List(std::uint64_t cluster_id
   return backups;
 }
 
-StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup) const {
+StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup, AcceptDamage accept) const {
   if (backup.manifest.empty()) {
     auto source = front::cluster::OpenFolderCopy(files_, backup.place, /*has_keys=*/true);
     if (absl::IsNotFound(source.status())) return DataLoss("{}", Message(source.status()));
@@ -162,8 +169,9 @@ StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup) const {
   }
   SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(*bucket_, backup.manifest));
   const ClusterMark mark = manifest.mark;
-  return OpenedBackup{std::make_unique<BucketCopy>(*bucket_, backup.series, std::move(manifest)),
-                      mark};
+  return OpenedBackup{
+      std::make_unique<BucketCopy>(*bucket_, backup.series, std::move(manifest), std::move(accept)),
+      mark};
 }
 
 StatusOr<std::string> BackupArchive::ClusterNameOf(const StoredBackup& backup) const {
@@ -188,7 +196,7 @@ StatusOr<std::string> BackupArchive::FindCluster(const std::string& name) const 
   for (const auto& [series, backup] : newest) {
     if (ClusterNameOf(*backup).value_or("") == name) return backup->place;
   }
-  return NotFound("no backup is of the cluster {}", name);
+  return "";
 }
 
 std::uint64_t BytesOf(const CopySource& source) {

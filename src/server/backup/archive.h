@@ -30,6 +30,9 @@ struct OpenedBackup {
   ClusterMark mark;
 };
 
+/// Receives damage that would otherwise be an error. Called on any thread.
+using AcceptDamage = std::function<void(const Status&)>;
+
 /// The name of the generation that all owners of a cluster write ends with this.
 [[nodiscard]] std::string GenerationSuffixOf(std::uint64_t cluster_id);
 
@@ -46,8 +49,9 @@ class BackupArchive {
 
   /// By series, and the oldest of each first. If `cluster_id` is not zero, only of that cluster.
   [[nodiscard]] StatusOr<std::vector<StoredBackup>> List(std::uint64_t cluster_id = 0) const;
-  [[nodiscard]] StatusOr<OpenedBackup> Read(const StoredBackup& backup) const;
-  /// The place of a backup that a cluster of this name has written. Errors: NOT_FOUND.
+  [[nodiscard]] StatusOr<OpenedBackup> Read(const StoredBackup& backup,
+                                            AcceptDamage accept = nullptr) const;
+  /// The place of a backup that a cluster of this name has written; empty if there is none.
   [[nodiscard]] StatusOr<std::string> FindCluster(const std::string& name) const;
 
  private:

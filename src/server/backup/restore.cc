@@ -16,7 +16,8 @@ constexpr std::string_view kOfFileSystem = "lost+found";  // at the root of a ne
 Status Unpaced(std::uint64_t /*bytes*/) { return {}; }
 
 Status WriteRestored(const OpenedBackup& backup, bool is_verified, env::FileSystem& files,
-                     const std::string& dir, const std::function<Status(std::uint64_t)>& progress) {
+                     const std::string& dir, const std::function<Status(std::uint64_t)>& progress,
+                     const AcceptDamage& accept) {
   const std::uint64_t total = BytesOf(*backup.source);
   SLUICE_ASSIGN_OR_RETURN(const std::uint64_t free, files.FreeBytes(dir));
   if (free < total) {
@@ -27,9 +28,12 @@ Status WriteRestored(const OpenedBackup& backup, bool is_verified, env::FileSyst
   SLUICE_RETURN_IF_ERROR(CopyFiles(*backup.source, files, dir, kRestoreThreads, progress));
   std::set<std::string> verified;
   for (const engine::BackupFile& file : backup.source->files()) {
-    if (is_verified) verified.insert(file.name);
+    if (is_verified && !accept) verified.insert(file.name);
   }
-  SLUICE_RETURN_IF_ERROR(VerifyBackup(files, dir, Unpaced, verified));
+  if (const Status status = VerifyBackup(files, dir, Unpaced, verified); !status.ok()) {
+    if (!accept || !absl::IsDataLoss(status)) return status;
+    accept(status);
+  }
   SLUICE_RETURN_IF_ERROR(WriteClusterMark(files, dir, backup.mark));
   SLUICE_RETURN_IF_ERROR(
       env::WriteFileAtomically(files, env::JoinPath(dir, engine::kBackupManifestName), "1\n"));
@@ -52,9 +56,10 @@ Status CheckRestoreTarget(const env::FileSystem& files, const std::string& dir) 
 }
 
 Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::FileSystem& files,
-               const std::string& dir, const RestoreProgress& progress) {
+               const std::string& dir, const RestoreProgress& progress,
+               const AcceptDamage& accept) {
   const bool has_digests = !backup.manifest.empty();
-  SLUICE_ASSIGN_OR_RETURN(const OpenedBackup opened, archive.Read(backup));
+  SLUICE_ASSIGN_OR_RETURN(const OpenedBackup opened, archive.Read(backup, accept));
   const auto report = [&progress, total = BytesOf(*opened.source)](std::uint64_t done) {
     progress(done, total);
     return Status();
@@ -69,7 +74,7 @@ Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::Fi
   // Of two restores into one directory, only one can create this file.
   const std::string started = env::JoinPath(dir, engine::kBackupStartedName);
   SLUICE_RETURN_IF_ERROR(files.Open(started, env::OpenMode::kCreateNew).status());
-  Status status = WriteRestored(opened, has_digests, files, dir, report);
+  Status status = WriteRestored(opened, has_digests, files, dir, report, accept);
   if (status.ok()) return status;
   IgnoreError(WriteClusterMark(files, dir, {}), "the failure itself matters more");
   for (const char* const name :

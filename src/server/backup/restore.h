@@ -20,8 +20,9 @@ using RestoreProgress = std::function<void(std::uint64_t done, std::uint64_t tot
 /// Errors: ALREADY_EXISTS unless `dir` is missing or empty.
 Status CheckRestoreTarget(const env::FileSystem& files, const std::string& dir);
 
-/// An empty `dir` only verifies. Errors: also those above; RESOURCE_EXHAUSTED.
+/// An empty `dir` only verifies. With `accept`, damaged files are written as they are.
+/// Errors: also those above; RESOURCE_EXHAUSTED.
 Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::FileSystem& files,
-               const std::string& dir, const RestoreProgress& progress);
+               const std::string& dir, const RestoreProgress& progress, const AcceptDamage& accept);
 
 }  // namespace sluice::server

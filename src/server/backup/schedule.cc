@@ -2,11 +2,13 @@
 #include "server/backup/schedule.h"
 
 #include <algorithm>
+#include <future>
 
 #include "absl/strings/escaping.h"
 #include "base/bucket_url.h"
 #include "base/hmac.h"
 #include "env/thread_name.h"
+#include "server/backup/archive.h"
 #include "server/scrubber.h"
 #include "server/upkeep.h"
 
@@ -50,11 +52,40 @@ void BackupSchedule::Start() {
   // The key is secret, so the id is derived from it.
   const std::string id = Hmac().Of(std::to_string(context_.engine->identity_key()), {"backups"});
   const auto make = BucketUrl::IsMeant(options_.to) ? MakeBucketTarget : MakeFolderTarget;
-  target_ = make({context_, "sluice-" + absl::BytesToHexString(id.substr(0, 4)), is_stopping_});
+  series_ = "sluice-" + absl::BytesToHexString(id.substr(0, 4));
+  target_ = make({context_, series_, is_stopping_});
   thread_.Post([this] {
     env::LowerThreadPriority();
+    WarnOfOtherData();
     Poll();
   });
+  is_started_ = true;
+}
+
+void BackupSchedule::WarnOfOtherData() const {
+  const config::ServerOptions& server = context_.options;
+  // A cluster has a check of its own, and shards usually share the place.
+  if (server.cluster.is_on() || server.shard.is_on() || LastBackupTime(context_)) return;
+  const auto archive = BackupArchive::Open(
+      *context_.host.files, options_.to, {.is_cancelled = [this] { return is_stopping_.load(); }});
+  if (!archive.ok()) return;
+  const auto backups = archive->List().value_or(std::vector<StoredBackup>());
+  const auto is_own = [this](const StoredBackup& each) { return each.series.starts_with(series_); };
+  if (backups.empty() || std::ranges::any_of(backups, is_own)) return;
+  context_.host.log->Warn(
+      "backups_of_other_data",
+      {{"newest", std::ranges::max(backups, {}, &StoredBackup::time).place},
+       {"advice", "if this server has lost its disk, stop it and run `sluice restore`"}});
+}
+
+StatusOr<std::string> BackupSchedule::WriteNow() {
+  if (!is_started_) return FailedPrecondition("backups are held, because hold_deliveries is set");
+  StatusOr<std::string> place = Unavailable("the server is stopping");
+  std::promise<void> end;  // broken when the job is destroyed, whether or not it has run
+  const std::future<void> ended = end.get_future();
+  thread_.Post([this, &place, end = std::move(end)] { place = RunRound(/*is_requested=*/true); });
+  ended.wait();
+  return place;
 }
 
 void BackupSchedule::Stop() {
@@ -70,21 +101,9 @@ void BackupSchedule::Poll() {
   if (is_stopping_) return;
   const Time now = context_.clock->Now();
   const bool was_clock_set_back = due_ > now + interval_;
-  if (now >= due_ || was_clock_set_back) {
-    stuck_at_ = env::After(std::chrono::steady_clock::now(), std::max(interval_, kBackupStuckMin));
-    const StatusOr<Time> next = WriteIfDue(now);
-    stuck_at_ = env::MonotonicTime::max();
-    due_ = next.value_or(context_.clock->Now() + std::min(interval_, kBackupRetryMax));
-    if (is_stopping_) return;
-    // A backup without the keys is better than none, so their loss raises only the other alert.
-    const bool may_be_damaged = absl::IsDataLoss(next.status()) || !CheckKeyFile(context_).ok();
-    if (may_be_damaged && context_.scrubber != nullptr) context_.scrubber->CheckSoon();
-    if (!next.ok()) {
-      context_.host.log->Error("backup_failed",
-                               {{"dir", options_.to}, {"reason", Message(next.status())}});
-    }
-    has_failed_ = !next.ok();
-  }
+  if (now >= due_ || was_clock_set_back)
+    IgnoreError(RunRound(/*is_requested=*/false).status(), "it is logged and retried");
+  if (is_stopping_) return;
   const bool is_restorable = context_.membership == nullptr || Describe().restorable;
   if (std::exchange(was_restorable_, is_restorable) && !is_restorable) {
     WarnNotRestorable(*context_.host.log, "no backup is younger than the journal's retention");
@@ -92,21 +111,45 @@ void BackupSchedule::Poll() {
   thread_.PostAfter(kBackupPollInterval, [this] { Poll(); });
 }
 
-StatusOr<Time> BackupSchedule::WriteIfDue(Time now) {
+StatusOr<std::string> BackupSchedule::RunRound(bool is_requested) {
+  stuck_at_ = env::After(std::chrono::steady_clock::now(), std::max(interval_, kBackupStuckMin));
+  StatusOr<std::string> place = WriteIfDue(context_.clock->Now(), is_requested);
+  stuck_at_ = env::MonotonicTime::max();
+  if (is_stopping_) return place;
+  // A backup without the keys is better than none, so their loss raises only the other alert.
+  const bool may_be_damaged = absl::IsDataLoss(place.status()) || !CheckKeyFile(context_).ok();
+  if (may_be_damaged && context_.scrubber != nullptr) context_.scrubber->CheckSoon();
+  if (!place.ok()) {
+    due_ = context_.clock->Now() + std::min(interval_, kBackupRetryMax);
+    context_.host.log->Error("backup_failed",
+                             {{"dir", options_.to}, {"reason", Message(place.status())}});
+  }
+  has_failed_ = !place.ok();
+  return place;
+}
+
+StatusOr<std::string> BackupSchedule::WriteIfDue(Time now, bool is_requested) {
   const ClusterMark mark = CurrentMark();
   const StatusOr<std::optional<Time>> found = target_->FindNewest(mark, now);
   std::optional<Time> newest = found.value_or(std::nullopt);
   newest_us_ = newest ? ToMicros(*newest) : 0;
   SLUICE_RETURN_IF_ERROR(found.status());
-  if (!newest || *newest + interval_ <= now) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string place, target_->Write(mark, now));
+  std::string place;
+  if (is_requested || !newest || *newest + interval_ <= now) {
+    SLUICE_ASSIGN_OR_RETURN(place, target_->Write(mark, now));
     newest = now;
     newest_us_ = ToMicros(now);
     on_written_();
     context_.host.log->Info("backup_written", {{"dir", place}});
   }
-  SLUICE_RETURN_IF_ERROR(target_->Prune(now));
-  return std::min(*newest + interval_, now + target_->check_interval());
+  if (const Status pruned = target_->Prune(now); !pruned.ok()) {
+    return Status(
+        pruned.code(),
+        fmt::format("the newest backup is complete, but older ones could not be removed: {}",
+                    Message(pruned)));
+  }
+  due_ = std::min(*newest + interval_, now + target_->check_interval());
+  return place;
 }
 
 }  // namespace sluice::server

@@ -31,6 +31,9 @@ class BackupSchedule {
   /// Abandons a running backup. Requires: the engine still exists.
   void Stop();
 
+  /// Writes a backup now, and returns where it is. Any thread; blocks.
+  StatusOr<std::string> WriteNow();
+
   /// Whether the last attempt has failed, or the current one is stuck. Any thread.
   [[nodiscard]] bool has_failed() const;
   /// Any thread. Requires: the server is a node of a cluster.
@@ -38,14 +41,19 @@ class BackupSchedule {
 
  private:
   void Poll();
+  /// Returns where the backup is, or an empty string if none was due.
+  StatusOr<std::string> RunRound(bool is_requested);
+  void WarnOfOtherData() const;
   [[nodiscard]] ClusterMark CurrentMark() const;
-  /// Writes a backup if one is due, and returns when to look again.
-  StatusOr<Time> WriteIfDue(Time now);
+  /// Returns as RunRound does, and sets `due_` if it succeeds.
+  StatusOr<std::string> WriteIfDue(Time now, bool is_requested);
 
   const Context& context_;
   const std::function<void()> on_written_;
   const config::BackupOptions& options_ = context_.options.backup;
   std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> is_started_ = false;
+  std::string series_;
   std::unique_ptr<BackupTarget> target_;
   Duration interval_;
   bool was_restorable_ = true;

@@ -29,7 +29,11 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
   if (queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches) {
     waits->push_back({Reason::kConcurrency, std::nullopt});
   }
-  if (!HasCapacity(state, queue)) waits->push_back({Reason::kServerCapacity, std::nullopt});
+  if (queue.waits_for_next_owner) {
+    waits->push_back({Reason::kHeld, std::nullopt});
+  } else if (!HasCapacity(state, queue)) {
+    waits->push_back({Reason::kServerCapacity, std::nullopt});
+  }
 
   const Window& window = flow.window;
   const bool is_in_window = !window.bound().has_value() || key <= *window.bound();

@@ -126,7 +126,7 @@ std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& f
   const std::shared_ptr<Destination>& destination = admission.destination;
   if (state.is_winding_down && !MaySendInHandOver(queue, flow, destination.get(), task, now)) {
     if (queue.takes_turns()) turns.Defer(flow, now + kAdmissionRetry, queue.queue.config.rate, now);
-    queue.waits_for_next_owner = true;
+    queue.waits_for_next_owner = !queue.takes_turns();
     return std::nullopt;
   }
   const Capacities capacities = CapacitiesOf(state, queue);
