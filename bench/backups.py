@@ -26,6 +26,7 @@ from server import Server, wait_until
 QUEUE = "projects/p/locations/l/queues/q"
 RATE = 100
 INTERVAL_SECONDS = 60
+BACKUPS = 8  # each flushes the store, which compacts after eight flushes
 BUSY_SECONDS = 15  # from the beginning of a backup; it takes far less
 
 
@@ -79,9 +80,11 @@ def timed(command: list[Any], environment: dict[str, str], folder: pathlib.Path)
 def bench_backups(b: Any, judge: Judge) -> None:
     print(f"backups: a backlog of {b.scale:g} GB, {RATE} tasks of 1 KiB a second, and a backup each minute to MinIO")
     binary, rclone = b.build / "sluice", DEPS / "brokers/bin/rclone"
-    with tempfile.TemporaryDirectory(dir=b.scratch) as name, contextlib.closing(Minio(pathlib.Path(name))) as store:
+    # A real bucket uses neither the disk nor the CPU time of this machine.
+    with (tempfile.TemporaryDirectory(dir=b.scratch) as name, tempfile.TemporaryDirectory(dir="/dev/shm") as in_memory,
+          contextlib.closing(Minio(pathlib.Path(in_memory))) as store):
         folder = pathlib.Path(name)
-        os.setpriority(os.PRIO_PROCESS, store.process.pid, 19)  # a real bucket uses no CPU time of this machine
+        os.setpriority(os.PRIO_PROCESS, store.process.pid, 19)
         flags = "--backup-to", store.url, "--backup-interval", f"{INTERVAL_SECONDS}s"
         with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(8) as pool:
             server = Server(binary, folder / "data", environment=store.environment).start()
@@ -96,7 +99,7 @@ def bench_backups(b: Any, judge: Judge) -> None:
             wait_until(lambda: "backup_written" in server.whole_output(), 600, server.output)
             os.sync()
             first, count = store.objects(), server.whole_output().count("backup_written")
-            latencies = latencies_of(server.address, b.pairs * INTERVAL_SECONDS)
+            latencies = latencies_of(server.address, max(1, round(BACKUPS * b.scale)) * INTERVAL_SECONDS)
             server.stop()
             count = server.whole_output().count("backup_written") - count
         objects = store.objects()

@@ -116,7 +116,8 @@ class Sluice(Broker):
 
     @contextlib.contextmanager
     def running(self, folder: pathlib.Path) -> Iterator[None]:
-        server = Server(self._binary, folder / "data", *self._arguments).start()
+        # A local configuration of OpenSSL may prefer a curve that triples the cost of a handshake.
+        server = Server(self._binary, folder / "data", *self._arguments, environment={**os.environ, "OPENSSL_CONF": "/dev/null"}).start()
         self.address, self.pids = server.address, [server.process.pid]
         try:
             yield

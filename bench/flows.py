@@ -131,6 +131,12 @@ def bench_stored_keys(rig: Rig, judge: Judge) -> None:
     print(f"flow-settings: a restart and the first lookups with {count:,} keys that have settings, beside 1,000")
     results = []
     with rig.server(rig.builds[OURS], {"queues": [{"name": QUEUE}]}) as server, concurrent.futures.ThreadPoolExecutor(48) as pool:
+        # A start reads the last segment of the log, whatever it contains. Segments grow to their full size of 64 MiB first.
+        call(server, "PUT", f"/v1/{TOPIC}", {})
+        call(server, "PUT", "/v1/projects/p/subscriptions/filler", {"topic": TOPIC})
+        for _ in range(50):
+            call(server, "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "AAAA" * 1_000_000}]})
+        call(server, "DELETE", "/v1/projects/p/subscriptions/filler", None)
         for first, end in (0, 1000), (1000, count):
             list(pool.map(functools.partial(store_keys, server.address), (range(first + n, end, 48) for n in range(48))))
             server.stop()

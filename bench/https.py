@@ -73,7 +73,7 @@ OTHER_LOADS = (
 
 def call(server: Server, method: str, path: str, body: object) -> None:
     with contextlib.closing(http.client.HTTPConnection(server.address, timeout=60)) as connection:
-        connection.request(method, path, json.dumps(body), {"Content-Type": "application/json"})
+        connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": "application/json"})
         response = connection.getresponse()
         if response.status != 200:
             raise RuntimeError(f"{method} {path}: {response.read()!r}")
