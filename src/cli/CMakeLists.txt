@@ -19,7 +19,7 @@ add_custom_target(sluice_commit
 sluice_library(sluice_cli
   SOURCES
     command_line.cc suggestion.cc
-    common/client_token.cc common/display.cc common/flags.cc common/input_data.cc common/input_lines.cc common/output.cc
+    common/client_token.cc common/display.cc common/flags.cc common/help_text.cc common/input_data.cc common/input_lines.cc common/output.cc
       common/server_url.cc common/short_names.cc common/signals.cc common/status_line.cc
     programs/failure_flags.cc programs/group_watchdog.cc programs/program.cc programs/program_check.cc
       programs/run_report.cc
@@ -32,8 +32,8 @@ sluice_library(sluice_cli
     consume/consume.cc consume/consume_watch.cc
     work/work.cc work/work_command.cc work/work_delete.cc work/work_dispatch.cc work/work_dispatcher.cc
       work/work_events.cc work/work_queue.cc work/work_receive.cc work/work_report.cc work/work_run.cc
-    sink/sink.cc sink/status_server.cc
-    serve/restore.cc serve/secret.cc serve/serve.cc serve/startup_message.cc serve/token.cc serve/token_file.cc
+    sink/sink.cc sink/sink_help.cc sink/status_server.cc
+    serve/restore.cc serve/secret.cc serve/serve.cc serve/serve_help.cc serve/startup_message.cc serve/token.cc serve/token_file.cc
     "${commit_source}"
   DEPS
     sluice_server sluice_consumer sluice_task_sink

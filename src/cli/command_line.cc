@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <map>
@@ -20,6 +21,7 @@
 #include "base/printable.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
+#include "cli/common/help_text.h"
 #include "cli/common/output.h"
 #include "cli/common/short_names.h"
 #include "cli/consume/consume.h"
@@ -42,8 +44,10 @@
 #include "cli/serve/restore.h"
 #include "cli/serve/secret.h"
 #include "cli/serve/serve.h"
+#include "cli/serve/serve_help.h"
 #include "cli/serve/token.h"
 #include "cli/sink/sink.h"
+#include "cli/sink/sink_help.h"
 #include "cli/suggestion.h"
 #include "cli/version.h"
 #include "cli/work/work.h"
@@ -73,23 +77,21 @@ struct ServeFlags {
 void AddServeFlags(CLI::App* serve, ServeFlags* out) {
   for (const config::Option& option : config::Options()) {
     const std::string name = config::FlagName(option);
-    const std::string help = fmt::format("{} [{}]", option.help, config::EnvironmentName(option));
     CLI::Option* flag = nullptr;
     switch (option.kind) {
       case OptionKind::kSwitch:
-        flag = serve->add_flag(name, out->values[option.key], help);
+        flag = serve->add_flag(name, out->values[option.key], "");
         break;
       case OptionKind::kList:
-        flag = serve->add_option(name, out->lists[option.key], help)->allow_extra_args(false);
+        flag = serve->add_option(name, out->lists[option.key])->allow_extra_args(false);
         break;
       case OptionKind::kValue:
-        flag = serve->add_option(name, out->values[option.key], help);
+        flag = serve->add_option(name, out->values[option.key]);
         break;
     }
     if (option.kind != OptionKind::kSwitch) {
       flag->type_name(std::string(option.value_form));
     }
-    if (option.key.starts_with("limits.")) flag->group("Limits");
     out->flags[option.key] = flag;
   }
   serve->get_option("--data-dir")->excludes(serve->get_option("--in-memory"));
@@ -125,6 +127,41 @@ int FailParse(CLI::App& app, const CLI::ParseError& error,
   return static_cast<int>(code == 0 ? ExitCode::kOk : ExitCode::kUsage);
 }
 
+/// Each command appears below the first heading that names it, or else below the last.
+std::string DescribeCommands(const CLI::App& app) {
+  constexpr std::pair<std::string_view, std::string_view> kGroups[] = {
+      {"Server", " serve backup restore cluster shards token secret "},
+      {"Task and job", " queues tasks keys jobs sink "},
+      {"Messaging", " topics subscriptions publish pull "},
+      {"Worker", " consume work "},
+      {"Other", ""}};
+  constexpr std::size_t kNameColumns = 17;
+  std::string help =
+      WrapText("", app.get_description(), 0) + "\nUsage: sluice COMMAND [ARGUMENT ...]\n";
+  auto left = app.get_subcommands([](const CLI::App*) { return true; });
+  for (const auto& group : kGroups) {
+    help += fmt::format("\n{} commands:\n", group.first);
+    std::erase_if(left, [&](const CLI::App* command) {
+      const std::string& name = command->get_name();
+      if (!group.second.empty() && group.second.find(' ' + name + ' ') == std::string_view::npos)
+        return false;
+      help += WrapText("  " + name, command->get_description(), kNameColumns);
+      return true;
+    });
+  }
+  return help +
+         "\n`sluice COMMAND --help` describes a command, and --version prints the version.\n";
+}
+
+/// Requires: all commands are added, because a later one would inherit the formatter of `app`.
+void SetHelp(CLI::App* app, bool is_short) {
+  app->get_subcommand("serve")->formatter_fn(
+      [is_short](const auto&...) { return ServeHelp(is_short); });
+  app->get_subcommand("sink")->formatter_fn(
+      [is_short](const auto&...) { return SinkHelp(is_short); });
+  app->formatter_fn([app](const auto&...) { return DescribeCommands(*app); });
+}
+
 std::string VersionLine() { return fmt::format("sluice {} ({})", kVersion, kCommit); }
 
 /// All subcommands except sink.
@@ -132,12 +169,8 @@ class Commands {
  public:
   /// This must outlive the parser.
   void AddTo(CLI::App* app) {
-    serve_ = app->add_subcommand("serve",
-                                 "Run the server. Flags override environment variables, which "
-                                 "override the configuration file.");
-    serve_->add_flag(
-        "--check", is_check_,
-        "Validate the settings and their files, and exit. This is safe while a server runs.");
+    serve_ = app->add_subcommand("serve", "Run the server.");
+    serve_->add_flag("--check", is_check_);
     AddServeFlags(serve_, &serve_flags_);
     version_ =
         app->add_subcommand("version", "Print the version and the commit it was built from.");
@@ -260,7 +293,9 @@ int RunCommandLine(int argc, char** argv) {
   app.set_version_flag("--version", VersionLine());
   app.require_subcommand(1);
   commands.AddTo(&app);
-  app.add_subcommand("sink", "Create tasks from a stream of records (see sink --help).");
+  app.add_subcommand("sink", "Create tasks from a stream of records.");
+  SetHelp(&app,
+          /*is_short=*/std::find(argv, argv + argc, std::string_view("--help")) == argv + argc);
   if (argc > 1 && std::string_view(argv[1]) == "sink") {
     // Its keys have dots, which the parser would interpret as subcommands.
     return static_cast<int>(Sink({argv + 2, argv + argc}));

@@ -17,6 +17,7 @@
 #include "cli/common/signals.h"
 #include "cli/common/status_line.h"
 #include "cli/common/terminal.h"
+#include "cli/sink/sink_help.h"
 #include "cli/sink/status_server.h"
 #include "consumer/src/dead_letter_topic.h"
 #include "env/posix/file_system.h"
@@ -46,22 +47,6 @@ constexpr std::uint64_t kConfigBytesMax = 1 << 20;
 constexpr Duration kAcknowledgeInterval = absl::Seconds(1);
 // The interval for checking whether the next progress line is due.
 constexpr Duration kProgressPollInterval = absl::Milliseconds(100);
-
-void PrintHelp() {
-  fmt::print(
-      "Usage: sluice sink --from FILE --queue NAME --http.url URL [OPTION ...]\n\n"
-      "Reads records (JSON objects, or rows of CSV with a header) and creates a task for "
-      "each.\n\n");
-  for (const runner::Option& option : runner::Options()) {
-    const std::string& value = option.default_value;
-    fmt::print("  --{:<42} {}{}\n", fmt::format("{} {}", option.key, option.value_form),
-               option.help, value.empty() ? "" : fmt::format(" ({})", value));
-  }
-  fmt::print("  --{:<42} {}\n", "http.headers.NAME TEMPLATE",
-             "One header; likewise app-engine.headers.NAME");
-  fmt::print("  --{:<42} {}\n", "config FILE",
-             "YAML file with the same keys; flags take precedence");
-}
 
 bool IsSwitch(std::string_view key) {
   const runner::Option* const option = FindRow(runner::Options(), key);
@@ -344,11 +329,15 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
 }  // namespace
 
 ExitCode Sink(const std::vector<std::string>& arguments) {
-  if (std::vector<std::string> others = arguments; std::erase(others, "--help") > 0) {
+  std::vector<std::string> others = arguments;
+  const bool is_long_help = std::erase(others, "--help") > 0;
+  // If the arguments can be read as they are, a `-h` among them is a value.
+  const bool is_short_help = !ReadFlags(others).ok() && std::erase(others, "-h") > 0;
+  if (is_long_help || is_short_help) {
     if (const Status known = CheckFlagsExist(others); !known.ok()) {
       return FailSink(ExitCode::kUsage, known);
     }
-    PrintHelp();
+    fmt::print("{}", SinkHelp(!is_long_help));
     return ExitCode::kOk;
   }
   env::PosixFileSystem files;

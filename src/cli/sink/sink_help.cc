@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/sink/sink_help.h"
+
+#include <vector>
+
+#include "cli/common/help_text.h"
+#include "runner/option_table.h"
+
+namespace sluice::cli {
+namespace {
+
+constexpr CommonFlag kCommonSinkFlags[] = {
+    {"from", "FILE, -, pubsub:SUB, kafka:TOPIC or postgres:TABLE"},
+    {"format", "auto, json or csv"},
+    {"queue", "Queue for the tasks"},
+    {"project", "Project of the queue"},
+    {"server", "Server (default: 127.0.0.1:8085, but Google for a full queue name)"},
+    {"http.url", "URL of each task; ${FIELD} inserts a field"},
+    {"task-id", "Key by which records are deduplicated"},
+    {"sink.delivery-guarantee", "at-least-once (default) or exactly-once"},
+    {"checkpoint-dir", "Where progress is saved; exactly-once needs it"},
+    {"on-failure", "What to do with a bad record (default: fail)"},
+    {"config", "YAML file with the same keys"},
+};
+
+constexpr FlagTopic kSinkTopics[] = {
+    {"General", "help config listen"},
+    {"Records", "from until-empty format csv."},
+    {"Queue and server", "queue project location server endpoint emulator- tls service-account-"},
+    {"Tasks", "target. http. app-engine. schedule-time dispatch-deadline task-id body."},
+    {"Records that cannot become tasks", "on-failure dead-letter- sink.startup-guard"},
+    {"Checkpoints and exactly-once delivery", "checkpoint- sink.delivery-guarantee sink.staged."},
+    {"Pub/Sub as the source", "pubsub."},
+    {"Kafka as the source", "kafka."},
+    {"PostgreSQL as the source", "postgres."},
+    {"Retries and tuning", "sink."},
+};
+
+}  // namespace
+
+std::string SinkHelp(bool is_short) {
+  std::vector<FlagHelp> flags = {
+      {"help", "", "Print this text. -h prints only the common flags."},
+      {"config", "FILE", "YAML file with the same keys; flags take precedence"}};
+  for (const runner::Option& option : runner::Options()) {
+    flags.push_back({std::string(option.key), std::string(option.value_form),
+                     std::string(option.help), option.default_value});
+  }
+  flags.push_back(
+      {"http.headers.NAME", "TEMPLATE", "One header; likewise app-engine.headers.NAME"});
+  const std::string head =
+      "Create a task for each record, which is a JSON object or a row of CSV.\n\n"
+      "Usage: sluice sink --from SOURCE --queue NAME --http.url TEMPLATE [FLAG ...]\n";
+  const std::string example =
+      "\nExample:\n  sluice sink --from orders.csv --queue mail --http.url "
+      "'https://a.test/${id}'\n";
+  return is_short ? head + DescribeCommonFlags(flags, kCommonSinkFlags) + example +
+                        "\n`sluice sink --help` lists all flags.\n"
+                  : head + example + DescribeAllFlags(flags, kSinkTopics);
+}
+
+}  // namespace sluice::cli
