@@ -5,8 +5,16 @@ endif()
 
 set(SLUICE_SPEAKS_API ON)
 find_package(nlohmann_json REQUIRED)
+set(openapi "${CMAKE_CURRENT_BINARY_DIR}/openapi.cc")
+file(GLOB openapi_inputs "${PROJECT_SOURCE_DIR}/src/responses/*.h" "${PROJECT_SOURCE_DIR}/src/responses/*.py")
+add_custom_command(
+  OUTPUT "${openapi}"
+  COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/src/responses/openapi.py" "${openapi}" "${PROJECT_VERSION}"
+  DEPENDS ${openapi_inputs}
+  COMMENT "Deriving the OpenAPI document"
+  VERBATIM)
 sluice_library(sluice_admin
-  SOURCES
+  SOURCES "${openapi}"
     cluster_api.cc cluster_recovery.cc dead_letter_groups.cc dead_letter_request.cc dead_letter_scan.cc dead_letters.cc delivery_guard.cc
     explain/ended_task.cc explain/failure.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
     explain/queue_status.cc explain/stable_words.cc task_search.cc whoami.cc

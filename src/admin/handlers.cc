@@ -33,6 +33,10 @@
 #include "telemetry/history.h"
 #include "telemetry/logging.h"
 
+namespace sluice::admin {
+extern const char* const kOpenApiDocument;  // written by responses/openapi.py
+}  // namespace sluice::admin
+
 namespace sluice::admin::handlers {
 namespace {
 
@@ -140,6 +144,11 @@ ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                 std::string_view resource) {
   return Allows(api, request, "sluice.responses.get", resource) ? ResponseAccess::kAllowed
                                                                 : ResponseAccess::kDenied;
+}
+
+Response GetOpenApiDocument(Context& /*api*/, const Request& /*request*/) {
+  return {
+      .status = 200, .content_type = "application/json", .headers = {}, .body = kOpenApiDocument};
 }
 
 void GetCaller(Context& api, const Request& request, const Respond& respond) {

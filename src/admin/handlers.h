@@ -131,6 +131,7 @@ Response RemoveAllFaults(Context& api, const Request& request);
 /// Responds exactly once, possibly later. The request is valid only during the call.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
+Response GetOpenApiDocument(Context& api, const Request& request);
 void GetCaller(Context& api, const Request& request, const Respond& respond);
 void GetExplanation(Context& api, const Request& request, const Respond& respond);
 void GetResourceHistory(Context& api, const Request& request, const Respond& respond);

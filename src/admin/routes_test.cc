@@ -57,7 +57,8 @@ TEST(Routes, NoAdminRouteIsOpenToAllOrHiddenByAnEarlierOne) {
     EXPECT_FALSE(rule->is_open_to_all()) << rule->path;
     // These two return only what the caller may read.
     if (rule->path == "/admin/v1/whoami" || rule->path == "/admin/v1/tasks:find") continue;
-    if (rule->path == "/admin/v1/jobs:preview") continue;  // it reads no data
+    // These two read no data.
+    if (rule->path == "/admin/v1/jobs:preview" || rule->path == "/admin/v1/openapi.json") continue;
     ASSERT_TRUE(rule->permission.has_value()) << rule->path;
     EXPECT_TRUE(access::FindRole("admin")->permissions.Has(*rule->permission)) << rule->path;
     EXPECT_FALSE(access::FindRole("sender")->permissions.Has(*rule->permission)) << rule->path;
