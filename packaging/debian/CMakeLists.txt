@@ -30,7 +30,7 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS "libc6 (>= ${GLIBC}), ca-certificates, passwd")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS tzdata)  # which gets updates, unlike the bundled zones
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_MAINTAINER "The Sluice project")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Durable server for the Google Cloud Tasks and Pub/Sub APIs")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Durable server for the Google Cloud Tasks, Pub/Sub and Cloud Scheduler APIs")
 set(CPACK_DEBIAN_PACKAGE_DESCRIPTION
   "Stores tasks and messages on disk before it acknowledges them, and sends them at the pace of their receiver.")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA
