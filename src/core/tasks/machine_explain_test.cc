@@ -72,6 +72,25 @@ TEST(MachineExplain, ADueTaskWaitsForCapacity) {
   EXPECT_EQ(Reasons(h, "b"), (ReasonList{Reason::kConcurrency, Reason::kServerCapacity}));
 }
 
+TEST(MachineExplain, ATaskIsHeldDuringAHandOverOnlyWhileItsReceiverIsSlow) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = "a"}).ok());
+  h.Settle();
+  h.RunFor(absl::Milliseconds(600));
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = "b"}).ok());
+  h.Settle();
+  h.machine().WindDown();
+  h.RunFor(absl::Milliseconds(500));
+  h.RespondFirst(200);  // after 1.1 s
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = "c"}).ok());
+  h.Settle();
+  EXPECT_EQ(Reasons(h, "c"), ReasonList{Reason::kHeld});
+  h.RespondFirst(200);  // after 0.5 s
+  h.Settle();
+  EXPECT_EQ(Reasons(h, "c"), ReasonList{Reason::kInFlight});
+}
+
 TEST(MachineExplain, ADueTaskWaitsForItsBody) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q").ok());

@@ -301,6 +301,7 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
   const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
   const RequestEnd failure = has_response ? RequestEnd::kFailure : RequestEnd::kNoResponse;
   CountEnd(*queue, *finished, IsSuccess(outcome) ? RequestEnd::kSuccess : failure, now);
+  queue->waits_for_next_owner = false;  // its receiver may be quick again
   UnblockQueues(state, allowed_probes);
   if (has_response) queue->executed.Add(now);
 
