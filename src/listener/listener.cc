@@ -108,7 +108,7 @@ void Listener::Stop(Duration linger) {
   if (linger > absl::ZeroDuration()) {
     std::promise<void> closed;
     loop_->Post([this, &closed] {
-      for (const auto& acceptor : acceptors_) acceptor->AcceptNow();
+      for (const auto& acceptor : acceptors_) acceptor->AcceptLast();
       acceptors_.clear();
       closed.set_value();
     });

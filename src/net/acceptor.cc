@@ -2,13 +2,17 @@
 #include "net/acceptor.h"
 
 #include <fcntl.h>
+#include <linux/filter.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <cerrno>
 #include <chrono>
 #include <utility>
+
+#include "env/sleep.h"
 
 namespace sluice::net {
 namespace {
@@ -42,6 +46,20 @@ bool Acceptor::Start() { return spare_ && loop_->Watch(listening_.get(), EPOLLIN
 
 void Acceptor::SetPaused(bool is_paused) {
   if (std::exchange(is_paused_, is_paused) != is_paused) Watch();
+}
+
+// A client whose SYN is dropped repeats it, is refused, and knows that it has sent nothing.
+void Acceptor::AcceptLast() {
+  constexpr std::uint32_t kTcpFlagsOffset = 13;
+  constexpr std::uint32_t kSynFlag = 2;
+  std::array<sock_filter, 4> drop_syn = {{{BPF_LD | BPF_B | BPF_ABS, 0, 0, kTcpFlagsOffset},
+                                          {BPF_JMP | BPF_JSET | BPF_K, 0, 1, kSynFlag},
+                                          {BPF_RET | BPF_K, 0, 0, 0},
+                                          {BPF_RET | BPF_K, 0, 0, ~0U}}};
+  const sock_fprog program = {drop_syn.size(), drop_syn.data()};
+  ::setsockopt(listening_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+  env::SleepFor(absl::Milliseconds(1));  // for the handshakes that have begun
+  OnReady(0);
 }
 
 void Acceptor::Watch() {

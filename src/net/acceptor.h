@@ -33,8 +33,9 @@ class Acceptor final : private FdWatcher, private Timer {
   [[nodiscard]] bool Start();
   /// While paused, clients wait in the kernel's backlog.
   void SetPaused(bool is_paused);
-  /// Accepts connections that are waiting, which closing the socket would reset.
-  void AcceptNow() { OnReady(0); }
+  /// Accepts connections that are waiting, which closing the socket would reset, and lets no more
+  /// arrive. It blocks for a millisecond. The acceptor should be destroyed right afterwards.
+  void AcceptLast();
 
  private:
   void OnReady(std::uint32_t events) override;
