@@ -5,6 +5,7 @@
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <charconv>
 #include <vector>
 
 #include "base/http_headers.h"
@@ -181,8 +182,16 @@ std::string RemedyFor(const NotJsonReason& why, const Record& record) {
 
 /// Accepts both values of PostgreSQL's setting bytea_output.
 StatusOr<std::string> DecodeBytea(const std::string& text) {
-  if (text.starts_with("\\x")) return absl::HexStringToBytes(text.substr(2));
   std::string bytes;
+  if (text.starts_with("\\x")) {
+    // Abseil has no function for this that is both in Debian 12 and not deprecated in Debian 13.
+    for (std::size_t at = 2; at + 1 < text.size(); at += 2) {
+      unsigned char byte = 0;
+      std::from_chars(&text[at], &text[at + 2], byte, 16);
+      bytes.push_back(static_cast<char>(byte));
+    }
+    return bytes;
+  }
   if (absl::CUnescape(text, &bytes)) return bytes;
   return InvalidArgument("the value of body.field is not in a format of bytea");
 }
