@@ -11,7 +11,7 @@ _sluice() {
   if [[ $current == -* ]]; then
     mapfile -t COMPREPLY < <(compgen -W "$(grep -oE -- '--[a-z][a-z0-9.-]*[a-z0-9]' <<<"$help" | sort -u)" -- "$current")
   else
-    mapfile -t COMPREPLY < <(compgen -W "$(sed -n '/commands:$/,$ s/^  \([a-z][a-z-]*\) .*/\1/p' <<<"$help")" -- "$current")
+    mapfile -t COMPREPLY < <(compgen -W "$(sed -n '/^Subcommands:/,$ s/^  \([a-z][a-z-]*\) .*/\1/p' <<<"$help")" -- "$current")
   fi
 }
 complete -o default -F _sluice sluice

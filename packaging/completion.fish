@@ -11,7 +11,7 @@ function __sluice_choices
     if string match -q -- '-*' (commandline -ct)
         string match -ra -- '--[a-z][a-z0-9.-]*[a-z0-9]' $help
     else
-        printf '%s\n' $help | sed -n '/commands:$/,$ s/^  \([a-z][a-z-]*\) .*/\1/p' | string match -r '.+'
+        printf '%s\n' $help | sed -n '/^Subcommands:/,$ s/^  \([a-z][a-z-]*\) .*/\1/p' | string match -r '.+'
     end
 end
 complete -c sluice -f -n '__sluice_choices >/dev/null' -a '(__sluice_choices)'

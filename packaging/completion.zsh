@@ -11,6 +11,6 @@ help=$(sluice $subcommand[1,3] --help 2>/dev/null)
 if [[ $words[CURRENT] == -* ]]; then
   choices=($(grep -oE -- '--[a-z][a-z0-9.-]*[a-z0-9]' <<<$help | sort -u))
 else
-  choices=($(sed -n '/commands:$/,$ s/^  \([a-z][a-z-]*\) .*/\1/p' <<<$help))
+  choices=($(sed -n '/^Subcommands:/,$ s/^  \([a-z][a-z-]*\) .*/\1/p' <<<$help))
 fi
 compadd -- $choices || _files

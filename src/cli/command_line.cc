@@ -131,16 +131,16 @@ int FailParse(CLI::App& app, const CLI::ParseError& error,
 std::string DescribeCommands(const CLI::App& app) {
   constexpr std::pair<std::string_view, std::string_view> kGroups[] = {
       {"Server", " serve backup restore cluster shards token secret "},
-      {"Task and job", " queues tasks keys jobs sink "},
-      {"Messaging", " topics subscriptions publish pull "},
-      {"Worker", " consume work "},
+      {"Tasks and jobs", " queues tasks keys jobs sink "},
+      {"Messages", " topics subscriptions publish pull "},
+      {"Workers", " consume work "},
       {"Other", ""}};
   constexpr std::size_t kNameColumns = 17;
-  std::string help =
-      WrapText("", app.get_description(), 0) + "\nUsage: sluice COMMAND [ARGUMENT ...]\n";
+  std::string help = WrapText("", app.get_description(), 0) +
+                     "\nUsage: sluice COMMAND [ARGUMENT ...]\n\nSubcommands:\n";
   auto left = app.get_subcommands([](const CLI::App*) { return true; });
   for (const auto& group : kGroups) {
-    help += fmt::format("\n{} commands:\n", group.first);
+    help += fmt::format(" {}:\n", group.first);
     std::erase_if(left, [&](const CLI::App* command) {
       const std::string& name = command->get_name();
       if (!group.second.empty() && group.second.find(' ' + name + ' ') == std::string_view::npos)

@@ -18,7 +18,7 @@ class Help(CommandTest):
 
     def test_the_commands_are_grouped(self):
         text = "\n".join(self.lines("--help"))
-        self.assertRegex(text, r"(?s)Server commands:\n  serve .*Messaging commands:\n  topics ")
+        self.assertRegex(text, r"(?s)Subcommands:\n Server:\n  serve .*Messages:\n  topics ")
         known = re.search("expected one of (.*)", self.sluice(code=2).stderr)[1].split(", ")
         self.assertCountEqual(re.findall(r"^  (\w+) ", text, re.M), known)
 

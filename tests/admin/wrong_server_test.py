@@ -73,8 +73,8 @@ class WrongServer(CommandTest):
     def test_the_list_has_every_command(self):
         pending = [[]]
         for words in pending:
-            listed = self.sluice(*words, "--help").stdout.lower().partition("commands:\n")[2]
-            pending += [[*words, name] for name in re.findall(r"^  ([a-z-]+) ", listed, re.M)
+            listed = self.sluice(*words, "--help").stdout.lower().partition("subcommands:")[2].split("\n\n")[0]
+            pending += [[*words, name] for name in re.findall(r"^  (\S+)", listed, re.M)
                         if name not in ("restore", "secret", "serve", "sink", "token", "version", "work")]
             self.assertTrue(any(command.split()[:len(words)] == words for command in COMMANDS), words)
         self.assertIn(["tasks", "dead-letters", "redrive"], pending)

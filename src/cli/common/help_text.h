@@ -2,7 +2,7 @@
 #pragma once
 
 // Formats help for a terminal of 80 columns. The shell completions read the result: they take every
-// word that begins with two hyphens, and the entries below a heading that ends with "commands:".
+// word that begins with two hyphens, and the entries below the heading "Subcommands:".
 //
 // Pure functions; any thread.
 
