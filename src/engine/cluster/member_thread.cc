@@ -91,6 +91,7 @@ void MemberThread::ReportFailure() {
 }
 
 Status MemberThread::Tick() {
+  if (std::exchange(is_watch_due_, false)) member_.Watch();
   member_.Tick();
   if (is_engine_stopping_ && !HasLease(Now() - kJournalWaitMax) && !has_left_) {
     return Unavailable("the journal is away, so this node stops without handing over");
@@ -254,7 +255,7 @@ void MemberThread::Leave() {
   member_.Leave(successor_);
   member_.Tick();
   while (!has_left_) changed_.Wait(mutex_);
-  member_.Watch();
+  is_watch_due_ = true;
   deps_.journal.Wake();
 }
 

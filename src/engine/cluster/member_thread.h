@@ -114,6 +114,8 @@ class MemberThread final : public Replication,
   std::string successor_ ABSL_GUARDED_BY(mutex_);
   bool is_engine_stopping_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_left_ ABSL_GUARDED_BY(mutex_) = false;
+  /// Only the thread that polls the journal may move its reader.
+  bool is_watch_due_ ABSL_GUARDED_BY(mutex_) = false;
 
   mutable env::Mutex view_mutex_;
   ClusterView view_ ABSL_GUARDED_BY(view_mutex_);
