@@ -184,7 +184,8 @@ TEST_F(LeaseKeeperTest, TakenKeyIsNoticedWithinHalfAMinuteEvenWithALongLease) {
 }
 
 TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {
-  constexpr Duration kShortLease = absl::Seconds(4);
+  // Each refresh below takes a whole interval, so the usable part of the lease must exceed two.
+  constexpr Duration kShortLease = absl::Seconds(6);
   env::VirtualClock frozen(clock_.Now());
   Context context{.store = store_,
                   .clock = frozen,
@@ -201,6 +202,7 @@ TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {
     store_.After(StoreCall::kPatch, [&] {
       // The next one is due. The clock counts whole microseconds.
       frozen.Advance(kShortLease / 3 + absl::Microseconds(1));
+      keeper.EndExpired();  // as the keeper's own thread may do at any time
       const std::lock_guard lock(mutex);
       ++refreshes;
       changed.notify_all();
@@ -208,9 +210,10 @@ TEST_F(LeaseKeeperTest, ThreadsRefreshWithoutCalls) {
   }
   const auto lease = keeper.Keep(created, frozen.Read().passed - kShortLease / 3);
   std::unique_lock lock(mutex);
-  changed.wait(lock, [&] { return refreshes == 3; });
+  EXPECT_TRUE(changed.wait_for(lock, std::chrono::seconds(30), [&] { return refreshes == 3; }));
   lock.unlock();
   keeper.Release(lease);
+  EXPECT_FALSE(lease->lost.stop_requested());
 }
 
 }  // namespace
