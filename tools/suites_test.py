@@ -109,6 +109,17 @@ class ReportTest(FolderTest):
         self.assertEqual(self.report("conformance_go", ci="true"), 1)
         self.assertEqual(self.report("conformance_google", ci="true"), 0)
 
+    def test_a_failed_run_ends_with_its_failed_cases(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        passed = "[ RUN      ] A.Good\n[       OK ] A.Good (0 ms)\n"
+        failed = "[ RUN      ] A.Bad\na_test.cc:1: Failure\n[  FAILED  ] A.Bad (0 ms)\n"
+        self.write("output", f"{passed}{failed}{passed}[  FAILED  ] 1 test\nFAILED a_test.py::test_bad\n")
+        self.write("CTestTestfile.cmake", 'add_test(broken sh -c "cat output; exit 1")\n')
+        done = subprocess.run([self.folder / "tools/test-report", "ctest", "some", "--test-dir", self.folder, "--output-on-failure"],
+                              capture_output=True, text=True, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertEqual(done.stdout.split("broken (Failed)\n")[-1], f"{failed}FAILED a_test.py::test_bad\n")
+
     def test_a_test_that_needs_more_than_a_third_of_its_timeout_gets_a_warning(self):
         shutil.copytree(HERE, self.folder / "tools")
         self.write("CTestTestfile.cmake", "add_test(tight true)\nset_tests_properties(tight PROPERTIES TIMEOUT 299)\n"

@@ -55,7 +55,10 @@ class GrpcV2 : public ::testing::Test {
     ASSERT_TRUE(stub_->CreateQueue(&context, request, &queue).ok());
   }
 
-  void TearDown() override { server_.Stop(); }
+  void TearDown() override {
+    stub_.reset();  // The server would wait for this idle client.
+    server_.Stop();
+  }
 
   /// A client with its own connection.
   std::unique_ptr<v2::CloudTasks::Stub> Connect() {
@@ -174,10 +177,13 @@ TEST_F(GrpcV2, OfConcurrentCreatesWithOneNameOneSucceeds) {
   for (int i = 0; i < kClients; ++i) {
     clients.emplace_back([this, &created, &existed] {
       grpc::ClientContext context;
+      // gRPC 1.51 can lose the errno of a connect that is in progress, and take it for a failure.
+      context.set_wait_for_ready(true);
       v2::Task task;
       const grpc::Status status = Connect()->CreateTask(&context, NewTask("t"), &task);
-      if (status.ok()) ++created;
-      if (status.error_code() == grpc::StatusCode::ALREADY_EXISTS) ++existed;
+      ++(status.ok() ? created : existed);
+      EXPECT_TRUE(status.ok() || status.error_code() == grpc::StatusCode::ALREADY_EXISTS)
+          << status.error_message();
     });
   }
   clients.clear();
