@@ -64,7 +64,7 @@ export class Demo {
     await data.addTasks(data.queue('crm-sync'), 14,
                         (i) => this.#task('crm-sync', `contact-${4200 + i}`, '/crm/contacts', {customer: `cus_${4200 + i}`}));
     await data.addTasks(data.queue('invoices'), 312, (i) => this.#task('invoices', `invoice-${7000 + i}`, '/invoices', {invoice: 7000 + i}));
-    await data.addTasks(data.queue('thumbnails'), 900, (i) => this.#task('thumbnails', `image-${i}`, '/thumbnails', {image: i}));
+    await data.addTasks(data.queue('thumbnails'), 3000, (i) => this.#task('thumbnails', `image-${i}`, '/thumbnails', {image: i}));
     for (const id of ['orders', 'refunds', 'refunds-failed']) await data.addTopic(id);
     await data.addSubscription('billing', 'orders');
     await data.addSubscription('shipping', 'orders', {enableMessageOrdering: true, pushConfig: {pushEndpoint: `${this.target.url}/shipping`},
@@ -90,7 +90,7 @@ export class Demo {
       await data.addTasks(data.queue('customer-events'), Math.round((customer === 'acme' ? 5 : 2) * load), () => (
         {httpRequest: {url: `${this.target.url}/${customer}`, headers: {'Sluice-Key': customer, 'Sluice-Key-Limits': limits}}}));
     }
-    if (tick === 50) await data.addTasks(data.queue('webhooks'), 3000, (i) => this.#payment(20000 + i, {}));
+    if (tick === 500) await data.addTasks(data.queue('webhooks'), 3000, (i) => this.#payment(20000 + i, {}));
     await data.publish('orders', Array.from({length: Math.round(3 * load)}, (_, i) => this.#order(7 * tick + i)));
     await data.receive('billing', 100, () => true);
     if (tick < 10) await data.receive('ledger', 100, () => false);
@@ -106,6 +106,7 @@ export class Demo {
       'all-dead-letters': '#/dead-letters', 'topics': '#/topics', 'topic': page('topic', data.topic('orders')), 'subscriptions': '#/subscriptions',
       'subscription': page('subscription', data.subscription('shipping')),
       'message': page('message', data.subscription('shipping'), `&id=${this.#failingMessage}`),
+      'key': page('key', data.queue('customer-events'), '&key=initech'),
       'keys': page('queue', data.queue('customer-events'), '&tab=keys'), 'jobs': '#/jobs', 'job': page('job', `${data.location}/jobs/stock`),
     };
   }

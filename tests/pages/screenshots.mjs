@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Takes the pictures of the manual, or with --all those of every page in both colour schemes. The charts need some minutes.
+// Takes the pictures of the manual, or with --all those of every page in both colour schemes. It runs for over ten minutes,
+// because a key counts as failing only after that time.
 //
-// Run: node screenshots.mjs --server BINARY --modules FOLDER --out docs/images [--all] [--seconds 190]
+// Run: node screenshots.mjs --server BINARY --modules FOLDER --out docs/images [--all] [--seconds 640]
 import path from 'node:path';
 import {parseArgs} from 'node:util';
 
@@ -10,9 +11,9 @@ import {pause, Server} from '../conformance/node/server.mjs';
 import {Browser} from './browser.mjs';
 import {Demo} from './demo.mjs';
 
-const MANUAL = ['overview', 'queue', 'keys', 'dead-letters', 'subscription'];
+const MANUAL = ['overview', 'queue', 'keys', 'key', 'dead-letters', 'subscription'];
 const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, out: {type: 'string'},
-                                               all: {type: 'boolean'}, seconds: {type: 'string', default: '190'}}});
+                                               all: {type: 'boolean'}, seconds: {type: 'string', default: '640'}}});
 process.env.SLUICE_BINARY = options.server;
 
 const server = await new Server().start();
