@@ -50,7 +50,7 @@ MEMBERS = {
     "page_size": member("int64_t", "The maximum number of entries in the page.", minimum=1, maximum=1000),
     "page_token": member("string", "The next_page_token of the previous response."),
     "failing": member("bool", "List only failing keys."),
-    "idle": member("bool", "Include keys without tasks."),
+    "idle": member("bool", "Include keys without tasks, such as those that have only dead letters or settings."),
     "url": member("string", "The URL that replaces those of the key's tasks."),
     "sign": member("string", "The signing secret, as in the header Sluice-Sign."),
     "rate": member("string", "The rate limit, such as 5/s."),
@@ -94,7 +94,7 @@ ROUTES = [
     Route("tasks:history", "ListHistory", "TaskHistory", "queue", "key outcome from before page_size page_token", "List the finished tasks of a queue"),
     Route("tasks:find", "FindTasks", "FoundTasks", "id", "", "Find a task id in all queues"),
     Route("tasks:select", "SelectTasks", "SelectedTasks", "queue action", "key outcome from before replay_id page_token", "Select tasks for a bulk action",
-          "Read all pages, and pass the ids of each to the call of the action, which is dead-letters:redrive for a redrive. "
+          "Read all pages, and pass the ids of each that has any to the call of the action, which is dead-letters:redrive for a redrive. "
           "For a replay, begin with the last page, so that the tasks keep their order."),
     Route("tasks:delete", "DeleteTasks", "TasksChanged", "queue ids/task", "", "Delete selected tasks"),
     Route("tasks:expedite", "ExpediteTasks", "TasksChanged", "queue ids/task", "", "Make selected tasks due"),
@@ -141,6 +141,8 @@ def document(version: str) -> Schema:
         schemas[name] = object_of({field: schema_of(cpp_type) for field, cpp_type in fields.items()}, required)
         pending += [word for word in re.findall(r"\w+", " ".join(fields.values())) if word in responses]
     schemas["ErrorStatus"]["properties"]["details"] = {"type": "array", "items": {"type": "object", "additionalProperties": True}}
+    for name in "KeptRequest", "DeadLetter":
+        schemas[name]["properties"]["body"] = member("string", "The body in base64.", format="byte")
     for route in ROUTES:
         members = {name.partition("/")[0]: MEMBERS[name] for name in f"{route.required} {route.optional}".split()}
         required = [name.partition("/")[0] for name in route.required.split()]

@@ -122,6 +122,37 @@ class Keys(KeysCase):
         self.assertEqual(self.rows("keys", "erase", "hooks", "acme", "--yes")[0]["erased_tasks"], 1)
         self.assertNotIn(self.receiver.url, json.dumps(self.call("GET", f"/v2beta3/{batch['name']}")))
 
+    def test_a_secret_can_be_removed_once_the_key_or_the_queue_has_another(self):
+        self.begin()
+        self.receiver.answer = lambda _: 200
+        self.send("old")
+        self.write("secrets", SECRETS.replace("hooks", "fresh"))
+        self.serve(*self.flags)
+        self.sluice("keys", "update", "hooks", "acme", "--sign", "fresh/a")
+        self.serve(*self.flags)  # so that the key's settings must be read from the store
+        self.advance(1)
+        self.send("new")
+        self.sluice("tasks", "replay", "hooks/old")
+        status, refusal = http_call(self.server, "POST", f"/v2/{HOOKS}/tasks", {"task": self.task(key="other")})
+        self.assertEqual((status, refusal["error"]["status"]), (400, "FAILED_PRECONDITION"))
+        self.sluice("queues", "update", "hooks", "--sign", "fresh")
+        self.send(key="other")
+        self.assertEqual([request.header("webhook-signature")[:3] for request in self.receiver.requests], ["v1,"] * 4)
+
+    def test_a_queue_that_ignores_keys_does_not_look_free_of_failing_ones(self):
+        self.begin("--max-concurrent-dispatches", "1")
+        self.send()
+        self.send(key="other")
+        for done in self.sluice("keys", "list", "hooks", "--failing"), self.sluice("keys", "show", "hooks", "acme", code=1):
+            self.assertRegex(done.stderr, "does not cover 2 tasks .*--flow-control on")
+
+    def test_a_search_shows_where_a_moved_task_was_sent(self):
+        self.begin()
+        moved = self.enterContext(Target(lambda _: 200))
+        self.sluice("keys", "update", "hooks", "acme", "--url", moved.url)
+        self.assertRegex(self.sluice("tasks", "find", self.send()).stdout,
+                         f"destination {moved.url.split('/')[2]}\n  request as created.*POST {self.receiver.url}")
+
     def test_held_deliveries_are_explained(self):
         self.begin(flags=["--hold-deliveries"])
         self.call("POST", f"/v2/{HOOKS}/tasks", {"task": self.task("t")})
@@ -150,6 +181,33 @@ class Copies(KeysCase):
         self.settle()
         self.assertEqual(len(set(self.ids())), 2)
 
+    def test_a_task_that_failed_in_several_redrives_is_replayed_once(self):
+        count = 200  # so that the entries of a task are on different pages
+        self.begin("--max-attempts", "1", flags=["--dispatch-throttle=false"])
+
+        def fail_all():
+            def are_all_dead():
+                self.advance(1)  # refills the queue's tokens
+                return self.rows("keys", "show", "hooks", "acme")[0]["dead_letters"] == count
+
+            wait_until(are_all_dead, 120, self.server.output)
+            self.advance(1)
+
+        for n in range(count):
+            self.call("POST", f"/v2/{HOOKS}/tasks", {"task": self.task(f"t{n}" if n % 2 else None)})
+        fail_all()
+        before = self.call("POST", "/admin/v1/keys:list", {"queue": HOOKS})["now"]
+        for _ in range(3):
+            self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["redriven"], count)
+            fail_all()
+        replay = "tasks", "bulk", "replay", "hooks", "--key", "acme", "--outcome", "exhausted"
+        for flags in (), ("--before", before), ("--from", before):
+            self.assertEqual(self.rows(*replay, *flags, "--dry-run")[0]["selected"], count, flags)
+        self.sluice("keys", "pause", "hooks", "acme")
+        self.sluice(*replay, "--yes")
+        [result] = self.rows("keys", "retry", "hooks", "acme")
+        self.assertEqual((result["key"]["tasks"], result["already_replayed"]), (count, count))
+
     def test_a_retry_leaves_out_what_a_replay_has_delivered(self):
         self.begin("--max-attempts", "1")
         self.send("replayed")
@@ -164,7 +222,7 @@ class Copies(KeysCase):
         self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--yes")
         self.settle()
         [counted] = self.rows("tasks", "bulk", "replay", "hooks", "--all", "--outcome", "exhausted", "--dry-run")
-        self.assertEqual((counted["selected"], counted["skipped"]), (2, 2))
+        self.assertEqual((counted["selected"], counted["skipped"]), (1, 1))
         self.assertIn("leaving out 2 tasks that ended as exhausted", self.sluice("tasks", "bulk", "replay", "hooks", "--all", "--dry-run").stderr)
         self.advance(8 * 24 * 3600)
         self.serve(*self.flags)

@@ -7,6 +7,7 @@
 
 #include "admin/bulk/batch.h"
 #include "admin/bulk/bulk_handlers.h"
+#include "admin/bulk/redriven_entries.h"
 #include "admin/dead_letter_request.h"
 #include "admin/task_selection.h"
 #include "base/value_text.h"
@@ -145,7 +146,12 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
                           respond(OkResponse(result));
                         });
   };
-  SubmitOne<engine::HistoryPage>(api, engine::ReadHistory{std::move(query)}, respond, on_page);
+  SubmitOne<engine::HistoryPage>(
+      api, engine::ReadHistory{query}, respond, [=, &api](const engine::HistoryPage& page) {
+        const bool can_repeat =
+            query.end == core::TaskEnd::kExhausted || query.end == core::TaskEnd::kExpired;
+        can_repeat ? KeepLatestEntries(api, query, page, respond, on_page) : on_page(page);
+      });
   return {};
 }
 

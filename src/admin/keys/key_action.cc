@@ -81,8 +81,9 @@ std::vector<std::string> NotesOnUpdate(const KeyActionRequest& request,
   const core::HttpTarget& overrides = update.queue_targets.http();
   const bool is_erasure = request.action == KeyAction::kErase;
   if (!update.is_known && !is_erasure)
-    notes.push_back(
-        fmt::format("the key {} had no tasks, dead letters or settings", request.name.key));
+    notes.push_back(fmt::format(
+        "the key \"{}\" had no tasks, dead letters or settings, so it is idle or misspelt",
+        request.name.key));
   if (!request.patch.url.value_or("").empty()) {
     notes.emplace_back(
         "the URL applies to tasks with this Sluice-Key; their own Authorization and Cookie headers "

@@ -42,6 +42,7 @@ void PrintLetter(const responses::DeadLetter& letter) {
   PrintLine("{}", letter.name);
   PrintLine("  id {}, created {}, ended {}", letter.id, letter.create_time, letter.end_time);
   PrintLine("  a dead letter of group {}", letter.cause.value_or("-"));
+  PrintLine("  request as created, without the settings of its key and queue:");
   PrintLine("  {} {}", letter.method, letter.url);
   for (const auto& [name, value] : responses::OrEmpty(letter.headers)) {
     PrintLine("  {}: {}", name, value);

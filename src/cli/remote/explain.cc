@@ -201,7 +201,10 @@ Status CheckName(const std::string& name) {
 
 void PrintSentRequest(const responses::Task& task) {
   if (task.webhook_id) PrintLine("  webhook-id {}", *task.webhook_id);
+  if (task.destination) PrintLine("  destination {}", *task.destination);
   if (!task.request) return;
+  PrintLine("  request as created, without the settings of its key and queue: {} {}",
+            task.method.value_or(""), task.url.value_or(""));
   for (const auto& [name, value] : task.request->headers) PrintLine("  header {}: {}", name, value);
   if (!task.request->body.empty()) PrintLine("  body {}", DataText(task.request->body));
 }

@@ -93,6 +93,17 @@ void PrintKeyNotes(const std::string& verb, const responses::KeyChanged& change)
                  : "the queue did not use keys when they were created");
 }
 
+/// Otherwise a queue that ignores keys would look as if none of them were failing.
+void WarnOfUnattributedTasks(const responses::KeyPage& page) {
+  const std::uint64_t count = page.unattributed.value_or(0);
+  if (count == 0) return;
+  PrintError("this does not cover {} that the queue accepted without flow control{}",
+             Counted(count, "task"),
+             page.flow_control
+                 ? ""
+                 : "; to track the health of keys, use `sluice queues update --flow-control on`");
+}
+
 }  // namespace
 
 void KeyCommands::AddTo(CLI::App* app) {
@@ -157,6 +168,10 @@ CommandResult KeyCommands::Run() const {
 }
 
 Status KeyCommands::List(const std::string& queue) const {
+  SLUICE_ASSIGN_OR_RETURN(const auto first,
+                          PostAdmin<responses::KeyPage>(server_, kListKeys.method,
+                                                        {{"queue", queue}, {"page_size", 1}}));
+  WarnOfUnattributedTasks(first);
   Listing listing(is_json_,
                   fmt::format(kKeyHealthRow, "KEY", "STATUS", "TASKS", "DEAD LETTERS",
                               "LAST SUCCESS", "SETTINGS"),
@@ -176,6 +191,7 @@ Status KeyCommands::Show(const std::string& queue) const {
   SLUICE_ASSIGN_OR_RETURN(const auto page, PostAdmin<responses::KeyPage>(
                                                server_, kListKeys.method,
                                                {{"queue", queue}, {"key", key_}, {"idle", true}}));
+  WarnOfUnattributedTasks(page);
   responses::Key key = page.keys.empty() ? responses::Key{.key = key_} : page.keys.front();
   if (!OrEmpty(key.health).last_success) {
     // The server keeps nothing else of a key whose tasks have all succeeded.

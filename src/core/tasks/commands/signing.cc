@@ -38,12 +38,21 @@ Status CheckSignValue(const MachineState& state, const QueueName& queue, std::st
   return CheckSecrets(state.limits, queue.ToString(), references);
 }
 
-Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request) {
-  if (const Header* header = FindHeader(request.headers, kSignHeader)) {
-    SLUICE_RETURN_IF_ERROR(CheckSignValue(state, queue.name, header->value));
-  } else if (FindHeader(queue.config.targets.http().headers, kSignHeader) == nullptr) {
-    return {};
+Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::string_view key,
+                        const HttpRequest& request) {
+  const Header* const own = FindHeader(request.headers, kSignHeader);
+  const Header* const of_queue = FindHeader(queue.queue.config.targets.http().headers, kSignHeader);
+  if (own == nullptr && of_queue == nullptr) return {};
+  Status status = own == nullptr ? Status() : CheckSignValue(state, queue.queue.name, own->value);
+  if (absl::IsFailedPrecondition(status)) {
+    const Flow* const flow = queue.flows.FindByKey(key);
+    if (of_queue != nullptr && !request.app_engine) {
+      status = CheckSignValue(state, queue.queue.name, of_queue->value);
+    } else if (flow != nullptr && !flow->settings().sign.empty()) {
+      status = CheckSignValue(state, queue.queue.name, flow->settings().sign);
+    }
   }
+  SLUICE_RETURN_IF_ERROR(status);
   return CheckWebhookIdIn(request.headers);
 }
 

@@ -11,7 +11,11 @@
 namespace sluice::core {
 
 Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value);
-Status CheckTaskSigning(const MachineState& state, const Queue& queue, const HttpRequest& request);
+
+/// The task's own secret need not exist if that of its key or queue replaces it, so that a leaked
+/// one can be removed. Requires: the flow of `key` is loaded.
+Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::string_view key,
+                        const HttpRequest& request);
 
 Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request);
 

@@ -59,8 +59,8 @@ StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewT
   }
   SLUICE_ASSIGN_OR_RETURN(plan.schedule_time, FirstScheduleTime(state, queue_name, task, now));
   SLUICE_ASSIGN_OR_RETURN(plan.name, FindFreeName(state, queue, task.task_id));
-  SLUICE_RETURN_IF_ERROR(CheckTaskSigning(state, queue.queue, task.request));
   SLUICE_ASSIGN_OR_RETURN(plan.key, PlanKey(state, queue, task.request));
+  SLUICE_RETURN_IF_ERROR(CheckTaskSigning(state, queue, plan.key.key, task.request));
   plan.dispatch_deadline = task.has_default_deadline
                                ? queue.options.deadline.value_or(task.dispatch_deadline)
                                : task.dispatch_deadline;

@@ -46,7 +46,8 @@ Status CheckKeyOptions(const MachineState& state, const Queue& queue, const Queu
     return {};
   return FailedPrecondition(
       "queue {}: flow control cannot be turned off while keys have settings, because tasks would "
-      "escape from them; `sluice keys list` shows these keys",
+      "escape from them; leave it on until you have cleared the settings that `sluice keys list` "
+      "shows",
       name);
 }
 
