@@ -23,6 +23,8 @@ constexpr env::Jitter kAgeJitter = {0.75, 1};
 constexpr std::ptrdiff_t kKeptPerRouteMax = 8;
 /// A receiver that serves one connection at a time responds only when the others have been closed.
 constexpr auto kFirstResponseWait = std::chrono::seconds(1);
+/// How long an idle connection may block such a receiver, if it can be recognized in advance.
+constexpr auto kShortWatch = std::chrono::seconds(4);
 /// Long enough for the kernel to retransmit a request three times.
 constexpr auto kAcknowledgementWait = std::chrono::seconds(2);
 
@@ -43,6 +45,12 @@ bool IsUnacknowledged(int socket) {
 }
 
 }  // namespace
+
+void ConnectionPool::BeginTrial(PooledConnection& connection, env::MonotonicTime due,
+                                std::deque<Trial>* trials) {
+  connection.trial = std::make_shared<const PooledConnection*>(&connection);
+  trials->push_back({due, connection.trial});
+}
 
 bool ConnectionPool::Observe(const Idle& idle, env::MonotonicTime now) {
   // Input on an idle connection means that the server is closing it. libcurl 7.88 would take a TLS
@@ -98,8 +106,7 @@ std::unique_ptr<PooledConnection> ConnectionPool::Take(const Route& route, bool 
     if (taken->verification != nullptr && !taken->verification->IsValid(now)) continue;
     if (!is_long) return taken;
     taken->long_idle = idle;
-    taken->trial = std::make_shared<const PooledConnection*>(taken.get());
-    late_reuses_.push_back({now + kAcknowledgementWait, taken->trial});
+    BeginTrial(*taken, now + kAcknowledgementWait, &late_reuses_);
     return taken;
   }
   return nullptr;
@@ -118,14 +125,18 @@ std::unique_ptr<PooledConnection> ConnectionPool::Create(std::shared_ptr<const R
   if (route->proxy == nullptr) curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
   connection->route = std::move(route);
   connection->retire_at = env::After(now, kAgeJitter.Apply(options_.age_max, random_));
-  connection->trial = std::make_shared<const PooledConnection*>(connection.get());
-  first_requests_.push_back({now + kFirstResponseWait, connection->trial});
+  BeginTrial(*connection, now + kFirstResponseWait, &first_requests_);
   return connection;
 }
 
 void ConnectionPool::Return(std::unique_ptr<PooledConnection> connection, int socket,
                             env::MonotonicTime now) {
-  const void* const key = PoolKey(*connection->route);
+  const Route& route = *connection->route;
+  if (route.idle_limit.may_be_serial() && !PlacesOf(route).empty() &&
+      Observe(*PlacesOf(route).back(), now)) {
+    route.idle_limit.ServedConcurrently();
+  }
+  const void* const key = PoolKey(route);
   connection->socket = socket;
   connection->long_idle = absl::ZeroDuration();
   connection->trial = nullptr;
@@ -149,6 +160,9 @@ void ConnectionPool::KeepOldestRecent(env::MonotonicTime now) {
       !route.idle_limit.MayExceed(options_.idle_time_max, now)) {
     Remove(place);
     return;
+  }
+  if (route.idle_limit.may_be_serial()) {
+    BeginTrial(*place->connection, place->since + kShortWatch, &short_watches_);
   }
   place->is_kept = true;
   kept_.splice(kept_.end(), recent_, place);
@@ -188,6 +202,10 @@ env::MonotonicTime ConnectionPool::Maintain(env::MonotonicTime now) {
   });
   while (!recent_.empty() && is_due(env::After(recent_.front().since, options_.idle_time_max)))
     KeepOldestRecent(now);
+  run_trials(short_watches_, [&](const PooledConnection& watched) {
+    const std::shared_ptr<const Route> route = watched.route;  // outlives the connection
+    if (route->idle_limit.may_be_serial()) CloseKept(*route);
+  });
   while (!kept_.empty() && is_due(env::After(kept_.front().since, kIdleWatchMax))) {
     Observe(kept_.front(), now);
     Remove(kept_.begin());

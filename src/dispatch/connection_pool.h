@@ -42,7 +42,8 @@ struct PooledConnection {
   int socket = -1;  // until its first request has ended
   /// How long it was idle before its request, if that exceeds the assumed limit; otherwise zero.
   Duration long_idle;
-  /// Set for the first request and after a long idle time, so that the pool can check on it.
+  /// Set while the pool must check on it: for its first request, after a long idle time, and while
+  /// it may block its receiver.
   std::shared_ptr<const PooledConnection*> trial;
 };
 
@@ -83,6 +84,8 @@ class ConnectionPool {
     std::weak_ptr<const PooledConnection*> connection;  // expires with the request
   };
 
+  static void BeginTrial(PooledConnection& connection, env::MonotonicTime due,
+                         std::deque<Trial>* trials);
   /// Whether the receiver has kept the connection open, which its destination's limit learns.
   bool Observe(const Idle& idle, env::MonotonicTime now);
   std::unique_ptr<PooledConnection> Remove(Place place);
@@ -102,6 +105,7 @@ class ConnectionPool {
   absl::flat_hash_map<const void*, std::vector<Place>> by_route_;
   std::deque<Trial> first_requests_;
   std::deque<Trial> late_reuses_;
+  std::deque<Trial> short_watches_;
 };
 
 }  // namespace sluice::dispatch

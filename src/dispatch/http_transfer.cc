@@ -268,6 +268,8 @@ std::size_t HttpTransfer::OnHead(char* data, std::size_t size, std::size_t count
     transfer->is_head_too_long_ = true;
     return 0;  // ends the transfer
   }
+  if (absl::StartsWithIgnoreCase({line.data(), line.size()}, "server:"))
+    transfer->connector_.route().idle_limit.Identified(line);
   if (constexpr std::string_view kName = "keep-alive:";
       absl::StartsWithIgnoreCase({line.data(), line.size()}, {kName.data(), kName.size()})) {
     transfer->connector_.route().idle_limit.Announced(line.substr(kName.size()));

@@ -24,6 +24,12 @@ Duration IdleLimit::Get(Duration assumed, env::MonotonicTime now) const {
   return std::min(std::max(assumed, learned), announced_ * 3 / 4);
 }
 
+// Python's http.server keeps idle connections forever, and by default serves one at a time.
+void IdleLimit::Identified(std::string_view server) {
+  is_simple_server_ = server.find(" Python/") != std::string_view::npos &&
+                      server.find("HTTP/") != std::string_view::npos;
+}
+
 void IdleLimit::Announced(std::string_view keep_alive) {
   constexpr std::string_view kName = "timeout=";
   const std::size_t at = keep_alive.find(kName);

@@ -26,6 +26,13 @@ class IdleLimit {
     return CeilingAt(now) > assumed;
   }
 
+  /// Whether an idle connection may keep the receiver from serving anybody else.
+  [[nodiscard]] bool may_be_serial() const { return is_simple_server_ && !is_concurrent_; }
+
+  /// A response had this Server header.
+  void Identified(std::string_view server);
+  /// A response has arrived while another connection was open.
+  void ServedConcurrently() { is_concurrent_ = true; }
   /// A response had this value in its header Keep-Alive.
   void Announced(std::string_view keep_alive);
   void StayedOpen(Duration idle);
@@ -52,6 +59,8 @@ class IdleLimit {
   Duration announced_ = absl::InfiniteDuration();  // by the latest response
   Ceiling after_close_;
   Ceiling after_failure_;
+  bool is_simple_server_ = false;
+  bool is_concurrent_ = false;
 };
 
 }  // namespace sluice::dispatch

@@ -123,6 +123,18 @@ class ConnectionReuse(CommandTest):
             other.sendall(b"GET / HTTP/1.1\r\n\r\n")
             self.assertEqual(other.recv(100), serial.response)
 
+    def test_pythons_https_server_is_watched_for_long_only_once_it_has_served_two_connections(self):
+        tls, response = self.serve_for_https(), OK + b"Server: BaseHTTP/0.6 Python/3.11.2\r\n\r\n"
+        serial, threaded = (self.receiver(response=response, is_serial=each, tls=tls) for each in (True, False))
+        self.send(serial, 1)
+        self.send(threaded, 5)
+        self.assertLessEqual(threaded.connections, 3)
+        self.sluice("topics", "create", "news")
+        self.sluice("subscriptions", "create", "pushes", "--topic", "news", "--push-endpoint", serial.url)
+        self.sluice("publish", "news", "hello")
+        wait_until(lambda: serial.requests > 1, SOON, self.server.output)
+        self.assertNotIn("push_failed", self.server.whole_output())
+
     def test_bytes_after_a_response_are_not_taken_for_the_next_one(self):
         tls = self.serve_for_https()
         self.send(self.receiver(response=b"HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\n" + b"x" * 9002, tls=tls), 5, gap=0.05)
