@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -24,12 +25,16 @@ void ForgetState(config::QueueDeclaration* queue) { queue->state.reset(); }
 void ForgetState(config::JobDeclaration* job) { job->is_paused.reset(); }
 void ForgetState(const void* /*other*/) {}
 
+void ForEachKind(auto& config, const auto& visit) {
+  visit(config.queues);
+  visit(config.messaging.schemas);
+  visit(config.messaging.topics);
+  visit(config.messaging.subscriptions);
+  visit(config.jobs.list);
+}
+
 void ForEachDeclaration(auto& config, const auto& visit) {
-  std::ranges::for_each(config.queues, visit);
-  std::ranges::for_each(config.messaging.schemas, visit);
-  std::ranges::for_each(config.messaging.topics, visit);
-  std::ranges::for_each(config.messaging.subscriptions, visit);
-  std::ranges::for_each(config.jobs.list, visit);
+  ForEachKind(config, [&visit](auto& list) { std::ranges::for_each(list, visit); });
 }
 
 }  // namespace
@@ -104,6 +109,16 @@ Status AppliedDeclarations::Save(const std::vector<std::string>& failures) {
     writer.U8(entry.is_running ? 1 : 0);
   }
   return node_.WriteShared(kSharedDeclarationsName, std::move(bytes));
+}
+
+void OmitWithdrawn(const config::Config& on_disk, config::Config* declared) {
+  std::set<std::string> names;
+  ForEachDeclaration(on_disk, [&names](const auto& each) { names.insert(each.name.ToString()); });
+  ForEachKind(*declared, [&names](auto& list) {
+    std::erase_if(list, [&names](const auto& each) {
+      return each.origin.only_creates && !names.contains(each.name.ToString());
+    });
+  });
 }
 
 }  // namespace sluice::server

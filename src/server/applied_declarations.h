@@ -33,6 +33,7 @@ class AppliedDeclarations {
   AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared,
                       const DeclaredVersion& version);
 
+  [[nodiscard]] bool empty() const { return declared_.empty(); }
   /// Whether the cluster has applied other declarations, which a node has read more recently.
   [[nodiscard]] bool IsOutdated(Time now) const;
   /// Marks the declarations that are unchanged. A changed one does not end a pause if it declared
@@ -54,5 +55,9 @@ class AppliedDeclarations {
   std::map<std::uint64_t, Entry> stored_;  // by the digest of the name
   std::map<std::string, Entry> declared_;  // by name
 };
+
+/// Removes the declarations that KeepSettings has marked and that `on_disk` no longer has. A node
+/// that has not reloaded its file would otherwise recreate what an operator has just retired.
+void OmitWithdrawn(const config::Config& on_disk, config::Config* declared);
 
 }  // namespace sluice::server

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "admin/cluster_api.h"
+#include "config/config.h"
 #include "config/server_options.h"
 #include "engine/cluster/cluster_node.h"
 #include "env/executor.h"
@@ -42,6 +43,8 @@ class NodeProcess {
   virtual void RequestRestart(const char* reason) = 0;
   /// Fails if the process could not start again with the settings that are now on disk. Blocks.
   virtual Status CheckRestart() = 0;
+  /// The configuration that is now on disk. Blocks.
+  virtual StatusOr<config::Config> ReadConfig() = 0;
   /// Exits or restarts the process, as engine::ClusterListener::OnFailed requires.
   virtual void OnFailed(const Status& status) = 0;
 

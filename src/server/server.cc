@@ -139,6 +139,7 @@ void DrainPort(Context& context) {
 
 void StopEngine(Context& context) {
   context.clock_registration.Reset();
+  if (context.backup_schedule != nullptr) context.backup_schedule->BeginStop();
   context.engine->Stop(context.attempts_grace);
   if (context.background_drain.valid()) context.background_drain.wait();
 }
@@ -225,6 +226,10 @@ void ApplyChangedDeclarations(const Context& context, config::Config declared,
                        {"advice", "to apply the file of this node, send SIGHUP to it"}});
     }
     applied->KeepSettings(&declared);
+    if (!applied->empty()) {
+      const StatusOr<config::Config> on_disk = context.host.process->ReadConfig();
+      if (on_disk.ok()) OmitWithdrawn(*on_disk, &declared);
+    }
   }
   std::vector<std::string> failures = ApplyDeclaredQueues(declared, engine, log).failures;
   std::ranges::move(ApplyDeclaredResources(declared, engine, log), std::back_inserter(failures));

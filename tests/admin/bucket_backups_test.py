@@ -180,6 +180,14 @@ class S3(BothStores, BucketCase):
             self.sluice("restore", self.store.url, "--verify", "--time", row["time"])
         self.assertTrue(set(full) - set(self.pieces()))
 
+    def test_a_jump_of_the_clock_keeps_the_daily_backups(self):
+        self.back_up()
+        dailies = {self.next_backup("24h") for _ in range(3)}
+        self.next_backup("960h")
+        for _ in range(3):
+            self.next_backup()
+        self.assertLessEqual(dailies, set(self.manifests()))
+
     def test_pieces_outlive_their_manifest_by_an_hour(self):
         self.back_up()
         self.next_backup()

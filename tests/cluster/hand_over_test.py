@@ -109,6 +109,18 @@ class HandOver(PostgresCase):
             self.command(standby, "queues", "resume", "mail")
             wait.result()
 
+    def test_a_takeover_recreates_only_what_the_file_still_declares(self):
+        config = self.folder / "sluice.yaml"
+        job = {"name": "old", "schedule": "0 0 1 1 *", "http_target": {"uri": "http://127.0.0.1:1/"}}
+        config.write_text(json.dumps({"topics": [{"name": "kept"}, {"name": "old"}], "jobs": [job]}))
+        owner, _ = self.pair("--config", config)
+        config.write_text(json.dumps({"topics": [{"name": "kept"}]}))
+        paths = [f"/v1/projects/local/{name}" for name in ("topics/kept", "topics/old", "locations/local/jobs/old")]
+        for path in paths:
+            self.call(owner, "DELETE", path)
+        owner.stop()
+        self.assertEqual([self.cluster.owner().http("GET", path)[0] for path in paths], [200, 404, 404])
+
     def test_only_changed_declarations_are_applied_again(self):
         config = self.folder / "sluice.yaml"
 

@@ -119,12 +119,15 @@ CommandResult RestoreCommand::Run() const {
   std::optional<server::BackupArchive> archive;
   SLUICE_ASSIGN_OR_RETURN(auto backups, ListSource(files, source_, &archive));
   if (!BucketUrl::IsMeant(source_)) ReportOpenedFolders(files, source_);
-  if (backups.empty()) return NotFound("{} has no backups", source_);
+  if (backups.empty())
+    return NotFound("{} has no backups; give the whole value of backup.to", source_);
   std::erase_if(backups, [this](const StoredBackup& each) {
     return !series_.empty() && each.series != series_ &&
            ("-" + each.series).find("-" + series_ + "-") == std::string::npos;
   });
-  if (backups.empty()) return NotFound("{} has no backups of {}; see --list", source_, series_);
+  if (backups.empty())
+    return NotFound("{} has no backups of {}; --from takes a name that --list shows", source_,
+                    series_);
   // The time must not make the choice between servers.
   if (!only_lists_) SLUICE_RETURN_IF_ERROR(ChooseBackup(backups).status());
   std::erase_if(backups, [&through](const StoredBackup& each) { return each.time > through; });

@@ -132,6 +132,11 @@ class ServerProcess final : public server::NodeProcess {
     const auto failures = server::CheckStart(settings, files, clock, errors);
     return failures.empty() ? Status() : FailedPrecondition("{}", failures.front().message);
   }
+  StatusOr<config::Config> ReadConfig() override {
+    env::PosixFileSystem files;
+    SLUICE_ASSIGN_OR_RETURN(server::Settings settings, Load(flags_, files));
+    return std::move(settings.config);
+  }
   [[nodiscard]] const char* restart_reason() const { return restart_reason_; }
   // Acts on the calling thread, since the main one may wait for the engine.
   void OnFailed(const Status& status) override {

@@ -19,7 +19,7 @@ namespace {
 
 /// A restore that has read a manifest has this long to download its pieces.
 constexpr Duration kPieceGrace = absl::Hours(1);
-constexpr int kDailyBackupDays = 7;
+constexpr Duration kDailyBackupSpan = absl::Hours(7 * 24);
 /// The server begins to remove its history at two thirds of this.
 constexpr std::uint64_t kUploadFreeBytesMin = 384u << 20;
 constexpr std::size_t kDeletionsPerRound = 2000;  // so that they do not delay the next backup
@@ -91,17 +91,13 @@ class BucketTarget final : public BackupTarget {
     return env::JoinPath(url_, path);
   }
 
-  Status Prune(Time now) override {
+  Status Prune() override {
     std::set<std::string> needed;
     std::map<std::string, std::vector<std::string>> kept;
-    std::set<absl::CivilDay> days;
-    const absl::CivilDay today = absl::ToCivilDay(now, absl::UTCTimeZone());
+    const std::set<std::size_t> dailies = Dailies();
     for (std::size_t i = 0; i < manifests_.size(); ++i) {
       const std::string path = PathOf(manifests_[i]);
-      const absl::CivilDay day = absl::ToCivilDay(manifests_[i].time, absl::UTCTimeZone());
-      const bool is_daily =
-          days.insert(day).second && day >= today - kDailyBackupDays && day <= today;
-      if (!is_daily && i + parts_.context.options.backup.keep < manifests_.size()) {
+      if (!dailies.contains(i) && i + parts_.context.options.backup.keep < manifests_.size()) {
         SLUICE_RETURN_IF_ERROR(bucket_->Delete(path));
         log_.Info("backup_removed", {{"dir", env::JoinPath(url_, path)}});
         continue;
@@ -119,6 +115,22 @@ class BucketTarget final : public BackupTarget {
   }
 
  private:
+  /// The indexes of the first backup of each day, for a week. They are limited by number instead of
+  /// age, so that neither a wrong clock nor a long downtime removes them all.
+  [[nodiscard]] std::set<std::size_t> Dailies() const {
+    constexpr Duration kOneDay = absl::Hours(24);
+    const Duration step =
+        std::max(kOneDay, parts_.context.options.backup.interval.value_or(kOneDay));
+    std::set<absl::CivilDay> days;
+    std::set<std::size_t> dailies;
+    for (std::size_t i = 0; i < manifests_.size(); ++i) {
+      if (days.insert(absl::ToCivilDay(manifests_[i].time, absl::UTCTimeZone())).second)
+        dailies.insert(i);
+    }
+    while (std::ssize(dailies) > 1 + kDailyBackupSpan / step) dailies.erase(dailies.begin());
+    return dailies;
+  }
+
   static std::vector<std::string> PiecesOf(const Manifest& manifest) {
     std::vector<std::string> pieces;
     for (const Manifest::File& file : manifest.files)

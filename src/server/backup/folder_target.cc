@@ -69,7 +69,7 @@ class FolderTarget final : public BackupTarget {
     return path;
   }
 
-  Status Prune(Time /*now*/) override {
+  Status Prune() override {
     for (std::size_t i = 0; i + parts_.context.options.backup.keep < backups_.size(); ++i)
       removed_.Update(Remove(backups_[i]));
     return removed_;

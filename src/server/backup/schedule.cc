@@ -142,7 +142,7 @@ StatusOr<std::string> BackupSchedule::WriteIfDue(Time now, bool is_requested) {
     on_written_();
     context_.host.log->Info("backup_written", {{"dir", place}});
   }
-  if (const Status pruned = target_->Prune(now); !pruned.ok()) {
+  if (const Status pruned = target_->Prune(); !pruned.ok()) {
     return Status(
         pruned.code(),
         fmt::format("the newest backup is complete, but older ones could not be removed: {}",

@@ -30,6 +30,8 @@ class BackupSchedule {
   void Start();
   /// Abandons a running backup. Requires: the engine still exists.
   void Stop();
+  /// From now on, a backup that the stopping engine aborts is not a failure. Does not block.
+  void BeginStop() { is_stopping_ = true; }
 
   /// Writes a backup now, and returns where it is. Any thread; blocks.
   StatusOr<std::string> WriteNow();

@@ -36,7 +36,7 @@ class BackupTarget {
   /// Writes and verifies a backup, and returns where it is. Errors: DATA_LOSS if it is damaged.
   virtual StatusOr<std::string> Write(const ClusterMark& mark, Time now) = 0;
   /// Removes old backups. Requires: the newest one is usable.
-  virtual Status Prune(Time now) = 0;
+  virtual Status Prune() = 0;
   /// How often FindNewest should be called.
   [[nodiscard]] virtual Duration check_interval() const = 0;
 };
