@@ -119,10 +119,12 @@ void MessageReceivers::Pull(SubscriptionSlot& subscription) {
   receiver.is_cut_off = !context_.is_draining && random_.OneIn(20);
   const std::size_t most = context_.is_draining ? 1000 : random_.Pick<std::size_t>(1, 3, 20);
   const Duration wait = random_.OneIn(2) ? absl::ZeroDuration() : random_.UpTo(absl::Seconds(5));
+  record->PullIssued();
   world_.Send(
       fmt::format("{} from {}: {} at most", receiver.owner, subscription.id, most),
       engine::Pull{subscription.name(), most, wait},
       [this, &subscription, record, receiver, most](const engine::Reply& reply) mutable {
+        record->PullReturned();
         if (!reply.ok()) {
           // The subscription may have ended or become a push subscription.
           if (!subscription.is_usable() || subscription.record != record || record->config().push) {

@@ -77,7 +77,10 @@ void SubscriptionRecord::Updated(Time now) {
 
 void SubscriptionRecord::ServerCrashed(Time now) {
   interrupted_at_ = now;
-  ++crashes_;
+  // While a journal holds responses back, a lease can expire and pass to the next open pull.
+  const auto leases_max = static_cast<int>(1 + answer_delay_ / ack_deadlines().first);
+  crashes_ += std::clamp(open_pulls_, 1, leases_max);
+  open_pulls_ = 0;
   streams_.clear();
   for (auto& [place, copy] : copies_) {
     copy.lease_ended_by = absl::InfinitePast();  // its receiver gets no more messages of the key

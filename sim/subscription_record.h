@@ -62,6 +62,8 @@ class SubscriptionRecord {
   void EndIssued() { is_ending_ = true; }
   void Ended() { has_ended_ = true; }
   void ServerCrashed(Time now);
+  void PullIssued() { ++open_pulls_; }
+  void PullReturned() { --open_pulls_; }
   /// Leases are extended by that time.
   void MachineSuspended(Duration span, Time now);
 
@@ -188,7 +190,8 @@ class SubscriptionRecord {
   Copies copies_;
   std::map<std::uint64_t, std::vector<const Copy*>> streams_;  // delivered on each stream
   std::uint64_t deliveries_ = 0;
-  int crashes_ = 0;  // crashes, in which deliveries may have been lost
+  int open_pulls_ = 0;
+  int crashes_ = 0;  // each counts once for every delivery of a message that it may have hidden
 };
 
 }  // namespace sluice::sim
