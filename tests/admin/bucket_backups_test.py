@@ -285,6 +285,21 @@ class S3(BothStores, BucketCase):
         wait_until(lambda: metric(self.server, "sluice_backup_failed") == 1, SOON, self.server.output)
         self.assertEqual((self.add_task("x"), (self.folder / "data/backup.outgoing").exists()), (200, False))
 
+    def test_a_backup_that_a_stop_aborts_is_not_logged_as_failed(self):
+        self.back_up().stop()  # With a backup on record, the first request of the next start belongs to the schedule.
+        requested, released = threading.Event(), threading.Event()
+
+        def hang(_request):
+            requested.set()
+            released.wait()
+            return 503, {}, b""
+        store = self.enterContext(Target(hang))
+        self.addCleanup(released.set)
+        self.start("data", "--virtual-time", "--backup-to", self.store.url, AWS_ENDPOINT_URL=store.url)
+        self.assertTrue(requested.wait(SOON))
+        self.server.stop()
+        self.assertNotIn("backup_failed", self.server.whole_output())
+
     def test_transient_errors_are_retried(self):
         failures, lock = itertools.cycle([503, 500, None, 429, None, None, None, None]), threading.Lock()
 
