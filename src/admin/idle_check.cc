@@ -47,7 +47,11 @@ Status AddIdleName(const std::string& name, IdleQuery* query) {
 bool IsQueueIdle(const core::QueueStats& stats, bool ignores_scheduled, Time now) {
   if (stats.in_flight > 0) return false;  // also of a task that was deleted
   if (stats.task_count == 0) return true;
-  return ignores_scheduled && stats.next_schedule_time && *stats.next_schedule_time > now;
+  if (!ignores_scheduled) return false;
+  if (stats.next_schedule_time) return *stats.next_schedule_time > now;
+  // A queue with keys has no next time if all its tasks belong to paused keys. One without keys has
+  // none while it loads its schedule.
+  return stats.keys.count > 0;
 }
 
 /// `first`: the beginning of its backlog, without the messages that its filter will drop.

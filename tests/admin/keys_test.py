@@ -3,6 +3,7 @@
 
 import base64
 import concurrent.futures
+import itertools
 import json
 
 from commands import QUEUES, CommandTest
@@ -33,7 +34,7 @@ class KeysCase(CommandTest):
         return created["name"].rpartition("/")[2]
 
     def settle(self):
-        self.call("POST", "/admin/v1/wait", {"names": [HOOKS], "ignore_scheduled": True})
+        self.assertTrue(self.call("POST", "/admin/v1/wait", {"names": [HOOKS], "ignore_scheduled": True})["idle"])
 
     def advance(self, seconds):
         self.call("POST", "/admin/v1/time:advance", {"by": f"{seconds}s"})
@@ -152,6 +153,33 @@ class Keys(KeysCase):
         self.sluice("keys", "update", "hooks", "acme", "--url", moved.url)
         self.assertRegex(self.sluice("tasks", "find", self.send()).stdout,
                          f"destination {moved.url.split('/')[2]}\n  request as created.*POST {self.receiver.url}")
+
+    def test_pages_of_any_size_list_each_key_once(self):
+        self.begin("--min-backoff", "1h")
+        for key in "caebd":  # A queue keeps its first key apart from the others.
+            self.send(key=key)
+        self.advance(3600)
+        self.settle()
+        for selection, size in itertools.product(({}, {"idle": True}, {"failing": True}), range(1, 7)):
+            keys, token = "", ""
+            while token is not None:
+                page = self.call("POST", "/admin/v1/keys:list", {"queue": HOOKS, "page_size": size, "page_token": token, **selection})
+                keys += "".join(row["key"] for row in page["keys"])
+                token = page.get("next_page_token")
+            self.assertEqual(keys, "abcde", (selection, size))
+
+    def test_a_wait_for_due_work_ignores_paused_keys_with_or_without_other_tasks(self):
+        self.begin()
+        for key in "acme", "globex":
+            self.sluice("keys", "pause", "hooks", key)
+            self.send(key=key)
+        self.serve(*self.flags)
+        self.advance(1)  # A restarted queue has no tokens yet.
+        self.settle()
+        self.sluice("wait", "--timeout", "20ms", code=1)
+        self.sluice("keys", "resume", "hooks", "globex")
+        self.settle()
+        self.assertEqual(len(self.receiver.requests), 1)
 
     def test_held_deliveries_are_explained(self):
         self.begin(flags=["--hold-deliveries"])

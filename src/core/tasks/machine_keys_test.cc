@@ -162,6 +162,25 @@ TEST(KeyHealth, IsKeptUntilTheLastDeadLetterIsGoneEvenIfItsFlowIsCold) {
   EXPECT_EQ(KeyRecords(h), 0U);
 }
 
+TEST(KeyListing, HasTheKeysOfDeadLettersThatAnEarlierVersionStoredWithoutRecords) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 1}).ok());
+  for (const char* key : {"c", "a", "e", "b", "d"}) Fail(h, key);
+  for (std::size_t size = 1; size <= 6; ++size) {
+    KeySelection selection{.count_max = size};
+    std::string listed;
+    do {
+      const StatusOr<KeyPage> page = h.machine().DescribeKeys(
+          StatsOf(h).incarnation, selection, /*records=*/{}, /*is_complete=*/true, h.now());
+      ASSERT_TRUE(page.ok());
+      EXPECT_LE(page->keys.size(), size);
+      for (const KeyStatus& key : page->keys) listed += key.key;
+      selection.after = page->next_after;
+    } while (!selection.after.empty());
+    EXPECT_EQ(listed, "abcde") << size;
+  }
+}
+
 TEST(KeyHealth, DueTasksBehindAScheduledOrderedOneAreLate) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("ordered")).ok());

@@ -221,6 +221,7 @@ class History {
     const StatusOr<QueueStats> stats = h_.machine().Stats(testing::TestQueue("q"), h_.now());
     for (const auto& [name, key] : keys_) {
       if (!CanSend(key)) continue;
+      EXPECT_TRUE(stats->next_schedule_time || stats->keys.count == 0) << "it would count as idle";
       EXPECT_LE(stats->next_schedule_time.value_or(h_.now()), h_.now());
       EXPECT_TRUE(stats->tokens < 1 || open_ >= std::min(concurrency_, limits_.in_flight_max - 1))
           << name << " is stranded";

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
+#include <string>
 #include <utility>
 
 #include "core/tasks/flows/admission.h"
@@ -52,6 +54,26 @@ Time NextStoredTaskTime(const QueueRuntime& queue, Time now) {
   if (queue.counters.delayed_flow_count > 0) return std::min(next, now);
   // Keys without tasks have turns too.
   return next == kPausedTurn || queue.counters.flow_task_count == 0 ? absl::InfiniteFuture() : next;
+}
+
+/// The keys with dead letters that belong on the page but are missing, because an earlier version
+/// stored nothing else about them. Returns at most one more than a page holds.
+std::set<std::string> UnlistedKeys(const MachineState& state, const QueueRuntime& queue,
+                                   const KeySelection& selection, const KeyPage& page) {
+  const DeadLetterIndex::Letters* const letters = state.dead_letters.Find(queue.incarnation());
+  if (letters == nullptr || !selection.has_idle || selection.only_failing) return {};
+  std::set<std::string> keys;
+  if (selection.key.empty()) {
+    for (const auto& [key, share] : letters->shares) {
+      if (key <= selection.after || (!page.next_after.empty() && key > page.next_after)) continue;
+      keys.insert(key);
+      if (keys.size() > selection.count_max + 1) keys.erase(--keys.end());
+    }
+  } else if (letters->shares.contains(selection.key)) {
+    keys.insert(selection.key);
+  }
+  for (const KeyStatus& listed : page.keys) keys.erase(listed.key);
+  return keys;
 }
 
 }  // namespace
@@ -138,17 +160,15 @@ KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
                                   IdleTime(queue, flow, now) > now)
                                 page.keys.push_back(std::move(key));
                             });
-  if (page.keys.empty() && !selection.key.empty() && selection.has_idle &&
-      state.dead_letters.CountOfKey(queue.incarnation(), selection.key) > 0) {
-    page.keys.push_back(StatusOfUnknownKey(state, queue, selection.key));
-  }
+  for (const std::string& key : UnlistedKeys(state, queue, selection, page))
+    page.keys.push_back(StatusOfUnknownKey(state, queue, key));
   if (selection.only_failing)
     std::erase_if(page.keys, [](const KeyStatus& key) {
       return !key.health.is_failing || key.settings.is_paused;
     });
   std::ranges::sort(page.keys, std::less<>(), &KeyStatus::key);
   if (page.keys.size() > selection.count_max) {
-    page.keys.pop_back();
+    page.keys.resize(selection.count_max);
     page.next_after = page.keys.back().key;
   }
   return page;

@@ -305,7 +305,7 @@ void QueueFlows::ForEachListed(const MachineState& state, const KeySelection& se
                                absl::FunctionRef<void(const Flow&)> visit) const {
   const std::string& key = first_.record.key;
   const bool is_selected =
-      selection.key.empty() ? key > selection.after && (is_complete || key < records.back().key())
+      selection.key.empty() ? key > selection.after && (is_complete || key <= records.back().key())
                             : key == selection.key;
   if (is_selected && (IsFirstListed(now) || (selection.has_idle && first_.key_record)))
     visit(first_);
