@@ -41,9 +41,9 @@ Status CheckNotAboveBackup(const env::FileSystem& files, const std::string& path
     const std::string folder = env::JoinPath(path, name);
     if (!files.Stat(env::JoinPath(folder, engine::kBackupManifestName)).ok()) continue;
     return FailedPrecondition(
-        "it has no data, but contains the backup {0}; use --data-dir {0} to restore it, or "
-        "another directory for an empty server",
-        folder);
+        "it has no data, but contains backups such as {}; `sluice restore {} DIR` restores the "
+        "newest one, and an empty server needs another directory",
+        folder, path);
   }
   return {};
 }

@@ -49,7 +49,7 @@ TEST(DataDirectory, TheFolderAboveABackupIsRefusedUnlessItHasData) {
   ASSERT_TRUE(env::WriteFileAtomically(files, manifest, "1\n").ok());
   const auto opened = DataDirectory::Open(files, "backups");
   ASSERT_TRUE(std::holds_alternative<Failure>(opened));
-  EXPECT_THAT(std::get<Failure>(opened).message, HasSubstr("--data-dir backups/monday"));
+  EXPECT_THAT(std::get<Failure>(opened).message, HasSubstr("sluice restore backups DIR"));
   EXPECT_EQ(files.List("backups")->size(), 1U);
   EXPECT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "backups/monday")));
   ASSERT_TRUE(files.CreateDirectory("backups/log").ok());

@@ -19,6 +19,7 @@
 #include "listener/tls.h"
 #include "net/tls_server_context.h"
 #include "server/access_control.h"
+#include "server/backup/schedule.h"
 #include "server/data_directory.h"
 #include "server/declarations.h"
 #include "server/membership.h"
@@ -162,6 +163,7 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
               "LoadSettings has refused what is an error");
   LogNotes(settings.config, compatibility, log);
   WarnOfUnlistedAccounts(settings.config, options, log);
+  WarnOfBackupFolder(options.backup.to, files, log);
 
   std::vector<Failure> failures;
   if (!options.in_memory) {

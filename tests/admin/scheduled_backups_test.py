@@ -63,6 +63,32 @@ class ScheduledBackups(CommandTest):
         wait_until(lambda: metric(self.server, "sluice_backup_failed") == 0, SOON, self.server.output)
         self.assertGreater(metric(self.server, "sluice_last_backup_timestamp_seconds"), 0)
 
+    def test_a_damaged_backup_is_reported_and_removed_before_an_intact_one(self):
+        self.backups.mkdir(parents=True)
+        self.serve(*self.flags)
+        intact, damaged = self.next_backup(), self.next_backup("86400s")
+        wait_until(lambda: damaged in self.server.output(), SOON, self.server.output)
+        (self.backups / damaged / "store/CURRENT").unlink()
+        replacement = self.next_backup("60s")
+        wait_until(lambda: self.names() == {intact, replacement}, SOON, self.names)
+        self.assertRegex(self.server.output(), f"WARN backup_damaged .*{damaged}")
+
+    def test_a_restore_is_pointed_to_the_newest_backup_and_warned_of_a_future_date(self):
+        self.backups.mkdir(parents=True)
+        self.serve(*self.flags)
+        self.next_backup()
+        refusal = self.sluice("serve", "--listen", "127.0.0.1:0", "--data-dir", self.backups, code=2).stderr
+        self.assertIn(f"sluice restore {self.backups} DIR", refusal)
+        self.next_backup("86400s")
+        self.assertIn("future", self.sluice("restore", self.backups, "a").stderr)
+        self.assertNotIn("future", self.sluice("restore", self.backups, "b", "--time", "0s").stderr)
+
+    def test_a_check_warns_of_a_mistyped_folder(self):
+        for folder, cause in ("no/such", "parent"), ("~/backups", "parent"), (self.write("file", ""), "is a file"), ("s3:bucket", "s3://"):
+            self.assertRegex(self.sluice("serve", "--check", "--backup-to", folder).stderr, f"backup_folder_suspect .*{cause}")
+        for folder in "new", "new/", self.folder:
+            self.assertEqual(self.sluice("serve", "--check", "--backup-to", folder).stderr, "")
+
     def test_settings_that_cannot_act_are_refused(self):
         for flags, cause in ((["--backup-keep", "3"], "need backup.to"), (["--backup-to", "b", "--in-memory"], "in_memory"),
                              (["--backup-to", "b", "--backup-keep", "0"], "keep")):

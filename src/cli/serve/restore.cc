@@ -17,6 +17,7 @@
 #include "env/posix/file_system.h"
 #include "server/backup/restore.h"
 #include "server/data_directory.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
@@ -141,6 +142,13 @@ CommandResult RestoreCommand::Run() const {
   const StoredBackup& backup = backups.back();
   const std::string name =
       fmt::format("the backup of {} from {}", TimeText(backup.time), backup.series);
+  if (const Time now = env::SystemClock().Now();
+      time_.empty() && backup.time > now && backups.front().time <= now) {
+    PrintError(
+        "warning: {} is dated in the future, so it may not be the last one written; --time 0s "
+        "skips it",
+        name);
+  }
   const auto warn = [](const Status& damage) { PrintError("warning: {}", Message(damage)); };
   auto report_at = std::chrono::steady_clock::now();
   const Status status = server::Restore(

@@ -4,6 +4,7 @@
 // its time.
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -65,11 +66,14 @@ class FolderTarget final : public BackupTarget {
     SLUICE_RETURN_IF_ERROR(files_.Rename(partial, path));
     SLUICE_RETURN_IF_ERROR(files_.SyncDirectory(folder_));
     backups_.push_back({now, path});
+    damaged_.erase(path);
     whole_ = {path, BytesIn(path)};
     return path;
   }
 
   Status Prune() override {
+    std::ranges::stable_partition(
+        backups_, [this](const Backup& each) { return damaged_.contains(each.path); });
     for (std::size_t i = 0; i + parts_.context.options.backup.keep < backups_.size(); ++i)
       removed_.Update(Remove(backups_[i]));
     return removed_;
@@ -94,8 +98,14 @@ class FolderTarget final : public BackupTarget {
   bool IsWhole(const std::string& path) {
     const std::pair found(path, BytesIn(path));
     if (found == whole_) return true;
-    if (!VerifyBackup(files_, path, [this](std::uint64_t) { return parts_.CheckRunning(); }).ok())
-      return false;
+    const Status verified =
+        VerifyBackup(files_, path, [this](std::uint64_t) { return parts_.CheckRunning(); });
+    if (absl::IsDataLoss(verified) && damaged_.insert(path).second) {
+      parts_.context.host.log->Warn("backup_damaged",
+                                    {{"dir", path}, {"reason", Message(verified)}});
+    }
+    if (!verified.ok()) return false;
+    damaged_.erase(path);
     whole_ = found;
     return true;
   }
@@ -131,6 +141,7 @@ class FolderTarget final : public BackupTarget {
   const std::string folder_ = parts_.context.options.backup.to;
   const std::string prefix_ = parts_.series + "-";
   std::vector<Backup> backups_;
+  std::set<std::string> damaged_;  // paths, which are removed before any intact backup
   std::pair<std::string, std::uint64_t> whole_;  // the last verified backup, with its size
   Status removed_;  // a folder that cannot be removed must not prevent new backups
 };

@@ -27,6 +27,22 @@ void WarnNotRestorable(telemetry::Logger& log, std::string_view reason) {
            {{"reason", reason}, {"effect", "losing the disks of all nodes would lose data"}});
 }
 
+void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
+                        telemetry::Logger& log) {
+  if (to.empty() || BucketUrl::IsMeant(to)) return;
+  const auto warn = [&](std::string_view reason) {
+    log.Warn("backup_folder_suspect", {{"dir", to}, {"reason", reason}});
+  };
+  const std::string parent = env::ParentPath(to.substr(0, to.find_last_not_of('/') + 1));
+  if (to.starts_with("s3:") || to.starts_with("gs:")) {
+    warn("it is a local folder, because the URL of a bucket begins with s3:// or gs://");
+  } else if (const auto stat = files.Stat(to); stat.ok() && !stat->is_directory) {
+    warn("it is a file, so backups will fail");
+  } else if (absl::IsNotFound(files.Stat(parent).status())) {
+    warn("its parent does not exist, so backups will fail");
+  }
+}
+
 ClusterMark BackupSchedule::CurrentMark() const {
   if (context_.membership == nullptr) return {};
   const journal::RepairState state = context_.membership->node().repair_state();
@@ -56,6 +72,7 @@ void BackupSchedule::Start() {
   target_ = make({context_, series_, is_stopping_});
   thread_.Post([this] {
     env::LowerThreadPriority();
+    WarnOfBackupFolder(options_.to, *context_.host.files, *context_.host.log);
     WarnOfOtherData();
     Poll();
   });

@@ -21,6 +21,11 @@ namespace sluice::server {
 
 void WarnNotRestorable(telemetry::Logger& log, std::string_view reason);
 
+/// Warns if `to`, the value of backup.to, is a folder that cannot be created or is probably
+/// mistyped. That is not an error, because its volume may be mounted later.
+void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
+                        telemetry::Logger& log);
+
 class BackupSchedule {
  public:
   BackupSchedule(const Context& context, std::function<void()> on_written)
