@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/access_control.h"
 
+#include <algorithm>
 #include <string>
+
+#include "access/identity.h"
 
 namespace sluice::server {
 namespace {
@@ -32,18 +35,32 @@ void WarnOfMissingActAs(const config::AccessOptions& options, telemetry::Logger&
              "access.bindings, then set access.require_act_as: true"}});
 }
 
+void WarnOfMissingAuthentication(const Settings& settings, telemetry::Logger& log) {
+  const config::AccessOptions& options = settings.options.access;
+  if (!options.tokens.empty() || !options.client_ca.empty() || !options.issuers.empty()) return;
+  const auto needs_identity = [](const access::Binding& binding) {
+    return std::ranges::find(binding.members, access::kAllUsers) == binding.members.end();
+  };
+  if (std::ranges::none_of(settings.config.bindings, needs_identity)) return;
+  log.Warn("authentication_missing",
+           {{"reason", "access.bindings names members, but they have no way to authenticate"},
+            {"advice", "set access.tokens, access.client_ca or access.issuers"}});
+}
+
 }  // namespace
 
 StatusOr<std::unique_ptr<AccessControl>> AccessControl::Start(const Settings& settings,
                                                               const Dependencies& dependencies) {
   auto access = std::make_unique<AccessControl>(settings, dependencies);
   SLUICE_RETURN_IF_ERROR(access->sources_.Load());
+  WarnOfMissingAuthentication(settings, *dependencies.log);
   WarnOfMissingActAs(settings.options.access, *dependencies.log);
   return access;
 }
 
 Status AccessControl::Check(const Settings& settings, const Dependencies& dependencies) {
   SLUICE_RETURN_IF_ERROR(AccessControl(settings, dependencies).sources_.ReadFiles());
+  WarnOfMissingAuthentication(settings, *dependencies.log);
   WarnOfMissingActAs(settings.options.access, *dependencies.log);
   return {};
 }

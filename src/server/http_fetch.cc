@@ -97,6 +97,11 @@ StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
   const CURLcode code = ::curl_easy_perform(curl);
   if (code == CURLE_WRITE_ERROR) return absl::ResourceExhaustedError("the response is too large");
   if (code == CURLE_COULDNT_CONNECT) return absl::UnavailableError(::curl_easy_strerror(code));
+  if (code == CURLE_PEER_FAILED_VERIFICATION) {
+    return absl::UnknownError(
+        "the server's certificate has expired, has another name, or has an issuer that is not "
+        "trusted (SSL_CERT_FILE names a private CA)");
+  }
   if (code != CURLE_OK) return absl::UnknownError(::curl_easy_strerror(code));
   ::curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &state.response.http_status);
   if (curl_header* header = nullptr;

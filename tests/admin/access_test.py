@@ -540,6 +540,7 @@ class ServiceAccounts(OwnServer):
                 client.create_task(parent=queue, task={"http_request": request}, metadata=self.metadata("shop"))
         self.assertNotIn("act_as_not_required", self.log())
 
+        self.assertIn("its path", self.expect(403, "root", "POST", "/admin/v1/keys:lst", {}))
         self.expect(404, "shop", "POST", f"/v2/{QUEUES}/missing/tasks", {"task": self.task(MINE)})
         self.expect(200, "manager", "POST", f"/{QUEUES}/created/tasks", {"task": self.task(MINE)})
         wait_until(self.target.count, SOON, self.log)

@@ -83,6 +83,19 @@ class ClientIdentity(unittest.TestCase):
         missing = {"SLUICE_TOKEN_FILE": "/nonexistent/token"}
         self.assertIn("/nonexistent/token", self.run_as(missing, "topics", "list", is_allowed=False))
 
+    def test_a_command_names_the_remedy_for_an_unknown_authority(self):
+        other = {"SSL_CERT_FILE": str(Authority(self.folder, "other").certificate)}
+        self.assertIn("SSL_CERT_FILE", self.run_as(other, "topics", "list", is_allowed=False))
+
+    def test_a_check_warns_of_members_who_cannot_authenticate(self):
+        config, authority = self.folder / "checked.yaml", {"client_ca": str(self.authority.certificate)}
+        certificate, key = self.authority.sign("checked", "DNS:localhost")
+        for member, sources, warns in ("serviceAccount:root", {}, True), ("serviceAccount:root", authority, False), ("allUsers", {}, False):
+            config.write_text(json.dumps({"access": {"bindings": [{"role": "admin", "members": [member], "resources": ["*"]}], **sources}}))
+            done = subprocess.run([BINARY, "serve", "--check", "--in-memory", "--config", config, "--tls-cert", certificate, "--tls-key", key],
+                                  check=True, capture_output=True, text=True)
+            self.assertEqual("authentication_missing" in done.stderr, warns, done.stderr)
+
     def test_commands_with_a_certificate(self):
         certificate, key = self.authority.sign("console", "DNS:console")
         identity = {"SLUICE_CLIENT_CERTIFICATE": str(certificate), "SLUICE_CLIENT_KEY": str(key)}

@@ -34,7 +34,8 @@ std::string ShownName(std::string_view name) {
 std::string WhatIsLacking(const access::Identity& identity, std::string_view permission,
                           std::string_view resource, std::string_view call) {
   if (permission.empty()) {
-    return fmt::format("No role of {} allows this call.", ShownName(identity.member));
+    return fmt::format("No role of {} allows this call.{}", ShownName(identity.member),
+                       call.starts_with('/') ? " Check its HTTP method and its path." : "");
   }
   std::string place;
   if (!resource.empty()) {
