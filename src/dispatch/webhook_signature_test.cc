@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/webhook_signature.h"
 
+#include <memory>
+
 #include "gtest/gtest.h"
 
 namespace sluice::dispatch::webhook_signature_test {
@@ -16,7 +18,9 @@ TEST(WebhookSignature, MatchesTheVectorOfTheManual) {
   ASSERT_TRUE(headers.Add("sluice-sign", "hooks/customer-42").ok());
   ASSERT_TRUE(headers.Add("Webhook-Id", "msg_1").ok());
   HttpRequestParts request{.headers = headers, .body = R"({"n":1})"};
-  ASSERT_TRUE(SignRequest({}, &secrets, absl::FromUnixSeconds(1'800'000'000), &request).ok());
+  core::StartAttempt attempt;
+  attempt.task.body = std::make_shared<core::TaskBody>();
+  ASSERT_TRUE(SignRequest(attempt, &secrets, absl::FromUnixSeconds(1'800'000'000), &request).ok());
   EXPECT_EQ(headers.Find("webhook-signature"), "v1,P77Pn0/Fh5TAcdpSiTg6NE7FXAx65Xr3F93ioX5IGUQ=");
   EXPECT_EQ(headers.count(), 3u);
 }
