@@ -13,6 +13,7 @@
 #include "access/token_table.h"
 #include "access/web_token.h"
 #include "api/field_mask.h"
+#include "api/time_codec.h"
 #include "base/codec.h"
 #include "base/text.h"
 #include "config/config.h"
@@ -176,6 +177,8 @@ void FuzzAckId(std::string_view input) {
 void FuzzJson(std::string_view input) {
   v2::CreateTaskRequest first;
   if (!front::ParseJson(input, &first).ok()) return;
+  // In text that is not strict JSON, a duration can wrap around to one that the service refuses.
+  if (!api::DecodeSpan(first.task().dispatch_deadline(), "").ok()) return;
   const std::string text = front::JsonResponse(first, {}).body;
   v2::CreateTaskRequest again;
   const Status status = front::ParseJson(text, &again);

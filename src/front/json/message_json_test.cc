@@ -256,6 +256,18 @@ TEST_F(MessageJson, DurationsAtAndBeyondTheirLimitsArePrintedLikeProtobufDoes) {
   }
 }
 
+TEST_F(MessageJson, DurationsDoNotWrapAround) {
+  const auto parse = [](std::string_view duration) {
+    v2::Task task;
+    return ParseJson(fmt::format(R"({{"dispatchDeadline": "{}"}})", duration), &task);
+  };
+  for (const char* text :
+       {"18446744073709551615.5s", "0018446744073709551615s", "-18446744073709551556s"})
+    EXPECT_TRUE(absl::IsInvalidArgument(parse(text))) << text;
+  for (const char* text : {"315576000000s", "0000000000000000000000060s", "+60s"})
+    EXPECT_TRUE(parse(text).ok()) << text;
+}
+
 TEST_F(MessageJson, TheLimitOfFieldsIsTheSame) {
   std::string many = R"({"permissions":[""})";
   many.pop_back();

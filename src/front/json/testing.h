@@ -13,6 +13,7 @@
 #include "fmt/format.h"
 #include "front/json/message_json.h"
 #include "front/json/protobuf_json.h"
+#include "front/json/timestamp_check.h"
 
 namespace sluice::front::testing {
 
@@ -48,6 +49,8 @@ inline std::string ParseDifference(const google::protobuf::Message& prototype,
   const std::unique_ptr<google::protobuf::Message> theirs(prototype.New());
   const Status our_status = ParseJson(json, ours.get());
   const Status their_status = ParseProtobufJson(json, theirs.get());
+  if (sluice::Message(our_status).ends_with(kDurationOverflows))
+    return "";  // protobuf wraps around
   if (our_status != their_status) {
     return fmt::format("{}: {}, but protobuf says {}", json, our_status.ToString(),
                        their_status.ToString());

@@ -3,11 +3,23 @@
 
 #include <simdjson.h>
 
+#include <cmath>
+#include <string>
+
+#include "absl/strings/numbers.h"
 #include "front/json/json_reader.h"
 #include "front/json/json_times.h"
 
 namespace sluice::front {
 namespace {
+
+bool OverflowsSeconds(std::string_view duration) {
+  constexpr double kSecondsEnd = 0x1p63;
+  double seconds = 0;
+  return absl::SimpleAtod(std::string(duration.substr(0, duration.find_first_of(".s"))),
+                          &seconds) &&
+         std::abs(seconds) >= kSecondsEnd;
+}
 
 Status CheckTimestampsIn(std::string_view name, const simdjson::dom::element& json,
                          const JsonType& type) {
@@ -21,10 +33,11 @@ Status CheckTimestampsIn(std::string_view name, const simdjson::dom::element& js
       if (field == nullptr || field->type == nullptr || field->is_map) continue;
       SLUICE_RETURN_IF_ERROR(CheckTimestampsIn(key, value, *field->type));
     }
-  } else if (std::string_view text; type.form == JsonType::Form::kTimestamp &&
-                                    json.get(text) == simdjson::SUCCESS &&
-                                    !ParseJsonTimestamp(text)) {
-    return InvalidArgument("{}: {:?} is not a valid date and time", name, text);
+  } else if (std::string_view text; json.get(text) == simdjson::SUCCESS) {
+    if (type.form == JsonType::Form::kTimestamp && !ParseJsonTimestamp(text))
+      return InvalidArgument("{}: {:?} is not a valid date and time", name, text);
+    if (type.form == JsonType::Form::kDuration && OverflowsSeconds(text))
+      return InvalidArgument("{}: {}", name, kDurationOverflows);
   }
   return {};
 }
