@@ -2,6 +2,7 @@
 #include "sluice/consumer/codec.h"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/any.pb.h>
 #include <google/pubsub/v1/pubsub.pb.h>
 #include <gtest/gtest.h>
 
@@ -156,6 +157,14 @@ TEST(Codec, RefusesNumbersThatDoNotFitTheirField) {
 TEST(Codec, RefusesTextThatIsNotUtf8WhenItIsPublished) {
   std::string data;
   EXPECT_EQ(Codec<nlohmann::json>::Encode("\xff", Format::kJson, &data).code(),
+            absl::StatusCode::kInvalidArgument);
+}
+
+TEST(Codec, RefusesJsonForWhichProtobufThrows) {
+  const Message message =
+      Received(R"({"@type":"type.googleapis.com/google.protobuf.Any","value":{},"value":{}})",
+               {{std::string(kSchemaEncodingHeader), "JSON"}});
+  EXPECT_EQ(Codec<google::protobuf::Any>::Decode(message, {}).status().code(),
             absl::StatusCode::kInvalidArgument);
 }
 

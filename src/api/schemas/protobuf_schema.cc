@@ -13,6 +13,7 @@
 #include <google/protobuf/util/type_resolver_util.h>
 
 #include <cstdint>
+#include <exception>
 #include <map>
 #include <string>
 
@@ -220,11 +221,17 @@ class ProtobufSchema : public MessageSchema {
     std::string binary;
     pb::util::JsonParseOptions strict;
     strict.ignore_unknown_fields = false;
-    const auto parsed = pb::util::JsonToBinaryString(resolver_.get(), type_url_,
-                                                     {data.data(), data.size()}, &binary, strict);
-    if (!parsed.ok()) {
-      return InvalidArgument("the message is not JSON of its schema: {}",
-                             std::string(parsed.message()));
+    try {
+      const auto parsed = pb::util::JsonToBinaryString(resolver_.get(), type_url_,
+                                                       {data.data(), data.size()}, &binary, strict);
+      if (!parsed.ok()) {
+        return InvalidArgument("the message is not JSON of its schema: {}",
+                               std::string(parsed.message()));
+      }
+    } catch (const std::exception&) {
+      // The parser before version 22 throws for some input, such as an Any with two values.
+      return InvalidArgument(
+          "the message is not JSON of its schema: a well-known type is malformed");
     }
     return ValidateBinary(binary);
   }

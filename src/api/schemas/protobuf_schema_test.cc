@@ -117,6 +117,14 @@ TEST(ProtobufSchema, AcceptsTheJsonMappingOfProto3) {
   for (const char* text : {"", "[]", "{} {}", "{\"id\":", "1"}) Error(schema, text, json);
 }
 
+TEST(ProtobufSchema, RefusesJsonForWhichTheParserThrows) {
+  const Schema schema = ParsedProtobuf(R"(syntax = "proto3"; package google.protobuf;
+      message Any { string type_url = 1; bytes value = 2; })");
+  const char* const twice =
+      R"({"@type":"type.googleapis.com/google.protobuf.Any","value":{},"value":{}})";
+  EXPECT_THAT(Error(schema, twice, SchemaEncoding::kJson), HasSubstr("not JSON of its schema"));
+}
+
 TEST(ProtobufSchema, NamesCommonMistakesInTheEncoding) {
   const Schema schema = ParsedProtobuf(kProtobufOrder);
   EXPECT_THAT(Error(schema, R"({"id":7})", SchemaEncoding::kBinary),
