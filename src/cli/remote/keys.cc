@@ -8,6 +8,7 @@
 #include "base/counted.h"
 #include "cli/common/confirmation.h"
 #include "cli/common/display.h"
+#include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/queue_keys.h"
