@@ -218,10 +218,12 @@ class Release(unittest.TestCase):
         tests = {test["name"]: test for test in listed}
         ordinary = re.compile(re.escape(f"{BUILD}/sluice") + "$")
         packaged = f"{self.prefixes['wheel', 'amd64']}/bin/sluice"
+        # The ordinary build runs the many rounds of `make soak`, so the default rounds suffice here.
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("SLUICE_SOAK_")}
         for name in REPEATED_TESTS:
             with self.subTest(name):
-                variables = [variable for each in tests[name]["properties"] if each["name"] == "ENVIRONMENT"
-                             for variable in each["value"]]
+                properties = {each["name"]: each["value"] for each in tests[name]["properties"]}
+                variables = properties.get("ENVIRONMENT", [])
                 command = [ordinary.sub(packaged, word) for word in ("env", *variables, *tests[name]["command"])]
                 self.assertIn(packaged, " ".join(command))
-                run(*command, cwd=self.folder)
+                run(*command, cwd=self.folder, env=environment, timeout=properties["TIMEOUT"])
