@@ -24,6 +24,7 @@ sluice_library(sluice_admin
     explain/message_causes.cc explain/message_details.cc message_call.cc message_groups.cc message_handlers.cc
     message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
     audit.cc bulk/redriven_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc history_handlers.cc task_selection.cc
+    webhook_ids.cc
     id_search.cc keys/key_action.cc keys/key_action_request.cc keys/key_list.cc
     shard_api.cc shard_calls.cc shard_check.cc shard_keys.cc shard_merge.cc shard_wait.cc
   DEPS sluice_journal

@@ -10,6 +10,7 @@
 #include "admin/message_handlers.h"
 #include "admin/queue_handlers.h"
 #include "admin/shard_check.h"
+#include "admin/webhook_ids.h"
 
 namespace sluice::admin {
 
@@ -37,6 +38,7 @@ std::span<const Route> Routes() {
       {{"GET",    "/admin/v1/history",              P("sluice.resources.overview")},                      &GetHistory, kNone, &ShardApi::ShowHistory},
       {{"POST",   "/admin/v1/history",              P("sluice.resources.explain"), kBody, "name"},        &GetResourceHistory},
       {{"POST",   "/admin/v1/tasks:list",           P("cloudtasks.tasks.list"), kBody, "queue"},          &GetTasks},
+      {{"POST",   "/admin/v1/tasks:webhook-ids",    P("cloudtasks.tasks.list"), kBody, "queue"},          &GetWebhookIds},
       {{"POST",   "/admin/v1/tasks:history",        P("cloudtasks.tasks.list"), kBody, "queue"},          &ListHistory},
       {{"POST",   "/admin/v1/tasks:find",           {}, kCaller},                                         &FindTasks, kNone, &ShardApi::FindTasks},
       {{"POST",   "/admin/v1/tasks:select",         P("cloudtasks.tasks.list"), kBody, "queue"},          &SelectTasks},

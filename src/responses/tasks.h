@@ -205,6 +205,12 @@ struct TaskPage {
   SLUICE_RESPONSE_FIELDS(now, tasks, next_page_token);
 };
 
+/// `tasks:webhook-ids`
+struct WebhookIds {
+  std::map<std::string, std::string> webhook_ids;  // by task id
+  SLUICE_RESPONSE_FIELDS(webhook_ids);
+};
+
 /// `tasks:history`
 struct TaskHistory {
   std::string now;

@@ -8,12 +8,15 @@
 #include <string>
 #include <vector>
 
+#include "admin/json_response.h"
 #include "base/status.h"
 #include "core/tasks/lifecycle/history_entry.h"
 
 namespace sluice::admin {
 
 inline constexpr std::size_t kBatchIdsMax = 500;
+/// A batch ends once its ids have this many bytes, so that they fit into the body of a request.
+inline constexpr std::size_t kBatchIdBytesMax = kAdminBodyBytesMax * 3 / 4;
 using core::kReplayMark;
 
 /// The member `ids` of a request. Errors: INVALID_ARGUMENT.

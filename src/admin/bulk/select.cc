@@ -19,8 +19,6 @@ enum class BulkAction : std::uint8_t { kDelete, kExpedite, kRedrive, kReplay };
 constexpr std::string_view kBulkActions = "delete|expedite|redrive|replay";
 
 constexpr std::size_t kTasksPerSelection = 2000;
-/// The ids of a page have to fit into the body of the action's request.
-constexpr std::size_t kBatchIdBytesMax = kAdminBodyBytesMax * 3 / 4;
 
 responses::SelectedTasks WaitingIds(const TaskSelection& selection, const engine::TaskPage& page,
                                     Time due_after) {

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// `tasks:webhook-ids` returns the `webhook-id` with which waiting tasks are signed. Clients cannot
+// compute it, because the public API shows neither the exact time of a task's creation nor the
+// origin of a redriven task.
+//
+// Threading, ownership and failure: as in handlers.h.
+
+#include "admin/handlers.h"
+
+namespace sluice::admin::handlers {
+
+void GetWebhookIds(Context& api, const Request& request, const Respond& respond);
+
+}  // namespace sluice::admin::handlers
