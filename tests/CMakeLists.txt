@@ -156,6 +156,7 @@ foreach(suite access access_methods audit client_identity commands daily_command
     pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures unique_ids wrong_server)
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
 endforeach()
+sluice_pytest(transfer_commands admin/transfer_commands_test.py LABELS server)
 sluice_pytest(reverse_proxy admin/reverse_proxy_test.py LABELS browser)
 sluice_pytest(reset_soak admin/reset_test.py::Reset::test_memory_does_not_grow --size=10000 LABELS soak-only TIMEOUT 900)
 

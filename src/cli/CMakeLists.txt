@@ -29,6 +29,10 @@ sluice_library(sluice_cli
       remote/queue_option_flags.cc
       remote/keys.cc remote/selection_flags.cc remote/task_bulk.cc remote/task_history.cc
       remote/jobs.cc remote/project_hint.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
+    remote/transfer/call_retries.cc remote/transfer/export_admin.cc remote/transfer/queue_rules.cc
+      remote/transfer/task_export.cc remote/transfer/task_fields.cc remote/transfer/task_import.cc
+      remote/transfer/task_importer.cc remote/transfer/task_line.cc remote/transfer/task_service.cc
+      remote/transfer/transfer_commands.cc
     consume/consume.cc consume/consume_watch.cc
     work/work.cc work/work_command.cc work/work_delete.cc work/work_dispatch.cc work/work_dispatcher.cc
       work/work_events.cc work/work_queue.cc work/work_receive.cc work/work_report.cc work/work_run.cc

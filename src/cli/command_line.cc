@@ -40,6 +40,7 @@
 #include "cli/remote/task_history.h"
 #include "cli/remote/tasks.h"
 #include "cli/remote/topics.h"
+#include "cli/remote/transfer/transfer_commands.h"
 #include "cli/remote/wait.h"
 #include "cli/serve/restore.h"
 #include "cli/serve/secret.h"
@@ -192,11 +193,13 @@ class Commands {
     AddJsonFlag(explain_, &explains_as_json_);
     for (CLI::App* command : {backup_, explain_}) AddServerOption(command, &server_);
     queues_.AddTo(app);
-    CLI::App* tasks = app->add_subcommand("tasks", "Create, list, show, run and delete tasks.");
+    CLI::App* tasks =
+        app->add_subcommand("tasks", "Create, list, show, run, delete, export and import tasks.");
     tasks->require_subcommand(1);
     tasks_.AddTo(tasks);
     history_.AddTo(tasks);
     bulk_.AddTo(tasks);
+    transfer_.AddTo(tasks);
     dead_letters_.AddTo(tasks);
     keys_.AddTo(app);
     jobs_.AddTo(app);
@@ -226,6 +229,7 @@ class Commands {
     if (tasks_.is_chosen()) return tasks_.Run();
     if (history_.is_chosen()) return history_.Run();
     if (bulk_.is_chosen()) return bulk_.Run();
+    if (transfer_.is_chosen()) return transfer_.Run();
     if (dead_letters_.is_chosen()) return dead_letters_.Run();
     if (keys_.is_chosen()) return keys_.Run();
     if (jobs_.is_chosen()) return jobs_.Run();
@@ -262,6 +266,7 @@ class Commands {
   TaskCommands tasks_;
   HistoryCommands history_;
   BulkCommands bulk_;
+  TransferCommands transfer_;
   DeadLetterCommands dead_letters_;
   KeyCommands keys_;
   JobCommands jobs_;

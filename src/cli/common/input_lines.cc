@@ -23,6 +23,7 @@ class LineSplitter {
 
   Status Add(std::string_view text) {
     while (!text.empty()) {
+      ReportLineNumber();
       if (std::exchange(follows_cr_, false) && text.front() == '\n') {
         text.remove_prefix(1);
         continue;
@@ -42,6 +43,7 @@ class LineSplitter {
   }
 
   Status EndLine() {
+    ReportLineNumber();
     ++number_;
     const std::string line = std::exchange(line_, {});
     if (line.find_first_not_of(" \t\f\v") == std::string::npos) return absl::OkStatus();
@@ -53,6 +55,10 @@ class LineSplitter {
   }
 
  private:
+  void ReportLineNumber() const {
+    if (handler_.line_number != nullptr) *handler_.line_number = number_ + 1;
+  }
+
   const LineHandler& handler_;
   std::string line_;  // incomplete
   std::size_t number_ = 0;

@@ -24,6 +24,9 @@ struct LineHandler {
   std::function<Status()> flush;
   /// Optional. Called before `take` with the number of the first line that is not UTF-8.
   std::function<void(std::size_t)> on_invalid_utf8 = nullptr;
+  /// Optional. Always has the number of the line that is being read, from 1. After an error, that
+  /// is the line at which reading has stopped.
+  std::size_t* line_number = nullptr;
 };
 
 /// Reads to the end of the input, or to the first error of a function.
