@@ -248,6 +248,7 @@ class Import(TransferTest):
                 (json.dumps(task("b c")), "b c"),
                 ('{"name": "b"}', "neither an httpRequest"),
                 (json.dumps(task("b", scheduleTme="")), "scheduleTme"),
+                (json.dumps({"name": "b", "httpRequest": {"url": NOWHERE, "body": "{}" * 1000}}), "not a valid task: .{0,303}\n"),
                 (json.dumps(task("b"))[:-9], "does not end with the line"),
                 ("[", "JSON array"),
                 ("x" * (4 << 20) + "x", "the limit is 4194304"),

@@ -10,8 +10,6 @@
 namespace sluice::cli {
 namespace {
 
-using google::cloud::tasks::v2::HttpMethod;
-
 /// A service may store a URL with percent-encoding, or add the slash of an empty path.
 std::string ComparableUrl(const std::string& url) {
   std::string plain = DecodePercent(url).value_or(url);
@@ -19,15 +17,17 @@ std::string ComparableUrl(const std::string& url) {
   return plain;
 }
 
-using ComparableRequest = std::tuple<HttpMethod, std::string, std::string_view, std::string_view>;
+using ComparableRequest = std::tuple<google::cloud::tasks::v2::HttpMethod, std::string,
+                                     std::string_view, std::string_view>;
 
 ComparableRequest ComparableRequestOf(const google::cloud::tasks::v2::Task& task) {
   const std::string* const key = FindTaskHeader(task, kKeyHeader);
   const auto parts = [key](const auto& request, const std::string& url) {
-    const bool has_method = request.http_method() != HttpMethod::HTTP_METHOD_UNSPECIFIED;
-    return ComparableRequest(has_method ? request.http_method() : HttpMethod::POST,
-                             ComparableUrl(url), request.body(),
-                             key == nullptr ? std::string_view() : *key);
+    using google::cloud::tasks::v2::HTTP_METHOD_UNSPECIFIED;
+    using google::cloud::tasks::v2::POST;
+    const bool has_method = request.http_method() != HTTP_METHOD_UNSPECIFIED;
+    return ComparableRequest(has_method ? request.http_method() : POST, ComparableUrl(url),
+                             request.body(), key == nullptr ? std::string_view() : *key);
   };
   if (task.has_http_request()) return parts(task.http_request(), task.http_request().url());
   return parts(task.app_engine_http_request(), task.app_engine_http_request().relative_uri());

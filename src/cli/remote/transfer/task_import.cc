@@ -51,7 +51,7 @@ Status ImportInputLines(const std::string& queue, TaskImporter* importer) {
     importer->Flush();
     return Status();
   };
-  const Status read = ReadInputLines(
+  Status read = ReadInputLines(
       {.line_bytes_max = kTaskLineBytesMax, .take = take, .flush = flush, .line_number = &number});
   // A task that has failed is on an earlier line than the one at which reading has stopped.
   SLUICE_RETURN_IF_ERROR(importer->Finish());

@@ -13,6 +13,19 @@
 namespace sluice::cli {
 namespace {
 
+/// The parser calls its input "the JSON body", which a reader would take for the body of the task.
+/// It also quotes an invalid value, which can have a megabyte.
+std::string CauseOfJsonError(const Status& error) {
+  constexpr std::size_t kCauseBytesMax = 300;
+  constexpr std::string_view kBeforeCause = "v2.Task: ";
+  std::string_view cause = Message(error);
+  if (const std::size_t at = cause.find(kBeforeCause); at != std::string_view::npos) {
+    cause.remove_prefix(at + kBeforeCause.size());
+  }
+  return fmt::format("{}{}", cause.substr(0, kCauseBytesMax),
+                     cause.size() > kCauseBytesMax ? "..." : "");
+}
+
 /// The parser's own message does not help with a file in another format.
 Status ExplainInvalidTaskLine(std::string_view line, const Status& error) {
   if (line.substr(std::min(line.find_first_not_of(" \t"), line.size())).starts_with('[')) {
@@ -20,7 +33,9 @@ Status ExplainInvalidTaskLine(std::string_view line, const Status& error) {
         "this is a JSON array, but each line must be one task; convert the file with `jq -c "
         "'.[]'`");
   }
-  if (nlohmann::json::accept(line)) return error;
+  if (nlohmann::json::accept(line)) {
+    return InvalidArgument("this is not a valid task: {}", CauseOfJsonError(error));
+  }
   const runner::NotJsonReason reason = runner::WhyNotJson(line);
   if (reason.command.empty()) return InvalidArgument("this is not JSON: {}", reason.cause);
   return InvalidArgument("this is not JSON: {}; unless the file was cut short, try `{} FILE`",

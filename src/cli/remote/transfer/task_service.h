@@ -61,7 +61,8 @@ class TaskService {
   const bool is_google_;
   std::int32_t page_size_ = kPageSizeMax;
   gcp::UnaryClient client_;
-  env::ThreadPool timers_{{.name = "retries"}};  // its jobs use the client, so it must stop first
+  /// Its jobs use the client, so it must be destroyed first.
+  env::ThreadPool timers_{env::ThreadPool::Options{.name = "retries"}};
 };
 
 }  // namespace sluice::cli
