@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/gcp/rest_client.h"
 
+#include <chrono>
+#include <functional>
 #include <future>
 #include <utility>
 
@@ -14,43 +16,54 @@ namespace sluice::gcp {
 namespace {
 
 constexpr int kUnauthorized = 401;
+constexpr std::chrono::milliseconds kCancellationPollInterval{50};
+
+using IsCancelled = std::function<bool()>;
 
 /// Waits for the result of a call with a callback. The callback keeps the promise, since this
 /// thread may continue before set_value has returned.
 template <typename Result, typename Call>
-StatusOr<Result> Await(const Call& call) {
+StatusOr<Result> Await(const IsCancelled& is_cancelled, const Call& call) {
   const auto promise = std::make_shared<std::promise<StatusOr<Result>>>();
   call([promise](StatusOr<Result> result) { promise->set_value(std::move(result)); });
-  return promise->get_future().get();
+  std::future<StatusOr<Result>> result = promise->get_future();
+  while (is_cancelled && result.wait_for(kCancellationPollInterval) != std::future_status::ready) {
+    if (is_cancelled()) return absl::CancelledError("the request was cancelled");
+  }
+  return result.get();
 }
 
 StatusOr<net::HttpClientResponse> SendOnce(const IdentifiedClient& client,
-                                           const net::HttpClientRequest& request) {
-  return Await<net::HttpClientResponse>([&](auto done) {
-    client.loop()->Post([&client, &request, done = std::move(done)]() mutable {
+                                           const net::HttpClientRequest& request,
+                                           const IsCancelled& is_cancelled) {
+  return Await<net::HttpClientResponse>(is_cancelled, [&](auto done) {
+    // The job has a copy of the request, because a cancelled caller does not wait for it.
+    client.loop()->Post([&client, request, done = std::move(done)]() mutable {
       client.http().Send(request, std::move(done));
     });
   });
 }
 
 StatusOr<net::HttpClientResponse> SendIdentified(const IdentifiedClient& client,
-                                                 net::HttpClientRequest request) {
+                                                 net::HttpClientRequest request,
+                                                 const IsCancelled& is_cancelled) {
   GoogleCredentials* const identity = client.identity().get();
-  if (identity == nullptr) return SendOnce(client, request);
+  if (identity == nullptr) return SendOnce(client, request, is_cancelled);
   if (!identity->quota_project().empty()) {
     request.headers.push_back({"x-goog-user-project", identity->quota_project()});
   }
   const auto authorization = [&] {
-    return Await<std::string>([&](auto done) { identity->Get(request.url, std::move(done)); });
+    return Await<std::string>(is_cancelled,
+                              [&](auto done) { identity->Get(request.url, std::move(done)); });
   };
   SLUICE_ASSIGN_OR_RETURN(const std::string token, authorization());
   request.headers.push_back({"Authorization", token});
-  StatusOr<net::HttpClientResponse> response = SendOnce(client, request);
+  StatusOr<net::HttpClientResponse> response = SendOnce(client, request, is_cancelled);
   if (!response.ok() || response->status != kUnauthorized) return response;
   // The service may have revoked a token before its expiry.
   identity->Reject(token);
   SLUICE_ASSIGN_OR_RETURN(request.headers.back().value, authorization());
-  return SendOnce(client, request);
+  return SendOnce(client, request, is_cancelled);
 }
 
 }  // namespace
@@ -88,7 +101,8 @@ StatusOr<RestClient::Response> RestClient::Send(const Request& request) {
       .method = request.method, .url = origin_ + request.target, .body = request.body};
   if (!request.content_type.empty()) http.headers.push_back({"Content-Type", request.content_type});
   free_.acquire();
-  const StatusOr<net::HttpClientResponse> response = SendIdentified(*client_, std::move(http));
+  const StatusOr<net::HttpClientResponse> response =
+      SendIdentified(*client_, std::move(http), request.is_cancelled);
   free_.release();
   if (!response.ok()) return response.status();
   return Response{.status = response->status,

@@ -10,6 +10,7 @@
 // DEADLINE_EXCEEDED if the request may have arrived without a response.
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <semaphore>
 #include <string>
@@ -40,6 +41,9 @@ class RestClient {
     std::string target;        // path and query
     std::string content_type;  // empty without a body
     std::string body;
+    /// Optional. Send polls it while it waits, and returns CANCELLED once it is true. The request
+    /// may still reach the service.
+    std::function<bool()> is_cancelled = {};
   };
   struct Response {
     int status = 0;
