@@ -124,7 +124,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   void Stop(Duration grace) override {
     if (!lane_thread_.is_running()) return;
     inbox_.Close();
-    is_stopping_ = true;
+    are_backups_refused_ = true;
     committer_->BeginStop();
     if (replication_ != nullptr) replication_->OnStopping();
     lane_thread_.Stop(grace);
@@ -133,13 +133,17 @@ class ThreadedEngine final : public Engine, private LaneHost {
     // A running backup ends at its next chunk. Until then it needs the committer.
     const env::MutexLock lock(backup_mutex_);
     committer_->Stop();
+    has_stopped_ = true;
+    are_backups_refused_ = replication_ != nullptr;
   }
 
   Status Backup(const std::string& dir) override { return Backup(dir, /*is_staged=*/false); }
   Status StageBackup(const std::string& dir) override { return Backup(dir, /*is_staged=*/true); }
   Status Backup(const std::string& dir, bool is_staged) {
     const env::MutexLock lock(backup_mutex_);
-    if (is_stopping_) return Unavailable("the server is stopping");
+    // A single server stages its last backup once the engine has stopped and the data is final.
+    if (are_backups_refused_ || (has_stopped_ && !is_staged))
+      return Unavailable("the server is stopping");
     return WriteBackup({.files = files_,
                         .log_dir = log_dir_,
                         .log = *log_,
@@ -147,7 +151,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
                         .others = backup_files_,
                         .sync_log = [this] { committer_->SyncLog(); },
                         .free_bytes_reserve = options_.free_bytes_reserve,
-                        .is_stopping = is_stopping_,
+                        .is_stopping = are_backups_refused_,
                         .is_staged = is_staged},
                        dir);
   }
@@ -260,7 +264,8 @@ class ThreadedEngine final : public Engine, private LaneHost {
   LaneThread lane_thread_;
 
   env::Mutex backup_mutex_;  // held while a backup is written
-  std::atomic<bool> is_stopping_ = false;
+  bool has_stopped_ ABSL_GUARDED_BY(backup_mutex_) = false;
+  std::atomic<bool> are_backups_refused_ = false;  // also ends the running one
   std::atomic<std::uint64_t> refused_ = 0;
 };
 
