@@ -403,6 +403,7 @@ void GetNodes(Context& api, const Request& /*request*/, const Respond& respond) 
       group.backup_age_seconds =
           absl::ToDoubleSeconds(env::SystemClock().Now() - stats.upkeep.last_backup);
     }
+    if (stats.upkeep.has_started_empty) group.started_empty = true;
     respond(OkResponse(responses::Nodes{.groups = {std::move(group)}}));
   });
 }

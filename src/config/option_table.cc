@@ -151,10 +151,14 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                              "Time between scheduled backups. Defaults to 24h, or half the "
                              "retention of a journal if that is less.",
                              &O::backup, &BackupOptions::interval));
-  add(IntegerOption(
-      "backup.keep", 1, 10'000,
-      "Number of scheduled backups to keep. A bucket also keeps one a day for a week.", &O::backup,
-      &BackupOptions::keep));
+  add(IntegerOption("backup.keep", 1, 10'000,
+                    "Number of scheduled backups to keep. A bucket also keeps one an hour for a "
+                    "day, and one a day for a week.",
+                    &O::backup, &BackupOptions::keep));
+  add(SwitchOption(
+      "backup.restore_if_empty",
+      "If the data directory is empty, restore the newest backup in the bucket before serving.",
+      &O::backup, &BackupOptions::restore_if_empty));
   add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
                      "How long shutdown waits for calls and attempts in flight.",
                      &O::shutdown_grace));

@@ -80,6 +80,8 @@ Status CheckNode(const ServerOptions& options) {
   const std::pair<bool, std::string_view> conflicts[] = {
       {options.in_memory, "in_memory: each node keeps all data on its disk"},
       {options.hold_deliveries, "hold_deliveries: inspect a copy with cluster.detach instead"},
+      {options.backup.restore_if_empty,
+       "backup.restore_if_empty: an empty node fetches the data by itself"},
       {options.virtual_time, "virtual_time: nodes share the real time"},
       {options.durability != log::Durability::kSync, "durability: the journal makes data durable"},
       {!options.accept_log_loss.empty(),
@@ -180,6 +182,11 @@ Status CheckOptions(const ServerOptions& options) {
   SLUICE_RETURN_IF_ERROR(
       CheckOwnIssuer(options.access, IssuerUrl(options, options.listen.front().port)));
   SLUICE_RETURN_IF_ERROR(options.cluster.is_on() ? CheckNode(options) : CheckAlone(options));
+  if (options.backup.restore_if_empty && !BucketUrl::IsMeant(options.backup.to)) {
+    return InvalidArgument(
+        "backup.restore_if_empty needs a bucket in backup.to; a folder whose volume is not mounted "
+        "would look as if it had no backups");
+  }
   if (options.backup.to.empty() && options.backup != BackupOptions()) {
     return InvalidArgument(
         "backup.interval and backup.keep need backup.to, the folder or bucket for the backups");

@@ -48,6 +48,7 @@ struct BackupOptions {
   std::string to;                    // empty: no scheduled backups
   std::optional<Duration> interval;  // the default depends on the retention of a journal
   std::size_t keep = 7;
+  bool restore_if_empty = false;
   friend bool operator==(const BackupOptions&, const BackupOptions&) = default;
 };
 

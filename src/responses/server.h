@@ -145,7 +145,8 @@ struct NodeGroup {
   std::optional<Cluster> cluster;
   std::string version;
   std::optional<double> backup_age_seconds;
-  SLUICE_RESPONSE_FIELDS(shard, cluster, version, backup_age_seconds);
+  std::optional<bool> started_empty;
+  SLUICE_RESPONSE_FIELDS(shard, cluster, version, backup_age_seconds, started_empty);
 };
 
 /// `nodes`

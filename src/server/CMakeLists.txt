@@ -9,9 +9,9 @@ sluice_library(sluice_server
     access_control.cc
     access_sources.cc
     applied_declarations.cc
-    backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_target.cc backup/folder_target.cc
-      backup/gcs_bucket.cc backup/generation.cc backup/manifest.cc backup/restore.cc backup/s3_bucket.cc backup/schedule.cc
-      backup/verify.cc
+    backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_pruner.cc backup/bucket_target.cc
+      backup/choice.cc backup/empty_start.cc backup/folder_target.cc backup/gcs_bucket.cc backup/generation.cc backup/manifest.cc
+      backup/restore.cc backup/restore_at_start.cc backup/s3_bucket.cc backup/schedule.cc backup/verify.cc
     cluster_mark.cc
     copy_fetcher.cc
     data_directory.cc
@@ -45,5 +45,5 @@ sluice_library(sluice_server
     sluice_gcp_rest sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES backup/aws_credentials_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
+  SOURCES backup/aws_credentials_test.cc backup/choice_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/data_directory.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
 #include <vector>
@@ -28,6 +29,11 @@ Status CreateDurably(env::FileSystem& files, const std::string& path) {
   }
   SLUICE_RETURN_IF_ERROR(files.CreateDirectory(path));
   return files.SyncDirectory(parent);
+}
+
+bool IsEmptyFolder(const env::FileSystem& files, const std::string& path) {
+  const StatusOr<std::vector<std::string>> names = files.List(path);
+  return names.ok() && names->empty();
 }
 
 Failure CannotUse(const std::string& path, const Status& status, Failure::Kind kind) {
@@ -82,16 +88,33 @@ std::variant<DataDirectory, Failure> DataDirectory::Open(env::FileSystem& files,
                                path, env::JoinPath(path, kLockName))};
   }
   if (!lock.ok()) return CannotUse(path, lock.status(), Failure::Kind::kOther);
-  constexpr std::array<std::string_view, 4> kData = {engine::kLogDirName, engine::kStoreDirName,
-                                                     kSigningKeysName, kShardStateName};
-  if (const Status status = FinishReplacement(files, path, kData); !status.ok()) {
-    return CannotUse(path, status, Failure::Kind::kOther);
-  }
   DataDirectory directory(path, *std::move(lock));
-  if (const Status status = CreateDurably(files, directory.log_dir()); !status.ok()) {
+  if (const Status status = directory.InstallCopy(files); !status.ok()) {
     return CannotUse(path, status, Failure::Kind::kOther);
   }
   return directory;
+}
+
+bool DataDirectory::IsBlank(const env::FileSystem& files, const std::string& path) {
+  const StatusOr<std::vector<std::string>> names = files.List(path);
+  const bool was_opened = WasOpened(files, path);
+  return names.ok() && std::ranges::all_of(*names, [&](const std::string& name) {
+           if (name == "lost+found") return true;  // at the root of a new volume
+           if (name == engine::kLogDirName)
+             return was_opened && IsEmptyFolder(files, env::JoinPath(path, name));
+           return was_opened && (name == kLockName || name == kIncomingName);
+         });
+}
+
+bool DataDirectory::HasData(const env::FileSystem& files) const {
+  return !absl::IsNotFound(files.Stat(store_dir()).status()) || !IsEmptyFolder(files, log_dir());
+}
+
+Status DataDirectory::InstallCopy(env::FileSystem& files) const {
+  constexpr std::array<std::string_view, 4> kData = {engine::kLogDirName, engine::kStoreDirName,
+                                                     kSigningKeysName, kShardStateName};
+  SLUICE_RETURN_IF_ERROR(FinishReplacement(files, path_, kData));
+  return CreateDurably(files, log_dir());
 }
 
 Status DataDirectory::RestrictToOwner() const {

@@ -8,6 +8,7 @@
 //   store/   RocksDB (src/store)
 //   shards.json        the state of a shard that is a single server (src/shards)
 //   last-backup        an empty file whose time is that of the last backup (upkeep.h)
+//   started-empty      when a server with backups began without data (backup/empty_start.h)
 //   signing-keys.json  the keys of tokens (src/dispatch/tokens), if any were used
 // A node of a cluster has further entries for its repair (docs/format/journal.md).
 // Only the server's user can read its content. The directory itself keeps the mode with which it
@@ -39,6 +40,15 @@ class DataDirectory {
 
   /// Whether a server has ever used `path` as its data directory.
   static bool WasOpened(const env::FileSystem& files, const std::string& path);
+
+  /// Whether `path` has no data, and nothing else but what a server leaves behind if it ends before
+  /// it has any.
+  static bool IsBlank(const env::FileSystem& files, const std::string& path);
+
+  /// False only if neither a store nor a file of the log exists.
+  [[nodiscard]] bool HasData(const env::FileSystem& files) const;
+  /// Completes a committed replacement (data_replacement.h). Requires: the data is not open.
+  Status InstallCopy(env::FileSystem& files) const;
 
   /// Removes the permissions of other users from the data, which a copy made with other tools may
   /// have. Errors: PERMISSION_DENIED for files of another user.

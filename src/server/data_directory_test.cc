@@ -56,6 +56,21 @@ TEST(DataDirectory, TheFolderAboveABackupIsRefusedUnlessItHasData) {
   EXPECT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "backups")));
 }
 
+TEST(DataDirectory, AStartThatEndsBeforeItHasDataLeavesABlankDirectory) {
+  env::SimFileSystem files(1);
+  const auto opened = DataDirectory::Open(files, "data");
+  ASSERT_TRUE(files.CreateDirectory("data/copy.incoming").ok());
+  EXPECT_FALSE(std::get<DataDirectory>(opened).HasData(files));
+  EXPECT_TRUE(DataDirectory::IsBlank(files, "data"));
+  for (const char* const path : {"data/log/0000000001.log", "data/store", "data/notes"}) {
+    ASSERT_TRUE(env::WriteFileAtomically(files, path, "").ok());
+    EXPECT_FALSE(DataDirectory::IsBlank(files, "data")) << path;
+    EXPECT_EQ(std::get<DataDirectory>(opened).HasData(files),
+              std::string_view(path) != "data/notes");
+    ASSERT_TRUE(files.Remove(path).ok());
+  }
+}
+
 TEST(DataDirectory, TheDirectoryIsDurableBeforeItIsUsed) {
   env::SimFileSystem files(1);
   ASSERT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "a/data")));

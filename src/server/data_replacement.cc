@@ -6,8 +6,7 @@
 namespace sluice::server {
 namespace {
 
-// The folder of the copy has these names in turn.
-constexpr std::string_view kIncomingName = "copy.incoming";
+// The folder of the copy has these names in turn, after kIncomingName.
 constexpr std::string_view kVerifiedName = "copy.verified";
 constexpr std::string_view kInstallingName = "copy.installing";  // the old data is out of the way
 // A file in that folder, with the argument of CommitReplacement.

@@ -14,6 +14,9 @@
 
 namespace sluice::server {
 
+/// The folder of a copy that is not committed yet.
+inline constexpr std::string_view kIncomingName = "copy.incoming";
+
 /// Returns an empty folder within `dir`, into which the caller writes the copy.
 StatusOr<std::string> BeginReplacement(env::FileSystem& files, const std::string& dir);
 Status AbandonReplacement(env::FileSystem& files, const std::string& dir);

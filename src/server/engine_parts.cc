@@ -25,6 +25,8 @@
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
 #include "server/applied_declarations.h"
+#include "server/backup/empty_start.h"
+#include "server/backup/restore_at_start.h"
 #include "server/backup/schedule.h"
 #include "server/cluster_mark.h"
 #include "server/declarations.h"
@@ -79,6 +81,19 @@ StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
   return store;
 }
 
+/// A single server with backups either restores them, or notes that it has not. A cluster has its
+/// own rules for both.
+std::optional<Failure> HandleEmptyDisk(const Context& context) {
+  const config::ServerOptions& options = context.options;
+  env::FileSystem& files = *context.host.files;
+  if (options.backup.to.empty() || options.cluster.is_on() || context.data->HasData(files))
+    return std::nullopt;
+  if (options.backup.restore_if_empty) return RestoreAtStart(context);
+  const Status status = EmptyStart::Record(files, options.data_dir, context.start_time);
+  if (!status.ok()) return DataFailure(options.data_dir, status);
+  return std::nullopt;
+}
+
 std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   auto opened = DataDirectory::Open(*context.host.files, context.options.data_dir);
   if (auto* failure = std::get_if<Failure>(&opened)) return std::move(*failure);
@@ -95,6 +110,7 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
         fmt::format("the disk of {} is full: {} bytes are free, and a start needs at least {}",
                     context.options.data_dir, *free, kStartFreeBytesMin)};
   }
+  if (auto failure = HandleEmptyDisk(context)) return failure;
   if (context.options.cluster.is_on())
     context.cluster_id = ReadClusterMark(*context.host.files, data.path()).cluster_id;
   IgnoreError(env::RemoveTree(*context.host.files, env::JoinPath(data.path(), kStagingDirName)),

@@ -12,7 +12,8 @@
 namespace sluice::server {
 
 struct Failure {
-  enum class Kind : std::uint8_t { kOther, kSettings, kDataInUse, kDataDamaged };
+  /// kStopped is not an error: a signal has ended a start that was waiting.
+  enum class Kind : std::uint8_t { kOther, kSettings, kDataInUse, kDataDamaged, kStopped };
 
   Kind kind = Kind::kOther;
   std::string message;

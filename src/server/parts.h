@@ -10,6 +10,7 @@
 #include <functional>
 #include <future>
 #include <optional>
+#include <stop_token>
 #include <utility>
 
 #include "admin/cluster_api.h"
@@ -59,6 +60,8 @@ struct Host {
   int connections_max = 0;
   /// Makes the process call Server::Stop and exit. Called on any thread; must not block.
   std::function<void()> request_stop = nullptr;
+  /// Ends a start that waits, as for the bucket of a restore.
+  std::stop_token stop = {};
 };
 
 /// Each pointer is set by the part that owns the object, and is valid until the server has stopped.

@@ -156,6 +156,10 @@ void StopDispatchers(Context& context) {
   context.push_sender->Stop(absl::ZeroDuration());
 }
 
+void WriteLastBackup(Context& context) {
+  if (context.backup_schedule != nullptr) context.backup_schedule->WriteLast();
+}
+
 void FlushEventLog(Context& context) {
   context.readiness->EndWarnings();
   context.log_writer->Stop();
@@ -168,6 +172,9 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
   return {
       // Holds the lock of the data directory until everything else is destroyed.
       {.start = OpenStorage},
+      // Follows every other stop, so that nothing changes the data afterwards. A node needs no last
+      // backup, because the journal has its work.
+      {.is_enabled = !is_node, .stop = WriteLastBackup},
       // The virtual clock, fault rules and call metrics, to which calls inside the engine refer.
       {.start = MakeInstruments},
       // Stops after the dispatchers, which then drop the attempts that still wait for a token, and

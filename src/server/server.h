@@ -48,9 +48,9 @@ class Server {
   void RefuseReload(const Status& error);
 
   /// Accepts no new calls, gives calls and attempts in flight `shutdown_grace` to finish and the
-  /// last attempts up to one more second, then makes everything durable. An owner waits for its
-  /// attempts first, and passes its last calls to its successor. Idempotent; no other method may
-  /// follow.
+  /// last attempts up to one more second, then makes everything durable. A single server then
+  /// writes a last backup to its bucket. An owner waits for its attempts first, and passes its last
+  /// calls to its successor. Idempotent; no other method may follow.
   void Stop() { parts_.Stop(); }
 
   [[nodiscard]] const std::vector<std::string>& addresses() const {

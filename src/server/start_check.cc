@@ -73,7 +73,8 @@ Status CheckPortFile(const std::string& path, const env::FileSystem& files) {
 bool MayHaveData(const config::ServerOptions& options, const env::FileSystem& files) {
   if (options.in_memory) return false;
   const std::string log_dir = env::JoinPath(options.data_dir, engine::kLogDirName);
-  return options.cluster.is_on() || !absl::IsNotFound(files.Stat(log_dir).status());
+  return options.cluster.is_on() || options.backup.restore_if_empty ||
+         !absl::IsNotFound(files.Stat(log_dir).status());
 }
 
 /// An empty engine in memory, with the limits of the server. It sends nothing.

@@ -66,8 +66,11 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
       {"tls", context.has_tls_reload_failed},
       {"access", context.access != nullptr && context.access->has_failed_source()},
       {"signing_secrets", context.signing_file->has_failed()}};
-  if (context.backup_schedule != nullptr)
+  if (context.backup_schedule != nullptr) {
     stats.backup_failed = context.backup_schedule->has_failed();
+    stats.backup_removal_failed = context.backup_schedule->has_removal_failed();
+    stats.has_started_empty = context.backup_schedule->has_started_empty();
+  }
   if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
   stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {

@@ -58,7 +58,9 @@ struct ShardStats {
 struct UpkeepStats {
   std::map<std::string, bool> reload_failed;  // by source
   std::map<std::string, Time> certificate_expiry;
-  std::optional<bool> backup_failed;  // unset without scheduled backups
+  std::optional<bool> backup_failed;               // unset without scheduled backups
+  std::optional<bool> backup_removal_failed = {};  // likewise
+  bool has_started_empty = false;
   Time last_backup = absl::UnixEpoch();
   bool is_data_damaged = false;
 };

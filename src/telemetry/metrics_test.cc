@@ -51,7 +51,8 @@ MetricsInput FullInput() {
   input.engine.history_kept_since = absl::FromUnixSeconds(1000);
   input.upkeep = {.reload_failed = {{"tls", true}},
                   .certificate_expiry = {{"server", absl::FromUnixSeconds(1000)}},
-                  .backup_failed = false};
+                  .backup_failed = false,
+                  .backup_removal_failed = false};
   input.version = "1.2.3";
   return input;
 }

@@ -136,5 +136,5 @@ class Upkeep(CommandTest):
                        SOON, self.server.output)
         for use in "server", "dispatch":
             self.assertEqual(metric(self.server, "sluice_certificate_expiry_timestamp_seconds", use), expiry)
-        for name in re.findall(r"sluice_(?:reload|last_backup|certificate|queue_attempts)\w+", ALERTS.read_text()):
+        for name in re.findall(r"sluice_(?:reload|last_backup|started|certificate|queue_attempts)\w+", ALERTS.read_text()):
             self.assertIn(f"\n{name}", self.call("GET", "/metrics"))

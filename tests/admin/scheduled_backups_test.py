@@ -83,6 +83,21 @@ class ScheduledBackups(CommandTest):
         self.assertIn("future", self.sluice("restore", self.backups, "a").stderr)
         self.assertNotIn("future", self.sluice("restore", self.backups, "b", "--time", "0s").stderr)
 
+    def test_an_empty_start_beside_other_backups_is_reported_for_a_day(self):
+        self.backups.mkdir(parents=True)
+        self.serve(*self.flags)
+        self.next_backup()
+        first, self.server = self.server, self.other_server(self.folder / "empty", *self.flags)
+        self.next_backup()
+        for server, expected in (first, 0), (self.server, 1):
+            server.stop()
+            self.assertEqual(metric(server.start(), "sluice_started_empty"), expected)
+        self.assertTrue(self.call("GET", "/admin/v1/nodes")["groups"][0]["started_empty"])
+        self.assertEqual(len(self.names()), 2, "a stop writes no backup to a folder")
+        for by, expected in ("23h", 1), ("1h", 0):
+            self.call("POST", "/admin/v1/time:advance", {"by": by})
+            self.assertEqual(metric(self.server, "sluice_started_empty"), expected)
+
     def test_a_check_warns_of_a_mistyped_folder(self):
         for folder, cause in ("no/such", "parent"), ("~/backups", "parent"), (self.write("file", ""), "is a file"), ("s3:bucket", "s3://"):
             self.assertRegex(self.sluice("serve", "--check", "--backup-to", folder).stderr, f"backup_folder_suspect .*{cause}")
@@ -91,5 +106,7 @@ class ScheduledBackups(CommandTest):
 
     def test_settings_that_cannot_act_are_refused(self):
         for flags, cause in ((["--backup-keep", "3"], "need backup.to"), (["--backup-to", "b", "--in-memory"], "in_memory"),
-                             (["--backup-to", "b", "--backup-keep", "0"], "keep")):
+                             (["--backup-to", "b", "--backup-keep", "0"], "keep"),
+                             (["--backup-restore-if-empty"], "needs a bucket"), (["--backup-to", "b", "--backup-restore-if-empty"], "needs a bucket"),
+                             (["--backup-to", "s3://backups", "--backup-restore-if-empty", "--journal", "kafka://127.0.0.1:1/t"], "with backup.restore_if_empty")):
             self.assertIn(cause, self.sluice("serve", "--listen", "127.0.0.1:0", *flags, code=2).stderr)

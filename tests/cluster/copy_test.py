@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 import namespaces
-from buckets import Minio
+from buckets import Minio, MockS3
 from cluster_case import NodeClients, PostgresCase, set_aside
 from pubsub import metric
 from server import READY_SECONDS, Server, wait_until
@@ -98,6 +98,16 @@ class CopyTest(PostgresCase):
         self.assert_serves_alone(cluster.start(), owner, b"later")
         self.assertEqual(Traffic(owner.address).bodies("events", 1), [b"a message in the log"])
         self.assertIn(f"copy_failed from={newest}", "".join(node.whole_output() for node in cluster.nodes))
+
+    def test_a_node_writes_no_last_backup(self):
+        bucket = MockS3()
+        self.addCleanup(bucket.close)
+        cluster = self.new_cluster(self.url, "--backup-to", bucket.url, size=1)
+        cluster.nodes[0].environment = {**os.environ, **bucket.environment}
+        owner = cluster.start().owner()
+        wait_until(lambda: "backup_written" in owner.whole_output(), READY_SECONDS, owner.output)
+        owner.stop()
+        self.assertEqual(len(bucket.names("backups")), 1)
 
     def test_all_disks_are_restored_from_a_bucket_that_two_owners_have_written(self):
         store = Minio(pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())))

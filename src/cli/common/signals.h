@@ -34,6 +34,8 @@ class Signals {
   /// Returns the next event. Several of one kind are merged, and kStop is final.
   Event Wait();
   void Post(Event event);
+  /// Tells of a stop signal before Wait is called.
+  [[nodiscard]] std::stop_token stop_token() const { return handler_.stop_token(); }
 
   /// Stops handling signals: later ones stay pending, even across an exec by the calling thread.
   /// Returns whether a stop was requested before.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/serve/restore.h"
 
-#include <fmt/ranges.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <chrono>
-#include <map>
+#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -15,6 +15,7 @@
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 #include "env/posix/file_system.h"
+#include "server/backup/choice.h"
 #include "server/backup/restore.h"
 #include "server/data_directory.h"
 #include "sluice/env/system.h"
@@ -25,12 +26,18 @@ namespace {
 using server::StoredBackup;
 
 constexpr std::chrono::seconds kRestoreProgressInterval{2};
+/// For each request. A restore that gives up has to download everything again.
+constexpr int kRestoreRetryMinutes = 5;
 
 /// A source without backups may name a generation or a manifest. `archive` then becomes its prefix.
 StatusOr<std::vector<StoredBackup>> ListSource(env::FileSystem& files, const std::string& source,
                                                std::optional<server::BackupArchive>* archive) {
   const server::BucketOptions options{
-      .on_retry = [](const Status& error) { PrintError("{}; retrying", Message(error)); }};
+      .on_retry =
+          [](const Status& error) {
+            PrintError("{}; retrying for up to {} minutes", Message(error), kRestoreRetryMinutes);
+          },
+      .keeps_trying = [](Duration spent) { return spent < absl::Minutes(kRestoreRetryMinutes); }};
   SLUICE_ASSIGN_OR_RETURN(auto whole, server::BackupArchive::Open(files, source, options));
   SLUICE_ASSIGN_OR_RETURN(auto backups, archive->emplace(std::move(whole)).List());
   const std::size_t slash = source.rfind("/sluice-");
@@ -55,18 +62,13 @@ void ReportOpenedFolders(const env::FileSystem& files, const std::string& source
   }
 }
 
-/// Returns the last one, if all belong to one series.
-StatusOr<StoredBackup> ChooseBackup(const std::vector<StoredBackup>& backups) {
-  std::map<std::string, Time> newest;
-  for (const StoredBackup& each : backups) newest[each.series] = each.time;
-  if (newest.size() == 1) return backups.back();
-  std::vector<std::string> choices;
-  choices.reserve(newest.size());
-  for (const auto& [series, time] : newest)
-    choices.push_back(fmt::format("{} (newest: {})", series, TimeText(time)));
-  return InvalidArgument(
-      "there are backups of several servers or generations; choose one with --from: {}",
-      fmt::join(choices, ", "));
+void SuggestEarlierBackup(const std::vector<StoredBackup>& backups, const StoredBackup& damaged) {
+  Time earlier = absl::InfinitePast();
+  for (const StoredBackup& each : backups) {
+    if (each.time < damaged.time) earlier = std::max(earlier, each.time);
+  }
+  if (earlier != absl::InfinitePast())
+    PrintError("for an earlier one, pass --time {}", TimeText(earlier));
 }
 
 void PrintBackups(const std::vector<StoredBackup>& backups, bool is_json) {
@@ -129,8 +131,9 @@ CommandResult RestoreCommand::Run() const {
   if (backups.empty())
     return NotFound("{} has no backups of {}; --from takes a name that --list shows", source_,
                     series_);
+  const auto exact_time = std::bind_front(&server::BackupArchive::ExactTimeOf, &*archive);
   // The time must not make the choice between servers.
-  if (!only_lists_) SLUICE_RETURN_IF_ERROR(ChooseBackup(backups).status());
+  if (!only_lists_) SLUICE_RETURN_IF_ERROR(server::ChooseNewest(backups, exact_time).status());
   std::erase_if(backups, [&through](const StoredBackup& each) { return each.time > through; });
   if (backups.empty())
     return NotFound("all backups in {} are later than {}; see --list", source_, time_);
@@ -139,11 +142,12 @@ CommandResult RestoreCommand::Run() const {
     return ExitCode::kOk;
   }
 
-  const StoredBackup& backup = backups.back();
+  SLUICE_ASSIGN_OR_RETURN(const StoredBackup backup, server::ChooseNewest(backups, exact_time));
   const std::string name =
       fmt::format("the backup of {} from {}", TimeText(backup.time), backup.series);
   if (const Time now = env::SystemClock().Now();
-      time_.empty() && backup.time > now && backups.front().time <= now) {
+      time_.empty() && backup.time > now &&
+      std::ranges::min(backups, {}, &StoredBackup::time).time <= now) {
     PrintError(
         "warning: {} is dated in the future, so it may not be the last one written; --time 0s "
         "skips it",
@@ -161,9 +165,7 @@ CommandResult RestoreCommand::Run() const {
       accepts_damage_ ? server::AcceptDamage(warn) : nullptr);
   if (absl::IsDataLoss(status)) {
     PrintError("{} is damaged: {}", name, Message(status));
-    if (backups.size() > 1)
-      PrintError("for the one before it, pass --time {}",
-                 TimeText(backups[backups.size() - 2].time));
+    SuggestEarlierBackup(backups, backup);
     if (!accepts_damage_) PrintError("if no backup is sound, restore one with --accept-damage");
     return ExitCode::kDataDamaged;
   }

@@ -51,6 +51,8 @@ ExitCode FailServer(const server::Failure& failure) {
       return ExitCode::kDataInUse;
     case FailureKind::kDataDamaged:
       return ExitCode::kDataDamaged;
+    case FailureKind::kStopped:
+      return ExitCode::kOk;
     case FailureKind::kOther:
       break;
   }
@@ -219,7 +221,8 @@ ExitCode Serve(const FlagValues& flags) {
                   .process = &process,
                   .version = kVersion,
                   .connections_max = server::ConnectionsMax(descriptor_limit, options),
-                  .request_stop = [&signals] { signals.Post(Signals::Event::kStop); }});
+                  .request_stop = [&signals] { signals.Post(Signals::Event::kStop); },
+                  .stop = signals.stop_token()});
   if (const auto* failure = std::get_if<server::Failure>(&started)) return FailServer(*failure);
   server::Server& server = *std::get<std::unique_ptr<server::Server>>(started);
   for (const std::string& warning : server.recovery().warnings) {

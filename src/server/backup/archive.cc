@@ -94,6 +94,7 @@ StatusOr<std::vector<ManifestName>> ListManifests(Bucket& bucket, const std::str
     std::optional<ManifestName> parsed = ManifestName::Parse(name);
     if (!parsed) continue;
     parsed->written_at = object.written_at;
+    parsed->is_archived = object.is_archived;
     names.push_back(*std::move(parsed));
   }
   return names;
@@ -154,7 +155,8 @@ StatusOr<std::vector<StoredBackup>> BackupArchive::List(std::uint64_t cluster_id
     SLUICE_ASSIGN_OR_RETURN(const auto manifests, ListManifests(*bucket_, name));
     for (const ManifestName& each : manifests) {
       const std::string manifest = name + kManifestsFolder + each.ToString();
-      backups.push_back({name, each.time, env::JoinPath(source_, manifest), manifest});
+      backups.push_back(
+          {name, each.time, env::JoinPath(source_, manifest), manifest, each.written_at});
     }
   }
   return backups;
@@ -172,6 +174,12 @@ StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup, AcceptDam
   return OpenedBackup{
       std::make_unique<BucketCopy>(*bucket_, backup.series, std::move(manifest), std::move(accept)),
       mark};
+}
+
+std::optional<Time> BackupArchive::ExactTimeOf(const StoredBackup& backup) const {
+  if (backup.manifest.empty()) return std::nullopt;
+  const StatusOr<Manifest> manifest = ReadManifest(*bucket_, backup.manifest);
+  return manifest.ok() ? std::optional(manifest->time) : std::nullopt;
 }
 
 StatusOr<std::string> BackupArchive::ClusterNameOf(const StoredBackup& backup) const {

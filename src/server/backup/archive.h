@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,7 @@ struct StoredBackup {
   Time time;
   std::string place;     // its path or URL
   std::string manifest;  // its name in the bucket; empty for a plain folder
+  Time written_at = {};  // when the bucket got the manifest, by its clock; the epoch if unknown
 };
 
 struct OpenedBackup {
@@ -51,6 +53,8 @@ class BackupArchive {
   [[nodiscard]] StatusOr<std::vector<StoredBackup>> List(std::uint64_t cluster_id = 0) const;
   [[nodiscard]] StatusOr<OpenedBackup> Read(const StoredBackup& backup,
                                             AcceptDamage accept = nullptr) const;
+  /// The time with its fraction of a second, which the name lacks. Empty if it cannot be read.
+  [[nodiscard]] std::optional<Time> ExactTimeOf(const StoredBackup& backup) const;
   /// The place of a backup that a cluster of this name has written; empty if there is none.
   [[nodiscard]] StatusOr<std::string> FindCluster(const std::string& name) const;
 

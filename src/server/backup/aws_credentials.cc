@@ -58,7 +58,7 @@ StatusOr<AwsKeys> AwsCredentials::Get() {
   const env::MutexLock lock(mutex_);
   const env::MonotonicTime now = std::chrono::steady_clock::now();
   if (now >= renew_at_) {
-    SLUICE_ASSIGN_OR_RETURN(keys_, Find());
+    SLUICE_ASSIGN_OR_RETURN(keys_, Find(/*had_keys=*/!keys_.id.empty()));
     renew_at_ = env::After(now, kAwsKeysLife);
   }
   return keys_;
@@ -69,7 +69,7 @@ void AwsCredentials::Forget() {
   renew_at_ = {};
 }
 
-StatusOr<AwsKeys> AwsCredentials::Find() const {
+StatusOr<AwsKeys> AwsCredentials::Find(bool had_keys) const {
   const auto has = [this](const char* name) { return !variables_(name).empty(); };
   if (has("AWS_ACCESS_KEY_ID") || has("AWS_SECRET_ACCESS_KEY")) {
     return Complete(
@@ -84,8 +84,8 @@ StatusOr<AwsKeys> AwsCredentials::Find() const {
     return OfContainer();
   std::string of_instance;
   if (absl::AsciiStrToLower(variables_("AWS_EC2_METADATA_DISABLED")) != "true") {
-    StatusOr<AwsKeys> keys = OfInstance();
-    if (keys.ok()) return keys;
+    StatusOr<AwsKeys> keys = OfInstance(had_keys);
+    if (keys.ok() || absl::IsUnavailable(keys.status())) return keys;
     of_instance = fmt::format(" ({})", Message(keys.status()));
   }
   return absl::PermissionDeniedError(
@@ -94,18 +94,25 @@ StatusOr<AwsKeys> AwsCredentials::Find() const {
       of_instance);
 }
 
-StatusOr<std::string> AwsCredentials::Call(FetchRequest request, std::string_view source) const {
+StatusOr<std::string> AwsCredentials::Call(FetchRequest request, std::string_view source,
+                                           bool may_be_absent) const {
   request.response_bytes_max = kAwsResponseBytesMax;
   request.timeout = request.timeout.value_or(kAwsSourceTimeout);
   request.ca_file = variables_("AWS_CA_BUNDLE");
   StatusOr<FetchResponse> response = send_(request);
-  if (!response.ok()) return Unavailable("{}: {}", source, Message(response.status()));
+  if (!response.ok()) {
+    const std::string text = fmt::format("{}: {}", source, Message(response.status()));
+    return may_be_absent ? absl::PermissionDeniedError(text) : absl::UnavailableError(text);
+  }
   if (response->http_status == 200) return Stripped(std::move(response->body));
   const std::string text =
       fmt::format("{} responded with HTTP {} {}", source, response->http_status,
                   Printable(XmlText(response->body, "Message").substr(0, 400)));
-  return response->http_status >= 500 ? absl::UnavailableError(text)
-                                      : absl::PermissionDeniedError(text);
+  // STS reports these two with the status 400.
+  const std::string code = XmlText(response->body, "Code");
+  const bool is_transient = IsTransientHttpStatus(response->http_status) || code == "Throttling" ||
+                            code == "IDPCommunicationError";
+  return is_transient ? absl::UnavailableError(text) : absl::PermissionDeniedError(text);
 }
 
 StatusOr<std::string> AwsCredentials::ReadToken(const char* variable) const {
@@ -182,9 +189,10 @@ StatusOr<AwsKeys> AwsCredentials::OfContainer() const {
   return KeysInJson(body, kSource);
 }
 
-StatusOr<AwsKeys> AwsCredentials::OfInstance() const {
+StatusOr<AwsKeys> AwsCredentials::OfInstance(bool had_keys) const {
   constexpr std::string_view kSource = "the metadata service of EC2";
   std::string origin = variables_("AWS_EC2_METADATA_SERVICE_ENDPOINT");
+  const bool may_be_absent = origin.empty() && !had_keys;
   if (origin.empty()) origin = "http://169.254.169.254";
   if (origin.ends_with('/')) origin.pop_back();
   FetchRequest request{.url = origin + "/latest/api/token",
@@ -193,7 +201,7 @@ StatusOr<AwsKeys> AwsCredentials::OfInstance() const {
                        .body = "",
                        .timeout = kInstanceTimeout,
                        .may_use_proxy = false};
-  SLUICE_ASSIGN_OR_RETURN(const std::string session, Call(request, kSource));
+  SLUICE_ASSIGN_OR_RETURN(const std::string session, Call(request, kSource, may_be_absent));
   request = {.url = origin + "/latest/meta-data/iam/security-credentials/",
              .headers = {"X-aws-ec2-metadata-token: " + session},
              .may_use_proxy = false};

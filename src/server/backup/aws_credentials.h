@@ -5,8 +5,8 @@
 // the shared credentials file, the role of a container (ECS, EKS Pod Identity), and the role of an
 // EC2 instance. They are fetched again after five minutes, which is before temporary ones expire.
 //
-// Threading: any thread; calls block. Failure: PERMISSION_DENIED, or UNAVAILABLE if a source that
-// the variables name does not respond.
+// Threading: any thread; calls block. Failure: UNAVAILABLE if a source is overloaded, or does not
+// respond although it is known to exist; otherwise PERMISSION_DENIED.
 
 #include <functional>
 #include <string>
@@ -37,13 +37,15 @@ class AwsCredentials {
   void Forget();
 
  private:
-  StatusOr<AwsKeys> Find() const;
+  StatusOr<AwsKeys> Find(bool had_keys) const;
   StatusOr<AwsKeys> OfWebIdentity() const;
   /// Returns no id if the file has no such profile.
   [[nodiscard]] AwsKeys OfProfile() const;
   StatusOr<AwsKeys> OfContainer() const;
-  StatusOr<AwsKeys> OfInstance() const;
-  StatusOr<std::string> Call(FetchRequest request, std::string_view source) const;
+  StatusOr<AwsKeys> OfInstance(bool had_keys) const;
+  /// If the source `may_be_absent`, the lack of a response is not a transient error.
+  StatusOr<std::string> Call(FetchRequest request, std::string_view source,
+                             bool may_be_absent = false) const;
   StatusOr<std::string> ReadToken(const char* variable) const;
 
   const Variables variables_;

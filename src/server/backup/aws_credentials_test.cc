@@ -101,5 +101,25 @@ TEST_F(AwsCredentialsTest, AnInstanceBeginsASession) {
   EXPECT_THAT(Find({}), HasSubstr("no credentials"));
 }
 
+TEST_F(AwsCredentialsTest, ASourceThatIsBusyOrBrieflyAwayIsWorthARetry) {
+  Write("jwt", "token");
+  std::map<std::string, std::string> variables;
+  StatusOr<FetchResponse> response = Unavailable("no response");
+  AwsCredentials credentials([&](const char* name) { return variables[name]; }, files_,
+                             [&](const FetchRequest&) { return response; });
+  const auto is_transient = [&](StatusOr<FetchResponse> next) {
+    response = std::move(next);
+    credentials.Forget();
+    return absl::IsUnavailable(credentials.Get().status());
+  };
+  EXPECT_FALSE(is_transient(Unavailable("no response"))) << "this may not be an instance of EC2";
+  EXPECT_TRUE(is_transient(FetchResponse{429, ""}));
+  EXPECT_FALSE(is_transient(FetchResponse{200, kKeysJson}));
+  EXPECT_TRUE(is_transient(Unavailable("no response")));
+  variables["AWS_WEB_IDENTITY_TOKEN_FILE"] = "jwt";
+  EXPECT_TRUE(is_transient(FetchResponse{400, "<Code>Throttling</Code>"}));
+  EXPECT_FALSE(is_transient(FetchResponse{400, "<Code>InvalidIdentityToken</Code>"}));
+}
+
 }  // namespace
 }  // namespace sluice::server::aws_test

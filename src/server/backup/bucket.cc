@@ -2,8 +2,10 @@
 #include "server/backup/bucket.h"
 
 #include <absl/strings/escaping.h>
+#include <openssl/err.h>
 #include <openssl/evp.h>
 
+#include <chrono>
 #include <cstdlib>
 #include <utility>
 
@@ -16,7 +18,7 @@
 namespace sluice::server {
 namespace {
 
-constexpr int kBucketAttemptsMax = 5;
+constexpr int kBucketAttemptsMin = 5;
 
 class FolderBucket final : public Bucket {
  public:
@@ -44,14 +46,15 @@ class FolderBucket final : public Bucket {
 
 }  // namespace
 
-void Bucket::Listing::Add(std::string_view key, std::uint64_t bytes, std::string_view written_at) {
+void Bucket::Listing::Add(std::string_view key, std::uint64_t bytes, std::string_view written_at,
+                          bool is_archived) {
   const bool is_folder = key.ends_with('/');
   if (is_folder) key.remove_suffix(1);
   const std::string name(key.substr(key.rfind('/') + 1));
   if (is_folder) {
     folders.insert(name);
   } else {
-    objects[name] = {bytes, ParseTime(written_at).value_or(absl::UnixEpoch())};
+    objects[name] = {bytes, ParseTime(written_at).value_or(absl::UnixEpoch()), is_archived};
   }
 }
 
@@ -64,6 +67,7 @@ StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions
     };
   }
   if (!options.is_cancelled) options.is_cancelled = [] { return false; };
+  if (!options.keeps_trying) options.keeps_trying = [](Duration) { return false; };
   return (parsed.is_s3 ? OpenS3Bucket : OpenGcsBucket)(parsed, std::move(options));
 }
 
@@ -75,23 +79,32 @@ StatusOr<std::string> WithRetries(const BucketOptions& options,
                                   const std::function<StatusOr<std::string>()>& request) {
   env::SystemRandom random;
   env::Backoff backoff({.initial = absl::Milliseconds(200), .multiplier = 2});
+  const env::MonotonicTime began = std::chrono::steady_clock::now();
   for (int attempt = 1; !options.is_cancelled(); ++attempt) {
     StatusOr<std::string> result = request();
-    if (!absl::IsUnavailable(result.status()) || attempt == kBucketAttemptsMax) return result;
+    if (!absl::IsUnavailable(result.status()) || options.is_cancelled()) return result;
+    const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - began);
+    if (attempt >= kBucketAttemptsMin && !options.keeps_trying(spent)) return result;
     if (options.on_retry) options.on_retry(result.status());
-    env::SleepFor(backoff.Next(random));
+    if (env::PollUntil(backoff.Next(random), options.is_cancelled)) return result;
   }
   return Unavailable("the request was cancelled");
+}
+
+bool IsTransientHttpStatus(long http_status) {
+  return http_status == 408 || http_status == 429 || http_status >= 500;
 }
 
 Status ErrorOfResponse(long http_status, std::string_view reason) {
   const std::string text =
       fmt::format("HTTP {}: {}", http_status, Printable(reason.substr(0, 400)));
-  if (http_status == 401 || http_status == 403)
+  if (http_status == 401)
     return absl::PermissionDeniedError("the credentials were refused: " + text);
+  // The cause may also be a retention policy or a storage class.
+  if (http_status == 403) return absl::PermissionDeniedError(text);
   if (http_status == 404) return absl::NotFoundError(text);
-  const bool is_transient = http_status == 408 || http_status == 429 || http_status >= 500;
-  return is_transient ? absl::UnavailableError(text) : absl::UnknownError(text);
+  return IsTransientHttpStatus(http_status) ? absl::UnavailableError(text)
+                                            : absl::UnknownError(text);
 }
 
 std::string Sha256Hex(std::string_view bytes) {
@@ -101,6 +114,16 @@ std::string Sha256Hex(std::string_view bytes) {
                  nullptr, EVP_sha256(), nullptr);
   SLUICE_CHECK(is_done == 1, "OpenSSL computes SHA-256");
   return absl::BytesToHexString(digest);
+}
+
+std::string Md5Base64(std::string_view bytes) {
+  std::string digest(16, '\0');
+  const int is_done =
+      EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()),
+                 nullptr, EVP_md5(), nullptr);
+  if (is_done == 1) return absl::Base64Escape(digest);
+  ERR_clear_error();  // or the next TLS call of this thread would report it
+  return "";
 }
 
 }  // namespace sluice::server

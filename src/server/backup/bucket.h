@@ -2,11 +2,12 @@
 #pragma once
 
 // The objects below one prefix of a bucket in S3 or Cloud Storage, or a copy of them in a folder.
-// Names are relative to the prefix. Requests are retried a few times after transient errors.
+// Names are relative to the prefix. Requests are retried after transient errors.
 //
 // Threading: any thread; calls block.
 // Failure: NOT_FOUND for a missing object; FAILED_PRECONDITION for a missing bucket;
-// PERMISSION_DENIED for missing or refused credentials; UNAVAILABLE otherwise.
+// PERMISSION_DENIED for missing credentials or a refused request; UNAVAILABLE for a transient error
+// or a cancelled request; UNKNOWN otherwise.
 
 #include <cstdint>
 #include <functional>
@@ -31,20 +32,25 @@ struct BucketOptions {
   std::function<bool()> is_cancelled = {};  // may be empty
   /// Gets the error of a request that is about to be retried. May be empty.
   std::function<void(const Status&)> on_retry = {};
+  /// A request is tried five times, and then for as long as this returns true for the time that it
+  /// has taken so far. May be empty.
+  std::function<bool(Duration)> keeps_trying = {};
 };
 
 class Bucket {
  public:
   struct Object {
     std::uint64_t bytes = 0;
-    Time written_at;  // by the clock of the service; the epoch if it is unknown
+    Time written_at;           // by the clock of the service; the epoch if it is unknown
+    bool is_archived = false;  // its storage class cannot be read until somebody thaws it
   };
   struct Listing {
     std::map<std::string, Object> objects;
     std::set<std::string> folders;
 
     /// `key` is the full name of an object, or of a folder with a slash at its end.
-    void Add(std::string_view key, std::uint64_t bytes = 0, std::string_view written_at = "");
+    void Add(std::string_view key, std::uint64_t bytes = 0, std::string_view written_at = "",
+             bool is_archived = false);
   };
 
   virtual ~Bucket() = default;
@@ -68,13 +74,17 @@ StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions
 // For the implementations.
 StatusOr<std::unique_ptr<Bucket>> OpenS3Bucket(const BucketUrl& url, BucketOptions options);
 StatusOr<std::unique_ptr<Bucket>> OpenGcsBucket(const BucketUrl& url, BucketOptions options);
-/// Repeats `request` with backoff while it returns UNAVAILABLE, but only a few times.
+/// Repeats `request` with backoff while it returns UNAVAILABLE, as long as `options` allow.
 StatusOr<std::string> WithRetries(const BucketOptions& options,
                                   const std::function<StatusOr<std::string>()>& request);
+/// Whether a response of a bucket or of a source of credentials is worth a retry.
+[[nodiscard]] bool IsTransientHttpStatus(long http_status);
 /// The error for a failed response, by the rules that both services share.
 [[nodiscard]] Status ErrorOfResponse(long http_status, std::string_view reason);
 
 /// In lower-case hexadecimal.
 [[nodiscard]] std::string Sha256Hex(std::string_view bytes);
+/// The value for the header Content-MD5. Empty if OpenSSL is configured to refuse MD5.
+[[nodiscard]] std::string Md5Base64(std::string_view bytes);
 
 }  // namespace sluice::server

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
 #include "server/backup/archive.h"
+#include "server/backup/bucket_pruner.h"
 #include "server/backup/generation.h"
 #include "server/backup/target.h"
 #include "server/backup/verify.h"
@@ -17,12 +19,8 @@
 namespace sluice::server {
 namespace {
 
-/// A restore that has read a manifest has this long to download its pieces.
-constexpr Duration kPieceGrace = absl::Hours(1);
-constexpr Duration kDailyBackupSpan = absl::Hours(7 * 24);
 /// The server begins to remove its history at two thirds of this.
 constexpr std::uint64_t kUploadFreeBytesMin = 384u << 20;
-constexpr std::size_t kDeletionsPerRound = 2000;  // so that they do not delay the next backup
 
 class BucketTarget final : public BackupTarget {
  public:
@@ -33,10 +31,13 @@ class BucketTarget final : public BackupTarget {
   StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) override {
     if (bucket_ == nullptr) {
       const auto is_cancelled = [this] { return !CheckMayContinue().ok(); };
-      SLUICE_ASSIGN_OR_RETURN(bucket_, OpenBucket(url_, {.is_cancelled = is_cancelled}));
+      const auto keeps_trying = [this](Duration) { return parts_.is_last(); };
+      SLUICE_ASSIGN_OR_RETURN(
+          bucket_, OpenBucket(url_, {.is_cancelled = is_cancelled, .keeps_trying = keeps_trying}));
       generation_ = mark.cluster_id == 0
                         ? Generation::Load(files_, data_dir_, series_, now)
                         : Generation{series_ + GenerationSuffixOf(mark.cluster_id)};
+      pruner_.emplace(parts_.context, *bucket_, generation_.name);
     }
     SLUICE_ASSIGN_OR_RETURN(manifests_, ListManifests(*bucket_, generation_.name));
     if (mark.cluster_id == 0 && generation_.IsShared(manifests_)) {
@@ -45,12 +46,13 @@ class BucketTarget final : public BackupTarget {
                  {"reason", "it has a later backup of a copy of this data"}});
       generation_ = Generation::Begin(series_, now);
       manifests_.clear();
-      pieces_of_.clear();
+      pruner_.emplace(parts_.context, *bucket_, generation_.name);
     }
     SLUICE_ASSIGN_OR_RETURN(Bucket::Listing pieces,
                             bucket_->List(generation_.name + kPiecesFolder));
     stored_ = std::move(pieces.objects);
-    if (manifests_.empty() || manifests_.back().time > now) return std::nullopt;
+    if (manifests_.empty() || manifests_.back().time > now || manifests_.back().is_archived)
+      return std::nullopt;
     const StatusOr<Manifest> newest = ReadManifest(*bucket_, PathOf(manifests_.back()));
     if (absl::IsDataLoss(newest.status())) return std::nullopt;
     SLUICE_RETURN_IF_ERROR(newest.status());
@@ -77,7 +79,7 @@ class BucketTarget final : public BackupTarget {
     const Status allowed = CheckMayContinue();
     held_.clear();
     IgnoreError(env::RemoveTree(files_, staging_), "the next backup or start removes it");
-    if (!uploaded.ok()) return allowed.ok() ? uploaded : allowed;
+    if (!uploaded.ok()) return absl::IsResourceExhausted(allowed) ? allowed : uploaded;
 
     std::string content = manifest.Encode();
     const std::uint64_t number = std::max(generation_.last ? generation_.last->number : 0,
@@ -85,52 +87,16 @@ class BucketTarget final : public BackupTarget {
     generation_.last = ManifestName::Of(number + 1, now, content);
     if (mark.cluster_id == 0) SLUICE_RETURN_IF_ERROR(generation_.Save(files_, data_dir_));
     const std::string path = PathOf(*generation_.last);
-    SLUICE_RETURN_IF_ERROR(bucket_->Put(path, std::move(content)));
+    const std::string digest = Sha256Hex(content);
+    SLUICE_RETURN_IF_ERROR(PutOnce(path, digest, std::move(content)));
     manifests_.push_back(*generation_.last);
-    pieces_of_[path] = PiecesOf(manifest);
+    pruner_->Note(*generation_.last, manifest);
     return env::JoinPath(url_, path);
   }
 
-  Status Prune() override {
-    std::set<std::string> needed;
-    std::map<std::string, std::vector<std::string>> kept;
-    const std::set<std::size_t> dailies = Dailies();
-    for (std::size_t i = 0; i < manifests_.size(); ++i) {
-      const std::string path = PathOf(manifests_[i]);
-      if (!dailies.contains(i) && i + parts_.context.options.backup.keep < manifests_.size()) {
-        SLUICE_RETURN_IF_ERROR(bucket_->Delete(path));
-        log_.Info("backup_removed", {{"dir", env::JoinPath(url_, path)}});
-        continue;
-      }
-      if (!pieces_of_.contains(path)) {
-        const StatusOr<Manifest> manifest = ReadManifest(*bucket_, path);
-        if (!manifest.ok() && !absl::IsDataLoss(manifest.status())) return manifest.status();
-        pieces_of_[path] = PiecesOf(manifest.value_or(Manifest()));
-      }
-      needed.insert(pieces_of_[path].begin(), pieces_of_[path].end());
-      kept.insert(pieces_of_.extract(path));
-    }
-    pieces_of_ = std::move(kept);
-    return DeletePiecesExcept(needed);
-  }
+  Status Prune() override { return pruner_->Prune(manifests_, stored_); }
 
  private:
-  /// The indexes of the first backup of each day, for a week. They are limited by number instead of
-  /// age, so that neither a wrong clock nor a long downtime removes them all.
-  [[nodiscard]] std::set<std::size_t> Dailies() const {
-    constexpr Duration kOneDay = absl::Hours(24);
-    const Duration step =
-        std::max(kOneDay, parts_.context.options.backup.interval.value_or(kOneDay));
-    std::set<absl::CivilDay> days;
-    std::set<std::size_t> dailies;
-    for (std::size_t i = 0; i < manifests_.size(); ++i) {
-      if (days.insert(absl::ToCivilDay(manifests_[i].time, absl::UTCTimeZone())).second)
-        dailies.insert(i);
-    }
-    while (std::ssize(dailies) > 1 + kDailyBackupSpan / step) dailies.erase(dailies.begin());
-    return dailies;
-  }
-
   static std::vector<std::string> PiecesOf(const Manifest& manifest) {
     std::vector<std::string> pieces;
     for (const Manifest::File& file : manifest.files)
@@ -144,7 +110,7 @@ class BucketTarget final : public BackupTarget {
 
   [[nodiscard]] bool HasPiece(const std::string& digest, std::uint64_t bytes) const {
     const auto found = stored_.find(digest);
-    return found != stored_.end() && found->second.bytes == bytes;
+    return found != stored_.end() && found->second.bytes == bytes && !found->second.is_archived;
   }
 
   /// Whether the bucket has the first `count` pieces.
@@ -157,7 +123,7 @@ class BucketTarget final : public BackupTarget {
 
   /// An upload gives up if its links keep space that the server has released and may soon need.
   [[nodiscard]] Status CheckMayContinue() const {
-    SLUICE_RETURN_IF_ERROR(parts_.CheckRunning());
+    SLUICE_RETURN_IF_ERROR(parts_.check_running());
     if (held_.empty() || files_.FreeBytes(data_dir_).value_or(0) >= kUploadFreeBytesMin) return {};
     for (const std::string& name : held_) {
       if (absl::IsNotFound(files_.Stat(env::JoinPath(data_dir_, name)).status()))
@@ -180,8 +146,11 @@ class BucketTarget final : public BackupTarget {
         unchanged.insert(file.name);
       }
     }
-    SLUICE_RETURN_IF_ERROR(VerifyBackup(
-        files_, staging_, [this](std::uint64_t) { return parts_.CheckRunning(); }, unchanged));
+    const auto pace = [this](std::uint64_t) {
+      parts_.on_progress();
+      return parts_.check_running();
+    };
+    SLUICE_RETURN_IF_ERROR(VerifyBackup(files_, staging_, pace, unchanged));
     for (const engine::BackupFile& each : files) {
       Manifest::File file{each.name, each.bytes};
       // Tables never change, and segments only grow. The other files are small.
@@ -217,29 +186,23 @@ class BucketTarget final : public BackupTarget {
                               in->ReadAt(i * kPieceBytes, bytes, piece.data()));
       if (got < bytes) return DataLoss("{} is shorter than {} bytes", path, file->bytes);
       const std::string& digest = file->pieces.emplace_back(Sha256Hex(piece));
-      unneeded_since_.erase(digest);
-      if (HasPiece(digest, bytes)) continue;
-      SLUICE_RETURN_IF_ERROR(
-          bucket_->Put(generation_.name + kPiecesFolder + digest, std::move(piece)));
-      stored_[digest].bytes = bytes;
+      if (!HasPiece(digest, bytes)) {
+        SLUICE_RETURN_IF_ERROR(
+            PutOnce(generation_.name + kPiecesFolder + digest, digest, std::move(piece)));
+        stored_[digest] = {bytes, absl::UnixEpoch()};
+      }
+      parts_.on_progress();
     }
     return {};
   }
 
-  /// The grace period begins again with each process, so that nothing about it is stored.
-  Status DeletePiecesExcept(const std::set<std::string>& needed) {
-    const Time now = parts_.context.engine->now();
-    std::erase_if(unneeded_since_, [&](const auto& each) {
-      return needed.contains(each.first) || !stored_.contains(each.first);
-    });
-    std::size_t deleted = 0;
-    for (const auto& [digest, object] : stored_) {
-      if (needed.contains(digest) || digest.size() != 64) continue;
-      const Time since = unneeded_since_.emplace(digest, now).first->second;
-      if (now - since <= kPieceGrace || ++deleted > kDeletionsPerRound) continue;
-      SLUICE_RETURN_IF_ERROR(bucket_->Delete(generation_.name + kPiecesFolder + digest));
-    }
-    return {};
+  /// A retention policy refuses to overwrite an object, even if that is only the retry of an upload
+  /// whose response was lost.
+  Status PutOnce(const std::string& name, const std::string& digest, std::string bytes) {
+    Status status = bucket_->Put(name, std::move(bytes));
+    if (status.ok() || absl::IsUnavailable(status)) return status;
+    const StatusOr<std::string> found = bucket_->Get(name);
+    return found.ok() && Sha256Hex(*found) == digest ? Status() : status;
   }
 
   const Dependencies parts_;
@@ -252,11 +215,10 @@ class BucketTarget final : public BackupTarget {
   const std::string staging_ = env::JoinPath(data_dir_, kStagingDirName);
   std::unique_ptr<Bucket> bucket_;
   Generation generation_;
+  std::optional<BucketPruner> pruner_;
 
-  std::vector<ManifestName> manifests_;                        // in the bucket, oldest first
-  std::map<std::string, Bucket::Object> stored_;               // the pieces in the bucket
-  std::map<std::string, std::vector<std::string>> pieces_of_;  // by the path of the manifest
-  std::map<std::string, Time> unneeded_since_;                 // by piece
+  std::vector<ManifestName> manifests_;           // in the bucket, oldest first
+  std::map<std::string, Bucket::Object> stored_;  // the pieces in the bucket
   /// By name. Only this process knows them: after a restore or a failover, a name is another file.
   std::map<std::string, Manifest::File> uploaded_;
   std::set<std::string> held_;  // the staged files that are not uploaded yet

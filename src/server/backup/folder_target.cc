@@ -49,7 +49,7 @@ class FolderTarget final : public BackupTarget {
     const std::string partial = path + kPartialSuffix;
     SLUICE_RETURN_IF_ERROR(parts_.context.engine->Backup(partial));
     Status verified =
-        VerifyBackup(files_, partial, [this](std::uint64_t) { return parts_.CheckRunning(); });
+        VerifyBackup(files_, partial, [this](std::uint64_t) { return parts_.check_running(); });
     if (!verified.ok()) {
       IgnoreError(env::RemoveTree(files_, partial), "the next attempt removes it");
       return verified;
@@ -99,7 +99,7 @@ class FolderTarget final : public BackupTarget {
     const std::pair found(path, BytesIn(path));
     if (found == whole_) return true;
     const Status verified =
-        VerifyBackup(files_, path, [this](std::uint64_t) { return parts_.CheckRunning(); });
+        VerifyBackup(files_, path, [this](std::uint64_t) { return parts_.check_running(); });
     if (absl::IsDataLoss(verified) && damaged_.insert(path).second) {
       parts_.context.host.log->Warn("backup_damaged",
                                     {{"dir", path}, {"reason", Message(verified)}});

@@ -88,10 +88,11 @@ class GcsBucket final : public Bucket {
     return objects_ + "/" + Encoded(url_.prefix + name);
   }
 
-  StatusOr<std::string> Send(const gcp::RestClient::Request& request) {
+  StatusOr<std::string> Send(gcp::RestClient::Request request) {
+    request.is_cancelled = options_.is_cancelled;
     return WithRetries(options_, [&]() -> StatusOr<std::string> {
       StatusOr<gcp::RestClient::Response> response = client_->Send(request);
-      if (absl::IsDeadlineExceeded(response.status()))
+      if (absl::IsDeadlineExceeded(response.status()) || absl::IsCancelled(response.status()))
         return Unavailable("{}", Message(response.status()));
       SLUICE_RETURN_IF_ERROR(response.status());
       if (response->status / 100 == 2) return std::move(response->body);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/backup/generation.h"
 
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 #include <sys/stat.h>
 
@@ -20,7 +21,25 @@ std::string InodeOf(const std::string& dir) {
                                                                  : "0";
 }
 
+/// The name of a single server's generation without its date and its random number.
+std::string_view SeriesOfGeneration(std::string_view name) {
+  name = name.substr(0, name.rfind('-'));
+  return name.substr(0, name.rfind('-'));
+}
+
 }  // namespace
+
+BackupWriter BackupWriter::Of(const std::string& series) {
+  // sluice-ID[-SHARD]-DATE-RANDOM or sluice-ID[-SHARD]-cluster-CLUSTER; a shard may have dashes.
+  const std::vector<std::string> words = absl::StrSplit(series, '-');
+  if (words.size() < 4 || words[0] != "sluice") return {series};
+  const auto suffix = words.end() - 2;
+  const bool is_cluster = *suffix == "cluster";
+  const bool is_date =
+      suffix->size() == 8 && suffix->find_first_not_of("0123456789") == series.npos;
+  if (!is_cluster && !is_date) return {series};
+  return {"sluice-" + words[1], absl::StrJoin(words.begin() + 2, suffix, "-"), is_cluster};
+}
 
 Generation Generation::Load(env::FileSystem& files, const std::string& dir,
                             const std::string& series, Time now) {
@@ -28,7 +47,7 @@ Generation Generation::Load(env::FileSystem& files, const std::string& dir,
       env::ReadFile(files, env::JoinPath(dir, kGenerationFileName), 4096).value_or("");
   const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipEmpty());
   const bool is_own = lines.size() == 4 && lines[0] == std::to_string(kBucketFormat) &&
-                      lines[1].starts_with(series) && lines[2] == InodeOf(dir);
+                      SeriesOfGeneration(lines[1]) == series && lines[2] == InodeOf(dir);
   return is_own ? Generation{lines[1], ManifestName::Parse(lines[3])} : Begin(series, now);
 }
 
@@ -36,6 +55,11 @@ Generation Generation::Begin(const std::string& series, Time now) {
   return {fmt::format("{}-{}-{:08x}", series,
                       absl::FormatTime("%E4Y%m%d", now, absl::UTCTimeZone()),
                       env::SystemRandom().Bits() >> 32)};
+}
+
+Status Generation::Forget(env::FileSystem& files, const std::string& dir) {
+  const Status status = files.Remove(env::JoinPath(dir, kGenerationFileName));
+  return absl::IsNotFound(status) ? Status() : status;
 }
 
 Status Generation::Save(env::FileSystem& files, const std::string& dir) const {

@@ -16,11 +16,22 @@
 
 namespace sluice::server {
 
+/// The server that has written a series of backups, as far as the name of the series tells.
+struct BackupWriter {
+  static BackupWriter Of(const std::string& series);
+
+  std::string data;        // "sluice-ID" for a generation; otherwise the whole name
+  std::string shard = {};  // empty unless a shard has written this generation
+  bool is_cluster = false;
+};
+
 struct Generation {
   /// Returns the stored generation of `series` in `dir`, or a new one.
   static Generation Load(env::FileSystem& files, const std::string& dir, const std::string& series,
                          Time now);
   static Generation Begin(const std::string& series, Time now);
+  /// Makes the server in `dir` begin a new generation.
+  static Status Forget(env::FileSystem& files, const std::string& dir);
   Status Save(env::FileSystem& files, const std::string& dir) const;
 
   /// Whether another server has written one of these manifests.

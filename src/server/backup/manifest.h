@@ -55,8 +55,10 @@ struct ManifestName {
 
   std::uint64_t number = 0;  // counts the backups of a generation, whatever the clock does
   Time time;
-  std::string digest;    // the first digits of the SHA-256 of the content
-  Time written_at = {};  // from a listing; not a part of the name
+  std::string digest;  // the first digits of the SHA-256 of the content
+  // These two come from a listing, and are not a part of the name.
+  Time written_at = {};
+  bool is_archived = false;
 };
 
 }  // namespace sluice::server

@@ -2,16 +2,18 @@
 #include "server/backup/restore.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
+#include <variant>
 
 #include "base/status.h"
 #include "server/backup/verify.h"
+#include "server/data_directory.h"
 
 namespace sluice::server {
 namespace {
 
 constexpr std::size_t kRestoreThreads = 4;
-constexpr std::string_view kOfFileSystem = "lost+found";  // at the root of a new volume
 
 Status Unpaced(std::uint64_t /*bytes*/) { return {}; }
 
@@ -42,13 +44,24 @@ Status WriteRestored(const OpenedBackup& backup, bool is_verified, env::FileSyst
   return files.SyncDirectory(env::JoinPath(dir, ".."));
 }
 
+/// A server that has refused to restore `dir` leaves its lock file there. It may also still run.
+StatusOr<std::optional<DataDirectory>> LockIfOpened(env::FileSystem& files,
+                                                    const std::string& dir) {
+  if (!DataDirectory::WasOpened(files, dir)) return std::nullopt;
+  auto opened = DataDirectory::Open(files, dir);
+  if (const auto* failure = std::get_if<Failure>(&opened))
+    return FailedPrecondition("{}", failure->message);
+  SLUICE_RETURN_IF_ERROR(CheckRestoreTarget(files, dir));
+  return std::optional(std::get<DataDirectory>(std::move(opened)));
+}
+
 }  // namespace
 
 Status CheckRestoreTarget(const env::FileSystem& files, const std::string& dir) {
   const StatusOr<std::vector<std::string>> names = files.List(dir);
   if (absl::IsNotFound(files.Stat(dir).status())) return {};
   SLUICE_RETURN_IF_ERROR(names.status());
-  if (names->empty() || (names->size() == 1 && names->front() == kOfFileSystem)) return {};
+  if (DataDirectory::IsBlank(files, dir)) return {};
   return AlreadyExists("{} is not empty, and a restore never overwrites data; {}", dir,
                        std::ranges::count(*names, engine::kBackupStartedName) > 0
                            ? "it has an unfinished restore or backup, which you can delete"
@@ -69,6 +82,7 @@ Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::Fi
                        : VerifyBackup(files, backup.place, Unpaced);
   }
   SLUICE_RETURN_IF_ERROR(CheckRestoreTarget(files, dir));
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<DataDirectory> lock, LockIfOpened(files, dir));
   const bool has_existed = files.Stat(dir).ok();
   SLUICE_RETURN_IF_ERROR(files.CreateDirectory(dir));
   // Of two restores into one directory, only one can create this file.

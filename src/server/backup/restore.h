@@ -17,7 +17,7 @@ namespace sluice::server {
 
 using RestoreProgress = std::function<void(std::uint64_t done, std::uint64_t total)>;
 
-/// Errors: ALREADY_EXISTS unless `dir` is missing or empty.
+/// Errors: ALREADY_EXISTS unless `dir` is missing or blank (DataDirectory::IsBlank).
 Status CheckRestoreTarget(const env::FileSystem& files, const std::string& dir);
 
 /// An empty `dir` only verifies. With `accept`, damaged files are written as they are.

@@ -23,6 +23,11 @@ bool IsAwsRegion(std::string_view text) {
              "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_") == text.npos;
 }
 
+/// GLACIER_IR is not among these classes, because its objects can be read at once.
+bool IsArchiveClass(std::string_view storage_class) {
+  return storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE";
+}
+
 class S3Bucket final : public Bucket {
  public:
   S3Bucket(BucketUrl url, BucketOptions options, std::string endpoint, std::string region)
@@ -60,7 +65,7 @@ class S3Bucket final : public Bucket {
       for (const std::string_view each : XmlElements(xml, "Contents")) {
         listing.Add(XmlText(each, "Key"),
                     ParseNumber<std::uint64_t>(XmlText(each, "Size")).value_or(0),
-                    XmlText(each, "LastModified"));
+                    XmlText(each, "LastModified"), IsArchiveClass(XmlText(each, "StorageClass")));
       }
       for (const std::string_view each : XmlElements(xml, "CommonPrefixes"))
         listing.Add(XmlText(each, "Prefix"));
@@ -91,6 +96,8 @@ class S3Bucket final : public Bucket {
 
   StatusOr<std::string> Send(FetchRequest request, const std::string& target) {
     const std::string digest = Sha256Hex(request.body ? std::string_view(*request.body) : "");
+    // A bucket with Object Lock requires this checksum, although the signature has a better one.
+    const std::string md5 = request.body ? Md5Base64(*request.body) : "";
     request.response_bytes_max = kObjectBytesMax;
     request.is_cancelled = options_.is_cancelled;
     request.ca_file = options_.variables("AWS_CA_BUNDLE");
@@ -107,6 +114,7 @@ class S3Bucket final : public Bucket {
       request.aws_secret = keys.secret;
       request.headers = {"x-amz-content-sha256: " + digest};
       if (request.body) request.headers.emplace_back("Content-Type: application/octet-stream");
+      if (!md5.empty()) request.headers.push_back("Content-MD5: " + md5);
       if (!keys.session_token.empty())
         request.headers.push_back("x-amz-security-token: " + keys.session_token);
       StatusOr<FetchResponse> response = Fetch(request);
@@ -130,7 +138,15 @@ class S3Bucket final : public Bucket {
       return Unavailable("{}", Message(error));
     }
     const bool has_expired = code == "ExpiredToken" || code == "TokenRefreshRequired";
-    if (has_expired || absl::IsPermissionDenied(error)) credentials_.Forget();
+    const bool are_keys_wrong = code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
+    if (has_expired || are_keys_wrong || response.http_status == 401) credentials_.Forget();
+    if (are_keys_wrong && response.http_status == 403)
+      return Status(error.code(), fmt::format("the credentials were refused: {}", Message(error)));
+    if (code == "InvalidObjectState") {
+      return Status(error.code(), fmt::format("an object of the backup is in an archive storage "
+                                              "class, and must be thawed first: {}",
+                                              Message(error)));
+    }
     const bool is_transient =
         has_expired || code == "RequestTimeout" || code == "XAmzContentSHA256Mismatch";
     return is_transient ? Unavailable("{}", Message(error)) : error;
@@ -140,7 +156,10 @@ class S3Bucket final : public Bucket {
   const BucketOptions options_;
   const std::string endpoint_;  // empty: AWS
   env::PosixFileSystem files_;
-  AwsCredentials credentials_{options_.variables, files_};
+  AwsCredentials credentials_{options_.variables, files_, [this](FetchRequest request) {
+                                request.is_cancelled = options_.is_cancelled;
+                                return Fetch(request);
+                              }};
   env::Mutex mutex_;
   std::string region_ ABSL_GUARDED_BY(mutex_);  // a response may correct it
 };

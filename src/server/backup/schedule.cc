@@ -7,8 +7,11 @@
 #include "absl/strings/escaping.h"
 #include "base/bucket_url.h"
 #include "base/hmac.h"
+#include "base/value_text.h"
+#include "env/sleep.h"
 #include "env/thread_name.h"
 #include "server/backup/archive.h"
+#include "server/backup/generation.h"
 #include "server/scrubber.h"
 #include "server/upkeep.h"
 
@@ -19,6 +22,8 @@ constexpr Duration kDefaultBackupInterval = absl::Hours(24);
 constexpr Duration kBackupPollInterval = absl::Seconds(1);
 constexpr Duration kBackupRetryMax = absl::Minutes(5);
 constexpr Duration kBackupStuckMin = absl::Hours(1);
+/// The last backup gets `shutdown_grace`, but at least this long.
+constexpr Duration kLastBackupLimitMin = absl::Seconds(5);
 
 }  // namespace
 
@@ -69,30 +74,42 @@ void BackupSchedule::Start() {
   const std::string id = Hmac().Of(std::to_string(context_.engine->identity_key()), {"backups"});
   const auto make = BucketUrl::IsMeant(options_.to) ? MakeBucketTarget : MakeFolderTarget;
   series_ = "sluice-" + absl::BytesToHexString(id.substr(0, 4));
-  target_ = make({context_, series_, is_stopping_});
+  target_ = make({context_, series_, [this] { return CheckRunning(); }, [this] { OnProgress(); },
+                  [this] { return last_.has_value(); }});
   thread_.Post([this] {
     env::LowerThreadPriority();
     WarnOfBackupFolder(options_.to, *context_.host.files, *context_.host.log);
-    WarnOfOtherData();
     Poll();
   });
   is_started_ = true;
 }
 
-void BackupSchedule::WarnOfOtherData() const {
+Status BackupSchedule::LookForOtherData() {
   const config::ServerOptions& server = context_.options;
-  // A cluster has a check of its own, and shards usually share the place.
-  if (server.cluster.is_on() || server.shard.is_on() || LastBackupTime(context_)) return;
-  const auto archive = BackupArchive::Open(
-      *context_.host.files, options_.to, {.is_cancelled = [this] { return is_stopping_.load(); }});
-  if (!archive.ok()) return;
-  const auto backups = archive->List().value_or(std::vector<StoredBackup>());
+  const bool is_new_data = empty_start_.is_undecided();
+  // A cluster has a check of its own. Older data is suspect only until its first backup.
+  if (server.cluster.is_on() ||
+      (!is_new_data && (server.shard.is_on() || LastBackupTime(context_))))
+    return {};
+  SLUICE_ASSIGN_OR_RETURN(
+      const BackupArchive archive,
+      BackupArchive::Open(*context_.host.files, options_.to,
+                          {.is_cancelled = [this] { return is_stopping_.load(); }}));
+  SLUICE_ASSIGN_OR_RETURN(std::vector<StoredBackup> others, archive.List());
   const auto is_own = [this](const StoredBackup& each) { return each.series.starts_with(series_); };
-  if (backups.empty() || std::ranges::any_of(backups, is_own)) return;
+  if (std::erase_if(others, is_own) > 0 && !is_new_data) return {};
+  // Shards usually share the place.
+  std::erase_if(others, [&server](const StoredBackup& each) {
+    const std::string shard = BackupWriter::Of(each.series).shard;
+    return server.shard.is_on() && !shard.empty() && shard != server.shard.name;
+  });
+  if (is_new_data) empty_start_.Decide(/*is_beside_backups=*/!others.empty());
+  if (others.empty()) return {};
   context_.host.log->Warn(
       "backups_of_other_data",
-      {{"newest", std::ranges::max(backups, {}, &StoredBackup::time).place},
+      {{"newest", std::ranges::max(others, {}, &StoredBackup::time).place},
        {"advice", "if this server has lost its disk, stop it and run `sluice restore`"}});
+  return {};
 }
 
 StatusOr<std::string> BackupSchedule::WriteNow() {
@@ -151,22 +168,88 @@ StatusOr<std::string> BackupSchedule::WriteIfDue(Time now, bool is_requested) {
   std::optional<Time> newest = found.value_or(std::nullopt);
   newest_us_ = newest ? ToMicros(*newest) : 0;
   SLUICE_RETURN_IF_ERROR(found.status());
+  if (newest) backed_up_until_ = newest;
+  if (!has_looked_for_other_data_) has_looked_for_other_data_ = LookForOtherData().ok();
   std::string place;
   if (is_requested || !newest || *newest + interval_ <= now) {
-    SLUICE_ASSIGN_OR_RETURN(place, target_->Write(mark, now));
+    SLUICE_ASSIGN_OR_RETURN(place, Write(mark, now));
     newest = now;
-    newest_us_ = ToMicros(now);
-    on_written_();
-    context_.host.log->Info("backup_written", {{"dir", place}});
   }
-  if (const Status pruned = target_->Prune(); !pruned.ok()) {
-    return Status(
-        pruned.code(),
-        fmt::format("the newest backup is complete, but older ones could not be removed: {}",
-                    Message(pruned)));
-  }
+  RemoveOld();
   due_ = std::min(*newest + interval_, now + target_->check_interval());
   return place;
+}
+
+StatusOr<std::string> BackupSchedule::Write(const ClusterMark& mark, Time now) {
+  SLUICE_ASSIGN_OR_RETURN(std::string place, target_->Write(mark, now));
+  newest_us_ = ToMicros(now);
+  backed_up_until_ = now;
+  on_written_();
+  context_.host.log->Info("backup_written", {{"dir", place}});
+  return place;
+}
+
+void BackupSchedule::RemoveOld() {
+  const Status status = target_->Prune();
+  if (is_stopping_) return;
+  // Under a retention policy every round fails, so only the first is logged.
+  if (has_removal_failed_.exchange(!status.ok()) || status.ok()) return;
+  context_.host.log->Warn(
+      "backup_removal_failed",
+      {{"dir", options_.to},
+       {"reason", Message(status)},
+       {"effect", "new backups are written, and old ones stay until they can be removed"}});
+}
+
+void BackupSchedule::WriteLast() {
+  if (!is_started_ || !BucketUrl::IsMeant(options_.to)) return;
+  const Duration limit = std::max(context_.options.shutdown_grace, kLastBackupLimitMin);
+  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), limit);
+  last_ = LastBackup{limit, end, end};
+  const Status status = TryLast();
+  if (status.ok()) return;
+  const std::string reason =
+      CheckRunning().ok() ? std::string(Message(status))
+                          : fmt::format("the bucket has not accepted the backup within {} ({})",
+                                        DurationText(limit), Message(status));
+  context_.host.log->Error(
+      "last_backup_failed",
+      {{"dir", options_.to},
+       {"reason", reason},
+       {"effect", WhatIsNotBackedUp()},
+       {"advice", "keep the data directory, and start the server on it to write a backup"}});
+}
+
+// It removes nothing, since that could only delay the stop.
+Status BackupSchedule::TryLast() {
+  const Time now = context_.clock->Now();
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> newest, target_->FindNewest({}, now));
+  if (newest) backed_up_until_ = newest;
+  return Write({}, now).status();
+}
+
+Status BackupSchedule::CheckRunning() const {
+  const bool may_run = last_ ? std::chrono::steady_clock::now() < last_->give_up_at : !is_stopping_;
+  return may_run ? Status() : Unavailable("the server is stopping");
+}
+
+// A disposable disk ends with the process, so its last backup goes on for as long as it advances.
+void BackupSchedule::OnProgress() {
+  if (!last_ || !options_.restore_if_empty) return;
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  last_->give_up_at = env::After(now, last_->limit);
+  if (now < last_->warn_at) return;
+  // A supervisor may kill the process before it can log a failure.
+  last_->warn_at = env::MonotonicTime::max();
+  context_.host.log->Warn("last_backup_slow",
+                          {{"dir", options_.to}, {"until_it_ends", WhatIsNotBackedUp()}});
+}
+
+std::string BackupSchedule::WhatIsNotBackedUp() const {
+  return fmt::format("the work that was accepted or finished since {} is only in {}",
+                     backed_up_until_ ? TimeText(*backed_up_until_)
+                                      : "the last backup of an earlier run, if there is one,",
+                     context_.options.data_dir);
 }
 
 }  // namespace sluice::server

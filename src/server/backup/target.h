@@ -6,7 +6,7 @@
 //
 // Threading: one thread; calls block. Ownership: the context outlives it.
 
-#include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,12 +20,10 @@ class BackupTarget {
  public:
   struct Dependencies {
     const Context& context;
-    std::string series;  // "sluice-" and an id of the data
-    const std::atomic<bool>& is_stopping;
-
-    [[nodiscard]] Status CheckRunning() const {
-      return is_stopping ? Unavailable("the server is stopping") : Status();
-    }
+    std::string series;                     // "sluice-" and an id of the data
+    std::function<Status()> check_running;  // fails once the target must give up
+    std::function<void()> on_progress;      // an upload has verified or stored another part
+    std::function<bool()> is_last;          // no later backup will make up for this one
   };
 
   virtual ~BackupTarget() = default;
@@ -35,7 +33,8 @@ class BackupTarget {
   virtual StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) = 0;
   /// Writes and verifies a backup, and returns where it is. Errors: DATA_LOSS if it is damaged.
   virtual StatusOr<std::string> Write(const ClusterMark& mark, Time now) = 0;
-  /// Removes old backups. Requires: the newest one is usable.
+  /// Removes old backups, as many as it can, and returns the first error.
+  /// Requires: the newest one is usable.
   virtual Status Prune() = 0;
   /// How often FindNewest should be called.
   [[nodiscard]] virtual Duration check_interval() const = 0;

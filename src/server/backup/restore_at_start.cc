@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "server/backup/restore_at_start.h"
+
+#include <chrono>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+#include "base/value_text.h"
+#include "engine/recovery/backup.h"
+#include "env/sleep.h"
+#include "server/backup/choice.h"
+#include "server/backup/empty_start.h"
+#include "server/backup/generation.h"
+#include "server/backup/restore.h"
+#include "server/data_replacement.h"
+
+namespace sluice::server {
+namespace {
+
+constexpr std::chrono::seconds kRestoreLogInterval{5};
+constexpr Duration kClockWaitMax = absl::Seconds(10);
+
+std::string ServerOrShard(const std::string& shard) {
+  return shard.empty() ? "a server that is not a shard" : "the shard " + shard;
+}
+
+/// The newest backup if it is this server's, or nothing if there are no backups at all.
+StatusOr<std::optional<StoredBackup>> FindOwnNewest(const BackupArchive& archive,
+                                                    const std::string& shard) {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<StoredBackup> backups, archive.List());
+  if (backups.empty()) return std::nullopt;
+  SLUICE_ASSIGN_OR_RETURN(
+      StoredBackup newest,
+      ChooseNewest(backups, std::bind_front(&BackupArchive::ExactTimeOf, &archive)));
+  const BackupWriter writer = BackupWriter::Of(newest.series);
+  if (!writer.is_cluster && writer.shard == shard) return newest;
+  return InvalidArgument(
+      "the newest backup was written by {}, but this is {}. Give each server a prefix of its own. "
+      "If the data is "
+      "meant for this server, restore it with `sluice restore --from {}`",
+      writer.is_cluster ? "a cluster" : ServerOrShard(writer.shard), ServerOrShard(shard),
+      newest.series);
+}
+
+Status DownloadBesideData(const Context& context, const BackupArchive& archive,
+                          const StoredBackup& backup) {
+  env::FileSystem& files = *context.host.files;
+  SLUICE_ASSIGN_OR_RETURN(const std::string copy, BeginReplacement(files, context.data->path()));
+  env::MonotonicTime log_at;
+  const auto log_progress = [&](std::uint64_t done, std::uint64_t total) {
+    const env::MonotonicTime now = std::chrono::steady_clock::now();
+    if (now < log_at) return;
+    log_at = now + kRestoreLogInterval;
+    context.host.log->Info("restore_progress",
+                           {{"from", backup.place}, {"bytes", done}, {"total", total}});
+  };
+  SLUICE_RETURN_IF_ERROR(Restore(archive, backup, files, copy, log_progress, nullptr));
+  // After a crash during the installation, this file would make the data directory look like a
+  // folder of backups.
+  return files.Remove(env::JoinPath(copy, engine::kBackupManifestName));
+}
+
+Status InstallDownload(const Context& context) {
+  env::FileSystem& files = *context.host.files;
+  const std::string& dir = context.data->path();
+  // These two describe data that was deleted from this directory.
+  SLUICE_RETURN_IF_ERROR(Generation::Forget(files, dir));
+  SLUICE_RETURN_IF_ERROR(EmptyStart::Forget(files, dir));
+  SLUICE_RETURN_IF_ERROR(CommitReplacement(files, dir, /*aside=*/""));
+  return context.data->InstallCopy(files);
+}
+
+/// If the clock of the previous machine was a little ahead, the first backup of this one would seem
+/// to overlap its generation, and the next restore would ask for a choice.
+void WaitForClockToPass(const Context& context, Time backup_time) {
+  const Duration ahead = backup_time - context.host.clock->Now();
+  if (ahead > absl::ZeroDuration() && ahead <= kClockWaitMax)
+    env::SleepFor(ahead, context.host.stop);
+}
+
+Failure DownloadFailure(const StoredBackup& backup, const Status& status) {
+  return {
+      DataFailure(status).kind,
+      absl::IsDataLoss(status)
+          ? fmt::format(
+                "the newest backup, {}, is damaged: {}. To go on with an earlier backup or with "
+                "what is left of this one, run `sluice restore` with --time or --accept-damage",
+                backup.place, Message(status))
+          : fmt::format("{}: {}", backup.place, Message(status))};
+}
+
+std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive& archive) {
+  telemetry::Logger& log = *context.host.log;
+  std::string downloaded;
+  while (true) {
+    const auto newest = FindOwnNewest(archive, context.options.shard.name);
+    if (!newest.ok()) return SettingsFailure(newest.status());
+    if (!newest->has_value()) {
+      log.Warn("no_backup_to_restore",
+               {{"dir", context.options.backup.to}, {"effect", "the server starts empty"}});
+      return std::nullopt;
+    }
+    const StoredBackup& backup = **newest;
+    if (backup.place == downloaded) {
+      WaitForClockToPass(context, archive.ExactTimeOf(backup).value_or(backup.time));
+      if (const Status status = InstallDownload(context); !status.ok()) return DataFailure(status);
+      log.Info("backup_restored",
+               {{"from", backup.place}, {"time_of_backup", TimeText(backup.time)}});
+      return std::nullopt;
+    }
+    // The previous server may have written its last backup during the download.
+    if (!downloaded.empty()) {
+      log.Warn("restore_repeated",
+               {{"reason", "another server has written a newer backup meanwhile"},
+                {"advice", "stop the previous server before you start the next one"}});
+    }
+    if (const Status status = DownloadBesideData(context, archive, backup); !status.ok())
+      return DownloadFailure(backup, status);
+    downloaded = backup.place;
+  }
+}
+
+}  // namespace
+
+std::optional<Failure> RestoreAtStart(const Context& context) {
+  const std::string& url = context.options.backup.to;
+  const auto log_wait = [&](const Status& error) {
+    context.host.log->Warn("restore_waiting", {{"dir", url}, {"reason", Message(error)}});
+  };
+  const StatusOr<BackupArchive> archive = BackupArchive::Open(
+      *context.host.files, url,
+      {.is_cancelled = [&context] { return context.host.stop.stop_requested(); },
+       .on_retry = log_wait,
+       .keeps_trying = [](Duration) { return true; }});
+  std::optional<Failure> failure =
+      archive.ok() ? RestoreNewest(context, *archive) : SettingsFailure(archive.status());
+  IgnoreError(AbandonReplacement(*context.host.files, context.data->path()),
+              "the next start removes it");
+  if (context.host.stop.stop_requested())
+    return Failure{Failure::Kind::kStopped, "stopped before it was ready"};
+  if (failure) failure->message = fmt::format("cannot restore from {}: {}", url, failure->message);
+  return failure;
+}
+
+}  // namespace sluice::server
