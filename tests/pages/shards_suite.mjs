@@ -61,3 +61,15 @@ test('the page of the nodes shows roles, lag and the age of the backup', async (
   for (const text of ['Cluster shop', 'Catching up', '1,234 records', '5 of 900 MiB', 'Newest backup: 7 h', 'Would not survive']) await tab.says(text);
   await tab.checkAccessibility();
 });
+
+test('a banner names a shard that started empty beside other backups', async () => {
+  const tab = await open('#/queues');
+  await tab.page.route('**/admin/v1/nodes', (route) => route.fulfill({json: {groups: [{shard: 'shop', version: '1.0', started_empty: true}]}}));
+  await tab.page.route('**/admin/v1/shards', (route) => route.fulfill({json: {shards: []}}));
+  for (const hash of ['#/', '#/nodes']) {
+    await tab.go(hash);
+    await tab.says('The shard shop started empty');
+    assert.ok(!(await tab.text()).includes(HEALTHY), hash);
+  }
+  await tab.checkAccessibility();
+});

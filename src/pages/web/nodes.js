@@ -4,6 +4,7 @@
 import {get, notLoaded, optional, rows} from './api.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
+import {icon} from './icons.js';
 import {capitalised, counted, span} from './text.js';
 import {badge, card, heading, table} from './widgets.js';
 
@@ -28,6 +29,23 @@ function backupState({cluster, backup_age_seconds}) {
   );
 }
 
+/** @param {Admin.NodeGroup} group */
+export const startedEmptyBanner = ({shard, started_empty}) =>
+  started_empty &&
+  h(
+    'p',
+    {class: 'banner warn'},
+    icon('alert'),
+    h(
+      'span',
+      {},
+      `${shard ? `The shard ${shard}` : 'This server'} started empty within the last day, beside backups of other data. `,
+      'If it has lost its disk, stop it and run ',
+      h('code', {}, 'sluice restore'),
+      '.',
+    ),
+  );
+
 /** @param {Admin.ClusterNode} node */
 const nodeRow = ({address, state, behind, version, activity, differences}) => ({
   key: address,
@@ -50,6 +68,7 @@ function groupCard(group, shard) {
   const single = {key: '', cells: [shard?.nodes[0]?.address ?? location.host, badge('Single server', 'good'), '–', version]};
   const refusal = shard?.nodes.find((node) => node.version !== undefined)?.problem;
   return [
+    startedEmptyBanner(group),
     [cluster?.problem, refusal ?? shard?.problem].map((text) => text && errorView(`${title}: ${text}.`)),
     card(
       title,

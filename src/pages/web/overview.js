@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // Overview: what needs attention and why, the activity of the server, and the queues and subscriptions that matter most.
 
-import {notLoaded, optional, query, queryOverview, rows} from './api.js';
+import {get, notLoaded, optional, query, queryOverview, rows} from './api.js';
 import {failureText} from './attempts.js';
 import {Charts} from './charts.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {listTopics} from './lists.js';
-import {address} from './live.js';
+import {address, cache} from './live.js';
 import {lossesCard} from './losses.js';
+import {startedEmptyBanner} from './nodes.js';
+import {may} from './permissions.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session} from './session.js';
@@ -23,6 +25,7 @@ const ROWS_MAX = 8;
 const ATTENTION_MAX = 6;
 /** The server cannot order subscriptions by status. Those that fail have old messages. */
 const SUBSCRIPTIONS_READ = 50;
+const NODES_MS = 10_000;
 const URGENCY = ['FAILING', 'STALLED', 'THROTTLED', 'PAUSED', 'HEALTHY'];
 
 /** @typedef {Admin.Queue & Admin.Subscription} Row */
@@ -95,6 +98,15 @@ class Overview {
   failingJobs = [];
   isEmpty = false;
   isPartial = false;
+  /** @type {Admin.NodeGroup[]} */
+  startedEmpty = [];
+  /** @type {ReturnType<typeof cache<Admin.Nodes>>} */
+  cachedNodes = cache(NODES_MS);
+
+  async loadNodes() {
+    const {groups} = await this.cachedNodes('', () => optional(get('/admin/v1/nodes')));
+    this.startedEmpty = rows(groups).filter((group) => group.started_empty);
+  }
 
   async load() {
     const {project} = session;
@@ -102,6 +114,7 @@ class Overview {
       queryOverview({project, order_by: 'status', page_size: ROWS_MAX}),
       queryOverview({kind: 'subscriptions', project, order_by: 'oldest', page_size: SUBSCRIPTIONS_READ}),
       session.viewer?.all_projects && this.charts.load(),
+      session.viewer?.all_projects && may(['sluice.cluster.get']) && this.loadNodes(),
     ]);
     const withLetters =
       queues.dead_letters && queues.next_page_token
@@ -121,13 +134,14 @@ class Overview {
   }
 
   view() {
-    if (this.isEmpty) return welcome();
+    const banners = this.startedEmpty.map(startedEmptyBanner);
+    if (this.isEmpty) return [banners, welcome()];
     const {queues, subscriptions, attention} = this;
     const losses = [queues.losses, subscriptions.losses].flatMap(rows);
     const space = [queues.space, subscriptions.space].flatMap(rows);
     const areHeld = [queues.queues, subscriptions.subscriptions].some((list) => rows(/** @type {Row[]} */ (list)).some(isHeld));
     // Exhausted tasks need attention only for as long as their dead letters exist.
-    const isFine = !this.isPartial && !areHeld && losses.every((loss) => loss.reason === 'exhausted');
+    const isFine = !this.isPartial && !areHeld && banners.length === 0 && losses.every((loss) => loss.reason === 'exhausted');
     const troubles = attention.length + this.failingJobs.length;
     const items = [...attention.slice(0, ATTENTION_MAX).map(attentionItem), ...this.failingJobs.slice(0, ATTENTION_MAX).map(jobItem)];
     /** @param {string} page @param {number} n */
@@ -144,6 +158,7 @@ class Overview {
           action(['pubsub.subscriptions.create'], 'Create subscription', createSubscription, {icon: 'plus'}),
         ],
       }),
+      banners,
       areHeld && heldBanner(),
       troubles > 0
         ? card(
