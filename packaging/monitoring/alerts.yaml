@@ -78,6 +78,20 @@ groups:
         annotations:
           summary: "The scheduled backups of {{ $labels.instance }} are failing; see backup_failed in its log"
 
+      # Leave this one out if your bucket has a retention policy, which makes the server wait with its removals.
+      - alert: SluiceBackupRemovalFailed
+        expr: sluice_backup_removal_failed == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot remove its old backups; see backup_removal_failed in its log"
+
+      - alert: SluiceStartedEmpty
+        expr: sluice_started_empty == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} started empty beside backups of other data; if it has lost its disk, stop it and run sluice restore"
+
       # This is for a daily `sluice backup` without backup.to. It ignores a node that has never written one.
       - alert: SluiceBackupOverdue
         expr: time() - (sluice_last_backup_timestamp_seconds > 0) > 26 * 3600 unless sluice_backup_failed

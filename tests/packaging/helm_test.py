@@ -187,6 +187,16 @@ class Objects(unittest.TestCase):
         self.assertNotIn("volumeClaimTemplates", spec)
         self.assertEqual(spec["template"]["spec"]["volumes"][-1], {"name": "data", "emptyDir": {"sizeLimit": "20Gi"}})
 
+    def test_single_servers_that_restore_themselves_need_no_volumes_and_share_no_prefix(self):
+        values = {"persistence": {"enabled": False}, "config": {"backup": {"to": "s3://backups/"}}}
+        self.assertRaisesRegex(AssertionError, "restore_if_empty", render, values)
+        values["config"]["backup"]["restore_if_empty"] = True
+        shards = [{"name": "shop", "patterns": ["projects/shop"], "journal": {"url": "postgres://sluice@db/shop"}}, {"name": "mail", "patterns": ["projects/mail"]}]
+        objects = render({**values, "shards": {"secretName": "peers", "list": shards}})
+        configs = parse_yaml(*(objects["ConfigMap"][f"sluice-{name}"]["data"]["sluice.yaml"] for name in ("main", "mail", "shop")))
+        self.assertEqual([config["backup"] for config in configs], [
+            {"to": "s3://backups/", "restore_if_empty": True}, {"to": "s3://backups/shards/mail", "restore_if_empty": True}, {"to": "s3://backups/shards/shop"}])
+
     def test_plain_text_is_allowed_while_tls_is_turned_on(self):
         arguments = template_of(render({**CLUSTER, "tls": {"secretName": "tls", "allowPlaintext": True}}))["spec"]["containers"][0]["args"]
         self.assertLess({"--allow-plaintext-remote=true", "--cluster-allow-plaintext"}, set(arguments))

@@ -30,7 +30,8 @@ shards:
 
 # Sluice's configuration file (docs/reference/configuration.md). A change restarts the pods.
 # The chart adds the names of its Services to http.allowed_hosts, and tokens.issuer defaults to the client Service.
-# `cluster` applies to the shards that have a journal.
+# `cluster` applies to the shards that have a journal, and backup.restore_if_empty to the others. With that setting,
+# each shard except `main` gets the prefix shards/NAME below backup.to.
 config: {}
 
 tls:
@@ -44,11 +45,11 @@ accessTokens:
   secretKey: tokens
 
 shutdownGraceSeconds: 10 # Sluice's shutdown_grace; the termination grace period is derived from it
-startupSeconds: 1800 # how long recovery may take before the container is restarted
+startupSeconds: 1800 # how long a restore and the recovery may take before the container is restarted
 
 # Kubernetes refuses to change these in an existing StatefulSet. To grow a volume, edit its PersistentVolumeClaim.
 persistence:
-  enabled: true # without a volume, a pod fetches the data at each start; this needs a journal and config.backup.to
+  enabled: true # without a volume, a pod fetches the data at each start; this needs config.backup.to, and a journal or config.backup.restore_if_empty
   size: 20Gi
   storageClass: "" # the default class
 

@@ -8,6 +8,14 @@
 {{- $config = mergeOverwrite (dict "tokens" (dict "issuer" (include "sluice.url" .))) $config }}
 {{- $_ := set $config "shutdown_grace" (printf "%ds" (int .Values.shutdownGraceSeconds)) }}
 
+{{- /* A server restores only from a prefix that it has to itself. `main` keeps the one that it had before there were shards. */}}
+{{- if and (dig "backup" "restore_if_empty" false $config) (dig "backup" "to" "" $config) }}
+  {{- if ne $shard.name "main" }}
+    {{- $_ = set $config.backup "to" (printf "%s/shards/%s" (trimSuffix "/" $config.backup.to) $shard.name) }}
+  {{- end }}
+  {{- if $shard.journal.url }}{{ $_ = unset $config.backup "restore_if_empty" }}{{ end }}
+{{- end }}
+
 {{- $services := list (include "sluice.fullname" .) }}
 {{- if (include "sluice.isSharded" .) }}{{ $services = append $services $shard.fullname }}{{ end }}
 {{- $hosts := append (dig "http" "allowed_hosts" list $config) (print "*." (include "sluice.podDomain" .)) }}

@@ -37,8 +37,8 @@
   {{- if and (has "--cluster-adopt" .extraArgs) (gt (int .replicas) 1) }}
     {{- fail (printf "%s: --cluster-adopt needs replicas: 1, or a pod without data could create the cluster first" .name) }}
   {{- end }}
-  {{- if and (not (dig "enabled" true .persistence)) (not (and .journal.url (dig "backup" "to" "" $config))) }}
-    {{- fail (printf "%s: pods without a volume need journal.url and config.backup.to, or a restart would lose the data" .name) }}
+  {{- if and (not (dig "enabled" true .persistence)) (not (and (or .journal.url (dig "backup" "restore_if_empty" false $config)) (dig "backup" "to" "" $config))) }}
+    {{- fail (printf "%s: pods without a volume need config.backup.to, and journal.url or config.backup.restore_if_empty; otherwise a restart would lose the data" .name) }}
   {{- end }}
   {{- if not .journal.url }}
     {{- if or (gt (int .replicas) 1) .journal.secretName .journal.clusterName }}

@@ -25,7 +25,8 @@ spec:
       {{- $checksum := dict "checksum/config" (toYaml $config | sha256sum) }}
       annotations: {{- merge $checksum (.Values.podAnnotations | default dict) | toYaml | nindent 8 }}
     spec:
-      # An owner may spend shutdown_grace twice, on attempts and then on calls. The rest is for preStop and the last writes.
+      # A stop may spend shutdown_grace twice: an owner on attempts and then on calls, a single server on both and then
+      # on its last backup. The rest is for preStop and the last writes.
       terminationGracePeriodSeconds: {{ add (mul 2 .Values.shutdownGraceSeconds) 30 }}
       automountServiceAccountToken: false
       enableServiceLinks: false # their variables would begin with SLUICE_, like settings
