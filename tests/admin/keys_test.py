@@ -70,6 +70,27 @@ class Keys(KeysCase):
         self.sluice("queues", "create", "plain", "--flow-control", "off")
         self.assertIn("ignores keys", self.sluice("keys", "pause", "plain", "acme", code=1).stderr)
 
+    def test_a_command_for_queues_changes_nothing_if_it_is_given_a_key(self):
+        self.begin()
+        self.receiver.answer = lambda _: 200
+        self.send(key="finished")
+        self.sluice("keys", "pause", "hooks", "idle")
+        self.sluice("keys", "pause", "hooks", "acme")
+        self.sluice("keys", "pause", "hooks", "shop.test:443")
+        self.call("POST", f"/v2/{HOOKS}/tasks", {"task": self.task()})
+        self.sluice("queues", "create", "other")
+        before = self.rows("queues", "list"), self.tasks("hooks")
+        for command, meant, key in (("purge", "erase", "acme"), ("purge --cancel-attempts", "erase", "finished"), ("delete", "erase", "idle"),
+                                    ("pause", "pause", "shop.test:443"), ("resume", "resume", "acme"),
+                                    ("update --max-dispatches-per-second 1", "update", "acme")):
+            self.assertIn(f"`sluice keys {meant} hooks {key}`", self.sluice("queues", *command.split(), "hooks", "other", key, code=2).stderr)
+            self.assertEqual((self.rows("queues", "list"), self.tasks("hooks")), before, command)
+        # A name that is both a key and a queue means the queue, and a missing one does not stop the others.
+        self.sluice("queues", "create", "acme")
+        self.sluice("queues", "pause", "hooks", "acme")
+        self.sluice("queues", "delete", "hooks", "missing", "acme", "other", code=1)
+        self.assertEqual(self.rows("queues", "list"), [])
+
     def test_failing_keys_are_reported_everywhere_for_forty_days(self):
         odd = 'a "b"/<c>\\'
         self.begin("--max-attempts", "1", "--events", "missing")

@@ -43,4 +43,15 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
   return listing.End({});
 }
 
+bool HasKey(const std::string& server, const std::string& queue, const std::string& key) {
+  if (key.empty()) return false;  // both requests would select all keys
+  const auto page = PostAdmin<responses::KeyPage>(server, kListKeys.method,
+                                                  {{"queue", queue}, {"key", key}, {"idle", true}});
+  if (page.ok() && !page->keys.empty() && page->keys.front().status) return true;
+  // A key whose tasks have all ended may be known only to the history.
+  const auto history = PostAdmin<responses::TaskHistory>(
+      server, "tasks:history", {{"queue", queue}, {"key", key}, {"page_size", 1}});
+  return history.ok() && !history->tasks.empty();
+}
+
 }  // namespace sluice::cli

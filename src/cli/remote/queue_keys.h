@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice queues keys`: the backlog, rate and open attempts of each key of a queue.
+// The keys of a queue for the `queues` commands: `queues keys` shows their backlog, rate and open
+// attempts, and other commands check whether an argument is a key.
 //
 // Threading: blocks the calling thread. Failure: as CallAdmin.
 
@@ -20,5 +21,10 @@ inline constexpr PagedMethod<responses::KeyPage, responses::Key> kListKeys{
 /// Prints one key with the full reason why it waits or, if `key` is empty, up to `limit` keys.
 Status PrintQueueKeys(const std::string& server, const std::string& queue, const std::string& key,
                       std::uint64_t limit, bool is_json);
+
+/// Whether `key` has tasks, dead letters, settings or a history in the queue. False also if the
+/// server does not say, as for a caller who may not read keys.
+[[nodiscard]] bool HasKey(const std::string& server, const std::string& queue,
+                          const std::string& key);
 
 }  // namespace sluice::cli

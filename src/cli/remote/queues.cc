@@ -186,6 +186,8 @@ CommandResult QueueCommands::Run() const {
   if (*list_) return List();
   // Checks all names before the first call, so that a typo changes nothing.
   const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
+  const std::string verb = command_->get_subcommands().front()->get_name();
+  if (!*create_) SLUICE_RETURN_IF_ERROR(RefuseKeyArguments(queues, verb));
   for (const std::string& queue : queues) {
     SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
   }
@@ -196,8 +198,23 @@ CommandResult QueueCommands::Run() const {
     SLUICE_RETURN_IF_ERROR(PrintQueueKeys(server_, queues.front(), key_, limit_, is_json_));
     return ExitCode::kOk;
   }
-  return *show_ ? Show(queues.front())
-                : Change(queues, command_->get_subcommands().front()->get_name());
+  return *show_ ? Show(queues.front()) : Change(queues, verb);
+}
+
+Status QueueCommands::RefuseKeyArguments(const std::vector<std::string>& queues,
+                                         std::string_view verb) const {
+  if (!QueueName::Parse(queues.front()).ok()) return {};  // Run reports that
+  const PublicApi service(server_);
+  for (std::size_t i = 1; i < queues.size(); ++i) {
+    const bool is_no_queue =
+        !QueueName::Parse(queues[i]).ok() || absl::IsNotFound(service.Get(queues[i], "").status());
+    if (!is_no_queue || !HasKey(server_, queues.front(), queues_[i])) continue;
+    return InvalidArgument(
+        "\"{1}\" is a key of the queue {0}, not a queue, so nothing was changed. Did you mean "
+        "`sluice keys {2} {0} {1}`?",
+        queues_.front(), queues_[i], verb == "purge" || verb == "delete" ? "erase" : verb);
+  }
+  return {};
 }
 
 CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {

@@ -27,6 +27,9 @@ class QueueCommands {
   CommandResult Run() const;
 
  private:
+  /// Fails if a later argument is not a queue but a key of the first one, as in `queues purge hooks
+  /// acme`. The user then means one key, whereas the command would act on all of them.
+  Status RefuseKeyArguments(const std::vector<std::string>& queues, std::string_view verb) const;
   CommandResult Create(const std::vector<std::string>& queues) const;
   CommandResult Update(const std::vector<std::string>& queues) const;
   CommandResult List() const;
