@@ -76,10 +76,6 @@ foreach(run "tasks;1500" "flows;200" "jobs;100" "messages;150" "both;50")
   set_tests_properties(${name}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 
-# Two leases of a message expire while the journal is away, and a crash then loses both responses.
-add_test(NAME simulation_of_cluster_with_unseen_attempts COMMAND sluice_sim --cluster --clients messages --seed 2654)
-set_tests_properties(simulation_of_cluster_with_unseen_attempts PROPERTIES TIMEOUT 300 LABELS "simulation")
-
 # Each broken rule must be reported by the check that is meant for it. Each seed has its own process, because some fail
 # an assertion of the engine first. With sanitizers, these would only repeat what the tests above run.
 function(sluice_simulation_notices name arguments)
@@ -132,7 +128,9 @@ sluice_simulation_notices(messages "--clients;messages"
   ignore-attempts "was delivered as attempt .* of at most"
   assume-receipt "lost in transit"
   hide-losses "work is not accounted for")
-sluice_simulation_notices(cluster "--cluster;--clients;messages" any-predecessor "has the id of")
+sluice_simulation_notices(cluster "--cluster;--clients;messages"
+  any-predecessor "has the id of"
+  ignore-outage "an outage of the journal has used an attempt")
 sluice_simulation_notices(cluster "--cluster;--clients;tasks" ignore-lease "has answered a read after another node took over")
 
 add_subdirectory(isolation)

@@ -17,6 +17,11 @@ namespace {
 
 constexpr std::size_t kNodes = 3;
 constexpr Duration kLeaseMax = absl::Seconds(2);
+/// By then the owner has outlived kLeaseMax even if its clock is slow, and its next append is too
+/// old to renew the lease.
+constexpr Duration kOutageNoticedWithin = absl::Seconds(3);
+/// Outlasts the leases of most messages.
+constexpr Duration kLongStall = absl::Seconds(15);
 constexpr Duration kRestartTimeMax = absl::Seconds(5);
 constexpr Duration kStaleReadInterval = absl::Milliseconds(100);
 /// For standbys to have what the owner has, once nothing changes.
@@ -45,11 +50,15 @@ class Cluster final : public Deployment {
         delay_max_(
             random_.Pick(absl::Microseconds(300), absl::Milliseconds(5), absl::Milliseconds(40))),
         // Short stalls leave the checkers of leases sharp; long ones depose the owner.
-        stall_max_(random_.Pick(absl::Milliseconds(300), 2 * kLeaseMax, 2 * kLeaseMax)),
+        stall_max_(random_.Pick(
+            absl::Milliseconds(300), 2 * kLeaseMax,
+            world.options().clients == Clients::kMessages ? kLongStall : 2 * kLeaseMax)),
         options_(world.DrawServerOptions()),
         journal_(world, delay_max_) {
     options_.log.durability = log::Durability::kOs;
-    options_.answer_delay_max = stall_max_ + 30 * delay_max_ + absl::Milliseconds(200);
+    const Duration commit_time_max = 30 * delay_max_ + absl::Milliseconds(200);
+    options_.answer_delay_max = stall_max_ + commit_time_max;
+    options_.lease_loss_max = std::min(stall_max_, kOutageNoticedWithin) + commit_time_max;
     options_.lane.message_limits.pause_min += stall_max_;
     for (std::size_t place = 0; place < kNodes; ++place) AddMachine(place);
     world_.set_server(nodes_[0]);
@@ -154,9 +163,12 @@ class Cluster final : public Deployment {
   void Stall(SimNode& node) {
     if (!BeginStall()) return;
     const Duration span = random_.OneIn(2) ? stall_max_ : random_.UpTo(stall_max_);
+    world_.loop().At(world_.now() + span, [this, span] {
+      for (const auto& workload : workloads_) workload->StallEnded(span);
+    });
     if (random_.OneIn(5)) {
       Note("journal outages", node);
-      for (SimNode* each : nodes_) each->CutOff(span);
+      CutOffAll(span);
     } else if (random_.OneIn(2)) {
       Note("freezes", node);
       node.Freeze(span);
@@ -164,6 +176,19 @@ class Cluster final : public Deployment {
       Note("nodes cut off", node);
       node.CutOff(span);
     }
+  }
+
+  void CutOffAll(Duration span) {
+    for (SimNode* each : nodes_) {
+      each->CutOff(span);
+      if (options_.sabotage == Sabotage::kIgnoreOutage) each->PretendLease(span);
+    }
+    if (span <= kOutageNoticedWithin) return;
+    world_.loop().At(world_.now() + kOutageNoticedWithin, [this, span] {
+      if (owner_ == nullptr) return;
+      Note("outages that an owner notices", *owner_);
+      for (const auto& workload : workloads_) workload->JournalAway(span - kOutageNoticedWithin);
+    });
   }
 
   void HandOver() {

@@ -28,7 +28,7 @@ SubscriptionRecord* MessageChecker::AddSubscription(const std::string& name,
                                                     std::function<bool(const Attributes&)> matches,
                                                     Time issued) {
   subscriptions_.push_back(std::make_unique<SubscriptionRecord>(
-      name, topic, config, std::move(matches), answer_delay_, fail_, issued));
+      name, topic, config, std::move(matches), delays_, fail_, issued));
   return subscriptions_.back().get();
 }
 
@@ -157,6 +157,14 @@ void MessageChecker::ServerCrashed(Time now) {
 
 void MessageChecker::MachineSuspended(Duration span, Time now) {
   for (const auto& subscription : subscriptions_) subscription->MachineSuspended(span, now);
+}
+
+void MessageChecker::JournalAway(Duration span, Time now) {
+  for (const auto& subscription : subscriptions_) subscription->JournalAway(span, now);
+}
+
+void MessageChecker::StallEnded(Duration span, Time now) {
+  for (const auto& subscription : subscriptions_) subscription->StallEnded(span, now);
 }
 
 void MessageChecker::Drained(Time now) const {

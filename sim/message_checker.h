@@ -22,8 +22,8 @@ namespace sluice::sim {
 
 class MessageChecker {
  public:
-  MessageChecker(ReportFailure fail, Duration answer_delay)
-      : fail_(std::move(fail)), answer_delay_(answer_delay) {}
+  MessageChecker(ReportFailure fail, DeliveryDelays delays)
+      : fail_(std::move(fail)), delays_(delays) {}
 
   /// A topic or subscription that is created again under the same name gets a new record.
   std::shared_ptr<TopicRecord> AddTopic(const std::string& name);
@@ -51,6 +51,8 @@ class MessageChecker {
 
   void ServerCrashed(Time now);
   void MachineSuspended(Duration span, Time now);
+  void JournalAway(Duration span, Time now);
+  void StallEnded(Duration span, Time now);
   /// After draining.
   void Drained(Time now) const;
 
@@ -67,7 +69,7 @@ class MessageChecker {
   void CheckDeadLetter(const TopicMessage& dead_letter);
 
   const ReportFailure fail_;
-  const Duration answer_delay_;
+  const DeliveryDelays delays_;
   std::vector<std::unique_ptr<SubscriptionRecord>> subscriptions_;  // in order of creation
   std::map<std::string, Snapshot> snapshots_;
   std::set<std::uint64_t> public_ids_;  // of all topics

@@ -49,7 +49,7 @@ struct MessageContext {
   explicit MessageContext(World& w)
       : world(w),
         checker([&w](std::string what) { w.Fail(std::move(what)); },
-                w.server().options().answer_delay_max) {}
+                {w.server().options().answer_delay_max, w.server().options().lease_loss_max}) {}
 
   World& world;
   MessageChecker checker;

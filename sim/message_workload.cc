@@ -49,6 +49,8 @@ class MessageWorkload final : public Workload {
   void MachineSuspended(Duration span) override {
     context_.checker.MachineSuspended(span, world_.now());
   }
+  void JournalAway(Duration span) override { context_.checker.JournalAway(span, world_.now()); }
+  void StallEnded(Duration span) override { context_.checker.StallEnded(span, world_.now()); }
 
   void FaultsStopped() override {
     context_.is_draining = true;

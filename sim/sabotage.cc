@@ -52,6 +52,7 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"hide-losses", Sabotage::kHideLosses},
       {"any-predecessor", Sabotage::kAnyPredecessor},
       {"ignore-lease", Sabotage::kIgnoreLease},
+      {"ignore-outage", Sabotage::kIgnoreOutage},
       {"assume-receipt", Sabotage::kAssumeReceipt},
       {"ignore-filter", Sabotage::kIgnoreFilter},
       {"ignore-order", Sabotage::kIgnoreOrder},

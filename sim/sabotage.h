@@ -23,6 +23,7 @@ enum class Sabotage : std::uint8_t {
   // A cluster violates a rule of src/journal/README.md.
   kAnyPredecessor,
   kIgnoreLease,
+  kIgnoreOutage,  // the owner does not notice that the journal is away, so leases run on
   // The server learns that messages have arrived, although they were lost in transit.
   kAssumeReceipt,
   // The server ignores a part of a request.

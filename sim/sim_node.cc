@@ -141,7 +141,7 @@ void SimNode::TakeOver() {
 
 bool SimNode::HasLease(Duration /*passed*/) const {
   if (is_leaving_) return false;
-  return options().sabotage == Sabotage::kIgnoreLease ||
+  return options().sabotage == Sabotage::kIgnoreLease || world_.now() < pretends_lease_until_ ||
          Now() - absl::UnixEpoch() < member_->lease_end();
 }
 

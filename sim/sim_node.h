@@ -35,6 +35,8 @@ class SimNode final : public SimServer,
   void Kill(bool is_power_cut) override;
   void Freeze(Duration span) { process().Freeze(span); }
   void CutOff(Duration span) { connection_.CutUntil(world_.now() + span); }
+  /// For Sabotage::kIgnoreOutage: the lane is told that the node has its lease.
+  void PretendLease(Duration span) { pretends_lease_until_ = world_.now() + span; }
   /// Answers no more, and exits after its leave. Requires: is_running().
   void HandOver(std::string successor);
 
@@ -83,6 +85,7 @@ class SimNode final : public SimServer,
   std::string sent_payload_;
   std::vector<LoggedFrame> unsynced_;
   Time tick_at_ = absl::InfiniteFuture();
+  Time pretends_lease_until_;
   bool is_sync_planned_ = false;
   bool is_leaving_ = false;
 };

@@ -71,6 +71,7 @@ ServerOptions ServerOptions::Draw(Random& random) {
                                           absl::Milliseconds(200));
   // The syncs of the frame that is being written and of the next one.
   k.answer_delay_max = 2 * k.sync_time_max + absl::Milliseconds(2);
+  k.lease_loss_max = k.answer_delay_max;
   k.apply_time_max = random.Pick<Duration>(absl::Microseconds(50), absl::Milliseconds(300));
   k.read_time_max =
       random.Pick<Duration>(absl::Microseconds(100), absl::Milliseconds(500), absl::Seconds(3));

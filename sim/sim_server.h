@@ -36,6 +36,9 @@ struct ServerOptions {
   Duration sync_time_max;
   /// The longest time between the decision on a reply and its delivery.
   Duration answer_delay_max;
+  /// The part of that time which can count against the lease of a delivered message. The rest is
+  /// time in which the owner of a cluster knows that it has no journal.
+  Duration lease_loss_max;
   Duration apply_time_max;
   Duration read_time_max;
   bool is_power_cut_survivable = true;  // false: the process is only killed (Durability::kOs)

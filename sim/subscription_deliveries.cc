@@ -40,7 +40,8 @@ void SubscriptionRecord::Delivered(const TopicMessage& message, const ReceivedMe
   copy.owner = receiver.owner;
   copy.stream = receiver.stream;
   copy.is_lost = receiver.is_cut_off;
-  copy.leased_until = now - answer_delay_ + receiver.lease_min;
+  copy.leased_until = now - lease_loss_ + receiver.lease_min;
+  copy.stored_until = now - answer_delay_ + receiver.lease_min;
   copy.lease_ended_by = now + receiver.lease_max + kPushSlack;
   // A lease from before a suspend is stored with an end that does not include the suspend.
   copy.is_lease_stored = now - answer_delay_ >= std::max(stores_leases_from_, interrupted_at_);
@@ -63,15 +64,20 @@ void SubscriptionRecord::CheckDelivery(const Copy& copy, const ReceivedMessage& 
     fail_(fmt::format("{} was delivered, but {}", Name(copy), copy.reason));
   // A server that crashes soon after a suspend does not trust that time yet (core/clock_doubt.h).
   const Time due = std::max(copy.message->latest + retention_max_ + suspended_, interrupted_at_);
-  if (!had_seek() && now > due + kExpiryLate) {
+  if (!had_seek() && now - answer_delay_ > due + kExpiryLate) {
     fail_(fmt::format("{} was delivered at the age of {}", Name(copy),
                       absl::FormatDuration(now - copy.message->latest)));
   }
-  if (IsSurelyLeased(copy, now)) {
-    fail_(fmt::format("{} was redelivered while it was leased to {}", Name(copy), copy.owner));
-  }
+  CheckLeaseEnded(copy, "redelivered", now);
   CheckOrder(copy, receiver, now);
   CheckAttempt(copy, received.attempt);
+}
+
+void SubscriptionRecord::CheckLeaseEnded(const Copy& copy, const char* what, Time when) const {
+  if (!IsSurelyLeased(copy, when)) return;
+  const bool is_by_outage = copy.stored_until <= when && answer_delay_ > lease_loss_;
+  fail_(fmt::format("{} was {} while it was leased to {}{}", Name(copy), what, copy.owner,
+                    is_by_outage ? ": an outage of the journal has used an attempt" : ""));
 }
 
 void SubscriptionRecord::CheckOrder(const Copy& copy, const Receiver& receiver, Time now) const {
@@ -157,6 +163,7 @@ void SubscriptionRecord::DeadLettered(const TopicMessage& message, const std::st
   if (copy.expectation == Expectation::kForbidden && !is_seeking_ && when > last_seek_) {
     fail_(fmt::format("{} was forwarded, but {}", Name(copy), copy.reason));
   }
+  if (!is_seeking_ && when > last_seek_) CheckLeaseEnded(copy, "forwarded", when);
   if (attempts_max_ == 0 || std::stoi(attempts) < attempts_max_) {
     fail_(fmt::format("{} was forwarded after {} attempts", Name(copy), attempts));
   }

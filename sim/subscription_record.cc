@@ -8,8 +8,8 @@
 namespace sluice::sim {
 namespace {
 
-// The most by which a suspend of the machine extends a lease beyond the length of the suspend: the
-// server also counts the idle time before it.
+// The most by which a suspend or a stall extends a lease beyond its own length: the server also
+// counts the idle time before it.
 constexpr Duration kWakeSlack = absl::Seconds(8);
 
 }  // namespace
@@ -17,12 +17,13 @@ constexpr Duration kWakeSlack = absl::Seconds(8);
 SubscriptionRecord::SubscriptionRecord(std::string name, std::shared_ptr<TopicRecord> topic,
                                        core::SubscriptionConfig config,
                                        std::function<bool(const Attributes&)> matches,
-                                       Duration answer_delay, ReportFailure fail, Time issued)
+                                       DeliveryDelays delays, ReportFailure fail, Time issued)
     : name_(std::move(name)),
       topic_(std::move(topic)),
       config_(std::move(config)),
       matches_(std::move(matches)),
-      answer_delay_(answer_delay),
+      answer_delay_(delays.total_max),
+      lease_loss_(delays.lease_loss_max),
       fail_(std::move(fail)),
       created_from_(issued),
       ack_deadlines_(absl::Seconds(config_.ack_deadline_seconds),
@@ -77,8 +78,8 @@ void SubscriptionRecord::Updated(Time now) {
 
 void SubscriptionRecord::ServerCrashed(Time now) {
   interrupted_at_ = now;
-  // While a journal holds responses back, a lease can expire and pass to the next open pull.
-  const auto leases_max = static_cast<int>(1 + answer_delay_ / ack_deadlines().first);
+  // Until the owner notices an outage, a short lease can expire and pass to the next open pull.
+  const auto leases_max = static_cast<int>(1 + lease_loss_ / ack_deadlines().first);
   crashes_ += std::clamp(open_pulls_, 1, leases_max);
   open_pulls_ = 0;
   streams_.clear();
@@ -92,6 +93,7 @@ void SubscriptionRecord::ServerCrashed(Time now) {
     if (!copy.is_lease_stored || copy.leased_until == absl::InfiniteFuture()) {
       copy.leased_until = absl::InfinitePast();
     }
+    copy.leased_until = std::min(copy.leased_until, copy.stored_until);
     copy.is_ack_pending = false;
     copy.pending_acks = 0;
   }
@@ -104,6 +106,18 @@ void SubscriptionRecord::MachineSuspended(Duration span, Time now) {
     if (copy.lease_ended_by > now - span) copy.lease_ended_by += span + kWakeSlack;
     if (copy.leased_until > now - span) copy.leased_until += span;
     copy.is_lease_stored = false;  // the stored end does not include the suspend
+  }
+}
+
+void SubscriptionRecord::JournalAway(Duration span, Time now) {
+  for (auto& [place, copy] : copies_) {
+    if (copy.leased_until > now) copy.leased_until += span;
+  }
+}
+
+void SubscriptionRecord::StallEnded(Duration span, Time now) {
+  for (auto& [place, copy] : copies_) {
+    if (copy.lease_ended_by > now - span) copy.lease_ended_by += span + kWakeSlack;
   }
 }
 
@@ -271,7 +285,7 @@ void SubscriptionRecord::ModifyAnswered(const LeaseId& name, Duration extension,
     return fail_(fmt::format("{}: the lease was extended after the acknowledgement", Name(*copy)));
   }
   // The last request takes effect.
-  if (copy->modified_at == issued) copy->leased_until = issued + extension;
+  if (copy->modified_at == issued) copy->leased_until = copy->stored_until = issued + extension;
 }
 
 void SubscriptionRecord::PushFinished(const LeaseId& name, bool is_acknowledged, Time now) {

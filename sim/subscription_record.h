@@ -46,12 +46,16 @@ struct LeaseId {
   std::uint64_t lease = 0;
 };
 
+struct DeliveryDelays {
+  Duration total_max;       // from the decision on a delivery to its arrival
+  Duration lease_loss_max;  // the part of it that can count against the lease
+};
+
 class SubscriptionRecord {
  public:
-  /// `answer_delay`: the longest time from the decision on a delivery to its arrival.
   SubscriptionRecord(std::string name, std::shared_ptr<TopicRecord> topic,
                      core::SubscriptionConfig config,
-                     std::function<bool(const Attributes&)> matches, Duration answer_delay,
+                     std::function<bool(const Attributes&)> matches, DeliveryDelays delays,
                      ReportFailure fail, Time issued);
 
   // --- The resource ---
@@ -66,6 +70,10 @@ class SubscriptionRecord {
   void PullReturned() { --open_pulls_; }
   /// Leases are extended by that time.
   void MachineSuspended(Duration span, Time now);
+  /// The next `span` must not count against any lease.
+  void JournalAway(Duration span, Time now);
+  /// The server may have extended leases by the last `span`.
+  void StallEnded(Duration span, Time now);
 
   // --- Messages ---
   /// The message is known to be in the topic.
@@ -123,6 +131,7 @@ class SubscriptionRecord {
     std::uint64_t stream = 0;
     Time leased_until = absl::InfinitePast();    // at least; InfiniteFuture: acknowledged
     Time lease_ended_by = absl::InfinitePast();  // at the latest
+    Time stored_until = absl::InfinitePast();    // at least, without the time of outages
     Time modified_at = absl::InfinitePast();     // time of the last request
     bool is_lease_stored = false;                // the lease survives a crash
     bool is_lost = false;                        // the client never received it
@@ -152,6 +161,8 @@ class SubscriptionRecord {
   [[nodiscard]] bool MayBeRemoved(const Copy& copy, Time now) const;
   void CheckDelivery(const Copy& copy, const ReceivedMessage& received, const Receiver& receiver,
                      Time now) const;
+  /// Reports that the server has ended the lease, if that must have lasted beyond `when`.
+  void CheckLeaseEnded(const Copy& copy, const char* what, Time when) const;
   void CheckOrder(const Copy& copy, const Receiver& receiver, Time now) const;
   void CheckAttempt(const Copy& copy, std::int32_t attempt) const;
   void Acknowledged(Copy& copy, Time now);
@@ -166,6 +177,7 @@ class SubscriptionRecord {
   std::optional<core::SubscriptionConfig> pending_update_;  // an update without a reply
   const std::function<bool(const Attributes&)> matches_;
   const Duration answer_delay_;
+  const Duration lease_loss_;
   const ReportFailure fail_;
 
   const Time created_from_;

@@ -16,6 +16,11 @@ class Workload {
   virtual void ServerStarted() {}
   /// After the machine was suspended for `span`.
   virtual void MachineSuspended(Duration /*span*/) {}
+  /// The owner of a cluster has noticed that its journal is away, and will be without it for at
+  /// least `span` from now.
+  virtual void JournalAway(Duration /*span*/) {}
+  /// The journal is about to return after an outage of `span`, or a node after a stall.
+  virtual void StallEnded(Duration /*span*/) {}
   /// No more faults and no more new requests: everything must drain.
   virtual void FaultsStopped() = 0;
   /// Polled while draining; returns true when nothing is pending.
