@@ -85,8 +85,9 @@ void TaskHistory::AppendEntry(const core::HistoryEntry& entry, Kind kind,
 HistoryBucket& TaskHistory::BucketFor(Kind kind, Time end_time) {
   const HistoryBucket fresh{.first = last_number_, .first_time = end_time, .kind = kind};
   // Buckets with entries never overlap, whatever their kinds.
+  // A bucket of requests ends with the bucket of its entries, so that they can be removed together.
   const auto newest = std::find_if(buckets_.rbegin(), buckets_.rend(), [&](const auto& each) {
-    return fresh.has_entries() ? each.has_entries() : each.kind == kind;
+    return each.has_entries() || each.kind == kind;
   });
   const bool has_room = newest != buckets_.rend() && newest->kind == kind &&
                         newest->bytes < bytes_max_ / kBucketsPerLimit &&
@@ -131,15 +132,16 @@ TaskHistory::Buckets::iterator TaskHistory::LeastNeeded() {
     return std::ranges::find(buckets_, kind, &HistoryBucket::kind);
   };
   if (const auto copies = oldest(Kind::kRequestsOfCopies); copies != buckets_.end()) return copies;
-  // Combined buckets cannot give up their requests alone. If they always counted as entries, a
-  // history that was full of them would have no room for a new request until they expire.
-  std::uint64_t combined_bytes = 0;
-  for (const HistoryBucket& bucket : buckets_) {
-    if (bucket.kind == Kind::kCombined) combined_bytes += bucket.bytes;
-  }
-  if (combined_bytes > bytes_max_ / 2) return oldest(Kind::kCombined);
   const auto requests = oldest(Kind::kRequests);
-  return requests != buckets_.end() ? requests : buckets_.begin();
+  if (requests == buckets_.end()) return buckets_.begin();
+  // Entries displace requests only up to half of the size, or a busy server could replay nothing.
+  std::uint64_t entry_bytes = 0;
+  for (const HistoryBucket& bucket : buckets_) {
+    if (bucket.has_entries()) entry_bytes += bucket.bytes;
+  }
+  if (entry_bytes <= bytes_max_ / 2) return requests;
+  const auto entries = std::ranges::find_if(buckets_, &HistoryBucket::has_entries);
+  return requests->first <= entries->last ? requests : entries;
 }
 
 void TaskHistory::Remove(Buckets::iterator bucket) {

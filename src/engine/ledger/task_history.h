@@ -3,7 +3,8 @@
 
 // Writes the history of finished tasks, and keeps it within its age and size. Only the list of
 // buckets is in memory, and a bucket is removed as a whole (docs/adr/0031). Requests have buckets
-// of their own, which are removed before those of entries when space is short.
+// of their own. When space is short, entries and requests can each claim half of it. A request
+// never outlives its entry, through which alone it can be read or erased.
 //
 // Threading: the lane's thread. Ownership: the overlay outlives it.
 

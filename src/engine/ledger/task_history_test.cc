@@ -16,10 +16,10 @@ class TaskHistoryTest : public ::testing::Test {
  protected:
   TaskHistoryTest() { history_.set_separates_requests(true); }
 
-  /// Adds entries with requests of 10 KB. Their ids are a number and the suffix.
+  /// Adds entries with requests of `request_bytes_`. Their ids are a number and the suffix.
   void AddRequests(int count, const std::string& suffix, core::Incarnation queue = 1) {
     auto body = std::make_shared<core::TaskBody>();
-    body->request.body = std::string(10'000, 'b');
+    body->request.body = std::string(request_bytes_, 'b');
     for (int i = 0; i < count; ++i) {
       history_.Append(std::array{core::HistoryEntry{.queue = queue,
                                                     .end_time = kEnd,
@@ -30,9 +30,10 @@ class TaskHistoryTest : public ::testing::Test {
     }
   }
   int CountRequests(const std::string& suffix) {
-    return static_cast<int>(std::ranges::count_if(Entries({.key = suffix}), [](const auto& entry) {
-      return entry.body != nullptr && entry.body->request.body.size() == 10'000;
-    }));
+    return static_cast<int>(
+        std::ranges::count_if(Entries({.key = suffix}), [this](const auto& entry) {
+          return entry.body != nullptr && entry.body->request.body.size() == request_bytes_;
+        }));
   }
 
   void Add(const std::string& id, const std::string& key, Time time = kEnd) {
@@ -76,6 +77,7 @@ class TaskHistoryTest : public ::testing::Test {
     return bytes;
   }
 
+  std::size_t request_bytes_ = 10'000;
   const core::TaskLimits limits_{.history_bytes_max = 2u << 20};
   store::ModelStore store_;
   Overlay overlay_;
@@ -112,7 +114,7 @@ TEST_F(TaskHistoryTest, RemovedBucketsLeaveNothingBehind) {
   EXPECT_EQ(StoredBytes(), 0u);
 }
 
-TEST_F(TaskHistoryTest, RequestsUseWhatEntriesLeaveAndAreDroppedFirst) {
+TEST_F(TaskHistoryTest, RequestsAreDroppedFirstWhileEntriesTakeLessThanHalf) {
   AddRequests(1, "first");
   EXPECT_EQ(CountRequests("first"), 1) << "in the overlay";
   AddRequests(1000, "flood");
@@ -132,6 +134,39 @@ TEST_F(TaskHistoryTest, RequestsUseWhatEntriesLeaveAndAreDroppedFirst) {
   restarted.Trim(kEnd + limits_.history_retention);
   Commit();
   EXPECT_EQ(StoredBytes(), 0u);
+}
+
+TEST_F(TaskHistoryTest, EntriesDisplaceRequestsOnlyUpToHalfOfTheSize) {
+  const std::string key(1000, 'k');
+  for (int i = 0; i < 2500; ++i) Add(std::to_string(i), key);
+  ASSERT_GT(history_.bytes(), limits_.history_bytes_max * 7 / 8) << "entries alone may fill it";
+  for (int round = 0; round < 20; ++round) {
+    const std::string newest = "round" + std::to_string(round);
+    AddRequests(85, newest);  // half of the size, less a bucket
+    for (int i = 0; i < 20; ++i) Add(std::to_string(i), key);
+    Commit();
+    ASSERT_EQ(CountRequests(newest), 85) << round;
+  }
+  EXPECT_GT(Ids({.key = key}).size(), 600u)
+      << "entries, including those of the rounds, keep their half";
+}
+
+// Erasing a key finds requests through their entries, so it would miss any that outlived them.
+TEST_F(TaskHistoryTest, ARequestIsRemovedWithItsEntryAndNoEarlier) {
+  request_bytes_ = 10;
+  const std::string key(1000, 'k');
+  for (int round = 0; round < 60; ++round) {
+    AddRequests(1, "rare");
+    for (int i = 0; i < 97; ++i) Add(std::to_string(i), key);
+    Commit();
+    int stored = 0;
+    ASSERT_TRUE(ScanAll(store_, {"Yr", "Ys"}, [&stored](std::string_view, std::string_view) {
+                  ++stored;
+                  return Status();
+                }).ok());
+    ASSERT_EQ(CountRequests("rare"), stored) << round;
+    ASSERT_GE(stored, std::min(round + 1, 15)) << round;
+  }
 }
 
 TEST_F(TaskHistoryTest, RequestsOfCopiesAreDroppedBeforeThoseOfOriginals) {
