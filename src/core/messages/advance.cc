@@ -2,6 +2,7 @@
 // Advances the machine to a time, or after a load: timers of subscriptions, periodic maintenance,
 // delivery.
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/messages/delivery.h"
@@ -24,7 +25,7 @@ void MessageMachine::Advance(Time now) {
   }
   if (!s.topics_by_incarnation.empty() && s.now >= s.maintenance_due) RunMaintenance(s);
   // Serving one subscription can make another due: it may append a dead letter to its topic.
-  while (!s.due.empty()) {
+  while (!s.due.empty() && !s.stalled_through) {
     for (SubscriptionState* sub : std::exchange(s.due, {})) ServeSubscription(s, *sub);
   }
   if (!s.filter_queue.empty() && s.now >= s.filter_step_due) RunFilterStep(s);
@@ -32,7 +33,7 @@ void MessageMachine::Advance(Time now) {
 
 Time MessageMachine::NextDeadline() const {
   const MessageState& s = *state_;
-  if (!s.due.empty()) return s.now;
+  if (!s.due.empty() && !s.stalled_through) return s.now;
   Time next = s.topics_by_incarnation.empty() ? absl::InfiniteFuture() : s.maintenance_due;
   if (!s.timers.empty()) next = std::min(next, s.timers.begin()->first);
   if (!s.filter_queue.empty()) next = std::min(next, std::max(s.filter_step_due, s.now));
@@ -88,6 +89,15 @@ void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
 }
 
 void MessageMachine::SetClockDoubt(const ClockDoubt& doubt) { state_->clock_doubt = doubt; }
+
+void MessageMachine::SetStalled(bool is_stalled, Time now) {
+  MessageState& s = *state_;
+  if (is_stalled == s.stalled_through.has_value()) return;
+  const Time since = s.stalled_through.value_or(s.now);
+  s.now = std::max(s.now, now);
+  ExtendLeases(s, s.now - since);
+  s.stalled_through = is_stalled ? std::optional(s.now) : std::nullopt;
+}
 
 void MessageMachine::AddDowntime(Duration downtime) {
   if (downtime <= absl::ZeroDuration()) return;

@@ -213,6 +213,12 @@ class MessageMachine {
   void SetClockDoubt(const ClockDoubt& doubt);
   /// Time in which the server did not run does not count towards the expiration of subscriptions.
   void AddDowntime(Duration downtime);
+  /// A stall is a time in which nothing can leave the server, because it cannot commit. Like a
+  /// pause of the process, it does not count against a message: no lease ends by its deadline,
+  /// nothing is delivered or pushed, and pulls keep waiting. Commands, outcomes and retention still
+  /// apply. The stall is taken to have begun at the previous call that passed a time. Requires:
+  /// Start was called.
+  void SetStalled(bool is_stalled, Time now);
   [[nodiscard]] Time NextDeadline() const;
   /// Checks the invariants of everything in memory, for tests and the simulator. Requires: Start
   /// was called. Errors: INTERNAL, with the first one that does not hold.

@@ -7,8 +7,6 @@
 namespace sluice::core {
 namespace {
 
-// Time after a pause for the calls that arrived during it and are still to be read.
-constexpr Duration kPauseGrace = absl::Seconds(1);
 constexpr std::size_t kDroppedAttributesMax = 8;
 
 }  // namespace

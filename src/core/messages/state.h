@@ -219,8 +219,11 @@ struct OpenPush {
   int open_at_start = 0;  // the subscription's requests, including this one
 };
 
-/// Extends all leases by `pause`, a time in which the process stood still and could not receive
-/// acknowledgements.
+/// The least time that a lease has left after a pause, for the calls that are still to be read.
+inline constexpr Duration kPauseGrace = absl::Seconds(1);
+
+/// Extends all leases by `pause`, a time in which the server could not accept acknowledgements, and
+/// to at least kPauseGrace from now.
 void ExtendLeases(MessageState& s, Duration pause);
 
 struct MessageState {
@@ -244,6 +247,8 @@ struct MessageState {
   bool is_pushing = true;
   bool is_winding_down = false;
   Time now = absl::InfinitePast();  // the latest time that a call passed; never decreases
+  /// Set during a stall (MessageMachine::SetStalled): the time up to which leases were extended.
+  std::optional<Time> stalled_through;
   Time maintenance_due = absl::InfinitePast();
   ClockDoubt clock_doubt;
 
@@ -280,7 +285,11 @@ struct MessageState {
 
   void Observe(Time t) {
     const Time before = std::exchange(now, std::max(now, t));
-    if (now - before >= limits.pause_min && before != absl::InfinitePast()) {
+    if (stalled_through) {
+      // Extending takes time in proportion to the leases, so it waits until one of them could end.
+      if (now - *stalled_through >= kPauseGrace)
+        ExtendLeases(*this, now - std::exchange(*stalled_through, now));
+    } else if (now - before >= limits.pause_min && before != absl::InfinitePast()) {
       ExtendLeases(*this, now - before);
     }
   }

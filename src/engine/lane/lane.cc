@@ -88,12 +88,22 @@ void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock
 }
 
 void Lane::Observe(const env::ClockReading& clock) {
-  if (!time_.Observe(clock)) return;
+  const bool has_time_changes = time_.Observe(clock);
+  // Tasks and jobs need no such rule: the deadline of an attempt begins when it leaves the lane.
+  messages_.SetStalled(IsStalled(clock));
+  if (!has_time_changes) return;
   tasks_.SetClockDoubt(time_.doubt());
   messages_.SetClockDoubt(time_.doubt());
   messages_.AddDowntime(time_.TakeDowntime());
   if (const Duration by = time_.TakeSetBack(); by > absl::ZeroDuration())
     jobs_.machine().ClockSetBack(by, jobs_.now());
+}
+
+// The second condition keeps a long lease of the cluster from hiding an outage. It also covers a
+// disk that hangs.
+bool Lane::IsStalled(const env::ClockReading& clock) const {
+  return !host_.HasLease(clock.passed) ||
+         (is_committing() && now() - closed_at_ >= options_.message_limits.pause_min);
 }
 
 // --- Commands ---
@@ -194,6 +204,7 @@ void Lane::CloseFrame() {
   }
   closed_sequence_ = tasks.next_sequence();
   closed_ = overlay_.open_frame();
+  closed_at_ = now();
   host_.Commit(Frame{closed_, CheckpointNow(), overlay_.CloseFrame(), messages_.CloseFrame()});
 }
 

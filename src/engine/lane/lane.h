@@ -162,8 +162,11 @@ class Lane {
 
  private:
   [[nodiscard]] core::StartRange OpenRequestStarts() const;
-  /// Brings the engine's time up to date; the first step of every call that gets a clock.
+  /// Brings the engine's time up to date and notices a stall; the first step of every call that
+  /// gets a clock.
   void Observe(const env::ClockReading& clock);
+  /// Whether nothing can leave the lane, because its node has no lease or a commit does not end.
+  [[nodiscard]] bool IsStalled(const env::ClockReading& clock) const;
   /// Begins the id blocks of this process, as soon as the cluster's format has them.
   void BeginIdsIfAllowed(const env::ClockReading& clock);
   void BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock);
@@ -197,6 +200,7 @@ class Lane {
   FrameNumber closed_ = 0;     // last frame handed to Commit
   FrameNumber committed_ = 0;  // last frame known to be durable
   FrameNumber applied_ = 0;    // last frame known to be in the store
+  Time closed_at_;             // when `closed_` was handed to Commit
   std::uint64_t command_count_ = 0;
 };
 

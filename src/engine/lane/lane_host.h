@@ -30,7 +30,8 @@ class LaneHost {
   /// The lease of the message is durable as far as it is recorded. Result: OnPushFinished.
   virtual void StartPush(core::StartPush push) = 0;
   /// False while another node may have taken over: nothing leaves the lane, not even the reply to a
-  /// read. The host starts a round when it becomes true again. `passed`: as in env::ClockReading.
+  /// read, and the time does not count against the leases of messages. The host starts a round when
+  /// it becomes true again. `passed`: as in env::ClockReading.
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
   /// The newest cluster format that the lane may write. It can rise while the lane runs.
   [[nodiscard]] virtual std::uint32_t format() const { return journal::kFormatNewest; }

@@ -54,6 +54,7 @@ class MessageLane {
   void BeginIds(core::MessageId first) { machine_.BeginIds(first); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
   void AddDowntime(Duration downtime) { machine_.AddDowntime(downtime); }
+  void SetStalled(bool is_stalled) { machine_.SetStalled(is_stalled, now()); }
 
   [[nodiscard]] Time NextDeadline() const;
   [[nodiscard]] core::Incarnation next_incarnation() const { return machine_.next_incarnation(); }

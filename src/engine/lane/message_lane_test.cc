@@ -137,7 +137,8 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
   void Commit(Frame frame) override { frames_.push_back(std::move(frame)); }
   void Read(ReadRequest request) override { reads_.push_back(std::move(request)); }
   void StartAttempt(core::StartAttempt) override { FAIL() << "there are no tasks"; }
-  void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
+  void StartPush(core::StartPush push) override { pushes_.push_back(std::move(push)); }
+  bool HasLease(Duration /*passed*/) const override { return has_lease_; }
   void OnUnreadableMessages(const UnreadableMessages&) override { ++unreadable_; }
   void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override {
     expired_.push_back(expired.name);
@@ -153,6 +154,8 @@ class MessageLaneTest : public ::testing::Test, private LaneHost {
   Checkpoint checkpoint_;  // of the last one written
   std::vector<ReadRequest> reads_;
   std::vector<ReadResult> results_;
+  std::vector<core::StartPush> pushes_;
+  bool has_lease_ = true;
   bool is_holding_reads_ = false;
   int unreadable_ = 0;
   std::vector<SubscriptionName> expired_;
@@ -285,6 +288,84 @@ TEST_F(MessageLaneTest, ALeaseKeepsItsLengthWhenTheClockIsSetAhead) {
   EXPECT_EQ(CountLeased(), 1u);
   Watch(absl::Minutes(2));
   EXPECT_EQ(CountLeased(), 0u);
+}
+
+/// The parameter says whether the node keeps its lease, so that only the commit shows the outage.
+class MessageLaneOutageTest : public MessageLaneTest, public ::testing::WithParamInterface<bool> {
+ protected:
+  /// Creates kOther, whose messages become dead letters after `attempts`, and publishes one.
+  void SubscribeAndPublish(core::SubscriptionConfig config, std::int32_t attempts) {
+    const TopicName dead{"p", "dead"};
+    Expect(Send(CreateTopic{dead, {}}));
+    config.dead_letters = core::DeadLetterPolicy{dead, attempts};
+    Expect(Send(CreateSubscription{kOther, kTopic, config}));
+    Publish("order");
+  }
+  void BeginOutage() {
+    lane_->RequestFrame();
+    lane_->FinishRound(Clock());
+    has_lease_ = GetParam();
+  }
+  /// Lets time pass without writing a frame.
+  void StayAway(Duration span) {
+    for (const Time end = now_ + span; now_ < end;) {
+      now_ += absl::Milliseconds(300);
+      lane_->FinishRound(Clock());
+      ASSERT_GT(lane_->NextDeadline(), now_) << "the lane's thread would spin";
+    }
+  }
+  void EndOutage() {
+    has_lease_ = true;
+    Settle();
+  }
+  core::SubscriptionStats StatsOfOther() {
+    const Slot slot = Send(CollectMessageStats{});
+    Expect(slot);
+    return std::get<std::vector<core::SubscriptionStats>>(std::get<MessageResult>(***slot)).front();
+  }
+};
+INSTANTIATE_TEST_SUITE_P(KeepsLease, MessageLaneOutageTest, ::testing::Bool());
+
+TEST_P(MessageLaneOutageTest, ALeaseKeepsTheTimeThatItHadLeft) {
+  SubscribeAndPublish({.ack_deadline_seconds = 30}, /*attempts=*/1);
+  ASSERT_EQ(Pull(kOther).messages.size(), 1u);  // takes 5 s
+  BeginOutage();
+  StayAway(absl::Minutes(2));
+  EndOutage();
+  Watch(absl::Seconds(18));  // noticing a slow commit has taken 6 s
+  EXPECT_EQ(StatsOfOther().leased, 1u);
+  Watch(absl::Seconds(8));
+  EXPECT_EQ(StatsOfOther().backlog, 0u) << "the lease still ends";
+}
+
+TEST_P(MessageLaneOutageTest, AnAcknowledgementInTheOutageCounts) {
+  SubscribeAndPublish({.ack_deadline_seconds = 30, .is_exactly_once = true}, /*attempts=*/1);
+  const core::PulledMessages pulled = Pull(kOther);
+  ASSERT_EQ(pulled.messages.size(), 1u);
+  BeginOutage();
+  StayAway(absl::Minutes(1));
+  const Slot ack =
+      Send(engine::Acknowledge{kOther, {{pulled.subscription, pulled.messages[0].token}}});
+  EndOutage();
+  ASSERT_TRUE(ack->has_value());
+  EXPECT_EQ(std::get<core::AckReport>(std::get<MessageResult>(***ack)).outcomes,
+            std::vector{core::AckOutcome::kDone});
+}
+
+TEST_P(MessageLaneOutageTest, APushThatIsDueInTheOutageIsSentOnceAfterIt) {
+  core::SubscriptionConfig config;
+  config.push = core::PushTarget{.endpoint = "http://endpoint.test/"};
+  config.retry = core::MessageRetryPolicy{absl::Seconds(4), absl::Seconds(4)};
+  SubscribeAndPublish(config, /*attempts=*/5);
+  ASSERT_EQ(pushes_.size(), 1u);
+  lane_->OnPushFinished(pushes_[0].id, {.kind = core::PushOutcome::Kind::kRefused}, Clock());
+  BeginOutage();
+  StayAway(absl::Minutes(2));
+  EndOutage();
+  Watch(absl::Seconds(1));
+  ASSERT_EQ(pushes_.size(), 2u);
+  EXPECT_EQ(pushes_[1].message.attempt, 2);
+  EXPECT_EQ(StatsOfOther().leased, 1u);
 }
 
 TEST_F(MessageLaneTest, ASeekToNowSkipsEverythingAlsoAfterTheClockWasSetBack) {
