@@ -7,6 +7,8 @@
 // Threading: Start from any thread; `finished` on a thread of the client.
 // Failure: a request without a response does not acknowledge the message.
 
+#include <cstdint>
+
 #include "dispatch/http_client.h"
 #include "dispatch/token_exchange.h"
 #include "engine/engine.h"
@@ -22,6 +24,8 @@ class PushSender final : public engine::PushDispatcher {
   void Start(core::StartPush push, Finished finished) override;
   /// As TaskDispatcher::Stop.
   void Stop(Duration grace) { client_.Stop(grace); }
+  /// The pushes that Stop has ended without an outcome.
+  [[nodiscard]] std::uint64_t abandoned() const { return client_.stats().abandoned; }
 
  private:
   class Request;

@@ -154,6 +154,18 @@ void StopWorkers(Context& context) {
 void StopDispatchers(Context& context) {
   context.dispatcher->Stop(absl::ZeroDuration());
   context.push_sender->Stop(absl::ZeroDuration());
+  const std::uint64_t attempts = context.dispatcher->stats().attempts_abandoned;
+  const std::uint64_t pushes = context.push_sender->abandoned();
+  if (attempts + pushes == 0) return;
+  context.host.log->Warn(
+      "attempts_abandoned",
+      {{"attempts", attempts},
+       {"pushes", pushes},
+       {"shutdown_grace", absl::FormatDuration(context.options.shutdown_grace)},
+       {"effect", "they are retried, but a task on its last attempt becomes a dead letter"},
+       {"advice",
+        "set shutdown_grace, and the stop timeout of your service manager, above the time that "
+        "your slowest handler takes"}});
 }
 
 void WriteLastBackup(Context& context) {

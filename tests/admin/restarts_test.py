@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a restart or a reload may change, and a start with held deliveries."""
+"""What a stop, a restart or a reload may change, and a start with held deliveries."""
 
 import json
+import re
 import signal
+import subprocess
+import threading
 
 from commands import CommandTest
 from pubsub import SOON
@@ -80,6 +83,37 @@ class Declarations(CommandTest):
             self.sluice("queues", "pause", "mail")
             self.reload(config)
             self.assertEqual(self.rows("queues", "list")[0]["state"], state, config)
+
+
+class Stops(CommandTest):
+    def stop_with_open_requests(self, grace, tasks, is_answered):
+        """Stops a server while a push and some tasks wait for their handler, and returns its log."""
+        may_answer = threading.Event()
+        target = self.enterContext(Target(lambda _: may_answer.wait(4 * SOON) and 200))
+        self.addCleanup(may_answer.set)
+        self.serve("--queues", "mail", "--topics", "orders", "--shutdown-grace", grace)
+        self.sluice("subscriptions", "create", "push", "--topic", "orders", "--push-endpoint", target.url, "--ack-deadline", "600s")
+        self.sluice("publish", "orders", "hello")
+        for _ in range(tasks):
+            self.sluice("tasks", "create", "mail", target.url)
+        wait_until(lambda: target.open_now == tasks + 1, SOON, self.server.output)
+        self.server.process.terminate()
+        if is_answered:
+            with self.assertRaises(subprocess.TimeoutExpired):
+                self.server.process.wait(1)
+            may_answer.set()
+        self.assertEqual(self.server.process.wait(2 * SOON), 0)
+        return self.read("data.out")
+
+    def test_a_stop_reports_the_requests_that_it_abandons(self):
+        self.assertRegex(self.stop_with_open_requests("100ms", tasks=2, is_answered=False),
+                         "WARN.* attempts_abandoned attempts=2 pushes=1 shutdown_grace=100ms")
+
+    def test_a_stop_waits_for_a_push(self):
+        self.assertNotIn("attempts_abandoned", self.stop_with_open_requests("60s", tasks=0, is_answered=True))
+        self.server = None
+        self.serve("--hold-deliveries")
+        self.assertEqual(self.backlog("push"), 0)
 
 
 class HeldDeliveries(CommandTest):

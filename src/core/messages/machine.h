@@ -144,6 +144,7 @@ class MessageMachine {
   /// From now on, only endpoints that acknowledge quickly get pushes.
   void WindDown();
   void AddOpenPushes(StartRange* starts) const;
+  [[nodiscard]] bool has_open_pushes() const;
 
   // --- Removal from a backlog, also of leased messages, in ascending order. Errors: NOT_FOUND;
   // FAILED_PRECONDITION when detached. ---

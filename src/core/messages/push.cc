@@ -117,6 +117,8 @@ void MessageMachine::AddOpenPushes(StartRange* starts) const {
   for (const auto& [id, push] : state_->pushes) starts->Add(push.request.start_time);
 }
 
+bool MessageMachine::has_open_pushes() const { return !state_->pushes.empty(); }
+
 void MessageMachine::StartPushes(Time now) {
   MessageState& s = *state_;
   s.Observe(now);

@@ -127,6 +127,10 @@ class Lane {
   [[nodiscard]] bool HasAwaitedRequests() const;
   /// Whether an open attempt or push began less than `age` ago.
   [[nodiscard]] bool HasRequestsYoungerThan(Duration age) const;
+  /// Whether any attempt or push waits for its outcome.
+  [[nodiscard]] bool has_open_requests() const {
+    return in_flight() > 0 || messages_.machine().has_open_pushes();
+  }
   /// Holds dispatch permanently and ends background work, for a graceful stop.
   void StopDispatch();
   /// Fails the pulls that wait for messages with UNAVAILABLE, or after WindDown replies without

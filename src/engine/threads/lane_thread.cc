@@ -169,7 +169,7 @@ Duration LaneThread::SleepFor(bool is_nothing_waiting, Time stop_at) const {
 
 bool LaneThread::IsStopped(bool is_nothing_waiting, Time stop_at) const {
   const bool is_settled = is_nothing_waiting && lane_.is_idle() && inbox_.command_count() == 0;
-  return is_settled && (lane_.in_flight() == 0 || SteadyNow() >= stop_at);
+  return is_settled && (!lane_.has_open_requests() || SteadyNow() >= stop_at);
 }
 
 void LaneThread::ReportClock() {
