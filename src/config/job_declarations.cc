@@ -20,16 +20,8 @@ namespace {
 constexpr Time kScheduleCheckTime = absl::FromUnixSeconds(1'800'000'000);
 constexpr std::size_t kJobCommandsPerCall = 256;
 
-/// Names the fields without their values, because a target may contain secrets.
-std::string ChangedJobFields(const core::JobSettings& a, const core::JobSettings& b) {
-  std::vector<std::string_view> fields;
-  if (a.description != b.description) fields.emplace_back("description");
-  if (a.schedule != b.schedule) fields.emplace_back("schedule");
-  if (a.time_zone != b.time_zone) fields.emplace_back("time_zone");
-  if (a.attempt_deadline != b.attempt_deadline) fields.emplace_back("attempt_deadline");
-  if (a.retry != b.retry) fields.emplace_back("retry_config");
-  if (a.target != b.target) fields.emplace_back("target");
-  return fmt::format("{}", fmt::join(fields, ", "));
+bool ChangesState(const JobDeclaration& declared, const core::Job& present) {
+  return declared.is_paused && *declared.is_paused != present.progress.is_paused;
 }
 
 /// Runs commands in batches that share a commit, and reports their results.
@@ -49,15 +41,16 @@ class JobChanges {
       ++report_.unchanged;
       return;
     }
-    if (present->definition->settings != definition->settings) {
-      report_.changes[name] = ChangedJobFields(present->definition->settings, definition->settings);
+    const bool has_new_settings = present->definition->settings != definition->settings;
+    const bool has_new_state = ChangesState(declared, *present);
+    if (!has_new_settings && !has_new_state) {
+      ++report_.unchanged;
+      return;
+    }
+    report_.changes[name] = fmt::format("{}", fmt::join(PendingChanges(declared, *present), ", "));
+    if (has_new_settings)
       Add(engine::UpdateJob{name, present->definition, definition, true}, &report_.updated);
-    }
-    if (declared.is_paused && *declared.is_paused != present->progress.is_paused) {
-      report_.changes[name] += report_.changes[name].empty() ? "state" : ", state";
-      Add(engine::SetJobPaused{name, *declared.is_paused}, &report_.updated);
-    }
-    if (!report_.changes.contains(name)) ++report_.unchanged;
+    if (has_new_state) Add(engine::SetJobPaused{name, *declared.is_paused}, &report_.updated);
   }
 
   void Delete(const std::string& name, const std::string& successor) {
@@ -180,6 +173,20 @@ std::vector<core::JobWarning> ApplyJobs(const JobDeclarations& declared, engine:
   for (const core::Job& job : std::get<std::vector<core::Job>>(*warned))
     warnings.insert(warnings.end(), job.warnings.begin(), job.warnings.end());
   return warnings;
+}
+
+std::vector<std::string> PendingChanges(const JobDeclaration& declared, const core::Job& present) {
+  const core::JobSettings& a = present.definition->settings;
+  const core::JobSettings& b = declared.definition.settings;
+  std::vector<std::string> fields;
+  if (a.description != b.description) fields.emplace_back("description");
+  if (a.schedule != b.schedule) fields.emplace_back("schedule");
+  if (a.time_zone != b.time_zone) fields.emplace_back("time_zone");
+  if (a.attempt_deadline != b.attempt_deadline) fields.emplace_back("attempt_deadline");
+  if (a.retry != b.retry) fields.emplace_back("retry_config");
+  if (a.target != b.target) fields.emplace_back("target");
+  if (ChangesState(declared, present)) fields.emplace_back("state");
+  return fields;
 }
 
 }  // namespace sluice::config

@@ -40,4 +40,9 @@ StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& opt
 std::vector<core::JobWarning> ApplyJobs(const JobDeclarations& declared, engine::Engine& engine,
                                         MessagingReport* report);
 
+/// The fields that applying the declaration would change. It omits their values, because a target
+/// may contain secrets.
+[[nodiscard]] std::vector<std::string> PendingChanges(const JobDeclaration& declared,
+                                                      const core::Job& present);
+
 }  // namespace sluice::config

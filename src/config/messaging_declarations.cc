@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/str_join.h"
 #include "api/pubsub/fields.h"
 #include "api/pubsub/subscription_codec.h"
 #include "api/pubsub/topic_codec.h"
@@ -65,8 +66,8 @@ StatusOr<core::SubscriptionConfig> WantedConfig(const SubscriptionDeclaration& d
 }
 
 template <typename Resource, typename Message>
-std::string ChangesBetween(const Resource& before, const Resource& after,
-                           void (*encode)(const Resource&, Message*)) {
+std::vector<std::string> ChangesBetween(const Resource& before, const Resource& after,
+                                        void (*encode)(const Resource&, Message*)) {
   Message old_settings;
   Message new_settings;
   encode(before, &old_settings);
@@ -87,8 +88,7 @@ class MessagingApplier {
               .status());
     }
     if (declared.origin.only_creates ||
-        (present.ok() && present->type == declared.draft.type &&
-         present->latest().definition == declared.draft.definition)) {
+        (present.ok() && PendingChanges(declared, *present).empty())) {
       ++report_.unchanged;
       return;
     }
@@ -118,7 +118,10 @@ class MessagingApplier {
     };
     const auto updated =
         AskEngine<core::Topic>(engine_, engine::UpdateTopic{declared.name, change});
-    if (updated.ok()) report_.changes[name] = ChangesBetween(*present, *updated, &api::EncodeTopic);
+    if (updated.ok()) {
+      report_.changes[name] =
+          absl::StrJoin(ChangesBetween(*present, *updated, &api::EncodeTopic), ", ");
+    }
     Count(name, &report_.updated, updated.status());
   }
 
@@ -159,7 +162,8 @@ class MessagingApplier {
     const auto updated =
         AskEngine<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change});
     if (updated.ok()) {
-      report_.changes[name] = ChangesBetween(*present, *updated, &api::EncodeSubscription);
+      report_.changes[name] =
+          absl::StrJoin(ChangesBetween(*present, *updated, &api::EncodeSubscription), ", ");
     }
     Count(name, &report_.updated, updated.status());
   }
@@ -259,6 +263,30 @@ MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::En
     }
   }
   return applier.Take();
+}
+
+std::vector<std::string> PendingChanges(const SchemaDeclaration& declared,
+                                        const core::Schema& present) {
+  if (present.type == declared.draft.type &&
+      present.latest().definition == declared.draft.definition) {
+    return {};
+  }
+  return {"definition"};
+}
+
+std::vector<std::string> PendingChanges(const TopicDeclaration& declared,
+                                        const core::Topic& present) {
+  if (declared.is_partial) return {};
+  core::Topic wanted = present;
+  wanted.config = declared.config;
+  return ChangesBetween(present, wanted, &api::EncodeTopic);
+}
+
+std::vector<std::string> PendingChanges(const SubscriptionDeclaration& declared,
+                                        const core::Subscription& present) {
+  core::Subscription wanted = present;
+  wanted.config = WantedConfig(declared, present.config).value_or(present.config);
+  return ChangesBetween(present, wanted, &api::EncodeSubscription);
 }
 
 }  // namespace sluice::config

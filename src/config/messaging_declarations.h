@@ -69,4 +69,12 @@ struct MessagingReport {
 /// a new revision. Does not change resources that are not declared.
 MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::Engine& engine);
 
+// What applying the declaration would change. Each entry begins with the name of a setting.
+[[nodiscard]] std::vector<std::string> PendingChanges(const SchemaDeclaration& declared,
+                                                      const core::Schema& present);
+[[nodiscard]] std::vector<std::string> PendingChanges(const TopicDeclaration& declared,
+                                                      const core::Topic& present);
+[[nodiscard]] std::vector<std::string> PendingChanges(const SubscriptionDeclaration& declared,
+                                                      const core::Subscription& present);
+
 }  // namespace sluice::config

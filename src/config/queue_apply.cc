@@ -2,6 +2,7 @@
 #include "config/queue_apply.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
 #include <set>
 #include <span>
@@ -76,7 +77,13 @@ void DropSameTargets(const QueueDeclaration& declaration, const core::QueueTarge
     return;
   }
   // If they cannot be merged, the engine refuses the update with the reason.
-  work->change.details.push_back(wanted.ok() ? DescribeTargetChanges(current, *wanted) : "");
+  std::vector<std::string>& details = work->change.details;
+  if (!wanted.ok()) return details.push_back("http_target");
+  std::ranges::move(DescribeTargetChanges(current, *wanted), std::back_inserter(details));
+}
+
+std::string DescribeStateChange(core::QueueState before, core::QueueState after) {
+  return fmt::format("state {} -> {}", StateName(before), StateName(after));
 }
 
 /// The necessary update, if any. Adds its changes to `work`.
@@ -163,8 +170,7 @@ class QueueApplier {
       commands.push_back(is_pause ? engine::Command(engine::PauseQueue{work.declaration->name})
                                   : engine::Command(engine::ResumeQueue{work.declaration->name}));
       owners.push_back(i);
-      work.change.details.push_back(
-          fmt::format("state {} -> {}", StateName(current), StateName(*declared)));
+      work.change.details.push_back(DescribeStateChange(current, *declared));
     }
     const std::vector<engine::Reply> replies =
         CallAll(engine_, std::move(commands), kDeclarationWaitMax);
@@ -212,6 +218,16 @@ ApplyReport ApplyQueues(const Config& config, engine::Engine& engine) {
     rest = rest.subspan(count);
   }
   return report;
+}
+
+std::vector<std::string> PendingChanges(const QueueDeclaration& declared,
+                                        const core::Queue& present) {
+  if (declared.is_implied) return {};
+  Work work{&declared, {}};
+  Difference(present, &work);
+  if (declared.state && *declared.state != present.state)
+    work.change.details.push_back(DescribeStateChange(present.state, *declared.state));
+  return std::move(work.change.details);
 }
 
 void KeepPauses(const Config& previous, Config* config) {

@@ -34,6 +34,10 @@ struct ApplyReport {
 
 ApplyReport ApplyQueues(const Config& config, engine::Engine& engine);
 
+/// What applying the declaration would change, as in QueueChange::details.
+[[nodiscard]] std::vector<std::string> PendingChanges(const QueueDeclaration& declared,
+                                                      const core::Queue& present);
+
 /// Prepares a reload: removes the state RUNNING from the queues that `previous` declared with it,
 /// too. An operator who has paused such a queue does not expect a reload to resume it. The same
 /// applies to the state ENABLED of jobs.

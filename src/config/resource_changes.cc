@@ -35,8 +35,8 @@ std::string SettingText(const google::protobuf::Message& resource,
   return values.empty() ? "unset" : absl::StrJoin(values, " ");
 }
 
-std::string ChangedSettings(const google::protobuf::Message& before,
-                            const google::protobuf::Message& after) {
+std::vector<std::string> ChangedSettings(const google::protobuf::Message& before,
+                                         const google::protobuf::Message& after) {
   std::vector<std::string> changes;
   for (int i = 0; i < before.GetDescriptor()->field_count(); ++i) {
     const google::protobuf::FieldDescriptor* const field = before.GetDescriptor()->field(i);
@@ -45,7 +45,7 @@ std::string ChangedSettings(const google::protobuf::Message& before,
     if (old_value == new_value) continue;
     changes.push_back(fmt::format("{} {} -> {}", field->name(), old_value, new_value));
   }
-  return absl::StrJoin(changes, ", ");
+  return changes;
 }
 
 void RedactEndpoint(google::pubsub::v1::Subscription* subscription, std::string_view remark) {
@@ -57,13 +57,13 @@ void RedactEndpoint(google::pubsub::v1::Subscription* subscription, std::string_
 
 }  // namespace
 
-std::string DescribeChanges(const google::pubsub::v1::Topic& before,
-                            const google::pubsub::v1::Topic& after) {
+std::vector<std::string> DescribeChanges(const google::pubsub::v1::Topic& before,
+                                         const google::pubsub::v1::Topic& after) {
   return ChangedSettings(before, after);
 }
 
-std::string DescribeChanges(google::pubsub::v1::Subscription before,
-                            google::pubsub::v1::Subscription after) {
+std::vector<std::string> DescribeChanges(google::pubsub::v1::Subscription before,
+                                         google::pubsub::v1::Subscription after) {
   const bool has_moved =
       before.push_config().push_endpoint() != after.push_config().push_endpoint();
   RedactEndpoint(&before, "");

@@ -6,7 +6,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/strings/str_join.h"
 #include "base/http_headers.h"
 #include "base/sluice_headers.h"
 #include "config/header_options.h"
@@ -67,8 +66,8 @@ std::map<std::string, TargetSetting> TargetSettingsOf(const core::QueueTargets& 
 
 }  // namespace
 
-std::string DescribeTargetChanges(const core::QueueTargets& before,
-                                  const core::QueueTargets& after) {
+std::vector<std::string> DescribeTargetChanges(const core::QueueTargets& before,
+                                               const core::QueueTargets& after) {
   auto old_settings = TargetSettingsOf(before);
   auto new_settings = TargetSettingsOf(after);
   for (const auto& entry : old_settings) new_settings.try_emplace(entry.first);
@@ -79,7 +78,8 @@ std::string DescribeTargetChanges(const core::QueueTargets& before,
       changes.push_back(fmt::format("{} {} -> {}", name, old.shown(), setting.shown()));
   }
   // Targets also differ if, for example, only the order of their headers does.
-  return changes.empty() ? "http_target changed" : absl::StrJoin(changes, ", ");
+  if (changes.empty()) changes.emplace_back("http_target changed");
+  return changes;
 }
 
 }  // namespace sluice::config

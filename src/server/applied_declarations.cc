@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/codec.h"
+#include "server/declarations.h"
 #include "server/text_digest.h"
 
 namespace sluice::server {
@@ -85,11 +86,8 @@ void AppliedDeclarations::KeepSettings(config::Config* declared) const {
 Status AppliedDeclarations::Save(const std::vector<std::string>& failures) {
   std::map<std::uint64_t, Entry> applied;
   for (const auto& [name, entry] : declared_) {
-    const auto names_it = [prefix = name + ": "](const std::string& failure) {
-      return failure.find(prefix) != std::string::npos;
-    };
     const std::uint64_t key = DigestOf(name);
-    if (std::ranges::none_of(failures, names_it)) {
+    if (!IsRefused(name, failures)) {
       applied[key] = entry;
     } else if (const auto before = stored_.find(key); before != stored_.end()) {
       applied.insert(*before);

@@ -46,6 +46,22 @@ std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
   return std::move(report.failures);
 }
 
+bool IsRefused(const std::string& name, const std::vector<std::string>& failures) {
+  return std::ranges::any_of(failures, [prefix = name + ": "](const std::string& failure) {
+    return failure.find(prefix) != std::string::npos;
+  });
+}
+
+void WarnOfUndoneChanges(const std::vector<config::UndoneChanges>& undone,
+                         const std::vector<std::string>& failures, telemetry::Logger& log) {
+  for (const config::UndoneChanges& each : undone) {
+    if (IsRefused(each.name, failures)) continue;
+    log.Warn("api_change_undone", {{"name", each.name},
+                                   {"changes", fmt::format("{}", fmt::join(each.changes, ", "))},
+                                   {"advice", "to keep a change, make it in the declaration too"}});
+  }
+}
+
 void LogJobWarnings(const std::vector<core::JobWarning>& warnings, telemetry::Logger& log) {
   std::map<std::string_view, std::size_t> counts;  // by event
   std::size_t omitted = 0;

@@ -11,7 +11,9 @@
 #include <future>
 #include <optional>
 #include <stop_token>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "admin/cluster_api.h"
 #include "admin/faults/injector.h"
@@ -77,6 +79,7 @@ struct Context {
   bool is_standby = options.cluster.is_on();
   log::RecoveryReport recovery;
   config::ApplyReport applied;
+  std::vector<std::string> declaration_failures;  // of the last start, takeover or reload
   std::atomic<bool> has_config_reload_failed = false;
   std::atomic<bool> has_tls_reload_failed = false;
 
@@ -135,9 +138,9 @@ struct Context {
 
 // --- server.cc ---
 /// In a cluster, leaves the resources alone whose declarations it has applied before. Logs
-/// failures.
-void ApplyChangedDeclarations(const Context& context, config::Config declared,
-                              engine::Engine& engine);
+/// failures, and returns them.
+std::vector<std::string> ApplyChangedDeclarations(const Context& context, config::Config declared,
+                                                  engine::Engine& engine);
 
 // --- engine_parts.cc ---
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects);

@@ -45,7 +45,7 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
     }
     // These errors do not stop the start: API calls may have changed a resource so that its
     // declaration no longer fits, and only a running server can be repaired.
-    ApplyDeclaredResources(own, *context.engine, *context.host.log);
+    context.declaration_failures = ApplyDeclaredResources(own, *context.engine, *context.host.log);
   }
   ReportDeclaredMessaging(config, context);
   LogNotes(config, context.compatibility, *context.host.log);
@@ -233,16 +233,17 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
 
 }  // namespace
 
-void ApplyChangedDeclarations(const Context& context, config::Config declared,
-                              engine::Engine& engine) {
+std::vector<std::string> ApplyChangedDeclarations(const Context& context, config::Config declared,
+                                                  engine::Engine& engine) {
   std::optional<AppliedDeclarations> applied;
   telemetry::Logger& log = *context.host.log;
   if (context.membership != nullptr) {
     applied.emplace(context.membership->node(), declared, VersionOf(context));
     if (applied->IsOutdated(context.host.clock->Now())) {
-      return log.Warn("declarations_outdated",
-                      {{"reason", "the cluster has applied a file that another node read later"},
-                       {"advice", "to apply the file of this node, send SIGHUP to it"}});
+      log.Warn("declarations_outdated",
+               {{"reason", "the cluster has applied a file that another node read later"},
+                {"advice", "to apply the file of this node, send SIGHUP to it"}});
+      return {};
     }
     applied->KeepSettings(&declared);
     if (!applied->empty()) {
@@ -253,6 +254,7 @@ void ApplyChangedDeclarations(const Context& context, config::Config declared,
   std::vector<std::string> failures = ApplyDeclaredQueues(declared, engine, log).failures;
   std::ranges::move(ApplyDeclaredResources(declared, engine, log), std::back_inserter(failures));
   if (applied) IgnoreError(applied->Save(failures), "the next owner applies them again");
+  return failures;
 }
 
 std::variant<std::unique_ptr<Server>, Failure> Server::Start(const Settings& settings,
@@ -279,7 +281,8 @@ std::optional<Failure> Server::TakeOver() {
   context_.issuer->SetIssuer(*std::move(issuer_url));
   if (auto failure = OpenShardState(context_)) return failure;
   // A declaration that does not fit is only logged: it would make one node after another exit.
-  ApplyChangedDeclarations(context_, OwnDeclarations(context_), *context_.engine);
+  context_.declaration_failures =
+      ApplyChangedDeclarations(context_, OwnDeclarations(context_), *context_.engine);
   context_.is_standby = false;
   BeginWork(context_);
   context_.membership->BeginServing();
@@ -319,6 +322,8 @@ void Server::Reload(const Settings& settings) {
   LogNotes(settings.config, context_.compatibility, log);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);
   env::MutexLock lock(context_.declarations_mutex);
+  const config::Config previous_own =
+      context_.is_standby ? config::Config() : OwnDeclarations(context_);
   // A takeover, a reset or a confirmed shard list applies the new declarations, too.
   const config::Config previous = std::exchange(context_.settings.config, settings.config);
   context_.declarations_read_at = context_.host.clock->Now();
@@ -337,12 +342,17 @@ void Server::Reload(const Settings& settings) {
     if (context_.membership != nullptr)
       applied.emplace(context_.membership->node(), own, VersionOf(context_));
     config::KeepPauses(previous, &own);
+    const std::vector<config::UndoneChanges> undone =
+        config::FindUndoneChanges(previous_own, own, *context_.engine);
     const config::ApplyReport report = ApplyDeclaredQueues(own, *context_.engine, log);
     log.Info("queues_reloaded", {{"summary", config::Summary(report)}});
     std::vector<std::string> failures = ApplyDeclaredResources(own, *context_.engine, log);
     failures.insert(failures.end(), report.failures.begin(), report.failures.end());
     if (applied) IgnoreError(applied->Save(failures), "the next owner applies them again");
     context_.has_config_reload_failed = !failures.empty();
+    std::vector<std::string> both = std::exchange(context_.declaration_failures, failures);
+    both.insert(both.end(), failures.begin(), failures.end());
+    WarnOfUndoneChanges(undone, both, log);
   }
   if (settings.is_access_controlled() != (context_.access != nullptr)) {
     log.Warn("option_needs_restart", {{"key", "access.bindings"}});

@@ -49,6 +49,54 @@ class Declarations(CommandTest):
         wait_until(lambda: len(self.rows("subscriptions", "list")) < 2, SOON, self.server.output)
         self.assertEqual(self.show("subscriptions", "dead")["pushConfig"], {})
 
+    def undone_by(self, config):
+        """Reloads, and returns the changes that the server warns of, by the last two parts of the resource's name."""
+        start = len(self.read("data.out"))
+        self.reload(config)
+        self.reload(config)  # begins when the first reload has logged everything
+        return dict(re.findall(r'WARN.* api_change_undone name=\S*/(\w+/\w+) changes=(.*) advice=', self.read("data.out")[start:]))
+
+    def test_a_reload_warns_of_each_kind_of_resource_whose_change_it_undoes(self):
+        definition = '{"type": "record", "name": "Order", "fields": []%s}'
+        config = {"queues": [{"name": "mail", "rate": "5/s"}, {"name": "held", "state": "PAUSED"}],
+                  "schemas": [{"name": "order", "type": "AVRO", "definition": definition % ""}],
+                  "topics": [{"name": "orders"}, {"name": "dead"}],
+                  "subscriptions": [{"name": "billing", "topic": "orders"}, {"name": "dead", "topic": "dead"}],
+                  "jobs": [{"name": "report", "schedule": "0 3 * * *", "pubsubTarget": {"topicName": "orders", "data": "eA=="}}]}
+        self.serve("--config", self.write("sluice.yaml", json.dumps(config)))
+        self.assertEqual(self.undone_by(config), {})
+        self.sluice("queues", "update", "mail", "--max-dispatches-per-second", "1", "--max-attempts", "3")
+        self.sluice("queues", "resume", "held")
+        schema = {"name": "projects/local/schemas/order", "type": "AVRO", "definition": definition % ', "doc": "new"'}
+        self.call("POST", f"/v1/{schema['name']}:commit", {"schema": schema})
+        self.sluice("topics", "update", "orders", "--message-retention-duration", "3d")
+        self.sluice("subscriptions", "update", "billing", "--dead-letter-topic", "dead")
+        self.sluice("subscriptions", "delete", "dead")
+        self.call("PATCH", "/v1/projects/local/locations/local/jobs/report?updateMask=schedule", {"schedule": "0 4 * * *"})
+        undone = self.undone_by(config)
+        self.assertEqual({name: changes.strip('"').split()[0] for name, changes in undone.items()}, {
+            "queues/mail": "max_dispatches_per_second", "queues/held": "state", "schemas/order": "definition", "jobs/report": "schedule",
+            "topics/orders": "message_retention_duration", "subscriptions/billing": "dead_letter_policy", "subscriptions/dead": "deleted"})
+        self.assertNotIn("max_attempts", undone["queues/mail"])
+
+    def test_an_edit_of_the_file_is_no_reason_for_that_warning(self):
+        def config(**billing):
+            return {"topics": [{"name": "orders"}, {"name": "dead"}], "subscriptions": [{"name": "billing", "topic": "orders", **billing}]}
+        self.serve("--config", self.write("sluice.yaml", json.dumps(config())))
+        self.assertEqual(self.undone_by(config(ackDeadlineSeconds=20)), {})
+        # The file adopts the change, and has an edit of its own.
+        self.sluice("subscriptions", "update", "billing", "--dead-letter-topic", "dead")
+        self.assertEqual(self.undone_by(config(ackDeadlineSeconds=30, deadLetterPolicy={"deadLetterTopic": "dead"})), {})
+        # The server refuses an edit at first, so the subscription differs from its declaration without any call.
+        early = config(deadLetterPolicy={"deadLetterTopic": "later"})
+        self.assertEqual(self.undone_by(early), {})
+        self.wait_for("resource_refused", "data.out")
+        self.assertEqual(self.undone_by({**early, "topics": [*early["topics"], {"name": "later"}]}), {})
+        self.assertIn("later", self.show("subscriptions", "billing")["deadLetterPolicy"]["deadLetterTopic"])
+        # An edit of one setting does not hide that another is undone.
+        self.sluice("subscriptions", "update", "billing", "--ack-deadline", "40s")
+        self.assertEqual(self.undone_by(config()), {"subscriptions/billing": '"ack_deadline_seconds 40 -> 10"'})
+
     def test_a_declared_subscription_expires_only_after_its_declaration_is_removed(self):
         self.serve("--virtual-time")
         self.subscription([])
