@@ -20,15 +20,15 @@ sluice_library(sluice_cli
   SOURCES
     command_line.cc suggestion.cc
     common/client_token.cc common/display.cc common/flags.cc common/help_text.cc common/input_data.cc common/input_lines.cc common/output.cc
-      common/server_url.cc common/short_names.cc common/signals.cc common/status_line.cc
+      common/admin_client.cc common/project_hint.cc common/server_url.cc common/short_names.cc common/signals.cc common/status_line.cc
     programs/failure_flags.cc programs/group_watchdog.cc programs/program.cc programs/program_check.cc
       programs/run_report.cc
-    remote/admin_client.cc remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
+    remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
       remote/dead_message_store.cc remote/dead_messages.cc remote/explain.cc remote/failure_text.cc remote/messages.cc
       remote/public_api.cc remote/queue_keys.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
       remote/queue_option_flags.cc
       remote/keys.cc remote/selection_flags.cc remote/task_bulk.cc remote/task_history.cc
-      remote/jobs.cc remote/project_hint.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
+      remote/jobs.cc remote/task_listing.cc remote/tasks.cc remote/topic_tail.cc remote/topics.cc remote/wait.cc
     remote/transfer/call_retries.cc remote/transfer/export_admin.cc remote/transfer/queue_rules.cc
       remote/transfer/task_export.cc remote/transfer/task_fields.cc remote/transfer/task_import.cc
       remote/transfer/task_importer.cc remote/transfer/task_line.cc remote/transfer/task_service.cc

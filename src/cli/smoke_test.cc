@@ -18,8 +18,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/common/admin_client.h"
 #include "cli/common/exit_code.h"
-#include "cli/remote/admin_client.h"
 #include "cli/testing/process.h"
 
 namespace sluice::cli {

@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "cli/common/admin_client.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "cli/remote/public_api.h"
 #include "responses/messages.h"
 #include "sluice/status.h"

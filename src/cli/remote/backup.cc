@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "base/bucket_url.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "responses/server.h"
 
 namespace sluice::cli {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "admin/cluster_api.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "env/sleep.h"
 
 namespace sluice::cli {

@@ -8,9 +8,9 @@
 #include "base/message_names.h"
 #include "base/names.h"
 #include "base/text.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/display.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "cli/remote/failure_text.h"
 #include "responses/jobs.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "cli/common/admin_client.h"
 #include "cli/common/exit_code.h"
-#include "cli/remote/admin_client.h"
 #include "responses/tasks.h"
 #include "sluice/status.h"
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/text.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 
 namespace sluice::cli {
 namespace {

@@ -15,8 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/common/admin_client.h"
 #include "cli/common/exit_code.h"
-#include "cli/remote/admin_client.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {

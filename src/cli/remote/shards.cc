@@ -12,9 +12,9 @@
 
 #include "admin/shard_api.h"
 #include "base/value_text.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "config/shard_rules.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"

@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include "base/message_names.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "cli/remote/public_api.h"
 
 namespace sluice::cli {

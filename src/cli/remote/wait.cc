@@ -10,9 +10,9 @@
 #include "admin/idle_waits.h"
 #include "base/counted.h"
 #include "base/value_text.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/admin_client.h"
 #include "env/sleep.h"
 
 namespace sluice::cli {

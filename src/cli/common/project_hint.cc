@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/project_hint.h"
+#include "cli/common/project_hint.h"
 
 #include <fmt/ranges.h>
 

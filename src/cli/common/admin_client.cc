@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/admin_client.h"
+#include "cli/common/admin_client.h"
 
 #include <curl/curl.h>
 
@@ -13,9 +13,9 @@
 #include "base/nesting.h"
 #include "base/server_address.h"
 #include "cli/common/client_token.h"
+#include "cli/common/project_hint.h"
 #include "cli/common/server_url.h"
 #include "cli/common/terminal.h"
-#include "cli/remote/project_hint.h"
 #include "config/server_options.h"
 #include "responses/server.h"
 #include "sluice/gcp/credentials.h"
