@@ -124,14 +124,16 @@ class ConsumeTest(unittest.TestCase):
         self.assertEqual(self.read(), ["begun", "finished"])
         self.assertEqual(self.metric("backlog_messages"), 0)
 
-    def test_command_may_finish_after_sigterm(self):
+    def test_interrupted_command_has_not_succeeded_even_if_it_exits_with_zero(self):
         self.subscribe()
         self.sluice("publish", self.name, "x")
         process = self.consume('trap "echo ended; exit 0" TERM; echo begun; sleep 60 & wait', "--grace", "2s")
         self.wait_for_lines(1)
-        self.stop(process)
+        errors = self.stop(process)
         self.assertEqual(self.read(), ["begun", "ended"])
-        self.assertEqual(self.sluice("pull", self.name), "")
+        self.assertIn("not finished within --grace: exit code 0 after SIGTERM; retrying\n", errors)
+        self.assertRegex(errors, ": 0 done, 1 failed attempt\n$")
+        self.assertIn("x", self.sluice("pull", self.name))
 
     def test_command_that_ignores_sigterm_is_killed_and_its_message_comes_back(self):
         self.subscribe()

@@ -155,17 +155,20 @@ class WorkTest(unittest.TestCase):
         self.work("get", "", code=2)
         self.work("get", "other", code=1)
 
-    def test_sigterm_is_passed_on_and_the_key_runs_again(self):
-        self.work("enqueue", "k")
-        process = self.start("--grace", "2s", "--",
-                             self.script('trap "echo ended; exit 1" TERM; echo begun; sleep 60 & wait'))
-        self.assertEqual(process.stdout.readline(), "begun\n")
+    def test_commands_that_a_shutdown_interrupts_run_again_whatever_their_exit_code(self):
+        codes = ["0", "1", "65", "75"]
+        self.work("enqueue", *codes)
+        process = self.start("--grace", "2s", "--concurrency", "4", "--max-attempts", "1", "--",
+                             self.script('trap "exit $1" TERM; echo begun; sleep 60 & wait'))
+        self.assertEqual([process.stdout.readline() for _ in codes], ["begun\n"] * 4)
         process.send_signal(signal.SIGTERM)
         output, _ = process.communicate(timeout=30)
         self.assertEqual(process.returncode, 0, output)
-        self.assertIn("ended\n", output)
-        self.assertEqual(self.listed(), [("queued", "k")])
-        self.assertEqual(json.loads(self.work("get", "--json", "k"))["attempts"], 0)
+        for code in codes:
+            self.assertIn(f"not finished within --grace: exit code {code} after SIGTERM; retrying", output)
+        rows = [json.loads(line) for line in self.work("ls", "--json").splitlines()]
+        self.assertEqual({row["key"]: (row["state"], row["attempts"]) for row in rows},
+                         dict.fromkeys(codes, ("queued", 0)))
 
     def test_commands_may_finish_after_sigterm_and_their_exit_codes_count(self):
         self.work("enqueue", "0", "3", "65", "143")
@@ -214,11 +217,12 @@ class WorkTest(unittest.TestCase):
 
     def test_requeue_by_force_takes_the_key_from_its_process(self):
         self.work("enqueue", "k")
-        process = self.start("--lease", "5s", "--grace", "10m", "--", self.script("echo begun; exec sleep 600"))
+        process = self.start("--lease", "5s", "--grace", "10m", "--",
+                             self.script('trap "exit 0" TERM; echo begun; sleep 600 & wait'))
         self.assertEqual(process.stdout.readline(), "begun\n")
         self.work("requeue", "--force", "k")
         self.assertEqual(self.listed(), [("queued", "k")])
-        self.assertIn("attempt 1: signal 15; lease lost", process.stdout.readline())
+        self.assertIn("attempt 1: exit code 0 after SIGTERM; lease lost", process.stdout.readline())
         self.assertEqual(process.stdout.readline(), "begun\n")
 
     def test_delete_removes_keys_in_any_state_but_leased_ones_only_by_force(self):

@@ -80,12 +80,9 @@ class LateSuccesses {
   std::set<std::pair<Time, std::string>> messages_ ABSL_GUARDED_BY(mutex_);
 };
 
-/// A command that was stopped by its timeout has failed, whatever its exit code.
-void CountResult(const MessageOutcome& outcome, const consumer::Message& message,
-                 RunReport* report) {
-  const bool was_stopped = message.stop().stop_requested();
-  if (outcome.kind == MessageOutcome::Kind::kAck && !was_stopped) return;  // see CountDisposition
-  const bool is_postponed = outcome.delay > absl::ZeroDuration() && !was_stopped;
+void CountResult(const MessageOutcome& outcome, RunReport* report) {
+  if (outcome.kind == MessageOutcome::Kind::kAck) return;  // see CountDisposition
+  const bool is_postponed = outcome.delay > absl::ZeroDuration();
   report->Count(is_postponed ? RunReport::kPostponed : RunReport::kFailed);
 }
 
@@ -121,9 +118,7 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
     if (late.Take(message)) return consumer::Ack();
     const env::MonotonicTime lease_end = env::After(clock.Now(), lease_max);
     MessageOutcome outcome = RunForMessage(job.program, job.later, message, running.get_token());
-    const bool is_done =
-        outcome.kind == MessageOutcome::Kind::kAck && !message.stop().stop_requested();
-    if (is_done && clock.Now() >= lease_end) late.Add(message);
+    if (outcome.kind == MessageOutcome::Kind::kAck && clock.Now() >= lease_end) late.Add(message);
     return outcome;
   };
   const auto handle = [&](const consumer::Message& message) {
@@ -132,7 +127,7 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
     pending.OnBegin(message.id());
     MessageOutcome outcome = run(message);
     pending.OnEnd(clock.Now());
-    CountResult(outcome, message, report);
+    CountResult(outcome, report);
     return outcome;
   };
   consumer::Consumer consumer(job.broker, std::move(options));
@@ -193,11 +188,13 @@ MessageOutcome RunForMessage(const Program& program, Duration later,
       return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(result.reason));
     case ProgramResult::Kind::kDeadLetter:
       return consumer::DeadLetter(std::move(result.reason));
+    case ProgramResult::Kind::kInterrupted:
+      if (stop.stop_requested()) result.reason.insert(0, "not finished within --grace: ");
+      break;
     case ProgramResult::Kind::kFailed:
       break;
   }
-  return consumer::Retry(stop.stop_requested() ? "not finished within --grace: " + result.reason
-                                               : std::move(result.reason));
+  return consumer::Retry(std::move(result.reason));
 }
 
 void ConsumeCommand::AddTo(CLI::App* app) {

@@ -33,8 +33,12 @@ GroupWatchdog& ProcessWatchdog() {
   return watchdog;
 }
 
-ProgramResult ResultOfExit(env::ExitStatus status) {
+ProgramResult ResultOfExit(env::ExitStatus status, bool was_interrupted) {
   using Kind = ProgramResult::Kind;
+  if (was_interrupted) {
+    const char* const context = status.signal == 0 ? " after SIGTERM" : "";
+    return {Kind::kInterrupted, status.ToString() + context, status};
+  }
   if (status.ok()) return {};
   const Kind kind = status.code == EX_TEMPFAIL  ? Kind::kLater
                     : status.code == EX_DATAERR ? Kind::kDeadLetter
@@ -42,13 +46,22 @@ ProgramResult ResultOfExit(env::ExitStatus status) {
   return {kind, status.ToString(), status};
 }
 
-/// On a stop or a lost lease, sends the group SIGTERM once, and SIGKILL at the earliest deadline.
-void Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun& run) {
+/// Does not reap the child.
+bool HasExited(const env::ChildProcess& child) {
+  siginfo_t info{};
+  ::waitid(P_PID, static_cast<id_t>(child.pid()), &info, WEXITED | WNOHANG | WNOWAIT);
+  return info.si_pid != 0;
+}
+
+/// Waits for the child to exit, and returns whether we interrupted it. On a stop or a lost lease,
+/// the group gets SIGTERM once, and SIGKILL at the earliest deadline.
+bool Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun& run) {
   env::ThreadPool timer({.name = "kill-timer"});
-  std::atomic<bool> is_terminating = false;
+  std::atomic<bool> is_interrupted = false;
   const auto kill_group = [&child] { child.SignalGroup(SIGKILL); };
   const auto terminate = [&](Duration delay) {
-    if (!is_terminating.exchange(true)) child.SignalGroup(SIGTERM);
+    if (HasExited(child)) return;
+    if (!is_interrupted.exchange(true)) child.SignalGroup(SIGTERM);
     try {
       timer.PostAfter(delay, kill_group);
     } catch (const std::system_error&) {
@@ -58,6 +71,7 @@ void Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun&
   const std::stop_callback on_stop(run.stop, [&] { terminate(grace); });
   const std::stop_callback on_loss(run.lost, [&] { terminate(std::min(grace, kLostGrace)); });
   child.WaitForExit();
+  return is_interrupted;
 }
 
 /// The first process of a container inherits the orphans of a killed group and must reap them.
@@ -98,13 +112,13 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
                             std::generic_category().message(child.exec_error()));
   }
 
-  Supervise(child, program.grace, run);
+  const bool was_interrupted = Supervise(child, program.grace, run);
   const pid_t group = child.pid();
   child.SignalGroup(SIGKILL);  // what the program left behind would overlap with the next run
   watchdog.Remove(group);
   const env::ExitStatus status = child.Reap();
   ReapOrphans(group);
-  return ResultOfExit(status);
+  return ResultOfExit(status, was_interrupted);
 }
 
 }  // namespace
@@ -115,7 +129,9 @@ ProgramResult RunProgram(const Program& program, const ProgramRun& run) {
     ProgramResult result = RunOnce(program, run, &obstacle);
     const bool is_paused = !obstacle.empty() && program.breaker != nullptr &&
                            program.breaker->Pause(obstacle, env::SteadyClock().Now());
-    if (!is_paused || !env::SleepFor(kStartRetryDelay, run.stop) || run.lost.stop_requested()) {
+    if (!is_paused) return result;
+    if (!env::SleepFor(kStartRetryDelay, run.stop) || run.lost.stop_requested()) {
+      result.kind = ProgramResult::Kind::kInterrupted;
       return result;
     }
   }

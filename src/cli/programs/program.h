@@ -4,6 +4,11 @@
 // Runs a program for one message or key. Its exit code is the result: 0 done, 75 (EX_TEMPFAIL)
 // retry later, 65 (EX_DATAERR) dead letter, all others failed.
 //
+// A program that we have interrupted has not succeeded, whatever its exit code and whether the
+// cause was a timeout, a shutdown or a lost lease. Many programs exit with 0 on SIGTERM and leave
+// their work unfinished, so the code no longer says anything about the work. A program that exits
+// before our signal keeps its result.
+//
 // The program runs in its own process group, which gets SIGTERM when the run must end and SIGKILL
 // after the grace period. So that nothing overlaps with the next run of the same work, the group is
 // also killed when the program exits and when this process dies (group_watchdog.h). A run holds no
@@ -44,7 +49,7 @@ struct ProgramRun {
 };
 
 struct ProgramResult {
-  enum class Kind : std::uint8_t { kDone, kLater, kDeadLetter, kFailed };
+  enum class Kind : std::uint8_t { kDone, kLater, kDeadLetter, kFailed, kInterrupted };
   Kind kind = Kind::kDone;
   std::string reason = {};    // such as "exit code 3"; empty for kDone
   env::ExitStatus exit = {};  // zeros if the program was not started

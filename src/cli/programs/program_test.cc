@@ -130,6 +130,26 @@ TEST_F(ProgramInFolder, ALossShortensTheGraceOfAStop) {
   EXPECT_TRUE(lost.stop_requested());
 }
 
+TEST_F(ProgramInFolder, AnInterruptedProgramHasNotSucceededWhateverItsExitCode) {
+  const std::string fifo = folder_ + "/ready";
+  ASSERT_EQ(::mkfifo(fifo.c_str(), S_IRWXU), 0);
+  const Program program = Shell(R"(trap "exit $2" TERM; sleep 60 & echo >"$1"; wait)");
+  for (const auto cause : {&ProgramRun::stop, &ProgramRun::lost}) {
+    for (const std::string code : {"0", "1", "65", "75"}) {
+      std::stop_source source;
+      ProgramRun run{.arguments = {fifo, code}};
+      run.*cause = source.get_token();
+      const std::jthread driver([&] {
+        std::ifstream(fifo).get();
+        source.request_stop();
+      });
+      const ProgramResult result = RunProgram(program, run);
+      EXPECT_EQ(result.kind, Kind::kInterrupted);
+      EXPECT_EQ(result.reason, "exit code " + code + " after SIGTERM");
+    }
+  }
+}
+
 // Thousands of workers exceed the usual limit of 1024 descriptors.
 TEST(Program, IsStoppedWithoutAFreeDescriptor) {
   ExpectDone("true", {});  // starts the watchdog

@@ -23,7 +23,19 @@ bool WasTerminated(const env::ExitStatus& status) {
   return status.signal == SIGTERM || status.code == kShellSignalBase + SIGTERM;
 }
 
-Outcome OutcomeOfCommand(const WorkCommand& command, const ProgramResult& result) {
+/// `cause` is kNone if the lease was lost.
+Outcome OutcomeOfInterruption(const WorkCommand& command, const ProgramResult& result,
+                              StopCause cause) {
+  if (cause == StopCause::kNone) return Outcome::Failed(result.reason);
+  if (cause == StopCause::kShutdown) {
+    return Outcome::Failed("not finished within --grace: " + result.reason);
+  }
+  Outcome outcome = Outcome::Failed("timed out after " + absl::FormatDuration(command.timeout));
+  outcome.is_unrelated_to_stop = true;
+  return outcome;
+}
+
+Outcome OutcomeOfExit(const WorkCommand& command, const ProgramResult& result) {
   switch (result.kind) {
     case ProgramResult::Kind::kDone:
       return Outcome::Done();
@@ -32,6 +44,7 @@ Outcome OutcomeOfCommand(const WorkCommand& command, const ProgramResult& result
     case ProgramResult::Kind::kDeadLetter:
       return Outcome::DeadLetter(result.reason);
     case ProgramResult::Kind::kFailed:
+    case ProgramResult::Kind::kInterrupted:
       break;
   }
   return Outcome::Failed(result.reason);
@@ -65,14 +78,11 @@ Outcome RunWorkCommand(const WorkCommand& command, const workqueue::Run& run) {
                                       fmt::format("SLUICE_FENCING_TOKEN={}", run.fencing_token)},
                         .stop = stop.get_token(),
                         .lost = run.lost});
-  const StopCause cause = first_cause;
-  // After a timeout, the exit code reflects the signal, not whether the work is done.
-  Outcome outcome =
-      cause == StopCause::kTimeout
-          ? Outcome::Failed("timed out after " + absl::FormatDuration(command.timeout))
-          : OutcomeOfCommand(command, result);
-  outcome.is_unrelated_to_stop =
-      cause == StopCause::kTimeout || (cause == StopCause::kNone && !WasTerminated(result.exit));
+  if (result.kind == ProgramResult::Kind::kInterrupted) {
+    return OutcomeOfInterruption(command, result, first_cause);
+  }
+  Outcome outcome = OutcomeOfExit(command, result);
+  outcome.is_unrelated_to_stop = !WasTerminated(result.exit);
   return outcome;
 }
 

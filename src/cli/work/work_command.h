@@ -4,7 +4,8 @@
 // Runs a key by starting a program (program.h), with the key as its last argument.
 //
 // When the dispatcher shuts down, the program has its grace period to finish before it is stopped.
-// A lost lease and the timeout stop it immediately.
+// A lost lease and the timeout stop it immediately. An interruption by the shutdown uses no
+// attempt.
 //
 // Threading: as RunProgram.
 
