@@ -260,6 +260,8 @@ Status Reconciler::Create(Target* target) {
   wanted.set_name(target->plan.subscription);
   wanted.set_topic(target->plan.topic);
   wanted.set_enable_message_ordering(true);
+  // It never expires. Otherwise a job that runs rarely would miss the messages since the expiry.
+  wanted.mutable_expiration_policy();
   if (target->HasPolicy()) {
     wanted.mutable_dead_letter_policy()->set_dead_letter_topic(target->plan.dead_letter);
     wanted.mutable_dead_letter_policy()->set_max_delivery_attempts(target->plan.max_attempts);

@@ -76,6 +76,7 @@ TEST_F(TopologyTest, CreatesWhatIsMissingWithThePolicy) {
   const pubsub::Subscription& created = broker.subscriptions.at(kDeclaredSubscription);
   EXPECT_EQ(created.topic(), kDeclaredTopic);
   EXPECT_TRUE(created.enable_message_ordering());
+  EXPECT_TRUE(created.has_expiration_policy() && !created.expiration_policy().has_ttl());
   EXPECT_EQ(created.dead_letter_policy().dead_letter_topic(), kDead);
   EXPECT_EQ(created.dead_letter_policy().max_delivery_attempts(), 5);
   const pubsub::Subscription& letters = broker.subscriptions.at(kDeadLetters);
