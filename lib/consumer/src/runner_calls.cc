@@ -202,6 +202,7 @@ void Runner::Cancel(Job& job) {
 }
 
 void Runner::Call(Job& job) {
+  settler_.CheckAttemptCount(job.messages.front());
   job.started = middleware_.empty() ? job.created : Now();
   if (settings_.timeout != absl::InfiniteDuration()) {
     context_.broker->timers().At(env::After(job.started, settings_.timeout),

@@ -72,6 +72,19 @@ void Settler::ReadPolicy(const std::string& subscription) {
   policy_expiry_ = expiry;
 }
 
+// Google accepts a policy that its service agent may not carry out, and then counts no attempts.
+void Settler::CheckAttemptCount(const Message& message) {
+  if (message.attempt() || has_seen_uncounted_ || has_seen_uncounted_.exchange(true)) return;
+  const DeadLetterPolicy policy = Policy();
+  if (policy.topic.empty()) return;
+  context_.log(fmt::format(
+      "warning: the service does not count the attempts of {}, so messages that keep failing will "
+      "not move to {}. Check that the subscription has its dead letter policy. At Google, grant "
+      "the Pub/Sub service agent roles/pubsub.publisher on the dead letter topic and "
+      "roles/pubsub.subscriber on the subscription",
+      message.subscription(), policy.topic));
+}
+
 // Only subscriptions with a policy count attempts. It may have been added since the start.
 bool Settler::HasNoPolicy(const Message& message) const {
   const DeadLetterPolicy policy = Policy();

@@ -6,6 +6,7 @@
 // Threading: any thread; the caller has a hold on the job.
 // Ownership: outlives the receivers of its jobs.
 
+#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <string>
@@ -52,6 +53,8 @@ class Settler {
   /// If so, call ReadPolicy first, on a thread that may block.
   [[nodiscard]] bool NeedsCurrentPolicy(const Outcome& outcome, const Message& message) const;
   void ReadPolicy(const std::string& subscription);
+  /// Warns once if the message has no attempt count although there is a dead letter policy.
+  void CheckAttemptCount(const Message& message);
   /// Settles one message. Its reply is published first.
   void Settle(Job& job, std::size_t index, Outcome outcome);
   /// Settles a message whose handler has exceeded its timeout, and may still be running.
@@ -100,6 +103,7 @@ class Settler {
   mutable env::Mutex mutex_;  // no other lock is taken while it is held
   DeadLetterPolicy policy_ ABSL_GUARDED_BY(mutex_);
   env::MonotonicTime policy_expiry_ ABSL_GUARDED_BY(mutex_) = env::MonotonicTime::min();
+  std::atomic<bool> has_seen_uncounted_ = false;  // a message without an attempt count
   HandlerStats& stats_;
   Owner& owner_;
   RetryBackoff backoff_;

@@ -43,6 +43,7 @@ TEST_F(OutcomesTest, AcknowledgedMessageIsHandledOnce) {
   broker_->Advance(absl::Hours(1));
   Settle();
   EXPECT_THAT(seen_.all(), ElementsAre("a 0"));
+  EXPECT_THAT(log_.all(), IsEmpty());
   ExpectMetric(Messages("acknowledged"), 1);
 }
 
@@ -54,6 +55,25 @@ TEST_F(OutcomesTest, RetriedMessageBecomesADeadLetterAfterItsAttempts) {
   EXPECT_THAT(DataOf("dead"), ElementsAre("a"));
   ExpectMetric(Messages("returned"), 4);
   ExpectMetric(Messages("dead_lettered"), 1);
+}
+
+TEST_F(OutcomesTest, PolicyWithoutAttemptCountsGetsOneWarningThatNamesTheRoles) {
+  const auto warning =
+      ::testing::AllOf(HasSubstr("roles/pubsub.publisher"), HasSubstr("roles/pubsub.subscriber"));
+  StartWith(Ack(), WithDeadLetters(5));
+  Publish("a");
+  Settle();
+  EXPECT_THAT(log_.all(), Contains(warning).Times(0));
+  // The consumer still knows the policy, but its messages now arrive as they do without the roles.
+  pubsub::UpdateSubscriptionRequest removal;
+  removal.mutable_subscription()->set_name("projects/local/subscriptions/worker");
+  removal.mutable_update_mask()->add_paths("dead_letter_policy");
+  ASSERT_TRUE(broker_->UpdateSubscription(removal).ok());
+  Publish("b");
+  Publish("c");
+  Settle();
+  EXPECT_THAT(seen_.all(), ElementsAre("a 1", "b 0", "c 0"));
+  EXPECT_THAT(log_.all(), Contains(warning).Times(1));
 }
 
 TEST_F(OutcomesTest, BackoffDoublesAlsoWhereTheSubscriptionCountsNoAttempts) {
