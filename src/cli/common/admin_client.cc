@@ -100,6 +100,9 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   }
   fetch.response_bytes_max = kAdminResponseBytesMax;
   if (request.has_timeout) fetch.timeout = kAdminTimeout + request.server_wait;
+  if (request.stop.stop_possible()) {
+    fetch.is_cancelled = [&request] { return request.stop.stop_requested(); };
+  }
   fetch.may_use_proxy = false;
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
   fetch.verifies_host_name = !is_loopback;

@@ -8,6 +8,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -27,6 +28,7 @@ struct AdminRequest {
   const char* method = nullptr;                 // a constant; null: GET, or POST with a body
   bool has_timeout = true;                      // false: wait for the response without a limit
   Duration server_wait = absl::ZeroDuration();  // requested of the server; prolongs the timeout
+  std::stop_token stop = {};                    // ends the request within a second
 };
 
 /// The body of a request. Arguments may have bytes that are not UTF-8; they become replacement

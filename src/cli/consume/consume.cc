@@ -93,7 +93,9 @@ void CountDisposition(const consumer::Disposition& disposition, RunReport* repor
 }
 
 /// Runs until a signal, an error, or the end of the messages. No command runs when it returns.
-Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* report) {
+/// `left` gets the result of WaitUntilEmpty.
+Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* report,
+                   std::optional<std::uint64_t>* left) {
   std::stop_source running;
   PendingMessages pending;
   const consumer::Timers& clock = job.broker->timers();
@@ -130,6 +132,7 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
     CountResult(outcome, report);
     return outcome;
   };
+  const Duration lease = job.settings.lease;
   consumer::Consumer consumer(job.broker, std::move(options));
   consumer.Handle(job.subscription, handle, std::move(job.settings));
   SLUICE_RETURN_IF_ERROR(consumer.Start());
@@ -143,11 +146,14 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
     watcher = std::jthread([&](const std::stop_token& stop) {
       const EmptyWatch watch{.consumer = &consumer,
                              .broker = job.broker.get(),
+                             .server = job.server,
                              .subscription = job.subscription,
                              .pending = &pending,
                              .idle = job.idle,
+                             .lease = lease,
                              .breaker = job.program.breaker.get()};
-      if (WaitUntilEmpty(watch, stop)) consumer.Stop();
+      *left = WaitUntilEmpty(watch, stop);
+      if (left->has_value()) consumer.Stop();
     });
   }
   return consumer.Wait();
@@ -285,6 +291,7 @@ CommandResult ConsumeCommand::Run() const {
   std::shared_ptr<consumer::Broker> broker = consumer::PubSub({.service = std::move(service)});
   SLUICE_ASSIGN_OR_RETURN(const Duration idle, IdleTime(broker->is_google()));
   RunReport report;
+  std::optional<std::uint64_t> left;
   const Status status = RunConsumer({.broker = std::move(broker),
                                      .server = url,
                                      .subscription = names_.Subscription(subscription_),
@@ -292,8 +299,11 @@ CommandResult ConsumeCommand::Run() const {
                                      .later = later,
                                      .idle = idle,
                                      .settings = std::move(settings)},
-                                    signals.stop_token(), &report);
-  report.Finish(!status.ok() ? "failed" : signals.stop_requested() ? "stopped" : "finished", "");
+                                    signals.stop_token(), &report, &left);
+  report.Finish(!status.ok()               ? "failed"
+                : signals.stop_requested() ? "stopped"
+                                           : "finished",
+                left.value_or(0) > 0 ? Counted(*left, "message") + " left" : "");
   SLUICE_RETURN_IF_ERROR(status);
   SLUICE_RETURN_IF_ERROR(failures_.CheckDeadLetters(report.count(RunReport::kDeadLetter)));
   return ExitCode::kOk;
