@@ -141,6 +141,20 @@ class WorkTest(unittest.TestCase):
         self.work("depth", "--store", self.store, code=2)  # twice the same
         self.work("depth", "--store", self.store + "/.", code=2)
 
+    def test_keys_in_the_wrong_store_are_reported_while_the_others_run(self):
+        second = "--store", str(self.folder / "second")
+        misplaced = [f"old-{i}" for i in range(20)]
+        self.work("enqueue", *second, "a", "b")
+        self.work("enqueue", *misplaced)
+        ran = self.work("run", *second, "--until-empty", "--", "echo", code=1).split()
+        self.assertEqual(self.errors.count(f"is in the store {self.store} but belongs in {second[1]}"), 1)
+        self.assertIn(f"pass only --store {self.store}", self.errors)
+        self.work("enqueue", *second, "c")
+        self.assertEqual(self.work("run", *second, "--max", "1", "--", "echo"), "c\n")
+        self.assertIn("warning: key old-", self.errors)
+        ran += self.work("run", "--until-empty", "--", "echo").split()
+        self.assertCountEqual(ran, ["a", "b", *misplaced])
+
     def test_missing_queue_and_wrong_usage(self):
         for command in (["depth"], ["ls"], ["get", "k"], ["revive", "--all"], ["requeue", "k"], ["delete", "k"],
                         ["run", "--until-empty", "--", "true"]):

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <iterator>
 #include <optional>
+#include <utility>
 
 #include "sluice/workqueue/key.h"
 
@@ -44,7 +45,11 @@ std::size_t ShardOf(std::string_view key, std::size_t count) {
 }
 
 ShardedStore::ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards)
-    : shards_(std::move(shards)) {
+    : ShardedStore(std::move(shards), nullptr) {}
+
+ShardedStore::ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards,
+                           OnMisplaced on_misplaced)
+    : shards_(std::move(shards)), on_misplaced_(std::move(on_misplaced)) {
   SLUICE_CHECK(!shards_.empty(), "at least one store is required");
 }
 
@@ -59,6 +64,20 @@ std::size_t ShardedStore::requests_per_listing() const {
   return requests;
 }
 
+StatusOr<ListPage> ShardedStore::ListShard(std::size_t index, ListRequest request) {
+  for (;;) {
+    SLUICE_ASSIGN_OR_RETURN(ListPage page, shards_[index]->List(request));
+    if (!on_misplaced_ || page.objects.empty()) return page;
+    request.after = page.objects.back().name;
+    std::erase_if(page.objects, [&](const Object& object) {
+      const bool is_misplaced = IsOfKey(object.name) && IndexOf(object.name) != index;
+      if (is_misplaced) on_misplaced_(object.name, index);
+      return is_misplaced;
+    });
+    if (!page.objects.empty() || !page.has_more) return page;  // only the last page may be empty
+  }
+}
+
 StatusOr<ListPage> ShardedStore::List(const ListRequest& request) {
   if (shards_.size() == 1 || !CoversKeys(request.prefix)) return shards_.front()->List(request);
   const std::size_t limit = std::min(request.limit, kPageMax);
@@ -66,8 +85,8 @@ StatusOr<ListPage> ShardedStore::List(const ListRequest& request) {
   part.limit = PartOf(limit, shards_.size());
   ListPage merged;
   std::optional<std::string> end;  // up to this name, all stores have been read
-  for (const std::unique_ptr<ObjectStore>& shard : shards_) {
-    SLUICE_ASSIGN_OR_RETURN(ListPage page, shard->List(part));
+  for (std::size_t i = 0; i < shards_.size(); ++i) {
+    SLUICE_ASSIGN_OR_RETURN(ListPage page, ListShard(i, part));
     if (page.has_more && (!end || page.objects.back().name < *end)) end = page.objects.back().name;
     std::ranges::move(page.objects, std::back_inserter(merged.objects));
   }

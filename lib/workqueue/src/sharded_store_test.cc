@@ -33,11 +33,15 @@ class ShardedStoreTest : public testing::Test {
       parts_.push_back(shard.get());
       shards.push_back(std::move(shard));
     }
-    store_ = std::make_unique<ShardedStore>(std::move(shards));
+    store_ = std::make_unique<ShardedStore>(std::move(shards),
+                                            [this](std::string_view name, std::size_t found_in) {
+                                              misplaced_.emplace(name, found_in);
+                                            });
   }
 
   env::VirtualClock clock_{absl::FromUnixSeconds(1'800'000'000)};
   std::vector<MemoryStore*> parts_;
+  std::set<std::pair<std::string, std::size_t>> misplaced_;
   std::unique_ptr<ShardedStore> store_;
 };
 
@@ -77,6 +81,36 @@ TEST_F(ShardedStoreTest, PagesOfAllStoresAreMergedInOrderWithoutGaps) {
   }
   EXPECT_EQ(listed, names);
   EXPECT_LE(pages, 4);
+}
+
+TEST_F(ShardedStoreTest, KeysInTheWrongStoreAreReportedInsteadOfListed) {
+  // The producer names only the first store.
+  std::vector<std::string> reachable;
+  std::set<std::pair<std::string, std::size_t>> misplaced;
+  for (int i = 0; i < 200; ++i) {
+    const std::string name = fmt::format("queued/{:04}", i);
+    ASSERT_TRUE(parts_.front()->Create(name, {}).ok());
+    if (ShardOf(KeyOf(name), kShards) == 0) {
+      reachable.push_back(name);
+    } else {
+      misplaced.emplace(name, 0);
+    }
+  }
+  for (const std::size_t limit : {1U, 2U, 7U, 1000U}) {
+    misplaced_.clear();
+    std::vector<std::string> listed;
+    ListRequest request = {.prefix = "queued/", .limit = limit};
+    for (bool has_more = true; has_more; request.after = listed.back()) {
+      const StatusOr<ListPage> page = store_->List(request);
+      ASSERT_TRUE(page.ok());
+      has_more = page->has_more;
+      ASSERT_FALSE(has_more && page->objects.empty());
+      for (const Object& object : page->objects) listed.push_back(object.name);
+      ASSERT_FALSE(listed.empty());
+    }
+    EXPECT_EQ(listed, reachable) << limit;
+    EXPECT_EQ(misplaced_, misplaced) << limit;
+  }
 }
 
 TEST_F(ShardedStoreTest, SmallPagesAreFull) {

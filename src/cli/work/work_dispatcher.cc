@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/work/work_dispatcher.h"
 
+#include <atomic>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <stop_token>
 #include <thread>
@@ -17,6 +19,8 @@
 #include "env/sleep.h"
 #include "sluice/env/mutex.h"
 #include "sluice/workqueue/dispatcher.h"
+#include "sluice/workqueue/key.h"
+#include "sluice/workqueue/sharded_store.h"
 
 namespace sluice::cli {
 namespace {
@@ -62,6 +66,40 @@ class StoreErrorLog {
 
   env::Mutex mutex_;
   std::map<std::string, std::chrono::steady_clock::time_point> printed_ ABSL_GUARDED_BY(mutex_);
+};
+
+/// Warns about keys that cannot run because they are in the wrong store, once for each store. Any
+/// thread.
+class MisplacedKeys {
+ public:
+  explicit MisplacedKeys(const std::vector<std::string>& stores)
+      : stores_(stores), has_keys_(stores.size()) {}
+
+  void Report(std::string_view object_name, std::size_t found_in) {
+    if (object_name.starts_with(workqueue::PrefixOf(workqueue::KeyState::kDeadLetter))) return;
+    if (has_keys_[found_in].exchange(true)) return;
+    const std::string_view key = workqueue::KeyOf(object_name);
+    PrintError(
+        "warning: key {} cannot run, because it is in the store {} but belongs in {}; other keys "
+        "may be affected, too. Give all programs the same --store flags in the same order",
+        key, stores_[found_in], stores_[workqueue::ShardOf(key, stores_.size())]);
+  }
+
+  /// Errors: FAILED_PRECONDITION if any such key was reported.
+  [[nodiscard]] Status Check() const {
+    for (std::size_t i = 0; i < stores_.size(); ++i) {
+      if (!has_keys_[i]) continue;
+      return FailedPrecondition(
+          "the store {0} still has keys that belong in another store; to run them, pass only "
+          "--store {0}",
+          stores_[i]);
+    }
+    return absl::OkStatus();
+  }
+
+ private:
+  const std::vector<std::string>& stores_;
+  std::vector<std::atomic<bool>> has_keys_;  // for each store
 };
 
 StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
@@ -151,7 +189,10 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
   // A mistyped store would be empty, and the run would seem to have succeeded.
   const auto missing =
       flags.stops_when_empty ? OpenQueue::Missing::kFail : OpenQueue::Missing::kCreate;
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores, missing, settings.queue));
+  MisplacedKeys misplaced(stores);
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          OpenQueue::Open(stores, missing, settings.queue,
+                                          std::bind_front(&MisplacedKeys::Report, &misplaced)));
   SLUICE_ASSIGN_OR_RETURN(workqueue::Handler handler, make_handler(open->store()));
   SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
   WorkReport report(open.get(), stores, flags.concurrency);
@@ -185,6 +226,9 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
   write_metrics();
   report.Finish(running.stop_requested(), flags.stops_when_empty);
   SLUICE_RETURN_IF_ERROR(folders);
+  if (flags.stops_when_empty && !running.stop_requested()) {
+    SLUICE_RETURN_IF_ERROR(misplaced.Check());
+  }
   SLUICE_RETURN_IF_ERROR(flags.failures.CheckDeadLetters(report.dead_letters()));
   return ExitCode::kOk;
 }

@@ -9,6 +9,7 @@
 #include <initializer_list>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 #include "env/posix/file_system.h"
 #include "sluice/workqueue/cloud_transport.h"
@@ -103,9 +104,9 @@ Status OpenQueue::CheckFolders() const {
   return absl::OkStatus();
 }
 
-StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::string>& locations,
-                                                     Missing missing,
-                                                     const workqueue::QueueOptions& options) {
+StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(
+    const std::vector<std::string>& locations, Missing missing,
+    const workqueue::QueueOptions& options, workqueue::ShardedStore::OnMisplaced on_misplaced) {
   std::unique_ptr<OpenQueue> open(new OpenQueue(options.name));
   std::vector<std::unique_ptr<workqueue::ObjectStore>> shards;
   for (const std::string& location : locations) {
@@ -116,7 +117,8 @@ StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::stri
     SLUICE_ASSIGN_OR_RETURN(shards.emplace_back(), open->OpenStore(location, missing));
   }
   open->store_ = shards.size() == 1 ? std::move(shards.front())
-                                    : std::make_unique<workqueue::ShardedStore>(std::move(shards));
+                                    : std::make_unique<workqueue::ShardedStore>(
+                                          std::move(shards), std::move(on_misplaced));
   workqueue::WorkQueue::Environment environment{.store = open->store_.get(),
                                                 .metrics = &open->metrics_};
   // A lease extension over the network occasionally takes 100 ms.

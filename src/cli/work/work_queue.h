@@ -16,6 +16,7 @@
 #include "sluice/workqueue/folder_store.h"
 #include "sluice/workqueue/metrics.h"
 #include "sluice/workqueue/queue.h"
+#include "sluice/workqueue/sharded_store.h"
 
 namespace sluice::cli {
 
@@ -25,10 +26,11 @@ class OpenQueue {
 
   /// `locations` are the values of --store: folders, which are created if `missing` allows it, or
   /// gs://BUCKET, which must exist. Several are the shards of one queue, in this order.
-  /// STORAGE_EMULATOR_HOST replaces Google's service.
-  static StatusOr<std::unique_ptr<OpenQueue>> Open(const std::vector<std::string>& locations,
-                                                   Missing missing,
-                                                   const workqueue::QueueOptions& options);
+  /// STORAGE_EMULATOR_HOST replaces Google's service. `on_misplaced`: see ShardedStore.
+  static StatusOr<std::unique_ptr<OpenQueue>> Open(
+      const std::vector<std::string>& locations, Missing missing,
+      const workqueue::QueueOptions& options,
+      workqueue::ShardedStore::OnMisplaced on_misplaced = nullptr);
 
   [[nodiscard]] workqueue::WorkQueue& queue() { return *queue_; }
   [[nodiscard]] workqueue::ObjectStore& store() { return *store_; }

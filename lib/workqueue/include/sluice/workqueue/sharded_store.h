@@ -11,6 +11,7 @@
 // Threading: as the stores. Failure: a listing fails if one of the stores does.
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -26,8 +27,16 @@ namespace sluice::workqueue {
 
 class ShardedStore : public ObjectStore {
  public:
+  /// Gets the name of an object that a listing has found in the wrong store, and the index of that
+  /// store. Called from any thread, by every listing that finds the object.
+  using OnMisplaced = std::function<void(std::string_view name, std::size_t found_in)>;
+
   /// Requires: there is a store.
   explicit ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards);
+  /// A program that names other stores can leave a key where no request of ours reaches it. Such
+  /// objects go to `on_misplaced` instead of being listed, so that a dispatcher does not wait for a
+  /// key that it can never claim.
+  ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards, OnMisplaced on_misplaced);
 
   StatusOr<ListPage> List(const ListRequest& request) override;
   StatusOr<Object> Get(const std::string& name) override;
@@ -45,10 +54,12 @@ class ShardedStore : public ObjectStore {
   [[nodiscard]] Time Now() const override { return shards_.front()->Now(); }
 
  private:
+  StatusOr<ListPage> ListShard(std::size_t index, ListRequest request);
   [[nodiscard]] std::size_t IndexOf(std::string_view name) const;
   [[nodiscard]] ObjectStore& Of(std::string_view name) const { return *shards_[IndexOf(name)]; }
 
   const std::vector<std::unique_ptr<ObjectStore>> shards_;
+  const OnMisplaced on_misplaced_;  // may be null
 };
 
 }  // namespace sluice::workqueue
