@@ -292,6 +292,55 @@ TEST_F(PauseTest, BadMessagesAtTheFrontDoNotDelayTheEndOfAnOutage) {
   EXPECT_EQ(Stats().acknowledged, 50);
 }
 
+struct BlockedKeys {
+  std::size_t keys = 0;
+  int minutes_for_all = 0;
+};
+
+class BlockedKeysTest : public PauseTest, public testing::WithParamInterface<BlockedKeys> {};
+
+INSTANTIATE_TEST_SUITE_P(, BlockedKeysTest,
+                         testing::Values(BlockedKeys{8, 11}, BlockedKeys{40, 12},
+                                         BlockedKeys{200, 15}, BlockedKeys{1000, 30}),
+                         [](const auto& each) { return std::to_string(each.param.keys); });
+
+TEST_P(BlockedKeysTest, GoodMessagesBehindABadOneOnEveryKeyRunSoonAfterTenMinutes) {
+  scenario_.is_ordered = true;
+  scenario_.settings.workers = 4;
+  for (std::size_t key = 0; key < GetParam().keys; ++key) {
+    Add(1, kAlways);
+    Add(1, 0);
+  }
+  Begin();
+  RunUntil(absl::Minutes(10));
+  EXPECT_EQ(Stats().dead_lettered, 0);
+  RunUntil(absl::Minutes(11));
+  const auto is_good = [](const Start& each) { return each.message % 2 == 1; };
+  EXPECT_TRUE(std::ranges::any_of(checker_->starts(), is_good));
+  RunUntil(absl::Minutes(GetParam().minutes_for_all));
+  EXPECT_EQ(Stats().backlog, 0);
+  EXPECT_EQ(Stats().dead_lettered, GetParam().keys);
+}
+
+TEST_F(PauseTest, ALongOutageStillSpreadsItsProbesOverMessagesThatBlockNoKey) {
+  scenario_.outage_end = absl::Minutes(30);
+  Add(300, 0);
+  Begin();
+  RunUntil(absl::Minutes(31));
+  EXPECT_EQ(Stats().dead_lettered, 0);
+  EXPECT_EQ(Stats().backlog, 0);
+}
+
+TEST_F(PauseTest, ALongOutageCostsOrderedMessagesAboutTwoDeadLettersAMinute) {
+  scenario_.is_ordered = true;
+  scenario_.outage_end = absl::Minutes(30);
+  Add(600, 0);
+  Begin();
+  RunUntil(absl::Minutes(31));
+  EXPECT_LE(Stats().dead_lettered, 20 * 5 / 2);
+  EXPECT_EQ(Stats().backlog, 0);
+}
+
 TEST_F(PauseTest, FailedMessagesComeBackSoonAfterACrash) {
   scenario_.outage_end = absl::Minutes(2);
   Add(300, 0);

@@ -47,6 +47,17 @@ bool CircuitBreaker::MaySkip(const Attempt& attempt, MonotonicTime now) const {
          now >= After(*paused_at_, attempt.is_last() ? kLastAttemptReserve : kSkipDelay);
 }
 
+Duration CircuitBreaker::TimeInPauses(std::string_view id, MonotonicTime now) const {
+  const MutexLock lock(mutex_);
+  const auto item = failed_.find(id);
+  if (item == failed_.end()) return TotalPaused(now) - earlier_pauses_;
+  return TotalPaused(now) - std::min(item->second.paused_before, earlier_pauses_);
+}
+
+Duration CircuitBreaker::TotalPaused(MonotonicTime now) const {
+  return earlier_pauses_ + (paused_at_ ? absl::FromChrono(now - *paused_at_) : Duration());
+}
+
 Duration CircuitBreaker::Admit(Admission admission, MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (!CheckPause(now)) return absl::ZeroDuration();
@@ -80,6 +91,8 @@ void CircuitBreaker::OnSuccess() {
   if (paused_at_.has_value()) {
     Log("resuming after a success");
     ++resumptions_;
+    // We are not told the time of a success, so the pause counts up to its last failure.
+    earlier_pauses_ = TotalPaused(std::max(failed_at_, *paused_at_));
   }
   paused_at_.reset();
   new_failures_ = 0;
@@ -90,9 +103,11 @@ Duration CircuitBreaker::OnFailure(std::string_view id, std::string_view reason,
                                    MonotonicTime now) {
   const MutexLock lock(mutex_);
   if (failed_.size() >= kFailedItemsMax) failed_.clear();
+  failed_at_ = now;
   // A failure before the last resumption may not have been the item's fault, so this one counts.
-  const auto [item, is_first] = failed_.emplace(id, resumptions_);
-  const bool is_new = is_first || std::exchange(item->second, resumptions_) != resumptions_;
+  const auto [item, is_first] = failed_.emplace(id, FailedItem{resumptions_, TotalPaused(now)});
+  const bool is_new =
+      is_first || std::exchange(item->second.resumptions, resumptions_) != resumptions_;
   if (is_new && ++new_failures_ == kFailuresToPause) {
     BeginPause(fmt::format("{} different attempts have failed in a row, the last with: {}",
                            kFailuresToPause, reason),
@@ -129,6 +144,7 @@ void CircuitBreaker::BeginPause(std::string_view reason, MonotonicTime now) {
 
 bool CircuitBreaker::CheckPause(MonotonicTime now) {
   if (paused_at_.has_value() && now >= After(*paused_at_, options_.pause_max)) {
+    earlier_pauses_ += options_.pause_max;
     paused_at_.reset();
     has_given_up_ = true;
     Log(fmt::format("resuming after {} without a success",

@@ -41,6 +41,23 @@ TEST_F(CircuitBreakerTest, ItemsThatAlwaysFailCauseNoPause) {
   EXPECT_FALSE(breaker_.IsPaused(now_));
 }
 
+TEST_F(CircuitBreakerTest, AnItemsTimeInPausesAddsUpFromItsFirstFailure) {
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  now_ = After(now_, absl::Minutes(3));
+  breaker_.OnFailure("late", "down", now_);
+  now_ = After(now_, absl::Minutes(2));
+  breaker_.OnFailure("0", "down", now_);
+  breaker_.OnSuccess();
+  now_ = After(now_, absl::Hours(1));
+  FailNewItems(CircuitBreaker::kFailuresToPause);
+  now_ = After(now_, absl::Minutes(1));
+  breaker_.OnFailure("new", "down", now_);
+  EXPECT_EQ(breaker_.TimeInPauses("0", now_), absl::Minutes(6));
+  EXPECT_EQ(breaker_.TimeInPauses("late", now_), absl::Minutes(3));
+  EXPECT_EQ(breaker_.TimeInPauses("new", now_), absl::Minutes(1));
+  EXPECT_EQ(breaker_.TimeInPauses("unknown", now_), absl::Minutes(1));
+}
+
 TEST_F(CircuitBreakerTest, AnOutageAdmitsOneProbeAtATimeUntilOneSucceeds) {
   FailNewItems(CircuitBreaker::kFailuresToPause);
   for (int probe = 0; probe < 20; ++probe) {

@@ -5,8 +5,10 @@
 
 namespace sluice::consumer {
 
-void ParkedMessages::Keep(gcp::Delivery delivery, std::string key, env::MonotonicTime until) {
-  Kept& kept = kept_.emplace_back(Kept{.key = std::move(key), .deliveries = {}, .until = until});
+void ParkedMessages::Keep(gcp::Delivery delivery, std::string key, env::MonotonicTime until,
+                          env::MonotonicTime overdue_at) {
+  Kept& kept = kept_.emplace_back(
+      Kept{.key = std::move(key), .deliveries = {}, .until = until, .overdue_at = overdue_at});
   if (!kept.key.empty()) by_key_.emplace(kept.key, &kept);
   Append(kept, std::move(delivery));
 }

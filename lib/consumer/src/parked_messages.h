@@ -27,12 +27,14 @@ class ParkedMessages {
     std::uint64_t lease = 0;
     int next_attempt = 0;  // 0: attempts are not counted
     env::MonotonicTime until;
+    env::MonotonicTime overdue_at;  // see Runner::OverdueAt
   };
   /// A retry that has not run since its delivery, followed by the later messages of its key.
   struct Kept {
     std::string key;  // empty if order does not matter
     std::vector<gcp::Delivery> deliveries;
     env::MonotonicTime until;
+    env::MonotonicTime overdue_at;
   };
   using KeptIterator = std::list<Kept>::iterator;
 
@@ -51,7 +53,8 @@ class ParkedMessages {
   /// Whether a message of this key is kept, so that later ones must follow it.
   [[nodiscard]] bool KeepsKey(const std::string& key) const { return by_key_.contains(key); }
   /// Requires: not KeepsKey.
-  void Keep(gcp::Delivery delivery, std::string key, env::MonotonicTime until);
+  void Keep(gcp::Delivery delivery, std::string key, env::MonotonicTime until,
+            env::MonotonicTime overdue_at);
   /// Requires: KeepsKey for the message's ordering key.
   void KeepBehind(gcp::Delivery delivery);
   /// Removes an entry and returns its messages.

@@ -119,9 +119,15 @@ class Runner final : public std::enable_shared_from_this<Runner>, private Settle
   bool AdmitNext(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool Admit(env::CircuitBreaker::Admission admission, When now)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  [[nodiscard]] bool MayProbe(int attempt, When now) const;
-  /// Has a message without content redelivered, so that it can be the next probe.
-  void RecallForProbe(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// From when a message that is parked now has blocked its ordering key for too long. Never, if it
+  /// blocks none.
+  [[nodiscard]] When OverdueAt(const pubsub::PubsubMessage& message, When now) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  /// `rank`: see ProbeRank.
+  [[nodiscard]] bool MayProbe(int rank, When now) const;
+  /// Has a message without content redelivered, so that it can be the next probe, if its rank is
+  /// below `rank_limit`.
+  void RecallForProbe(int rank_limit, When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   /// Parks the next waiting message. False if there is no room.
   bool ParkNext(When now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   /// Parks a message behind the kept one of its key.

@@ -6,6 +6,7 @@
 // that attempt, so it is parked without its content. A retry that arrives has not, so its content
 // is kept while there is room.
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "runner.h"
@@ -24,13 +25,23 @@ constexpr Duration kRecallInterval = absl::Seconds(4);
 /// So many retries are always parked, to serve as probes.
 constexpr std::size_t kKeptMin = 8;
 
-/// The best probe is the one that has failed least often, and then the latest, because bad messages
-/// gather at the front of a backlog. Messages whose attempts are not counted take turns.
-template <typename Iterator, typename AttemptOf>
-Iterator BestProbe(Iterator begin, Iterator end, AttemptOf attempt_of) {
+/// The message with the lowest rank is the best probe. Usually the rank is the attempt, so that the
+/// probes are spread and create no dead letters.
+///
+/// But if a bad message blocks every ordering key, no probe can succeed until one of them has used
+/// up its attempts. Overdue messages therefore come first, and the one with the most attempts first
+/// of all: their rank is the negative attempt.
+int ProbeRank(int attempt, env::MonotonicTime overdue_at, env::MonotonicTime now) {
+  return now >= overdue_at ? -attempt : attempt;
+}
+
+/// Of equal ranks, the latest wins, because bad messages gather at the front of a backlog. Messages
+/// whose attempts are not counted take turns.
+template <typename Iterator, typename RankOf>
+Iterator BestProbe(Iterator begin, Iterator end, RankOf rank_of) {
   Iterator best = begin;
   for (Iterator each = begin; each != end; ++each) {
-    if (attempt_of(*each) > 0 && attempt_of(*each) <= attempt_of(*best)) best = each;
+    if (rank_of(*each) != 0 && rank_of(*each) <= rank_of(*best)) best = each;
   }
   return best;
 }
@@ -122,14 +133,17 @@ bool Runner::AdmitNext(When now) {
     admission = Admission::kReserved;
   }
   // Nothing untried can start, so the next call is a probe.
-  const auto attempt_of = [](const auto& each) { return each.deliveries.front().attempt; };
-  const auto kept = BestProbe(parked_.kept_begin(), parked_.kept_end(), attempt_of);
-  if (kept != parked_.kept_end() && MayProbe(attempt_of(*kept), now)) {
+  const auto rank_of = [now](const ParkedMessages::Kept& each) {
+    return ProbeRank(each.deliveries.front().attempt, each.overdue_at, now);
+  };
+  const auto kept = BestProbe(parked_.kept_begin(), parked_.kept_end(), rank_of);
+  if (kept != parked_.kept_end() && MayProbe(rank_of(*kept), now)) {
+    RecallForProbe(std::min(rank_of(*kept), 0), now);  // only an overdue one that ranks better
     if (!Admit(Admission::kProbe, now)) return false;
     waiting_.AddFirst(Unpark(kept));
     return true;
   }
-  RecallForProbe(now);
+  RecallForProbe(std::numeric_limits<int>::max(), now);
   if (admission != Admission::kReserved) return Admit(Admission::kProbe, now);
   admit_at_ = env::After(now, CircuitBreaker::kPollInterval);
   if (waiting_.size() > 0) breaker.OnHolding(now);
@@ -142,17 +156,28 @@ bool Runner::Admit(Admission admission, When now) {
   return wait == absl::ZeroDuration();
 }
 
-bool Runner::MayProbe(int attempt, When now) const {
-  return settings_.circuit_breaker->Classify(settler_.AttemptOf(attempt), now) !=
-         Admission::kReserved;
+// The reserve for a last attempt does not begin again with each pause. The first good message ends
+// the pause, and the bad messages of the other keys then cause the next one.
+Runner::When Runner::OverdueAt(const pubsub::PubsubMessage& message, When now) const {
+  if (order_ == KeyOrder::kNone || message.ordering_key().empty()) return When::max();
+  const Duration waited = settings_.circuit_breaker->TimeInPauses(message.message_id(), now);
+  return env::After(now, std::max(CircuitBreaker::kLastAttemptReserve - waited, Duration()));
 }
 
-void Runner::RecallForProbe(When now) {
+bool Runner::MayProbe(int rank, When now) const {
+  return rank < 0 ||
+         settings_.circuit_breaker->Classify(settler_.AttemptOf(rank), now) != Admission::kReserved;
+}
+
+void Runner::RecallForProbe(int rank_limit, When now) {
   if (now < recall_at_ || !parked_.has_room_for_content()) return;
+  const auto rank_of = [now](const ParkedMessages::Delayed& each) {
+    return ProbeRank(each.next_attempt, each.overdue_at, now);
+  };
+  const auto delayed = BestProbe(parked_.delayed().begin(), parked_.delayed().end(), rank_of);
+  if (delayed == parked_.delayed().end()) return;
+  if (rank_of(*delayed) >= rank_limit || !MayProbe(rank_of(*delayed), now)) return;
   recall_at_ = env::After(now, kRecallInterval);
-  const auto delayed = BestProbe(parked_.delayed().begin(), parked_.delayed().end(),
-                                 [](const auto& each) { return each.next_attempt; });
-  if (delayed == parked_.delayed().end() || !MayProbe(delayed->next_attempt, now)) return;
   receiver_->Unpark(delayed->lease);
   parked_.delayed().erase(delayed);
 }
@@ -168,7 +193,8 @@ bool Runner::Park(Job& job, std::size_t index) {
   parked_.delayed().push_back(
       {.lease = job.leases[index],
        .next_attempt = NextAttempt(job.messages[index].attempt().value_or(0)),
-       .until = env::After(now, std::min(kFailedParkMax, settings_.lease_max))});
+       .until = env::After(now, std::min(kFailedParkMax, settings_.lease_max)),
+       .overdue_at = OverdueAt(job.messages[index].raw(), now)});
   StartPauseTimer(now);
   return true;
 }
@@ -185,15 +211,18 @@ bool Runner::ParkNext(When now) {
   prefetch_.OnEnd(now, now, 1);
   const std::string key = order_ == KeyOrder::kNone ? "" : next.message.ordering_key();
   const When until = env::After(now, settings_.lease_max);
+  const When overdue_at = OverdueAt(next.message, now);
   if (!keeps_content) {
     if (!key.empty()) SuspendKeyOf(next);
     receiver_->Return(next.lease, absl::ZeroDuration(), {});
-    parked_.delayed().push_back(
-        {.lease = next.lease, .next_attempt = NextAttempt(next.attempt), .until = until});
+    parked_.delayed().push_back({.lease = next.lease,
+                                 .next_attempt = NextAttempt(next.attempt),
+                                 .until = until,
+                                 .overdue_at = overdue_at});
     SkipNext();
     return true;
   }
-  parked_.Keep(std::move(next), key, until);
+  parked_.Keep(std::move(next), key, until, overdue_at);
   waiting_.Pop();
   if (key.empty()) return true;
   for (Delivery& later : waiting_.RemoveKey(key)) ParkBehind(std::move(later));

@@ -78,6 +78,9 @@ class CircuitBreaker {
   /// attempts of the whole backlog in this way. Until the first success, the last attempt but one
   /// is therefore skipped only after kSkipDelay, and the last one after kLastAttemptReserve.
   [[nodiscard]] bool MaySkip(const Attempt& attempt, MonotonicTime now) const;
+  /// How long pauses have held the item back: the current pause, and the earlier ones since the
+  /// item first failed.
+  [[nodiscard]] Duration TimeInPauses(std::string_view id, MonotonicTime now) const;
   /// Returns zero if the attempt may start now, and counts it as started. Otherwise returns the
   /// time after which to ask again, at most kPollInterval.
   [[nodiscard]] Duration Admit(Admission admission, MonotonicTime now);
@@ -101,6 +104,13 @@ class CircuitBreaker {
   [[nodiscard]] bool IsHoldingWork(MonotonicTime now) const { return now < holds_until(); }
 
  private:
+  struct FailedItem {
+    std::uint64_t resumptions = 0;  // `resumptions_` at its last failure
+    Duration paused_before;         // TotalPaused at its first failure
+  };
+
+  /// The length of all pauses so far.
+  [[nodiscard]] Duration TotalPaused(MonotonicTime now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void BeginPause(std::string_view reason, MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   /// Ends a pause that has lasted for `pause_max`. Returns whether there is still one.
   bool CheckPause(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -108,11 +118,12 @@ class CircuitBreaker {
 
   const CircuitBreakerOptions options_;
   mutable Mutex mutex_;
-  /// The items that have failed, each with the value of `resumptions_` at its last failure.
-  std::map<std::string, std::uint64_t, std::less<>> failed_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, FailedItem, std::less<>> failed_ ABSL_GUARDED_BY(mutex_);
   std::uint64_t resumptions_ ABSL_GUARDED_BY(mutex_) = 0;
   int new_failures_ ABSL_GUARDED_BY(mutex_) = 0;  // since the last success
   std::optional<MonotonicTime> paused_at_ ABSL_GUARDED_BY(mutex_);
+  Duration earlier_pauses_ ABSL_GUARDED_BY(mutex_);  // their total length
+  MonotonicTime failed_at_ ABSL_GUARDED_BY(mutex_);  // the latest failure
   bool has_succeeded_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_given_up_ ABSL_GUARDED_BY(mutex_) = false;
   int probes_ ABSL_GUARDED_BY(mutex_) = 0;
