@@ -46,9 +46,9 @@ Future<StatusOr<Publisher::MessageId>> Publisher::Refused(const Status& status) 
   return promise.future();
 }
 
-Future<StatusOr<Publisher::MessageId>> Publisher::Send(std::string_view topic,
-                                                       pubsub::PubsubMessage message,
-                                                       PublishOptions options) {
+Future<StatusOr<Publisher::MessageId>> Publisher::Enqueue(std::string_view topic,
+                                                          pubsub::PubsubMessage message,
+                                                          PublishOptions options) {
   Status status = PrepareMessage(std::move(options), &message);
   if (status.ok()) status = CheckGoogleLimits(*broker_, topic, message);
   if (status.ok()) status = options_status_;

@@ -12,6 +12,7 @@
 #include "fake_broker.h"
 #include "sluice/consumer/message.h"
 #include "sluice/consumer/pubsub.h"
+#include "sluice/consumer/task.h"
 
 namespace sluice::consumer {
 namespace {
@@ -56,6 +57,60 @@ class PublisherTest : public ::testing::Test {
   const std::shared_ptr<FakeBroker> broker_ = std::make_shared<FakeBroker>();
   ManualTimers& timers_ = broker_->timers();
 };
+
+/// Publishes eight messages in the forms that the manual calls safe, and counts those that succeed.
+internal::Detached AwaitEachForm(Publisher& publisher, std::string key, int& published) {
+  const std::string text = "text";
+  const PublishOptions named = {.key = key, .headers = {{"a", "1"}}};
+  pubsub::PubsubMessage message;
+  message.set_data(text);
+  const auto count = [&published](const Id& id) { published += id.ok() ? 1 : 0; };
+  count(co_await publisher.Publish("orders", text));
+  count(co_await publisher.Publish("orders", "text"));
+  count(co_await publisher.Send("orders", message));
+  count(co_await publisher.Publish("orders", text, {.key = key}));
+  count(co_await publisher.Publish("orders", "text", {.key = key.substr(0)}));
+  count(co_await publisher.Send("orders", message, {.key = key, .headers = named.headers}));
+  count(co_await publisher.Publish("orders", text, named));
+  auto future = publisher.Publish("orders", text, {.key = key, .headers = {{"a", "1"}}});
+  count(co_await future);
+}
+
+// If g++ 12 corrupts the options, the allocator of the C library ends this test. jemalloc would
+// hide the fault, but only the `sluice` program links it.
+TEST_F(PublisherTest, OptionsSurviveCoAwait) {
+  Publisher publisher(broker_, {.messages_max = 1});
+  for (const std::string& key : {std::string("short"), std::string(100, 'k')}) {
+    int published = 0;
+    AwaitEachForm(publisher, key, published);
+    for (int i = 0; i < 8; ++i) {
+      FakeBroker::Sent sent = broker_->TakeOne();
+      EXPECT_EQ(sent.request.messages(0).ordering_key(), i < 3 ? "" : key) << i;
+      EXPECT_EQ(sent.request.messages(0).attributes().size(), i < 5 ? 0U : 1U) << i;
+      Accept(std::move(sent));
+    }
+    EXPECT_EQ(published, 8);
+  }
+}
+
+TEST_F(PublisherTest, TakesAnythingThatInitializesPublishOptions) {
+  struct Convertible {
+    explicit(false) operator PublishOptions() const { return {.key = "kk"}; }
+  };
+  Publisher publisher(broker_, {.messages_max = 1});
+  const auto expect_key = [this](const Future<Id>& /*result*/) {
+    FakeBroker::Sent sent = broker_->TakeOne();
+    EXPECT_EQ(sent.request.messages(0).ordering_key(), "kk");
+    Accept(std::move(sent));
+  };
+  const PublishOptions named = {.key = "kk"};
+  expect_key(publisher.Publish("orders", "text", named));
+  expect_key(publisher.Publish("orders", "text", {named}));
+  expect_key(publisher.Publish("orders", "text", PublishOptions{.key = "kk"}));
+  expect_key(publisher.Publish("orders", "text", Convertible()));
+  expect_key(publisher.Publish("orders", "text", {"kk", {{"a", "1"}}}));
+  expect_key(publisher.Publish<std::string>("orders", "text", {.key = {"kkk", 2}}));
+}
 
 TEST_F(PublisherTest, SendsARequestWhenItIsFull) {
   Publisher publisher(broker_, {.messages_max = 2});

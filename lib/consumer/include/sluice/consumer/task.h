@@ -11,6 +11,10 @@
 // Await a Future, or another Task. With a library that calls back, make a Promise, set it in the
 // callback, and await its future.
 //
+// Within a `co_await` expression, g++ 12 corrupts a struct that is built with braces, the captures
+// of a lambda, and the result of `?:`. Put such a value into a variable first. The options of
+// Publisher are safe if they are written without their type, as in `{.key = order.customer}`.
+//
 // Threading: one thread at a time, not always the same.
 // Ownership: a task runs when it is awaited, and must be awaited at most once. The arguments of a
 // handler live until its task has ended.
