@@ -63,9 +63,7 @@ TEST(SinkSettings, TheDefaultsInTheHelpAreThoseOfTheLibrary) {
   GivenOptions writer;
   GivenOptions staged = kExactlyOnce;
   for (const Option& option : Options()) {
-    // Without a pool size the library leaves the choice to its client, which opens one channel.
-    const bool is_unset = option.default_value.empty() || option.key == "sink.channel-pool-size";
-    if (!option.key.starts_with("sink.") || is_unset) continue;
+    if (!option.key.starts_with("sink.") || option.default_value.empty()) continue;
     (option.key.starts_with("sink.staged.") ? staged : writer)
         .emplace_back(option.key, option.default_value);
   }

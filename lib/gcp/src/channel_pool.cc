@@ -42,6 +42,17 @@ ChannelPool::~ChannelPool() = default;
 
 StatusOr<std::unique_ptr<ChannelPool>> ChannelPool::Make(const ServiceAddress& address,
                                                          int channels, Choice choice) {
+  return MakeWith(address, channels, choice, net::GrpcChannelOptions().connections_max);
+}
+
+StatusOr<std::unique_ptr<ChannelPool>> ChannelPool::MakeLimited(const ServiceAddress& address,
+                                                                int channels) {
+  return MakeWith(address, channels, Choice::kLeastLoaded, /*connections_per_channel=*/1);
+}
+
+StatusOr<std::unique_ptr<ChannelPool>> ChannelPool::MakeWith(const ServiceAddress& address,
+                                                             int channels, Choice choice,
+                                                             std::size_t connections_per_channel) {
   if (channels < 1) {
     return InvalidArgument("a channel pool needs at least 1 channel, not {}", channels);
   }
@@ -51,7 +62,7 @@ StatusOr<std::unique_ptr<ChannelPool>> ChannelPool::Make(const ServiceAddress& a
   std::vector<std::unique_ptr<Slot>> slots;
   for (int i = 0; i < channels; ++i) {
     slots.push_back(std::make_unique<Slot>());
-    slots.back()->channel = service->MakeChannel();
+    slots.back()->channel = service->MakeChannel(connections_per_channel);
   }
   return std::unique_ptr<ChannelPool>(
       new ChannelPool(std::move(resolved), std::move(service), std::move(slots), choice));

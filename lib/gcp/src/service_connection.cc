@@ -66,8 +66,11 @@ const std::string& ServiceConnection::quota_project() const {
   return options_.credentials == nullptr ? none : tokens_->identity()->quota_project();
 }
 
-std::unique_ptr<net::GrpcChannel> ServiceConnection::MakeChannel() const {
-  return std::make_unique<net::GrpcChannel>(thread_, options_);
+std::unique_ptr<net::GrpcChannel> ServiceConnection::MakeChannel(
+    std::size_t connections_max) const {
+  net::GrpcChannelOptions options = options_;
+  options.connections_max = connections_max;
+  return std::make_unique<net::GrpcChannel>(thread_, std::move(options));
 }
 
 }  // namespace sluice::gcp

@@ -26,7 +26,7 @@ class ServiceConnection {
   ServiceConnection& operator=(const ServiceConnection&) = delete;
   ~ServiceConnection();
 
-  [[nodiscard]] std::unique_ptr<net::GrpcChannel> MakeChannel() const;
+  [[nodiscard]] std::unique_ptr<net::GrpcChannel> MakeChannel(std::size_t connections_max) const;
   [[nodiscard]] net::EventLoop* loop() const { return thread_->loop(); }
   /// The project that is billed for the calls; empty: that of the identity.
   [[nodiscard]] const std::string& quota_project() const;

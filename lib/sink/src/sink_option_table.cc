@@ -32,7 +32,7 @@ constexpr SinkOption kSinkOptions[] = {
     {"sink.in-flight.max-tasks", &WriterBuilder::set_max_in_flight_tasks,
      1, "N", "1000", "Maximum number of creates in flight"},
     {"sink.channel-pool-size", &WriterBuilder::set_channel_pool_size,
-     1, "N", "1", "Number of connections"},
+     1, "N", "", "Number of connections; without it, up to 8 are opened as needed"},
     {"sink.recovery.initial-backoff", &WriterBuilder::set_recovery_initial_backoff,
      kOneMillisecond, "TIME", "100ms", "Backoff before the first retry"},
     {"sink.recovery.max-backoff", &WriterBuilder::set_recovery_max_backoff,

@@ -128,10 +128,11 @@ class LazyPool {
     if (pool_ != nullptr) return pool_;
     SLUICE_RETURN_IF_ERROR(CheckClientSettings(settings_));
     SLUICE_RETURN_IF_ERROR(CheckDeadlines(settings_));
-    SLUICE_ASSIGN_OR_RETURN(
-        std::unique_ptr<gcp::ChannelPool> pool,
-        gcp::ChannelPool::Make(AddressOf(settings_),
-                               settings_.writer_options.channel_pool_size().value_or(1)));
+    const gcp::ServiceAddress address = AddressOf(settings_);
+    const std::optional<int> limit = settings_.writer_options.channel_pool_size();
+    SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<gcp::ChannelPool> pool,
+                            limit ? gcp::ChannelPool::MakeLimited(address, *limit)
+                                  : gcp::ChannelPool::Make(address, 1));
     pool_ = std::move(pool);
     return pool_;
   }

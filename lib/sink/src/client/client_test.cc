@@ -9,6 +9,8 @@
 
 #include <algorithm>
 #include <atomic>
+#include <condition_variable>
+#include <future>
 #include <mutex>
 #include <set>
 #include <vector>
@@ -38,6 +40,7 @@ class Tasks : public cloudtasks::CloudTasks::Service {
                           const cloudtasks::CreateTaskRequest* request,
                           cloudtasks::Task*) override {
     most_at_once = std::max(most_at_once.load(), ++at_once);
+    Arrive();
     const std::lock_guard lock(mutex);
     --at_once;  // waiting for the lock counts as concurrent
     bodies.insert(request->task().http_request().body());
@@ -46,6 +49,17 @@ class Tasks : public cloudtasks::CloudTasks::Service {
     peers.insert(context->peer());
     return {};
   }
+  /// Waits until this many calls are in the service at once.
+  bool AwaitCalls(int count) {
+    std::unique_lock lock(arrival_mutex);
+    return arrived.wait_for(lock, std::chrono::seconds(30), [&] { return at_once >= count; });
+  }
+  void Arrive() {
+    const std::lock_guard lock(arrival_mutex);
+    arrived.notify_all();
+  }
+  std::mutex arrival_mutex;
+  std::condition_variable arrived;
   std::atomic<int> at_once{0};
   std::atomic<int> most_at_once{0};
   std::mutex mutex;
@@ -124,6 +138,66 @@ TEST_F(ClientTest, ThePoolHasTheChannelsAskedFor) {
   EXPECT_EQ(WriteAll(*builder.endpoint(address).Build(), {"a", "b", "c", "d", "e", "f"}), Status());
   EXPECT_EQ(tasks.bodies.size(), 6U);
   EXPECT_EQ(tasks.peers.size(), 3U);
+}
+
+/// Each connection of this service carries two calls.
+class NarrowServiceTest : public ::testing::Test {
+ protected:
+  NarrowServiceTest() {
+    grpc::ServerBuilder server;
+    int port = 0;
+    server.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+    server.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, 2);
+    server.RegisterService(&tasks_);
+    server_ = server.BuildAndStart();
+    settings_.endpoint =
+        ServiceEndpoint{.address = *Endpoint::Parse("endpoint", fmt::format("127.0.0.1:{}", port)),
+                        .tls_root_file = {}};
+  }
+  ~NarrowServiceTest() override { server_->Shutdown(); }
+
+  /// Starts 20 creates that the service does not answer, and checks how many of them reach it.
+  void ExpectConcurrentCreates(int expected) {
+    std::unique_lock blocks_service(tasks_.mutex);
+    const auto creator = *MakeClient(settings_, steady_).make_creator();
+    cloudtasks::CreateTaskRequest request;
+    request.set_parent("projects/p/locations/l/queues/q");
+    for (int i = 0; i < 20; ++i) {
+      ASSERT_TRUE(creator->Create(request, std::nullopt, [](const CreateOutcome&) {}).ok());
+    }
+    EXPECT_TRUE(tasks_.AwaitCalls(expected));
+    // Until this create times out, the client could open another connection.
+    std::promise<void> ended;
+    ASSERT_TRUE(creator
+                    ->Create(request, steady_.Now() + std::chrono::milliseconds(100),
+                             [&ended](const CreateOutcome&) { ended.set_value(); })
+                    .ok());
+    ended.get_future().wait();
+    EXPECT_EQ(tasks_.at_once, expected);
+    blocks_service.unlock();
+    EXPECT_TRUE(creator->Close().ok());
+  }
+
+  SinkSettings settings_;
+
+ private:
+  Tasks tasks_;
+  env::SteadyClock steady_;
+  std::unique_ptr<grpc::Server> server_;
+};
+
+TEST_F(NarrowServiceTest, ByDefaultTheClientGrowsToEightConnections) {
+  ExpectConcurrentCreates(8 * 2);
+}
+
+TEST_F(NarrowServiceTest, APoolOfOneHasOneConnection) {
+  settings_.writer_options = *WriterOptions::Builder().set_channel_pool_size(1).Build();
+  ExpectConcurrentCreates(2);
+}
+
+TEST_F(NarrowServiceTest, APoolOfThreeHasThreeConnections) {
+  settings_.writer_options = *WriterOptions::Builder().set_channel_pool_size(3).Build();
+  ExpectConcurrentCreates(3 * 2);
 }
 
 TEST_F(ClientTest, TheBoundHoldsAtEveryMoment) {

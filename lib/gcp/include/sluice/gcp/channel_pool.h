@@ -3,7 +3,8 @@
 
 // A fixed number of channels to one service, each with its own connections. A connection carries
 // about a hundred concurrent calls (the usual stream limit of HTTP/2 servers); a channel opens more
-// when its connections are full. The channels of a pool share one thread.
+// when its connections are full, unless the pool is from MakeLimited. The channels of a pool share
+// one thread.
 //
 // Threading: any thread. Ownership: acquired channels must be released before the pool is
 // destroyed, which must not happen in a callback of a call.
@@ -41,6 +42,10 @@ class ChannelPool {
   /// certificates; UNAVAILABLE when the system has no more descriptors.
   static StatusOr<std::unique_ptr<ChannelPool>> Make(const ServiceAddress& address, int channels,
                                                      Choice choice = Choice::kLeastLoaded);
+  /// Like Make, but each channel has only one connection. When that is full, calls wait for it, and
+  /// the wait counts towards their timeout.
+  static StatusOr<std::unique_ptr<ChannelPool>> MakeLimited(const ServiceAddress& address,
+                                                            int channels);
   ~ChannelPool();
 
   [[nodiscard]] std::size_t size() const { return slots_.size(); }
@@ -66,6 +71,9 @@ class ChannelPool {
     std::once_flag once;
     std::shared_ptr<grpc::Channel> channel;
   };
+  static StatusOr<std::unique_ptr<ChannelPool>> MakeWith(const ServiceAddress& address,
+                                                         int channels, Choice choice,
+                                                         std::size_t connections_per_channel);
   ChannelPool(ServiceAddress address, std::unique_ptr<ServiceConnection> service,
               std::vector<std::unique_ptr<Slot>> slots, Choice choice);
 

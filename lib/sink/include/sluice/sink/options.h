@@ -41,7 +41,8 @@ class WriterOptions {
   /// The limit of concurrent creates of one writer (at-least-once) or one commit (exactly-once),
   /// including those that wait for a retry.
   [[nodiscard]] int max_in_flight_tasks() const { return max_in_flight_tasks_; }
-  /// Number of gRPC channels; 1 by default.
+  /// The number of connections. If it is not set, the client begins with one, and opens up to eight
+  /// when they are full.
   [[nodiscard]] std::optional<int> channel_pool_size() const { return channel_pool_size_; }
   [[nodiscard]] Milliseconds recovery_initial_backoff() const { return recovery_initial_; }
   [[nodiscard]] Milliseconds recovery_max_backoff() const { return recovery_max_; }

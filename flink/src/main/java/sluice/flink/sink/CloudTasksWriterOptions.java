@@ -141,7 +141,10 @@ public final class CloudTasksWriterOptions implements Serializable {
       return set(MAX_TASKS, OptionChecks.positive("maxInFlightTasks", value));
     }
 
-    /** The connections of a subtask. Default: 1, which carries about 100 creates at once. */
+    /**
+     * The connections of a subtask, each of which carries about 100 creates at once at Google. By
+     * default, the native delivery opens up to 8 as needed, and the Java delivery opens 1.
+     */
     public Builder channelPoolSize(int value) {
       return set(CHANNELS, OptionChecks.positive("channelPoolSize", value));
     }
