@@ -11,7 +11,7 @@ sluice_library(sluice_runner
     failure_policies.cc file_source.cc file_source_csv.cc form_body.cc framing.cc host.cc input_decoder.cc
     json_text.cc not_json.cc option_defaults.cc option_parser.cc option_rules.cc option_table.cc
     option_values.cc progress.cc record_mapper.cc run_metrics.cc sink_settings.cc table_column.cc taken_messages.cc
-    template_text.cc file_source_checksums.cc text_input.cc topic_position.cc
+    braced_names.cc template_checks.cc template_text.cc file_source_checksums.cc text_input.cc topic_position.cc
   DEPS sluice_env sluice_kafka_names sluice_postgres_url sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
     simdjson::simdjson yaml-cpp Threads::Threads ZLIB::ZLIB)
 target_include_directories(sluice_runner PUBLIC "${PROJECT_SOURCE_DIR}/lib")
@@ -26,7 +26,7 @@ sluice_test(runner_test
     file_source_csv_test.cc file_source_test.cc framing_test.cc host_test.cc input_decoder_test.cc
     json_text_test.cc not_json_test.cc option_defaults_test.cc option_parser_test.cc progress_test.cc
     record_mapper_test.cc run_metrics_test.cc sink_settings_test.cc table_column_test.cc
-    taken_messages_test.cc topic_position_test.cc
+    taken_messages_test.cc template_checks_test.cc topic_position_test.cc
   DEPS sluice_runner sluice_env_sim
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 

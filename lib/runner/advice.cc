@@ -35,12 +35,6 @@ StatusOr<bool> IsQueueOrdered(const RunnerOptions& options) {
 }  // namespace
 
 void WarnOfOptions(const RunnerOptions& options, const Warn& warn) {
-  const StatusOr<RecordMapper> mapper = RecordMapper::Make(options.mapping);
-  if (mapper.ok() && mapper->has_key() && mapper->key_fields().empty()) {
-    warn(
-        "warning: task-id has no field, so all records will become one task; name a field as in "
-        "'${id}'");
-  }
   if (IsQueueOrdered(options).value_or(false)) {
     warn(fmt::format(
         "warning: {} is ordered, but the sink creates tasks concurrently and does not preserve the "

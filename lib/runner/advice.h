@@ -13,8 +13,8 @@
 
 namespace sluice::runner {
 
-/// Warns of a constant task-id, and of an ordered queue. Blocks for up to two seconds to read the
-/// queue, unless that is at Google.
+/// Warns of an ordered queue. Blocks for up to two seconds to read the queue, unless that is at
+/// Google.
 void WarnOfOptions(const RunnerOptions& options, const Warn& warn);
 
 /// Warns once of a JSON body without a Content-Type.

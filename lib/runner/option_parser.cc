@@ -99,6 +99,8 @@ StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given) {
   SLUICE_RETURN_IF_ERROR(CheckRules(given, options));
   const auto is_of_csv = [](const auto& option) { return option.first.starts_with("csv."); };
   if (std::ranges::any_of(given, is_of_csv)) options.input.format = InputFormat::kCsv;
+  const auto is_body_format = [](const auto& option) { return option.first == "body.format"; };
+  options.mapping.is_body_format_given = std::ranges::any_of(given, is_body_format);
   options.input.skips_failures = options.failure_policy != "fail";
   const auto is_retry_limit = [](const auto& option) {
     return option.first == sink::KeyOf(&sink::WriterOptions::Builder::set_recovery_max_attempts);

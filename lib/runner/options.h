@@ -36,6 +36,7 @@ struct MappingOptions {
   std::string schedule_time;  // T; RFC 3339 or seconds since the epoch; empty: at once
   std::string task_id;        // T; the task's name is its digest; empty: the service names the task
   std::string body_format = "record";                 // record, template, form-urlencoded, raw
+  bool is_body_format_given = false;                  // the user has asked for a body
   std::string body_template;                          // T
   std::string body_field;                             // raw
   Duration dispatch_deadline = absl::ZeroDuration();  // zero: the service's default

@@ -31,6 +31,14 @@ constexpr std::string_view kContentType = "Content-Type";
 constexpr std::int64_t kSecondsMin = -62'135'596'800;
 constexpr std::int64_t kSecondsMax = 253'402'300'799;
 
+std::string UrlKey(const MappingOptions& options) {
+  return options.is_app_engine ? "app-engine.relative-uri" : "http.url";
+}
+
+std::string HeaderKey(const MappingOptions& options, std::string_view name) {
+  return fmt::format("{}.headers.{}", options.is_app_engine ? "app-engine" : "http", name);
+}
+
 StatusOr<TemplateText> ParseTemplate(std::string_view key, std::string_view text,
                                      Encoding encoding) {
   auto parsed = TemplateText::Parse(text, encoding);
@@ -261,9 +269,7 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   MappingOptions& own = mapper.options_;
   SLUICE_CHECK(google::cloud::tasks::v2::HttpMethod_Parse(own.method, &mapper.method_),
                "options check the method");
-  const std::string family = own.is_app_engine ? "app-engine" : "http";
-  const std::string url_key = own.is_app_engine ? "app-engine.relative-uri" : "http.url";
-  SLUICE_ASSIGN_OR_RETURN(mapper.url_, ParseTemplate(url_key, own.url, Encoding::kUrl));
+  SLUICE_ASSIGN_OR_RETURN(mapper.url_, ParseTemplate(UrlKey(own), own.url, Encoding::kUrl));
   SLUICE_RETURN_IF_ERROR(CheckUrlTemplate(mapper.url_, own.is_app_engine));
   if (own.body_format == "form-urlencoded" && mapper.HasBody()) {
     SLUICE_RETURN_IF_ERROR(AddFormType(&own));
@@ -285,7 +291,7 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   }
   std::size_t header_bytes = 0;
   for (const auto& [name, value] : own.headers) {
-    const std::string key = fmt::format("{}.headers.{}", family, name);
+    const std::string key = HeaderKey(own, name);
     if (own.is_app_engine && sink::IsReservedAppEngineHeader(name)) {
       return InvalidArgument("option {}: the service sets this header itself", key);
     }
@@ -318,20 +324,6 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
 StatusOr<RecordMapper> RecordMapper::MakeForTable(const MappingOptions& options,
                                                   const std::vector<TableColumn>& columns) {
   SLUICE_ASSIGN_OR_RETURN(RecordMapper mapper, Make(options));
-  if (mapper.has_key() && mapper.key_fields().empty()) {
-    return InvalidArgument(
-        "task-id has no field, so all rows would be deleted after becoming one task. Omit it, or "
-        "name a column as in '${{id}}'");
-  }
-  for (const TableColumn& column : columns) {
-    const std::string braced = fmt::format("{{{}}}", column.name);
-    if (mapper.has_key() && mapper.task_id_->Sample(" ").find(braced) != std::string::npos) {
-      return InvalidArgument(
-          "task-id has {0} without a dollar sign, so different rows would become one task; write "
-          "${0}",
-          braced);
-    }
-  }
   const auto type_of = [&columns](const TemplateText& text) {
     const TableColumn* const column = text.sole_encoding() == Encoding::kRaw
                                           ? FindColumn(columns, text.fields().front())
@@ -353,15 +345,27 @@ std::vector<std::string_view> RecordMapper::key_fields() const {
   return task_id_ ? task_id_->fields() : std::vector<std::string_view>();
 }
 
+std::vector<RecordMapper::NamedTemplate> RecordMapper::templates() const {
+  using Use = NamedTemplate::Use;
+  std::vector<NamedTemplate> all;
+  if (task_id_) all.push_back({"task-id", Use::kTaskId, &*task_id_});
+  all.push_back({UrlKey(options_), Use::kUrlOrHeader, &url_});
+  if (HasBody() && options_.body_format == "template") {
+    all.push_back({"body.template", Use::kBody, &body_});
+  }
+  if (HasBody() && options_.body_format == "raw") all.push_back({"body.field", Use::kBody, &body_});
+  if (schedule_time_) all.push_back({"schedule-time", Use::kScheduleTime, &*schedule_time_});
+  for (const Header& header : headers_) {
+    all.push_back({HeaderKey(options_, header.name), Use::kUrlOrHeader, &header.value});
+  }
+  return all;
+}
+
 std::vector<std::string_view> RecordMapper::fields() const {
-  std::vector<std::string_view> names = key_fields();
-  const auto add = [&names](const TemplateText& text) {
-    std::ranges::copy(text.fields(), std::back_inserter(names));
-  };
-  add(url_);
-  if (HasBody()) add(body_);
-  if (schedule_time_) add(*schedule_time_);
-  for (const Header& header : headers_) add(header.value);
+  std::vector<std::string_view> names;
+  for (const NamedTemplate& each : templates()) {
+    std::ranges::copy(each.text->fields(), std::back_inserter(names));
+  }
   return names;
 }
 

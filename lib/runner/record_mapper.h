@@ -47,8 +47,7 @@ class RecordMapper {
   static StatusOr<RecordMapper> Make(const MappingOptions& options);
 
   /// For the rows of a table with these columns. A raw body from `bytea` is its bytes, a schedule
-  /// time without a zone is UTC, and a null one means now. Errors: also for a task-id that is
-  /// constant, or has a column's name in braces without a dollar sign.
+  /// time without a zone is UTC, and a null one means now.
   static StatusOr<RecordMapper> MakeForTable(const MappingOptions& options,
                                              const std::vector<TableColumn>& columns);
 
@@ -61,10 +60,22 @@ class RecordMapper {
   /// The fields that task-id refers to.
   [[nodiscard]] std::vector<std::string_view> key_fields() const;
 
+  struct NamedTemplate {
+    enum class Use : unsigned char { kUrlOrHeader, kBody, kScheduleTime, kTaskId };
+
+    std::string key;  // of its option
+    Use use = Use::kUrlOrHeader;
+    const TemplateText* text = nullptr;  // owned by the mapper
+  };
+  /// The templates that affect a task. That excludes the body if the method sends none.
+  [[nodiscard]] std::vector<NamedTemplate> templates() const;
+
   /// The fields that any template refers to.
   [[nodiscard]] std::vector<std::string_view> fields() const;
   [[nodiscard]] bool wants_fields() const { return !fields().empty(); }
 
+  /// Whether the method sends a body.
+  [[nodiscard]] bool HasBody() const;
   /// Whether `task` has a JSON body, and no Content-Type that says so.
   [[nodiscard]] bool HasUntypedJson(const Task& task) const;
   /// Whether `failure` concerns a secret that the record has named. If the options name an unknown
@@ -79,7 +90,6 @@ class RecordMapper {
   explicit RecordMapper(MappingOptions options) : options_(std::move(options)) {}
 
   [[nodiscard]] StatusOr<std::string> Body(const ParsedRecord& record) const;
-  [[nodiscard]] bool HasBody() const;
   Status FillHttp(const ParsedRecord& record, Task* task) const;
   Status FillAppEngine(const ParsedRecord& record, Task* task) const;
   template <typename Headers>

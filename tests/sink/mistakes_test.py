@@ -111,6 +111,18 @@ class Subscriptions(SinkTest):
         self.sink(*self.SOURCE, "--checkpoint-dir", "state", "--sink.delivery-guarantee", "exactly-once", path="/${idd}", code=1)
         self.assertEqual(self.retried(), 1)
 
+    def test_a_template_that_would_lose_the_data_touches_no_message(self):
+        self.subscription(records(3))
+        body = "--body.format", "template", "--body.template"
+        for flags, cause in (((*body, '{"order": "{id}"}'), "write ${id}"), ((*body, '{"order": }'), "not valid JSON"),
+                             ((*body, "${id}", "--http.method", "GET"), "GET sends no body"), (("--task-id", "{id}"), "one task")):
+            self.assertIn(cause, self.sink(*self.SOURCE, *flags, code=2))
+        self.assertEqual((self.backlog("jobs"), self.tasks("q")), (3, []))
+
+        query = '{"query":"mutation{refresh{id}}"}'
+        self.assertIn("warning: body.template has {id}", self.sink(*self.SOURCE, *body, query))
+        self.assertEqual((self.backlog("jobs"), self.bodies("q")), (0, [query] * 3))
+
     def test_the_guard_tries_a_limited_number_of_messages(self):
         self.subscription(records(300))
         self.sink(*self.SOURCE, "--on-failure", "drop", path="/${idd}", code=1)

@@ -38,6 +38,10 @@ class OutboxTest(OutboxTestCase):
                 ({"from": f"postgres:{self.table}_orders"}, 2, f"a foreign key of {self.table}_items"),
                 ({"task-id": "id"}, 2, "task-id has no field"),
                 ({"task-id": "${body}-{id}"}, 2, "write ${id}"),
+                ({"body.template": '{"data": "{body}"}', "http.headers.Sluice-Key": "${id}"}, 2, "write ${body}"),
+                ({"body.template": '{"data": }'}, 2, "not valid JSON"),
+                ({"body.template": ""}, 2, "body.template: it has no value"),
+                ({"http.method": "DELETE"}, 2, "DELETE sends no body"),
                 ({**self.dead_letters, "dead-letter-file": "/dev/full", "sink.startup-guard": "false", "body.template": "${bdoy}"}, 1,
                  "seq 1: the dead letter was not stored"),
                 ({"listen": "9090x"}, 2, "option listen"),
@@ -177,6 +181,7 @@ class OutboxTest(OutboxTestCase):
         self.assertEqual(self.drain().count("has no Content-Type"), 1)
         self.sql("INSERT INTO @ (body) VALUES ('a')")
         self.assertNotIn("warning:", self.drain({"body.template": "${body|json}"}))
+        self.assertIn("warning: no part of the request has a field", self.drain({"body.template": "{}"}))
         self.assertEqual({task.http_request.body: task.http_request.headers.get("Content-Type") for task in self.tasks()},
                          {b'{"a": 1}': None, b"[2]": None, b'"a"': "application/json"})
         self.assertIn("If the sequence starts again", self.drain({"task-id": "${body} ${seq}"}))

@@ -9,6 +9,7 @@
 
 #include "base/counted.h"
 #include "runner/create_results.h"
+#include "runner/template_checks.h"
 #include "sink/src/refusal.h"
 #include "sink/src/sink_option_table.h"
 
@@ -68,11 +69,14 @@ Status OutboxRelay::AdoptTable() {
   const OutboxTable& table = reader_->table();
   if (table.definition() == definition_) return {};
   if (mapper_) warn_(fmt::format("the definition of {} has changed", table.name()));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> warnings,
+                          CheckTemplates(options_, table.columns()));
   SLUICE_ASSIGN_OR_RETURN(RowMapper mapper, RowMapper::Make(options_.mapping, table.columns()));
   const bool has_same_inputs = mapper_ && mapper_->inputs() == mapper.inputs();
   mapper_ = std::move(mapper);
   definition_ = table.definition();
   if (has_same_inputs) return {};
+  for (const std::string& warning : warnings) warn_(warning);
   if (!mapper_->missing_column().empty()) {
     warn_(fmt::format("warning: {} has no column \"{}\", which a template needs", table.name(),
                       mapper_->missing_column()));

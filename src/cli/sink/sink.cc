@@ -35,6 +35,7 @@
 #include "runner/progress.h"
 #include "runner/sink_settings.h"
 #include "runner/task_sink.h"
+#include "runner/template_checks.h"
 #include "sink/src/service_location.h"
 #include "sluice/consumer/pubsub.h"
 #include "sluice/env/system.h"
@@ -277,6 +278,11 @@ ExitCode RunOnTable(const runner::RunnerOptions& options) {
 }
 
 ExitCode RunOnSource(const runner::RunnerOptions& options) {
+  // This comes before the source is opened, because each delivery of a message uses an attempt.
+  const auto warnings = runner::CheckTemplates(options);
+  if (!warnings.ok()) return FailSink(ExitCode::kUsage, warnings.status());
+  std::ranges::for_each(*warnings, WarnOfSink);
+
   env::PosixFileSystem files;
   const env::SteadyClock clock;
   auto source = runner::MakeSource(options, WarnOfSink);

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runner/template_checks.h"
+
+#include <absl/strings/ascii.h>
+#include <absl/strings/match.h>
+#include <absl/strings/str_split.h>
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/http_headers.h"
+#include "runner/blank.h"
+#include "runner/braced_names.h"
+#include "runner/json_text.h"
+#include "runner/record_mapper.h"
+
+namespace sluice::runner {
+namespace {
+
+/// The media type of the requests in lower case, or empty if they have none.
+std::string MediaTypeOf(const MappingOptions& mapping) {
+  for (const auto& [name, value] : mapping.headers) {
+    if (!IsSameHeader(name, "Content-Type")) continue;
+    return absl::AsciiStrToLower(absl::StripAsciiWhitespace(value.substr(0, value.find(';'))));
+  }
+  return {};
+}
+
+/// Bulk APIs take one value on each line, also under the type `application/json`.
+bool IsJsonOrJsonLines(const std::string& text) {
+  const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipWhitespace());
+  return IsJson(text) || (!lines.empty() && std::ranges::all_of(lines, IsJson));
+}
+
+/// Whether brackets and then a quote begin the text. `[INFO] ready` and `{viewer{id}}` are not
+/// meant as JSON.
+bool BeginsLikeJson(std::string_view text) {
+  const std::size_t first = text.find_first_not_of("{[ \t\r\n");
+  return first != std::string_view::npos && text[first] == '"' && text.find_first_of("{[") < first;
+}
+
+struct TemplateFinding {
+  bool is_evident = false;  // no user would want this
+  std::string text;
+};
+
+class TemplateChecker {
+ public:
+  TemplateChecker(const RunnerOptions& options, const RecordMapper& mapper,
+                  const std::vector<TableColumn>& columns)
+      : mapping_(options.mapping), mapper_(mapper), columns_(columns) {}
+
+  std::vector<TemplateFinding> Check() && {
+    for (const RecordMapper::NamedTemplate& each : mapper_.templates()) {
+      CheckBracedNames(each);
+      if (!each.text->is_fixed()) continue;
+      if (each.use == Use::kBody) CheckConstantBody(each.text->Sample(""));
+      if (each.use == Use::kTaskId) ReportConstantTaskId();
+    }
+    if (mapping_.is_body_format_given && !mapper_.HasBody()) ReportUnsentBody();
+    if (findings_.empty() && !uses_record_) {
+      Report(false,
+             "no part of the request has a field, so all tasks will send the same request. A shell "
+             "or systemd may have replaced ${name}; a --config file prevents that");
+    }
+    return std::move(findings_);
+  }
+
+ private:
+  using Use = RecordMapper::NamedTemplate::Use;
+
+  void Report(bool is_evident, std::string text) {
+    findings_.push_back({.is_evident = is_evident, .text = std::move(text)});
+  }
+
+  [[nodiscard]] bool is_table() const { return !columns_.empty(); }
+
+  /// Whether anything of a record reaches the receiver.
+  [[nodiscard]] bool RequestUsesRecord() const {
+    const bool is_whole_record =
+        mapping_.body_format == "record" || mapping_.body_format == "form-urlencoded";
+    return (mapper_.HasBody() && is_whole_record) ||
+           std::ranges::any_of(mapper_.templates(), [](const RecordMapper::NamedTemplate& each) {
+             return (each.use == Use::kBody || each.use == Use::kUrlOrHeader) &&
+                    !each.text->is_fixed();
+           });
+  }
+
+  /// Whether `name` is evidently a field, and the tasks would lose content without it.
+  [[nodiscard]] bool LosesContent(const RecordMapper::NamedTemplate& in,
+                                  const BracedName& name) const {
+    const bool is_constant = in.text->is_fixed();
+    // For a table, the name is that of a column. A task-id is never sent, so no receiver could
+    // give it another meaning.
+    if (in.use == Use::kTaskId) return is_table() || is_constant || name.has_field_syntax;
+    if (name.is_foreign) return false;
+    if (!uses_record_) return true;
+    if (in.use != Use::kBody) return false;
+    // `Hello {name}` may be a template for the receiver, unless we know such a field.
+    return name.has_field_syntax || (is_constant && (is_table() || name.is_whole_value));
+  }
+
+  /// Reports one name for each template: an evident one, or else the first doubtful one.
+  void CheckBracedNames(const RecordMapper::NamedTemplate& in) {
+    const bool is_for_graphql = absl::StrContains(media_type_, "graphql") ||
+                                absl::StrContains(absl::AsciiStrToLower(mapping_.url), "graphql");
+    // A hyphen in place of each field cannot become part of a name.
+    const std::vector<BracedName> names =
+        FindBracedNames(in.text->Sample("-"), columns_, is_for_graphql);
+    const auto evident =
+        std::ranges::find_if(names, [&](const BracedName& each) { return LosesContent(in, each); });
+    if (evident != names.end()) {
+      Report(true,
+             fmt::format("{0} has {1} as plain text, so {2}; write ${1}, with one dollar sign",
+                         in.key, evident->text,
+                         in.use == Use::kTaskId ? "different records would become one task"
+                                                : "the tasks would lack that field"));
+      return;
+    }
+    // A user who has written one field correctly probably means the other language.
+    const auto doubtful = std::ranges::find_if(
+        names, [&](const BracedName& each) { return !each.is_foreign || in.text->is_fixed(); });
+    if (doubtful == names.end()) return;
+    Report(false, fmt::format("{0} has {1} as plain text; if you mean a field, write ${1}", in.key,
+                              doubtful->text));
+  }
+
+  void CheckConstantBody(const std::string& body) {
+    if (IsBlank(body)) return;  // the nearest that the option allows to an empty body
+    const bool is_json_type = media_type_ == "application/json" || media_type_.ends_with("+json");
+    if (!(is_json_type || BeginsLikeJson(body)) || IsJsonOrJsonLines(body)) return;
+    const char first = body[body.find_first_not_of(kBlank)];
+    // Some receivers ignore the body, and another type may allow more than JSON does.
+    const bool is_evident =
+        is_json_type ? !uses_record_ || absl::StrContains("{[", first) : media_type_.empty();
+    Report(is_evident,
+           "body.template has no field and is not valid JSON. If a shell or systemd has "
+           "replaced ${name}, put the options into a --config file");
+  }
+
+  /// It can be useful to merge messages into one task, but not the rows of an outbox.
+  void ReportConstantTaskId() {
+    Report(is_table(),
+           "task-id has no field, so all records will become one task. Omit it, or name a field as "
+           "in '${id}'");
+  }
+
+  void ReportUnsentBody() {
+    const bool has_field = mapper_.wants_fields();
+    Report(!has_field,
+           fmt::format("{}.method {} sends no body, so body.format has no effect{}",
+                       mapping_.is_app_engine ? "app-engine" : "http", mapping_.method,
+                       has_field ? ""
+                                 : " and the tasks would have no content. Use POST or PUT, or put "
+                                   "a field into the URL or a header"));
+  }
+
+  const MappingOptions& mapping_;
+  const RecordMapper& mapper_;
+  const std::vector<TableColumn>& columns_;
+  const std::string media_type_ = MediaTypeOf(mapping_);
+  const bool uses_record_ = RequestUsesRecord();
+  std::vector<TemplateFinding> findings_;
+};
+
+}  // namespace
+
+StatusOr<std::vector<std::string>> CheckTemplates(const RunnerOptions& options,
+                                                  const std::vector<TableColumn>& columns) {
+  SLUICE_ASSIGN_OR_RETURN(const RecordMapper mapper, RecordMapper::Make(options.mapping));
+  const bool removes_records = !options.postgres.table.empty() || !options.subscription.empty();
+  std::vector<std::string> warnings;
+  for (const TemplateFinding& finding : TemplateChecker(options, mapper, columns).Check()) {
+    if (finding.is_evident && removes_records) return InvalidArgument("{}", finding.text);
+    warnings.push_back("warning: " + finding.text);
+  }
+  return warnings;
+}
+
+}  // namespace sluice::runner

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Finds templates that are valid, but would leave the content of a record out of its task.
+//
+// A row that was deleted, or a message that was acknowledged, cannot be read again. For these two
+// sources, an evident mistake is therefore an error. It is only a warning for files and Kafka
+// topics, and so is anything that the user may have meant, such as a constant body.
+//
+// Threading: pure functions.
+
+#include <string>
+#include <vector>
+
+#include "runner/options.h"
+#include "runner/table_column.h"
+#include "sluice/status.h"
+
+namespace sluice::runner {
+
+/// Returns the warnings to print. `columns` are those of the table, if that is the source.
+/// Errors: INVALID_ARGUMENT for an evident mistake, and those of RecordMapper::Make.
+[[nodiscard]] StatusOr<std::vector<std::string>> CheckTemplates(
+    const RunnerOptions& options, const std::vector<TableColumn>& columns = {});
+
+}  // namespace sluice::runner
