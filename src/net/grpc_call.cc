@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -21,6 +22,9 @@ using absl::StatusCode;
 // Under memory pressure, larger messages are received one at a time.
 constexpr std::size_t kSmallMessageBytes = std::size_t{16} * 1024;
 
+// How long a client may take to close a call that has its status.
+constexpr auto kClientCloseWait = std::chrono::seconds(1);
+
 constexpr HeaderField kStatus200{":status", "200", true};
 constexpr HeaderField kContentType{"content-type", "application/grpc", true};
 
@@ -34,6 +38,7 @@ GrpcCall::GrpcCall(GrpcContext* context, const PeerInfo* peer)
     : context_(context), peer_(peer), reader_(context->message_bytes_max) {}
 
 GrpcCall::~GrpcCall() {
+  if (IsSet()) context_->loop->timers().Clear(this);
   if (is_finished_) return;
   GrpcHandler* const handler = handler_;
   MarkFinished();
@@ -262,6 +267,17 @@ void GrpcCall::EndRequest() {
   handler_->OnHalfClose();
 }
 
+// gRPC clients close a call when they have its status, so a reset is only the last resort. HAProxy
+// forwards any reset as CANCEL. If that arrives together with the status, Google's Python client
+// reports CANCELLED instead, and does not reopen its stream.
+void GrpcCall::OnRespondedEarly() {
+  reader_.Release();
+  std::string().swap(unread_);
+  delegated_ = nullptr;
+  HoldRequest(0);
+  context_->loop->timers().Set(this, context_->loop->now() + kClientCloseWait);
+}
+
 void GrpcCall::OnStop() {
   if (!is_finished_) FinishAndCancel({StatusCode::kUnavailable, "the server is stopping"});
 }
@@ -273,6 +289,7 @@ void GrpcCall::OnDrained() {
 }
 
 void GrpcCall::OnTimer() {
+  if (is_finished_) return Reset(NGHTTP2_NO_ERROR);  // see OnRespondedEarly
   FinishAndCancel({StatusCode::kDeadlineExceeded, "the call's deadline has passed"});
 }
 

@@ -107,6 +107,7 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   void OnHeaders(const HeaderBlock& headers) override;
   void OnData(std::string_view bytes) override;
   void OnEnd() override;
+  void OnRespondedEarly() override;
   void OnStop() override;
   void OnBodyConsumed() override;
   void OnDrained() override;

@@ -9,6 +9,7 @@
 #include <zlib.h>
 
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -108,15 +109,17 @@ TEST_F(GrpcCallTest, AMessageAboveTheLimitIsRefusedByItsPrefix) {
   options.message_bytes_max = 1000;
   Start(options);
   EXPECT_EQ(Ask(Framed(std::string(1000, 'x'))).fields["grpc-status"], "0");
+  const auto begin = std::chrono::steady_clock::now();
   client_->Open(101, "/test/Echo");
   client_->Data(101, Framed(std::string(1001, 'x')).substr(0, 5), false);
   RawResponse response = client_->ReadResponse(101);
   EXPECT_EQ(response.fields["grpc-status"], "8");
   EXPECT_EQ(response.fields["grpc-message"],
             "the message has 1001 bytes; at most 1000 are allowed");
-  // The client is told to stop sending, with NO_ERROR.
+  // A client that does not close the stream is told to stop sending, but not at once.
   const std::optional<Frame> reset = client_->ReadUntil(NGHTTP2_RST_STREAM);
   ASSERT_TRUE(reset);
+  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(900));
   EXPECT_EQ(reset->stream, 101);
   EXPECT_EQ(reset->ErrorCode(), static_cast<std::uint32_t>(NGHTTP2_NO_ERROR));
 }

@@ -41,6 +41,9 @@ class GrpcMessageReader {
   /// Consumes bytes from the front of `input`. Must not be called after an error.
   Result Next(std::string_view* input);
 
+  /// Frees the buffer. Next must not be called afterwards.
+  void Release() { std::string().swap(held_); }
+
   [[nodiscard]] std::string_view message() const { return message_; }
   [[nodiscard]] bool is_compressed() const { return is_compressed_; }
   /// The length in the last prefix.

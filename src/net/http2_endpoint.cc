@@ -94,6 +94,13 @@ bool Http2Endpoint::IsFinished() const {
          (nghttp2_session_want_read(nghttp2) == 0 && nghttp2_session_want_write(nghttp2) == 0);
 }
 
+bool Http2Endpoint::HaveAllResponded() const {
+  for (const Http2Stream* stream = streams_; stream != nullptr; stream = stream->next_) {
+    if (!stream->has_responded_) return false;
+  }
+  return streams_ != nullptr;
+}
+
 bool Http2Endpoint::AddField(std::string_view name, std::string_view value) {
   constexpr std::size_t kFieldBytes = 32;  // as the protocol counts a field's size
   header_bytes_ += name.size() + value.size() + kFieldBytes;

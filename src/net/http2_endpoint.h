@@ -40,7 +40,7 @@ class Http2Endpoint : public Session, protected Http2Link {
   void Receive(std::string_view bytes) final;
   void Produce(Output* output) final;
   void Ping() final;
-  [[nodiscard]] bool IsFinished() const final;
+  [[nodiscard]] bool IsFinished() const override;
   [[nodiscard]] std::size_t held_bytes() const final {
     return stream_bytes + allocator_.bytes() + header_bytes_;
   }
@@ -60,6 +60,12 @@ class Http2Endpoint : public Session, protected Http2Link {
     stream->OnHeaderTooLarge(options_.header_bytes_max);
   }
   static bool HasPeerEnded(const Http2Stream& stream) { return stream.has_peer_ended_; }
+  static void DeliverRespondedEarly(Http2Stream* stream) {
+    stream->has_responded_ = true;
+    stream->OnRespondedEarly();
+  }
+  /// Whether there are open streams, and all of them only wait for the peer to close them.
+  [[nodiscard]] bool HaveAllResponded() const;
 
   /// Adds a field to `headers_`. False when the header is larger than allowed.
   [[nodiscard]] bool AddField(std::string_view name, std::string_view value);

@@ -68,15 +68,13 @@ struct Http2Session::Callbacks {
     return nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, kDrainPingData.data());
   }
 
-  // If the response completes before its request, tell the client to stop sending.
   static int OnSent(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
     if (frame->hd.type == NGHTTP2_GOAWAY) return OnGoawaySent(session, frame->goaway);
     if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
     if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA) return 0;
-    const Http2Stream* const stream = StreamOf(session, frame->hd.stream_id);
-    if (stream == nullptr || HasPeerEnded(*stream)) return 0;
-    return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
-                                     NGHTTP2_NO_ERROR);
+    Http2Stream* const stream = StreamOf(session, frame->hd.stream_id);
+    if (stream != nullptr && !HasPeerEnded(*stream)) DeliverRespondedEarly(stream);
+    return 0;
   }
 
   static const nghttp2_session_callbacks* All() {
@@ -152,6 +150,12 @@ void Http2Session::SendFinalGoaway() {
   nghttp2_submit_goaway(nghttp2, NGHTTP2_FLAG_NONE,
                         nghttp2_session_get_last_proc_stream_id(nghttp2), NGHTTP2_NO_ERROR, nullptr,
                         0);
+}
+
+// A drain does not wait for clients to close the streams that have their response.
+bool Http2Session::IsFinished() const {
+  return Http2Endpoint::IsFinished() ||
+         (has_sent_final_goaway_ && nghttp2_session_want_write(nghttp2) == 0 && HaveAllResponded());
 }
 
 void Http2Session::Cancel() {

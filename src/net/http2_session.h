@@ -34,6 +34,7 @@ class Http2Session final : public Http2Endpoint {
   /// with one after the peer has acknowledged a ping. A second call does not wait for that ack.
   void BeginDrain() override;
   void Cancel() override;
+  [[nodiscard]] bool IsFinished() const override;
   [[nodiscard]] bool IsEstablished() const override { return is_established_; }
 
  private:

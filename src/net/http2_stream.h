@@ -60,6 +60,9 @@ class Http2Stream {
   /// The stream has closed and is deleted next. `code` is the HTTP/2 error code of a reset by
   /// either side, or NO_ERROR. Not called for streams that end with their connection.
   virtual void OnClose(std::uint32_t /*code*/) {}
+  /// The whole response has been sent, but the peer has not half-closed. The stream must see to it
+  /// that it closes. By default, it tells the peer at once to stop sending.
+  virtual void OnRespondedEarly() { Reset(NGHTTP2_NO_ERROR); }
   /// The server is stopping: the stream must end now, with an error response if possible.
   virtual void OnStop() { Reset(NGHTTP2_CANCEL); }
 
@@ -100,6 +103,7 @@ class Http2Stream {
   Http2Link* link_ = nullptr;
   std::int32_t id_ = 0;
   bool has_peer_ended_ = false;
+  bool has_responded_ = false;
   bool is_body_ended_ = false;
   bool is_waiting_for_data_ = false;  // deferred until ResumeBody
   bool has_trailers_ = false;

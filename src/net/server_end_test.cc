@@ -159,6 +159,20 @@ TEST(ServerEnd, StreamsEndAfterTheFirstGoaway) {
   stopper.join();
 }
 
+TEST(ServerEnd, AStopEndsAStreamWithItsStatusAndWithoutAReset) {
+  TestServer server;
+  server.Add("/test/Watch", std::make_unique<UntilDrain>());
+  server.Start();
+  const std::unique_ptr<RawClient> client = ConnectRaw(server);
+  client->Open(1, "/test/Watch");
+  Call(client.get(), 3, "/test/Unknown");
+  client->ReadResponse(3);  // so the first call has arrived
+  std::thread stopper([&] { server.Stop(absl::ZeroDuration()); });
+  EXPECT_EQ(client->ReadResponse(1).fields["grpc-status"], "14");
+  EXPECT_FALSE(client->ReadUntil(NGHTTP2_RST_STREAM));
+  stopper.join();
+}
+
 TEST(ServerEnd, AStopFailsOpenCallsAndWaitsForTheirWork) {
   TestServer server;
   std::promise<TestCall*> began;
