@@ -89,7 +89,7 @@ test-libraries: ## programs that use the consumer and work queue libraries
 test-clients: ## Google's clients for Go, Java and Node.js, gcloud, and the protocols' own tests
 test-flink: ## the sink for Apache Flink
 test-cluster: ## clusters on Kafka and PostgreSQL, and shards
-test-browser: ## the console in Chromium, and all clients behind nginx
+test-browser: ## the console in Chromium, and all clients behind nginx and HAProxy
 test-packages: ## the packages and the installed libraries
 test-manual: ## the commands of the README and the guides
 $(SUITES:%=test-%): test-%: prepare

@@ -24,7 +24,7 @@ TOOLS = {
     "lint": "clang go node lint",
     "clients": "go java node",
     "flink": "flink",
-    "cluster": "kafka databases buckets go nginx",
+    "cluster": "kafka databases buckets go nginx haproxy",
     "browser": "node browser",
     "packages": "packages databases go node",
     "manual": "all",

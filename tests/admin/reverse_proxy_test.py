@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""All kinds of clients work through nginx with the configuration of the manual."""
+"""All kinds of clients work through nginx and HAProxy with the configurations of the manual."""
 
 import pathlib
 import socket
@@ -14,10 +14,10 @@ from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransp
 from certificates import Authority
 from commands import NOWHERE, QUEUES, CommandTest
 from ports import free_ports
-from pubsub import SOON, Stream
+from pubsub import SOON, Stream, Subscriber
 from server import wait_until
 
-NGINX = pathlib.Path(__file__).resolve().parents[1] / "support/nginx"
+SUPPORT = pathlib.Path(__file__).resolve().parents[1] / "support"
 
 
 def is_listening(port):
@@ -25,19 +25,23 @@ def is_listening(port):
         return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-class ReverseProxy(CommandTest):
+class ReverseProxy:
+    def start_server(self, port):
+        (self.folder / "port").unlink(missing_ok=True)
+        self.process = self.spawn("serve", "--in-memory", "--listen", f"127.0.0.1:{port}", "--port-file", "port", "--queues", "hooks",
+                                  "--topics", "orders:billing", "--http-allowed-hosts", "sluice.example.com")
+        wait_until(lambda: self.read("port"), SOON, lambda: self.read("out"))
+
     def setUp(self):
         super().setUp()
-        self.spawn("serve", "--in-memory", "--listen", "127.0.0.1:0", "--port-file", "port", "--queues", "hooks",
-                   "--topics", "orders:billing", "--http-allowed-hosts", "sluice.example.com")
-        wait_until(lambda: self.read("port"), SOON, lambda: self.read("out"))
-        self.direct = f"127.0.0.1:{self.read('port').strip()}"
+        self.server_port, port = free_ports(2)
+        self.start_server(self.server_port)
+        self.direct = f"127.0.0.1:{self.server_port}"
         authority = Authority(self.folder, "authority")
         self.ca = authority.certificate
-        [port] = free_ports(1)
-        nginx = self.enterContext(subprocess.Popen([NGINX, self.folder, str(port), self.direct, *authority.sign("proxy")]))
-        self.addCleanup(nginx.kill)
-        wait_until(lambda: is_listening(port), SOON, lambda: "nginx did not start")
+        proxy = self.enterContext(subprocess.Popen([SUPPORT / self.PROXY, self.folder, str(port), self.direct, *authority.sign("proxy")]))
+        self.addCleanup(proxy.kill)
+        wait_until(lambda: is_listening(port), SOON, lambda: f"{self.PROXY} did not start")
         self.address = f"127.0.0.1:{port}"
         self.environment.update(SLUICE_SERVER=f"https://{self.address}", SSL_CERT_FILE=str(self.ca))
 
@@ -67,9 +71,19 @@ class ReverseProxy(CommandTest):
         self.assertRaises(exceptions.NotFound, subscriber.get_subscription, subscription=name)
         self.wait_for(f"action=DeleteSubscription resource={name} removed=1 queued=0 forwarded_for=127.0.0.1\n")
 
-    def test_the_console_and_rest_with_and_without_a_prefix(self):
+    def test_a_subscriber_continues_after_a_restart(self):
+        with Subscriber(self.address, self.ca, "projects/local/subscriptions/billing") as subscriber:
+            self.sluice("publish", "orders", "before")
+            subscriber.wait_for("before")
+            self.process.terminate()
+            self.assertEqual(self.process.wait(SOON), 0)
+            self.start_server(self.server_port)
+            self.sluice("publish", "orders", "after")
+            subscriber.wait_for("after")
+
+    def test_the_console_and_rest(self):
         site = {"Host": "sluice.example.com", "Origin": "https://sluice.example.com"}
-        for prefix in "", "/sluice":
+        for prefix in self.PREFIXES:
             for path in "", "/", "/ui":
                 self.assertEqual(self.send("GET", prefix + path, headers={"Accept": "text/html"}).url, f"https://{self.address}{prefix}/ui/")
             self.assertEqual(self.send("POST", f"{prefix}/v2/{QUEUES}/hooks:pause", json={}, headers=site).json()["state"], "PAUSED")
@@ -81,3 +95,11 @@ class ReverseProxy(CommandTest):
         self.sluice("publish", "orders", "hello")
         self.assertEqual(requests.post(f"http://{self.direct}/reset", timeout=SOON).status_code, 200)
         self.wait_for('action=reset resource="" removed=1')
+
+
+class Nginx(ReverseProxy, CommandTest):
+    PROXY, PREFIXES = "nginx", ("", "/sluice")
+
+
+class Haproxy(ReverseProxy, CommandTest):
+    PROXY, PREFIXES = "haproxy", ("",)

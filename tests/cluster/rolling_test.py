@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Three nodes behind nginx are restarted one by one, while Google's clients for Python and Go create 200 tasks a second.
+One streaming subscriber reads through nginx, and another through HAProxy.
 
 SLUICE_SOAK_ROUNDS sets the number of rolling restarts, up to 20.
 """
@@ -28,6 +29,7 @@ from certificates import Authority
 from cluster_case import ClusterCase, PostgresCase
 from options import DEPS, ROOT
 from ports import free_ports
+from pubsub import Subscriber, http_call
 from server import READY_SECONDS, Target, wait_until
 
 ROUNDS = min(20, int(os.environ.get("SLUICE_SOAK_ROUNDS", "1")))
@@ -93,21 +95,37 @@ class Clients:
 class Rolling:
     def setUp(self):
         super().setUp()
-        self.cluster = self.new_cluster(self.journal(), "--queues", "mail").start()
+        self.cluster = self.new_cluster(self.journal(), "--queues", "mail", "--topics", "news:nginx:haproxy").start()
         self.target = self.enterContext(Target())
         folder = pathlib.Path(self.cluster.folder)
-        authority, [port] = Authority(folder, "ca"), free_ports(1)
-        servers = "; server ".join(f"{node.address} max_fails=0" for node in self.cluster.nodes)
-        nginx = subprocess.Popen([ROOT / "tests/support/nginx", folder, str(port), servers, *authority.sign("nginx")], stderr=subprocess.DEVNULL)
-        self.addCleanup(nginx.wait)
-        self.addCleanup(nginx.kill)
+        authority, addresses = Authority(folder, "ca"), [node.address for node in self.cluster.nodes]
+        self.ca = authority.certificate
+        self.proxies = {"nginx": self.start_proxy("nginx", "; server ".join(f"{each} max_fails=0" for each in addresses), authority),
+                        "haproxy": self.start_proxy("haproxy", " ".join(addresses), authority)}
+        self.clients = Clients(self.proxies["nginx"], str(self.ca), self.target.url, folder)
+        self.addCleanup(self.clients.stop)
+
+    def start_proxy(self, name, servers, authority):
+        """Returns its address."""
+        [port] = free_ports(1)
+        proxy = subprocess.Popen([ROOT / "tests/support" / name, self.cluster.folder, str(port), servers, *authority.sign(name)],
+                                 stderr=subprocess.DEVNULL)
+        self.addCleanup(proxy.wait)
+        self.addCleanup(proxy.kill)
 
         def is_listening():
             with socket.socket() as probe:
                 return probe.connect_ex(("127.0.0.1", port)) == 0
-        wait_until(is_listening, READY_SECONDS, lambda: "nginx did not start")
-        self.clients = Clients(f"localhost:{port}", str(authority.certificate), self.target.url, folder)
-        self.addCleanup(self.clients.stop)
+        wait_until(is_listening, READY_SECONDS, lambda: f"{name} did not start")
+        return f"localhost:{port}"
+
+    def assert_streams_work(self):
+        text = str(time.time())
+        status, response = http_call(self.cluster.owner(), "POST", "/v1/projects/local/topics/news:publish",
+                                     {"messages": [{"data": base64.b64encode(text.encode()).decode()}]})
+        self.assertEqual(status, 200, response)
+        for subscriber in self.subscribers:
+            subscriber.wait_for(text)
 
     def await_traffic(self):
         self.target.wait_for(self.target.count() + 100)
@@ -133,9 +151,13 @@ class Rolling:
             node.stop()
             self.cluster.start()
             self.await_traffic()
+        self.assert_streams_work()
         return self.pauses(begin)
 
     def test_rolling_restarts_fail_no_call(self):
+        self.subscribers = [self.enterContext(Subscriber(address, self.ca, f"projects/local/subscriptions/{name}"))
+                            for name, address in self.proxies.items()]
+        self.assert_streams_work()
         pauses = [self.roll() for _ in range(ROUNDS)]
         for _ in range(3 if ROUNDS == 1 else 0):  # a busy machine delays some rounds, but a wait in the server delays all
             if max(pauses[0]) > PAUSE_MAX_SECONDS:

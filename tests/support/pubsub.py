@@ -215,6 +215,32 @@ class HandWritten:
         return pubsub_v1.SubscriberClient()
 
 
+class Subscriber:
+    """Google's hand-written subscriber behind a TLS proxy. It reopens its stream by itself, unless the stream ends with a final error."""
+
+    def __init__(self, address, ca, subscription):
+        self.received = set()
+        self._channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(ca.read_bytes()))
+        client = pubsub_v1.SubscriberClient(transport=SubscriberGrpcTransport(channel=self._channel))
+        self._future = client.subscribe(subscription, self._handle)
+
+    def _handle(self, message):
+        self.received.add(message.data.decode())
+        message.ack()
+
+    def wait_for(self, text):
+        wait_until(lambda: text in self.received or self._future.done(), 3 * SOON, lambda: f"{text} has not arrived")
+        assert not self._future.done(), f"the subscriber has stopped: {self._future.exception()!r}"
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self._future.cancel()
+        self._future.exception(SOON)
+        self._channel.close()
+
+
 def texts(received):
     return [each.message.data.decode() for each in received]
 
