@@ -147,6 +147,7 @@ class FlowControlTest(CommandTest):
         self.create("late", healthy)
         self.call("POST", "/admin/v1/time:advance", {"by": "10s"})
         self.wait_for_status("hooks", "STALLED")
+        self.assertIn("until the body of its response has ended", " ".join(self.sluice("explain", "queues/hooks").stdout.split()))
         self.assertEqual(self.reasons("late"), ["SERVER_CAPACITY"])
         self.sluice("queues", "purge", "hooks")
         self.create("hooks", hanging)

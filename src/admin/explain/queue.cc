@@ -118,8 +118,9 @@ void AddSlotWarnings(const core::QueueStats& stats, responses::Queue* queue) {
   }
   if (stats.is_stalled) {
     queue->warnings->push_back(MakeReason(
-        "STALLED", fmt::format("tasks wait for slots that are held by requests without a response "
-                               "({}); a shorter dispatch deadline would free them sooner",
+        "STALLED", fmt::format("tasks wait for slots that are held by open attempts ({}); an "
+                               "attempt stays open until the body of its response has ended, and a "
+                               "shorter dispatch deadline would free the slots sooner",
                                DescribeOpenAttempts(stats.in_flight, stats.in_flight_age))));
   }
 }

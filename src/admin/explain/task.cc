@@ -182,9 +182,9 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
              "limits.in_flight_bytes_max allow, apart from a reserve for receivers that respond; "
              "one of them must finish first";
     case Reason::kInFlight:
-      return wait.until.has_value() ? fmt::format("an attempt is in flight; its deadline is {}",
-                                                  TimeAndDelay(wait.until, now))
-                                    : "an attempt is in flight";
+      return fmt::format(
+          "an attempt is in flight, and stays open until the body of its response has ended{}",
+          wait.until.has_value() ? "; its deadline is " + TimeAndDelay(wait.until, now) : "");
     case Reason::kBehind:
       if (!key.key.empty())
         return fmt::format("earlier tasks with the key {} are ahead of it", key.key);
