@@ -57,4 +57,13 @@ std::string_view WhyUrlIsUnusable(const UrlParts& url) {
   return {};
 }
 
+std::string_view TrailingSpaceWarning(std::string_view url) {
+  // Web pages and chat programs also produce no-break, zero-width and ideographic spaces.
+  for (const std::string_view space : {" ", "\u00a0", "\u200b", "\u3000"}) {
+    if (url.ends_with(space))
+      return "the URL ends in a space; remove it, or percent-encode it if it is intended";
+  }
+  return {};
+}
+
 }  // namespace sluice

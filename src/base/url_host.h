@@ -19,4 +19,8 @@ namespace sluice {
 /// names, which need Unicode's tables.
 [[nodiscard]] std::string_view WhyUrlIsUnusable(const UrlParts& url);
 
+/// A warning if the URL ends in a space, as a pasted one often does, and otherwise empty. No output
+/// shows such a space, but the request goes to another path.
+[[nodiscard]] std::string_view TrailingSpaceWarning(std::string_view url);
+
 }  // namespace sluice

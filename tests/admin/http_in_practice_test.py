@@ -95,6 +95,15 @@ class HttpInPracticeTest(CommandTest):
         for event in "task_url_unusable", "push_failed":
             wait_until(lambda: event in self.server.output(), SOON, self.server.output)
 
+    def test_a_url_that_ends_in_a_space_is_accepted_with_a_warning(self):
+        url = self.target().url + "/hook "
+        self.assertIn("ends in a space", self.sluice("tasks", "create", "hooks", url).stderr)
+        jobs = "projects/local/locations/local/jobs"
+        self.call("POST", f"/v1/{jobs}", {"name": f"{jobs}/report", "schedule": "0 0 1 1 *", "httpTarget": {"uri": url}})
+        self.explains(f"{jobs}/report", "ends in a space")
+        for event in "task_url_ends_in_space", "job_url_ends_in_space":
+            wait_until(lambda: event in self.server.output(), SOON, self.server.output)
+
     def test_retry_after_may_be_a_fraction_or_a_unix_time(self):
         targets = [self.target(lambda request: (429, {"Retry-After": "0.9"})),
                    self.target(lambda request: (503, {"Retry-After": str(int(time.time()) + 3)}))]

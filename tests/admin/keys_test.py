@@ -59,6 +59,7 @@ class Keys(KeysCase):
         self.begin(flags=["--dispatch-deny", "denied.test"])
         self.sluice("keys", "update", "hooks", "acme", "--rate", "30/m", "--burst", "2")
         for name, value in (("url", "new.test/hook"), ("url", "ftp://new.test/"), ("url", "http://a b/"), ("url", "http://new.test:99999/"),
+                            ("url", "http://new.test/hook "), ("url", "http://new.test/hook\u00a0"),
                             ("url", "https://denied.test/"), ("sign", "hooks/a b c"), ("sign", "unknown/a"), ("rate", "5"),
                             ("rate", "5/s burst=9"), ("burst", "0"), ("concurrency", "1.5"), ("clear", "urls")):
             status, response = http_call(self.server, "POST", "/admin/v1/keys:update",

@@ -9,6 +9,7 @@
 #include "api/http_rules.h"
 #include "base/printable.h"
 #include "base/text.h"
+#include "base/url_host.h"
 #include "base/value_text.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
@@ -38,6 +39,8 @@ StatusOr<KeyProgress> ParseKeyProgress(const std::string& token) {
 /// The dispatcher applies the policy to every attempt. This refuses what it is sure to deny.
 Status CheckKeyUrl(const std::string& url, const dispatch::OutboundPolicy& policy) {
   SLUICE_RETURN_IF_ERROR(api::CheckUrl(url, "url"));
+  if (const std::string_view warning = TrailingSpaceWarning(url); !warning.empty())
+    return InvalidArgument("url: {}", warning);
   const std::optional<std::string> denial = policy.DenialOfUrl(url);
   return denial ? InvalidArgument("url: {}", *denial) : Status();
 }

@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/names.h"
+#include "base/url_host.h"
 #include "base/value_text.h"
 #include "cli/common/display.h"
 #include "cli/common/flags.h"
@@ -60,6 +61,8 @@ StatusOr<std::string> BodyOfTask(const TaskCommands::NewTask& task) {
 
 StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queue) {
   Json request = {{"url", task.url}, {"httpMethod", task.method}};
+  if (const std::string_view warning = TrailingSpaceWarning(task.url); !warning.empty())
+    PrintError("warning: {}", warning);
   SLUICE_ASSIGN_OR_RETURN(const std::string body, BodyOfTask(task));
   if (!body.empty()) request["body"] = absl::Base64Escape(body);
   for (const std::string& header : task.headers) {

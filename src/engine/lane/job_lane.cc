@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/url_host.h"
 #include "core/jobs/timetable.h"
 #include "core/tasks/commands/signing.h"
 #include "engine/cluster/cluster_format.h"
@@ -71,6 +72,9 @@ std::vector<core::JobWarning> JobLane::WarningsOf(const core::Job& job) const {
     add("job_cannot_succeed", "CANNOT_SUCCEED",
         fmt::format("no run can succeed: {}", Message(status)));
   if (job.is_undeclared) all.push_back(core::UndeclaredJobWarning(job.name));
+  if (const core::HttpRequest* const request = job.definition->request())
+    add("job_url_ends_in_space", "URL_ENDS_IN_SPACE",
+        std::string(TrailingSpaceWarning(request->url)));
   const core::Schedule& schedule = job.definition->schedule;
   add("job_step_misleading", "MISLEADING_STEP", schedule.step_warning);
   if (const auto& zone = job.definition->zone; zone.ok())

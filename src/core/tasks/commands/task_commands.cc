@@ -38,13 +38,21 @@ StatusOr<Time> FirstScheduleTime(const MachineState& state, const QueueName& que
 
 /// Like Google, Sluice accepts such a task, and a URI override can still repair it.
 void WarnOfUnusableUrl(MachineState& state, QueueRuntime& queue, const TaskBody& task) {
-  if (task.request.app_engine || queue.queue.config.targets.http().uri.host) return;
-  const std::string_view reason = WhyUrlIsUnusable(SplitUrlLeniently(task.request.url));
-  if (reason.empty() || state.now < queue.next_url_warning) return;
+  if (task.request.app_engine || state.now < queue.next_url_warning) return;
+  const std::string& url = task.request.url;
+  const std::string_view reason =
+      queue.queue.config.targets.http().uri.host ? "" : WhyUrlIsUnusable(SplitUrlLeniently(url));
+  if (!reason.empty()) {
+    state.effects.warnings.push_back(
+        {"task_url_unusable", queue.queue.name,
+         fmt::format("every attempt of task {} will fail, because {}", task.task_id, reason)});
+  } else if (const std::string_view warning = TrailingSpaceWarning(url); !warning.empty()) {
+    state.effects.warnings.push_back({"task_url_ends_in_space", queue.queue.name,
+                                      fmt::format("task {}: {}", task.task_id, warning)});
+  } else {
+    return;
+  }
   queue.next_url_warning = state.now + absl::Minutes(1);
-  state.effects.warnings.push_back(
-      {"task_url_unusable", queue.queue.name,
-       fmt::format("every attempt of task {} will fail, because {}", task.task_id, reason)});
 }
 
 }  // namespace
