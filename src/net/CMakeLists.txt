@@ -34,7 +34,7 @@ sluice_library(sluice_net
     http1_session.cc http2_allocator.cc http2_endpoint.cc http2_request.cc http2_session.cc http2_stream.cc
     http_response_queue.cc http_date.cc http_exchange.cc http_header_rules.cc http_refusals.cc output.cc
     read_gate.cc server.cc socket_address.cc timer_heap.cc tls_client_context.cc tls_context.cc
-    tls_error.cc certificate_expiry.cc tls_server_context.cc tls_socket.cc tls_stream.cc trust_store.cc worker.cc
+    tls_error.cc certificate_expiry.cc tls_pem.cc tls_server_context.cc tls_socket.cc tls_stream.cc trust_store.cc worker.cc
   DEPS sluice_base sluice_env absl::any_invocable absl::flat_hash_map absl::flat_hash_set absl::hash absl::strings
        sluice_llhttp PkgConfig::NGHTTP2 OpenSSL::SSL ZLIB::ZLIB Threads::Threads)
 
