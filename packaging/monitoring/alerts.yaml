@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: "{{ $value }} keys of {{ $labels.queue }} are failing; `sluice keys list {{ $labels.queue }} --failing` names them"
 
+      - alert: SluiceCannotSend
+        expr: rate(sluice_dispatch_local_failures_total[3m]) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot send requests because of its own {{ $labels.cause }}; see cannot_send in its log"
+
       - alert: SluiceEventsDropped
         expr: increase(sluice_events_dropped_total[15m]) > 0
         labels: {severity: warning}

@@ -34,8 +34,9 @@ void Responsiveness::Started(const SentRequest& request) {
 void Responsiveness::Ended(const SentRequest& request, RequestEnd end, Time now) {
   load_.Remove(request.bytes);
   start_sum_us_ -= static_cast<std::uint64_t>(ToMicros(request.start_time));
-  if (end != RequestEnd::kSuccess && !request.is_retry) ++first_failures_;
-  if (end == RequestEnd::kNoResponse && unanswered_.slots > 0) {
+  const bool is_failure = end == RequestEnd::kFailure || end == RequestEnd::kNoResponse;
+  if (is_failure && !request.is_retry) ++first_failures_;
+  if ((end == RequestEnd::kNoResponse || end == RequestEnd::kNotSent) && unanswered_.slots > 0) {
     unanswered_ = {unanswered_.slots - 1,
                    std::max<std::int64_t>(0, unanswered_.bytes - request.bytes)};
   }
@@ -43,6 +44,7 @@ void Responsiveness::Ended(const SentRequest& request, RequestEnd end, Time now)
 }
 
 void Responsiveness::Observed(const SentRequest& request, RequestEnd end, Time now) {
+  if (end == RequestEnd::kNotSent) return;
   failures_in_row_ = end == RequestEnd::kSuccess ? 0 : failures_in_row_ + 1;
   if (end == RequestEnd::kNoResponse) return;
   if (end == RequestEnd::kSuccess) succeeded_at_ = now;

@@ -37,7 +37,8 @@ struct StartRange {
   void Add(Time start) { *this = {std::min(oldest, start), std::max(youngest, start)}; }
 };
 
-enum class RequestEnd : std::uint8_t { kSuccess, kFailure, kNoResponse };
+/// kNotSent is a failure of this server, which says nothing about the receiver.
+enum class RequestEnd : std::uint8_t { kSuccess, kFailure, kNoResponse, kNotSent };
 
 class Responsiveness {
  public:

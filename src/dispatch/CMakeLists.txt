@@ -8,7 +8,8 @@ if(NOT SLUICE_CORE_ONLY)
   find_package(nlohmann_json REQUIRED GLOBAL)
 
   sluice_library(sluice_dispatch
-    SOURCES app_engine.cc connection_pool.cc idle_limit.cc curl_reactor.cc curl_trust.cc header_lines.cc host_pattern.cc
+    SOURCES address_queue.cc client_certificate.cc local_failures.cc reuse_guard.cc
+            app_engine.cc connection_pool.cc idle_limit.cc curl_reactor.cc curl_trust.cc header_lines.cc host_pattern.cc
             http_client.cc http_connector.cc http_transfer.cc http_worker.cc ip_address.cc name_resolver.cc
             outbound_policy.cc proxy_table.cc push_sender.cc redirect.cc request_headers.cc retry_after.cc route_cache.cc
             signing_secrets.cc stats.cc target.cc task_dispatcher.cc tls_handshake.cc token_exchange.cc
@@ -23,6 +24,7 @@ if(NOT SLUICE_CORE_ONLY)
 
   sluice_test(dispatch_test
     SOURCES
+      address_queue_test.cc local_failures_test.cc reuse_guard_test.cc
       app_engine_test.cc dispatcher_targets_test.cc header_lines_test.cc http_client_limits_test.cc
       http_client_test.cc push_sender_test.cc redirect_test.cc request_headers_test.cc stats_test.cc
       host_pattern_test.cc http_client_routes_test.cc outbound_policy_test.cc proxy_table_test.cc route_cache_test.cc

@@ -21,6 +21,8 @@ namespace {
 constexpr env::Jitter kAgeJitter = {0.75, 1};
 /// Of each destination. A burst must not hold the receiver's connections for a minute.
 constexpr std::ptrdiff_t kKeptPerRouteMax = 8;
+/// Long enough for the kernel to repeat a lost connection request once.
+constexpr auto kTcpHandshakeWait = std::chrono::seconds(2);
 /// A receiver that serves one connection at a time responds only when the others have been closed.
 constexpr auto kFirstResponseWait = std::chrono::seconds(1);
 /// How long an idle connection may block such a receiver, if it can be recognized in advance.
@@ -34,13 +36,18 @@ const void* PoolKey(const Route& route) {
   return &route;
 }
 
+/// All zeros if the socket is invalid.
+tcp_info TcpInfoOf(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info : tcp_info{};
+}
+
 /// Whether the peer has acknowledged nothing for a while, although data is outstanding. A NAT that
 /// has forgotten the connection may drop its packets silently.
 bool IsUnacknowledged(int socket) {
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  return ::getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-         info.tcpi_state == TCP_ESTABLISHED && info.tcpi_unacked > 0 &&
+  const tcp_info info = TcpInfoOf(socket);
+  return info.tcpi_state == TCP_ESTABLISHED && info.tcpi_unacked > 0 &&
          std::chrono::milliseconds(info.tcpi_last_ack_recv) >= kAcknowledgementWait;
 }
 
@@ -48,7 +55,7 @@ bool IsUnacknowledged(int socket) {
 
 void ConnectionPool::BeginTrial(PooledConnection& connection, env::MonotonicTime due,
                                 std::deque<Trial>* trials) {
-  connection.trial = std::make_shared<const PooledConnection*>(&connection);
+  connection.trial = std::make_shared<PooledConnection*>(&connection);
   trials->push_back({due, connection.trial});
 }
 
@@ -102,7 +109,7 @@ std::unique_ptr<PooledConnection> ConnectionPool::Take(const Route& route, bool 
     }
     if (idle >= route.idle_limit.Get(assumed, now) || (is_long && is_last_attempt)) break;
     std::unique_ptr<PooledConnection> taken = Remove(newest);
-    if (now >= taken->retire_at) continue;
+    if (now >= taken->retire_at || !route.reuse.IsAllowed(now)) continue;
     if (taken->verification != nullptr && !taken->verification->IsValid(now)) continue;
     if (!is_long) return taken;
     taken->long_idle = idle;
@@ -120,13 +127,18 @@ std::unique_ptr<PooledConnection> ConnectionPool::Create(std::shared_ptr<const R
   CURLSH* const share = connection->share.get();
   SLUICE_CHECK(share != nullptr, "cannot create a libcurl share");
   curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
-  // libcurl 7.88 scans its DNS cache after every request, so the addresses of a target go into a
-  // cache of their own. Those of a proxy stay in the cache of the multi handle.
-  if (route->proxy == nullptr) curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
+  // libcurl 7.88 scans its DNS cache after every request, so each connection has a cache of its
+  // own.
+  curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_DNS);
+  connection->opened_at = now;
   connection->route = std::move(route);
   connection->retire_at = env::After(now, kAgeJitter.Apply(options_.age_max, random_));
   BeginTrial(*connection, now + kFirstResponseWait, &first_requests_);
   return connection;
+}
+
+void ConnectionPool::LimitTcpHandshake(const PooledConnection& connection, env::MonotonicTime now) {
+  tcp_handshakes_.push_back({now + kTcpHandshakeWait, connection.trial});
 }
 
 void ConnectionPool::Return(std::unique_ptr<PooledConnection> connection, int socket,
@@ -138,6 +150,7 @@ void ConnectionPool::Return(std::unique_ptr<PooledConnection> connection, int so
   }
   const void* const key = PoolKey(route);
   connection->socket = socket;
+  ++connection->completed_requests;
   connection->long_idle = absl::ZeroDuration();
   connection->trial = nullptr;
   recent_.push_back({std::move(connection), now});
@@ -194,6 +207,10 @@ env::MonotonicTime ConnectionPool::Maintain(env::MonotonicTime now) {
     waiting.route->idle_limit.Closed(absl::ZeroDuration(), now);
     CloseKept(*waiting.route);
   };
+  run_trials(tcp_handshakes_, [](PooledConnection& connecting) {
+    connecting.was_too_slow = TcpInfoOf(connecting.socket).tcpi_state == TCP_SYN_SENT;
+    if (connecting.was_too_slow) ::shutdown(connecting.socket, SHUT_RDWR);  // libcurl fails it
+  });
   run_trials(first_requests_, stop_keeping);
   run_trials(late_reuses_, [&](const PooledConnection& reused) {
     // A relay may acknowledge a request and drop it. A receiver that is merely slow loses little.

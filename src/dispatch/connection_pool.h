@@ -39,12 +39,15 @@ struct PooledConnection {
   std::unique_ptr<CURLSH, net::FreeWith<curl_share_cleanup>> share;
   std::shared_ptr<const Verification> verification;  // null without TLS
   env::MonotonicTime retire_at;
-  int socket = -1;  // until its first request has ended
+  env::MonotonicTime opened_at;
+  int socket = -1;  // until libcurl has asked for one
+  std::uint64_t completed_requests = 0;
+  bool was_too_slow = false;  // the pool has aborted its TCP handshake
   /// How long it was idle before its request, if that exceeds the assumed limit; otherwise zero.
   Duration long_idle;
   /// Set while the pool must check on it: for its first request, after a long idle time, and while
   /// it may block its receiver.
-  std::shared_ptr<const PooledConnection*> trial;
+  std::shared_ptr<PooledConnection*> trial;
 };
 
 class ConnectionPool {
@@ -60,6 +63,9 @@ class ConnectionPool {
   /// Returns a connection that libcurl will open for its first request.
   [[nodiscard]] std::unique_ptr<PooledConnection> Create(std::shared_ptr<const Route> route,
                                                          env::MonotonicTime now);
+  /// Aborts a new connection unless its address accepts it within two seconds. libcurl's connect
+  /// timeout cannot do this, because it includes the TLS handshake and the proxy's tunnel.
+  void LimitTcpHandshake(const PooledConnection& connection, env::MonotonicTime now);
   /// If the pool is full, this closes the connection that has been idle longest.
   void Return(std::unique_ptr<PooledConnection> connection, int socket, env::MonotonicTime now);
 
@@ -81,7 +87,7 @@ class ConnectionPool {
   using Place = std::list<Idle>::iterator;
   struct Trial {
     env::MonotonicTime due;
-    std::weak_ptr<const PooledConnection*> connection;  // expires with the request
+    std::weak_ptr<PooledConnection*> connection;  // expires with the request
   };
 
   static void BeginTrial(PooledConnection& connection, env::MonotonicTime due,
@@ -103,6 +109,7 @@ class ConnectionPool {
   std::list<Idle> recent_;  // within the assumed limit
   std::list<Idle> kept_;
   absl::flat_hash_map<const void*, std::vector<Place>> by_route_;
+  std::deque<Trial> tcp_handshakes_;
   std::deque<Trial> first_requests_;
   std::deque<Trial> late_reuses_;
   std::deque<Trial> short_watches_;

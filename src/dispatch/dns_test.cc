@@ -4,11 +4,13 @@
 // requests, nor its own deadline, nor Stop. To simulate one, this program defines getaddrinfo,
 // which the linker prefers to that of the C library.
 
+#include <arpa/inet.h>
 #include <dlfcn.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netdb.h>
+#include <sys/socket.h>
 
 #include <atomic>
 #include <condition_variable>
@@ -20,6 +22,7 @@
 #include "dispatch/http_client.h"
 #include "dispatch/name_resolver.h"
 #include "dispatch/testing/http_target.h"
+#include "net/unique_fd.h"
 
 namespace {
 
@@ -27,6 +30,8 @@ constexpr std::string_view kHangingName = "hanging.test";
 constexpr std::string_view kUnknownName = "unknown.test";
 constexpr std::string_view kLocalName = "local.test";
 constexpr std::string_view kMovingName = "moving.test";
+/// It has the addresses 127.0.0.2, 127.0.0.3, 127.0.0.4 and 127.0.0.1, in this order.
+constexpr std::string_view kManyName = "many.test";
 
 struct LookUps {
   std::atomic<const char*> moving_address = nullptr;  // null: the lookup fails
@@ -52,6 +57,13 @@ extern "C" int getaddrinfo(const char* node, const char* service, const addrinfo
   const std::string_view name = node == nullptr ? "" : node;
   if (name == kUnknownName) return EAI_NONAME;
   if (name == kLocalName) ++State().local;
+  if (name == kManyName) {
+    for (const char* const address : {"127.0.0.2", "127.0.0.3", "127.0.0.4", "127.0.0.1"}) {
+      if (const int code = kReal(address, service, hints, result); code != 0) return code;
+      while (*result != nullptr) result = &(*result)->ai_next;
+    }
+    return 0;
+  }
   if (name == kMovingName) {
     const char* const address = State().moving_address;
     return address == nullptr ? EAI_AGAIN : kReal(address, service, hints, result);
@@ -121,6 +133,30 @@ class Get final : public HttpExchange {
   Pending* pending_;
 };
 
+/// Looks like a machine that is off: the kernel ignores connection requests while a listener's
+/// backlog is full.
+class SilentAddress {
+ public:
+  SilentAddress(const char* ip, std::uint16_t port) {
+    sockaddr_in address{.sin_family = AF_INET, .sin_port = htons(port)};
+    ::inet_pton(AF_INET, ip, &address.sin_addr);
+    const auto* const raw = reinterpret_cast<const sockaddr*>(&address);
+    EXPECT_EQ(::bind(listener_.get(), raw, sizeof address), 0);
+    EXPECT_EQ(::listen(listener_.get(), 0), 0);
+    EXPECT_EQ(::connect(filler_.get(), raw, sizeof address), 0);
+  }
+
+ private:
+  net::UniqueFd listener_{::socket(AF_INET, SOCK_STREAM, 0)};
+  net::UniqueFd filler_{::socket(AF_INET, SOCK_STREAM, 0)};
+};
+
+HttpResult Fetch(HttpClient& client, std::string url, Duration deadline = kTestTimeout) {
+  Pending pending;
+  client.Submit(std::make_unique<Get>(std::move(url), deadline, &pending));
+  return pending.Wait();
+}
+
 class DnsTest : public testing::Test {
  protected:
   // Ends hanging lookups, so that none is running when static objects are destroyed.
@@ -137,6 +173,9 @@ class DnsTest : public testing::Test {
   void Submit(std::string_view host, Duration deadline, Pending* pending) {
     client_.Submit(std::make_unique<Get>(fmt::format("http://{}:{}/", host, target_->port()),
                                          deadline, pending));
+  }
+  [[nodiscard]] std::string UrlAt(std::string_view host) const {
+    return fmt::format("http://{}:{}/", host, target_->port());
   }
   void WaitForHangingLookUps(int count) {
     LookUps& state = State();
@@ -205,6 +244,50 @@ TEST_F(DnsTest, AllConnectionsToANameShareOneLookup) {
   client_.Stop(absl::ZeroDuration());
 }
 
+TEST_F(DnsTest, EveryAddressIsTriedAndTheNextRequestBeginsWithTheOneThatWorked) {
+  const SilentAddress silent("127.0.0.3", target_->port());
+  target_->SetDefault({.closes = true});
+  HttpClient proxied({.proxies = {.for_http = *HttpProxy::Parse(UrlAt(kManyName))}});
+  for (HttpClient* const client : {&client_, &proxied}) {
+    for (const std::uint64_t sockets : {4, 5}) {
+      const HttpResult result = Fetch(*client, UrlAt(kManyName));
+      EXPECT_EQ(result.http_status, 200) << result.message;
+      EXPECT_EQ(client->stats().connections_opened, sockets);
+    }
+  }
+  EXPECT_EQ(target_->request_count(), 4u);
+}
+
+TEST_F(DnsTest, ADeniedAddressIsSkipped) {
+  HttpClient client(
+      {.policy = OutboundPolicy({*HostPattern::Parse("127.0.0.1")}, {*HostPattern::Parse("*")})});
+  EXPECT_EQ(Fetch(client, UrlAt(kManyName)).http_status, 200);
+  EXPECT_EQ(client.stats().connections_opened, 1u);
+}
+
+TEST_F(DnsTest, AfterADeadlineWithoutAConnectionTheNextRequestBeginsElsewhere) {
+  const SilentAddress silent("127.0.0.2", target_->port());
+  const HttpResult result = Fetch(client_, UrlAt(kManyName), absl::Seconds(1));
+  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_THAT(result.message, testing::EndsWith("no connection within 1 s"));
+  EXPECT_TRUE(result.is_unreachable);
+  EXPECT_FALSE(result.is_local);
+  EXPECT_EQ(Fetch(client_, UrlAt(kManyName)).http_status, 200);
+  EXPECT_EQ(client_.stats().connections_opened, 4u);
+}
+
+TEST_F(DnsTest, AProxyThatIsUnknownOrSilentOrRefusesIsALocalFailure) {
+  const SilentAddress silent("127.0.0.2", target_->port());
+  for (const std::string_view host : {kUnknownName, kHangingName, {"127.0.0.2"}, {"127.0.0.3"}}) {
+    HttpClient client({.proxies = {.for_http = *HttpProxy::Parse(UrlAt(host))}});
+    const HttpResult result = Fetch(client, target_->Url("/"), kShortDeadline);
+    EXPECT_TRUE(result.is_local) << result.message;
+    EXPECT_EQ(result.repeat_after, absl::Seconds(5));
+    EXPECT_THAT(result.message, testing::HasSubstr("proxy"));
+  }
+  WaitForHangingLookUps(1);
+}
+
 TEST(NameResolver, AddressesAreRefreshedInTheBackgroundAndExpire) {
   std::counting_semaphore<> ended(0);
   NameResolver resolver(1, [&] { ended.release(); });
@@ -226,7 +309,9 @@ TEST(NameResolver, AddressesAreRefreshedInTheBackgroundAndExpire) {
 TEST_F(DnsTest, AHangingLookupEndsAtTheDeadline) {
   Pending pending;
   Submit(kHangingName, kShortDeadline, &pending);
-  EXPECT_EQ(pending.Wait().kind, Kind::kTimedOut);
+  const HttpResult result = pending.Wait();
+  EXPECT_EQ(result.kind, Kind::kConnectionFailed);
+  EXPECT_THAT(result.message, testing::HasSubstr("Resolving timed out after 0.2 s"));
   Pending next;
   Submit("127.0.0.1", kTestTimeout, &next);
   EXPECT_EQ(next.Wait().http_status, 200);

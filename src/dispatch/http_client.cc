@@ -82,6 +82,7 @@ void HttpClient::Stop(Duration grace) {
 HttpClient::Stats HttpClient::stats() const {
   const env::MutexLock lock(mutex_);
   Stats stats = counts_;
+  stats.local_failures = options_.transfer.local_failures->counts();
   for (const std::unique_ptr<HttpWorker>& worker : workers_) {
     stats.connections_opened += worker->connections_opened();
   }

@@ -17,6 +17,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "dispatch/http_exchange.h"
 #include "dispatch/http_options.h"
+#include "dispatch/local_failures.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
@@ -34,6 +35,7 @@ class HttpClient {
     std::uint64_t abandoned = 0;  // by Stop, without a result
     std::uint64_t open = 0;       // now
     std::uint64_t connections_opened = 0;
+    LocalFailureCounts local_failures = {};  // of all clients that share the LocalFailures
   };
 
   explicit HttpClient(const Options& options);

@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -66,12 +67,32 @@ TEST_F(HttpClientPoolTest, AnOldConnectionFinishesItsRequestAndGetsNoOther) {
   EXPECT_EQ(target_->connection_count(), 2u);
 }
 
+TEST_F(HttpClientPoolTest, ConnectionsThatBreakWhenReusedCostTwoRequests) {
+  for (const auto form : {ScriptedResponse::Form::kClose, ScriptedResponse::Form::kGarbage}) {
+    const auto spoiling = HttpTarget::Start();
+    std::atomic<std::uint64_t> used = 0;
+    spoiling->SetHandler([&](const ReceivedRequest& request) {
+      const bool is_reused = used.exchange(request.connection) == request.connection;
+      return is_reused ? ScriptedResponse{.form = form} : ScriptedResponse{};
+    });
+    for (int i = 0; i < 2; ++i) {
+      SendTo(*spoiling);
+      EXPECT_THAT(Send({.url = spoiling->Url("/")}).message, testing::HasSubstr("reused"));
+    }
+    for (int i = 0; i < 10; ++i) SendTo(*spoiling);
+  }
+  for (int i = 0; i < 3; ++i) SendTo(*target_);
+  EXPECT_EQ(target_->connection_count(), 1u);
+}
+
 TEST_F(HttpClientPoolTest, TheLimitAndStopApplyToAllThreadsTogether) {
   options_.threads = 3;
   options_.in_flight_max = 150;  // enough for one destination to spill over to the other threads
   target_->SetDefault({.form = ScriptedResponse::Form::kHang});
   for (std::size_t i = 0; i < options_.in_flight_max; ++i) Submit({.url = target_->Url("/")});
-  EXPECT_THAT(Send({.url = target_->Url("/")}).message, testing::HasSubstr("150 requests open"));
+  const HttpResult refused = Send({.url = target_->Url("/")});
+  EXPECT_THAT(refused.message, testing::HasSubstr("150 requests open"));
+  EXPECT_TRUE(refused.is_local);
   ASSERT_TRUE(target_->WaitForRequests(options_.in_flight_max, kTestTimeout));
   client().Stop(absl::ZeroDuration());
   EXPECT_EQ(client().stats().abandoned, options_.in_flight_max);

@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -109,6 +110,44 @@ TEST_F(HttpClientRoutesTest, TheAddressOfTheProxyIsNotSubjectToThePolicy) {
   options_.policy = {{}, {Pattern(fmt::format("*:{}", proxy_->port()))}};
   EXPECT_EQ(Send({.url = UrlAt("127.0.0.1")}).http_status, 200);
   EXPECT_THAT(Send({.url = proxy_->Url("/")}).message, HasSubstr("denied"));
+}
+
+TEST_F(HttpClientRoutesTest, AFailureAtARunningProxyIsLocalOnlyIfItRejectsOurPassword) {
+  UseProxy();
+  options_.proxies.for_https = options_.proxies.for_http;
+  const std::string url = fmt::format("https://127.0.0.1:{}/", target_->port());
+  proxy_->Script({{.status = 407},
+                  {.status = 502},
+                  {.form = ScriptedResponse::Form::kClose},
+                  {.form = ScriptedResponse::Form::kHang}});
+  for (const bool is_local : {true, false, false, false}) {
+    const HttpResult result = Send({.url = url, .deadline = kMediumDeadline});
+    EXPECT_EQ(result.kind, HttpResult::Kind::kConnectionFailed) << result.message;
+    EXPECT_EQ(result.is_local, is_local) << result.message;
+  }
+  proxy_->Script({{.status = 407}});  // without a tunnel, the target may have sent this
+  EXPECT_FALSE(Send({.url = UrlAt("127.0.0.1")}).is_local);
+}
+
+TEST_F(HttpClientRoutesTest, AProxyThatIsDownAfterARedirectIsNoLocalFailure) {
+  UseProxy();
+  proxy_->Stop();
+  options_.transfer.redirects_max = 1;
+  ASSERT_TRUE(options_.proxies.AddException("localhost").ok());
+  target_->SetDefault({.status = 307, .headers = {{"Location", UrlAt("127.0.0.1")}}});
+  EXPECT_TRUE(Send({.url = UrlAt("127.0.0.1")}).is_local);
+  const HttpResult result = Send({.url = UrlAt("localhost")});
+  EXPECT_THAT(result.message, HasSubstr("through the proxy"));
+  EXPECT_FALSE(result.is_local);
+}
+
+TEST_F(HttpClientRoutesTest, ARequestThroughTheProxyEndsItsOutage) {
+  UseProxy();
+  LocalFailures& failures = *options_.transfer.local_failures;
+  const env::MonotonicTime now = std::chrono::steady_clock::now();
+  failures.Persists(LocalCause::kHttpProxy, now - std::chrono::hours(2));
+  EXPECT_EQ(Send({.url = UrlAt("127.0.0.1")}).http_status, 200);
+  EXPECT_EQ(failures.Persists(LocalCause::kHttpProxy, now), absl::ZeroDuration());
 }
 
 TEST_F(HttpClientRoutesTest, AFailureNamesTheProxyButNotItsPassword) {

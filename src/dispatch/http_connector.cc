@@ -7,7 +7,9 @@
 #include <chrono>
 #include <utility>
 
+#include "dispatch/client_certificate.h"
 #include "dispatch/tls_handshake.h"
+#include "net/tls_pem.h"
 #include "sluice/status.h"
 
 namespace sluice::dispatch {
@@ -29,8 +31,7 @@ HttpConnector::HttpConnector(CURL* easy, const HttpTransferOptions& options,
       reactor_(reactor),
       resolver_(resolver),
       pool_(pool),
-      // A resumed session would keep the old client certificate after a renewal.
-      resumes_sessions_(options.client_certificate_file.empty()) {
+      certificate_(options.client_certificate) {
   curl_easy_setopt(easy_, CURLOPT_PROXY, "");
   curl_easy_setopt(easy_, CURLOPT_NOPROXY, "");
   // A handler may work for half an hour without sending a byte. Keep-alive probes keep firewalls
@@ -50,14 +51,13 @@ void HttpConnector::SetTlsOptions(const HttpTransferOptions& options) {
     curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(easy_, CURLOPT_SSL_VERIFYHOST, 0L);
   }
-  if (!options.client_certificate_file.empty()) {
-    curl_easy_setopt(easy_, CURLOPT_SSLCERT, options.client_certificate_file.c_str());
-    curl_easy_setopt(easy_, CURLOPT_SSLKEY, options.client_key_file.c_str());
-  }
   curl_easy_setopt(easy_, CURLOPT_SSL_SESSIONID_CACHE, 0L);
   if (LibcurlSharesOpenSsl()) {
     curl_easy_setopt(easy_, CURLOPT_SSL_CTX_FUNCTION, &OnTlsContext);
     curl_easy_setopt(easy_, CURLOPT_SSL_CTX_DATA, this);
+  } else if (certificate_ != nullptr) {
+    curl_easy_setopt(easy_, CURLOPT_SSLCERT, certificate_->chain_path().c_str());
+    curl_easy_setopt(easy_, CURLOPT_SSLKEY, certificate_->key_path().c_str());
   }
 }
 
@@ -69,19 +69,21 @@ void HttpConnector::Reset(std::shared_ptr<Route> route, bool is_last_attempt,
   failure_.reset();
   has_allowed_address_ = false;
   lacks_descriptor_ = false;
+  lacks_certificates_ = false;
+  addresses_ = {};
+  const bool is_direct_name = route_->proxy == nullptr &&
+                              !route_->destination.address.has_value() &&
+                              !route_->failure.has_value();
   // Requests on reused connections also ask the resolver, which keeps its addresses fresh.
-  const bool needs_lookup = route_->proxy != nullptr ? route_->NeedsLookup()
-                                                     : !route_->destination.address.has_value() &&
-                                                           !route_->failure.has_value();
-  lookup_ = needs_lookup ? resolver_->Resolve(route_->host, now) : nullptr;
+  lookup_ = is_direct_name ? resolver_->Resolve(route_->host, now) : nullptr;
+  proxied_lookup_ = route_->NeedsLookup() ? resolver_->Resolve(route_->host, now) : nullptr;
 }
 
 HttpConnector::Step HttpConnector::Attach(env::MonotonicTime now) {
-  if (route_->proxy != nullptr && lookup_ != nullptr) {
+  if (proxied_lookup_ != nullptr) {
     const env::MonotonicTime give_up_at = begun_at_ + kProxyLookupTimeout;
-    if (!lookup_->is_done && now < give_up_at) return WaitUntil(give_up_at);
-    CheckAddressesForProxy(now);
-    lookup_ = nullptr;
+    if (!proxied_lookup_->is_done && now < give_up_at) return WaitUntil(give_up_at);
+    CheckAddressesForProxy(*std::exchange(proxied_lookup_, nullptr), now);
   }
   if (route_->failure.has_value()) return Fail(*route_->failure);
   if (std::unique_ptr<PooledConnection> idle = pool_->Take(*route_, is_last_attempt_, now)) {
@@ -92,15 +94,15 @@ HttpConnector::Step HttpConnector::Attach(env::MonotonicTime now) {
 
 // The proxy may choose any of the addresses, so all must be allowed. If only the proxy can resolve
 // the name, the rules for names decide.
-void HttpConnector::CheckAddressesForProxy(env::MonotonicTime now) {
-  const bool is_resolved = lookup_->is_done && !lookup_->addresses.empty();
-  route_->lookup_expiry = (is_resolved ? lookup_->done_at : now) + kAddressLifetime;
+void HttpConnector::CheckAddressesForProxy(const HostLookup& lookup, env::MonotonicTime now) {
+  const bool is_resolved = lookup.is_done && !lookup.addresses.empty();
+  route_->lookup_expiry = (is_resolved ? lookup.done_at : now) + kAddressLifetime;
   route_->has_exposed_addresses = is_resolved;
   if (!is_resolved) {
     route_->failure = policy_.Denial(route_->destination);
     return;
   }
-  for (const std::string& text : lookup_->addresses) {
+  for (const std::string& text : lookup.addresses) {
     const std::optional<IpAddress> address = IpAddress::Parse(text.substr(0, text.find('%')));
     SLUICE_CHECK(address.has_value(), "the resolver returns numeric addresses");
     const Destination destination = route_->destination.At(*address);
@@ -116,19 +118,28 @@ bool HttpConnector::is_host_unknown() const {
   return lookup_ != nullptr && lookup_->is_done && lookup_->addresses.empty();
 }
 
+const std::string& HttpConnector::peer_name() const {
+  return route_->proxy != nullptr ? route_->proxy->name : route_->host;
+}
+
 HttpConnector::Step HttpConnector::AttachNew(env::MonotonicTime now) {
-  if (lookup_ != nullptr) {
+  if (route_->proxy != nullptr && lookup_ == nullptr && !peer_name().empty())
+    lookup_ = resolver_->Resolve(peer_name(), now);
+  if (lookup_ != nullptr && addresses_.empty()) {
     if (!lookup_->is_done) return WaitUntil(env::MonotonicTime::max());
     if (lookup_->addresses.empty()) {
-      return Fail(fmt::format("Could not resolve host: {} ({})", route_->host, lookup_->error));
+      return Fail(fmt::format("Could not resolve {}: {} ({})",
+                              route_->proxy != nullptr ? "proxy" : "host", peer_name(),
+                              lookup_->error));
     }
+    addresses_ = AddressQueue(lookup_->addresses, resolver_->FirstAddress(peer_name()));
   }
   if (lacks_descriptor_ && !pool_->CloseOldest()) {
     if (now < retry_at_) return Step::kWaiting;
     if (!reactor_->HasDescriptor()) return WaitUntil(now + kDescriptorPollInterval);
   }
   const Step step = Use(pool_->Create(route_, now));
-  if (lookup_ != nullptr) PassAddressesToLibcurl();
+  if (!addresses_.empty()) UseCurrentAddress(now);
   return step;
 }
 
@@ -144,18 +155,24 @@ HttpConnector::Step HttpConnector::Use(std::unique_ptr<PooledConnection> connect
   return Step::kAttached;
 }
 
-void HttpConnector::PassAddressesToLibcurl() {
+void HttpConnector::UseCurrentAddress(env::MonotonicTime now) {
+  const std::string& address = addresses_.current();
+  // The option has no syntax for the zone of a link-local address, so libcurl must resolve it.
+  if (address.find('%') != std::string::npos) return;
   // The wildcard is safe, because this connection has a DNS cache of its own.
-  resolve_entry_ = fmt::format("*:{}:", route_->destination.port);
-  for (const std::string& address : lookup_->addresses) {
-    // The option has no syntax for the zone of a link-local address, so libcurl must resolve it.
-    if (address.find('%') != std::string::npos) return;
-    resolve_entry_ += address.find(':') == std::string::npos ? address : "[" + address + "]";
-    resolve_entry_ += ',';
-  }
-  resolve_entry_.pop_back();
+  resolve_entry_ =
+      fmt::format("*:{}:{}", proxy_ != nullptr ? proxy_->port : route_->destination.port,
+                  address.find(':') == std::string::npos ? address : "[" + address + "]");
   resolve_list_.data = resolve_entry_.data();
   curl_easy_setopt(easy_, CURLOPT_RESOLVE, &resolve_list_);
+  if (addresses_.has_alternative()) pool_->LimitTcpHandshake(*connection_, now);
+}
+
+bool HttpConnector::MoveToNextAddress() {
+  if (addresses_.empty()) return false;
+  connection_->was_too_slow ? addresses_.Postpone() : addresses_.Drop();
+  resolver_->SetFirstAddress(peer_name(), addresses_.empty() ? "" : addresses_.current());
+  return !addresses_.empty();
 }
 
 HttpConnector::Step HttpConnector::WaitUntil(env::MonotonicTime time) {
@@ -174,14 +191,20 @@ void HttpConnector::OnSending() {
   tls_ = info == nullptr ? nullptr : static_cast<const SSL*>(info->internals);
 }
 
-void HttpConnector::OnBroken(env::MonotonicTime now) {
-  if (connection_->long_idle > absl::ZeroDuration())
+void HttpConnector::OnBroken(bool is_timeout, env::MonotonicTime now) {
+  if (connection_->long_idle > absl::ZeroDuration()) {
     route_->idle_limit.Failed(connection_->long_idle, now);
+  } else if (!is_timeout && connection_->completed_requests == 0) {
+    route_->reuse.BrokeWhenNew();
+  } else if (!is_timeout && connection_->completed_requests == 1) {
+    route_->reuse.BrokeOnFirstReuse(connection_->opened_at, now);
+  }
 }
 
 void HttpConnector::Detach(bool was_sent, env::MonotonicTime now) {
   curl_socket_t socket = CURL_SOCKET_BAD;
-  if (was_sent) curl_easy_getinfo(easy_, CURLINFO_ACTIVESOCKET, &socket);
+  if (was_sent && route_->reuse.IsAllowed(now))
+    curl_easy_getinfo(easy_, CURLINFO_ACTIVESOCKET, &socket);
   // The next request would take bytes that follow this response for the beginning of its own.
   if (socket != CURL_SOCKET_BAD && tls_ != nullptr && SSL_has_pending(tls_) == 1)
     socket = CURL_SOCKET_BAD;
@@ -195,7 +218,6 @@ void HttpConnector::Detach(bool was_sent, env::MonotonicTime now) {
   if (lacks_descriptor_) retry_at_ = now + kDescriptorPollInterval;
 }
 
-/// After a refusal, libcurl continues with the next address of the host.
 curl_socket_t HttpConnector::OnOpen(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
   auto* const connector = static_cast<HttpConnector*>(self);
   if (!connector->MayConnect(&address->addr)) return CURL_SOCKET_BAD;
@@ -203,6 +225,7 @@ curl_socket_t HttpConnector::OnOpen(void* self, curlsocktype /*purpose*/, curl_s
   if (socket == CURL_SOCKET_BAD && errno == EMFILE) {
     connector->lacks_descriptor_ = true;
   }
+  connector->connection_->socket = socket;
   return socket;
 }
 
@@ -223,15 +246,23 @@ bool HttpConnector::MayConnect(const sockaddr* address) {
 
 CURLcode HttpConnector::OnTlsContext(CURL* /*easy*/, void* context, void* self) {
   auto* const connector = static_cast<HttpConnector*>(self);
-  auto verification = PrepareHandshake(
-      static_cast<SSL_CTX*>(context), connector->trust_ ? &*connector->trust_ : nullptr,
-      connector->resumes_sessions_ ? connector->route_->tls_session : nullptr);
-  if (!verification.ok()) {
-    connector->failure_ = Message(verification.status());
-    return CURLE_SSL_CACERT_BADFILE;
-  }
-  connector->connection_->verification = *std::move(verification);
-  return CURLE_OK;
+  const Status status = connector->PrepareTls(static_cast<SSL_CTX*>(context));
+  if (status.ok()) return CURLE_OK;
+  connector->failure_ = Message(status);
+  connector->lacks_certificates_ = true;
+  return CURLE_SSL_CACERT_BADFILE;
+}
+
+Status HttpConnector::PrepareTls(SSL_CTX* context) {
+  // A resumed session would keep the old client certificate after a renewal.
+  SLUICE_ASSIGN_OR_RETURN(
+      connection_->verification,
+      PrepareHandshake(context, trust_ ? &*trust_ : nullptr,
+                       certificate_ == nullptr ? route_->tls_session : nullptr));
+  if (certificate_ == nullptr) return {};
+  const ClientCertificate::Snapshot own = certificate_->Current();
+  if (own.pair == nullptr) return own.status;
+  return net::UseCertificateAndKey(own.pair->chain_pem, own.pair->key_pem, context);
 }
 
 }  // namespace sluice::dispatch

@@ -7,6 +7,7 @@
 // Threading: Describe and Finished run on one of the client's threads and must not block.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,12 +34,16 @@ struct HttpRequestParts {
   bool may_redirect = true;  // false: a redirect is the result, even if the client follows others
   bool is_signed = false;
   bool is_last_attempt = false;  // no retry would follow a failure
+  bool has_token = false;
+  // If Describe fails through the server's own fault, one of these says so.
+  bool lacks_token = false;
+  std::optional<Duration> secret_missing_for = std::nullopt;
 };
 
 struct HttpResult {
   enum class Kind : std::uint8_t {
     kResponse,          // a status and all headers arrived
-    kTimedOut,          // they did not arrive by the deadline
+    kTimedOut,          // the request was sent, but they did not arrive by the deadline
     kConnectionFailed,  // no connection, a broken one, or a request that cannot be sent
   };
   Kind kind = Kind::kConnectionFailed;
@@ -49,6 +54,9 @@ struct HttpResult {
   Duration latency;
   core::SharedResponse response = nullptr;  // only with a status of 300 or more
   bool is_unreachable = false;  // the host is unknown or accepts no connection; nothing was sent
+  /// As in core::AttemptOutcome.
+  bool is_local = false;
+  Duration repeat_after = absl::ZeroDuration();
 };
 
 inline constexpr std::size_t kMessageBytesMax = 512;

@@ -4,20 +4,25 @@
 // The settings and limits of HttpClient and its parts.
 
 #include <cstddef>
+#include <memory>
 #include <string>
 
 #include "base/compatibility.h"
+#include "dispatch/local_failures.h"
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
 
+class ClientCertificate;
+
 struct HttpTransferOptions {
   bool is_tls_verified = true;
-  std::string ca_file;                  // PEM; empty: the system's authorities
-  std::string client_certificate_file;  // PEM; empty: none
-  std::string client_key_file;
+  std::string ca_file;                              // PEM; empty: the system's authorities
+  ClientCertificate* client_certificate = nullptr;  // null: none; it outlives the client
+  /// Clients whose options are copies of each other share this.
+  std::shared_ptr<LocalFailures> local_failures = std::make_shared<LocalFailures>();
   /// For new connections; the deadline applies, too.
   Duration connect_timeout = absl::Seconds(30);
   /// Of a response with a status of 300 or more. Zero: such responses are not kept at all.

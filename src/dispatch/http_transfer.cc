@@ -29,6 +29,7 @@ constexpr long kResponseBufferBytes = 8000;
 constexpr std::int32_t kFinalStatusMin = 200;
 constexpr std::int32_t kRedirectStatusMin = 300;
 constexpr std::int32_t kStatusForbidden = 403;
+constexpr std::int32_t kStatusProxyAuthenticationRequired = 407;
 constexpr std::size_t kKeptLocationBytesMax = 1024;
 constexpr std::size_t kKeptContentTypeBytesMax = 128;
 
@@ -65,17 +66,23 @@ Duration RetryAfterOf(CURL* easy) {
   return ParseRetryAfter(HeaderStart(easy, "Retry-After", kBytesMax), env::SystemClock().Now());
 }
 
-/// Replaces those messages of libcurl that hide their likely cause.
-std::string_view ExplainCurlError(std::string_view error) {
-  // libcurl takes any bytes without a status line for HTTP/0.9.
-  if (error.find("HTTP/0.9") != std::string_view::npos) {
-    return "the response is not HTTP/1.1; the receiver may accept only HTTP/2 or gRPC, or need "
-           "https://";
-  }
-  if (error.find("no application protocol") != std::string_view::npos) {
-    return "the receiver refused HTTP/1.1 in the TLS handshake; it probably accepts only HTTP/2";
-  }
-  return error;
+/// Whether the transfer has established a TCP connection, whatever became of it. libcurl 7.88
+/// reports a connect time only after the tunnel and the TLS handshake.
+bool HasConnected(CURL* easy) {
+  long count = 0;
+  curl_easy_getinfo(easy, CURLINFO_NUM_CONNECTS, &count);
+  return count > 0;
+}
+
+/// The status of the proxy's response to CONNECT, or zero.
+long TunnelStatusOf(CURL* easy) {
+  long status = 0;
+  curl_easy_getinfo(easy, CURLINFO_HTTP_CONNECTCODE, &status);
+  return status;
+}
+
+LocalCause ProxyCauseOf(const Route& route) {
+  return route.is_https ? LocalCause::kHttpsProxy : LocalCause::kHttpProxy;
 }
 
 }  // namespace
@@ -132,14 +139,31 @@ HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) 
   parts_.may_redirect = true;
   parts_.is_signed = false;
   parts_.is_last_attempt = false;
+  parts_.has_token = false;
+  parts_.lacks_token = false;
+  parts_.secret_missing_for.reset();
+  redirects_left_ = std::min(options_.redirects_max, kRedirectsMax);
   const Status status = exchange_->Describe(&parts_);
   if (!status.ok()) {
     result_ = {.message = Bounded(std::string(Message(status)))};
+    if (parts_.lacks_token) MarkLocal(LocalCause::kToken);
+    if (parts_.secret_missing_for)
+      MarkLocal(LocalCause::kSigningSecret, *parts_.secret_missing_for);
     return State::kEnded;
   }
   deadline_ = env::After(begun_at_, parts_.deadline);
-  redirects_left_ = std::min(options_.redirects_max, kRedirectsMax);
   return StartHop(begun_at_);
+}
+
+HttpTransfer::State HttpTransfer::Refuse(std::unique_ptr<HttpExchange> exchange,
+                                         std::size_t in_flight_max) {
+  exchange_ = std::move(exchange);
+  begun_at_ = std::chrono::steady_clock::now();
+  redirects_left_ = std::min(options_.redirects_max, kRedirectsMax);
+  result_ = {.message =
+                 fmt::format("the server already has {} requests open, its limit", in_flight_max)};
+  MarkLocal(LocalCause::kRequestLimit);
+  return State::kEnded;
 }
 
 bool HttpTransfer::is_first_hop() const {
@@ -172,7 +196,7 @@ HttpTransfer::State HttpTransfer::Connect(env::MonotonicTime now) {
       break;
   }
   SetHopFailure(*connector_.failure());
-  result_.is_unreachable = connector_.is_host_unknown() && is_first_hop();
+  if (connector_.is_host_unknown()) MarkUnreachable();
   return State::kEnded;
 }
 
@@ -189,11 +213,13 @@ HttpTransfer::State HttpTransfer::Resume() {
   if (now < connect_deadline_) return Connect(now);
   if (connector_.lacks_descriptor()) {
     SetHopFailure("the server has run out of file descriptors; raise its limit (ulimit -n)");
-  } else if (now >= deadline_) {
-    SetTimedOut();
+    MarkLocal(LocalCause::kFileDescriptors);
   } else {
-    SetHopFailure(fmt::format("Resolving timed out after {} s",
-                              absl::ToDoubleSeconds(options_.connect_timeout)));
+    const bool is_proxy = connector_.is_resolving_proxy();
+    SetHopFailure(
+        fmt::format("Resolving {}timed out after {} s", is_proxy ? "the proxy " : "",
+                    absl::ToDoubleSeconds(std::min(options_.connect_timeout, parts_.deadline))));
+    if (is_proxy) MarkUnreachable();
   }
   return State::kEnded;
 }
@@ -256,6 +282,7 @@ int HttpTransfer::OnRequest(void* self, char* /*target_ip*/, char* /*own_ip*/, i
                             int /*own_port*/) {
   auto* const transfer = static_cast<HttpTransfer*>(self);
   transfer->connector_.OnSending();
+  transfer->ClearLocalCauses();
   const bool was_sent = std::exchange(transfer->is_sent_, true);
   return was_sent ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
@@ -295,11 +322,29 @@ std::size_t HttpTransfer::OnBody(char* data, std::size_t size, std::size_t count
 
 HttpTransfer::State HttpTransfer::Continue(CURLcode code) {
   const env::MonotonicTime now = std::chrono::steady_clock::now();
-  if (is_sent_ && head_bytes_ == 0) connector_.OnBroken(now);
+  const bool was_reused = connector_.is_reused();
+  if (is_sent_ && head_bytes_ == 0) connector_.OnBroken(code == CURLE_OPERATION_TIMEDOUT, now);
+  const bool has_next_address = !is_sent_ && IsFaultOfAddress() && connector_.MoveToNextAddress();
   connector_.Detach(is_sent_, now);
-  if (!is_sent_ && code == CURLE_COULDNT_CONNECT && connector_.lacks_descriptor()) return Resume();
-  SetResult(code);
+  if (!is_sent_) {
+    if (code == CURLE_COULDNT_CONNECT && connector_.lacks_descriptor()) return Resume();
+    // After a failed TLS handshake, only the next attempt moves on. Most such failures would repeat
+    // at every address.
+    const bool was_refused = code == CURLE_COULDNT_CONNECT && !HasConnected(easy_);
+    // If libcurl has found an idle connection closed, it has tried to replace it by itself.
+    if (was_refused && (has_next_address || was_reused) && now < connect_deadline_)
+      return Connect(now);
+    SetNotSent(code);
+    return State::kEnded;
+  }
+  SetResult(code, was_reused);
   return ApplyRedirect() && now < deadline_ ? StartHop(now) : State::kEnded;
+}
+
+bool HttpTransfer::IsFaultOfAddress() const {
+  if (connector_.lacks_descriptor() || connector_.lacks_certificates()) return false;
+  // Once a proxy has accepted the connection, a failure is most likely that of the target.
+  return connector_.route().proxy == nullptr || !HasConnected(easy_);
 }
 
 bool HttpTransfer::ApplyRedirect() {
@@ -338,7 +383,7 @@ void HttpTransfer::ReportUnfollowedRedirect(std::string_view location) const {
                               Origin(parts_.url), result_.http_status)));
 }
 
-void HttpTransfer::SetResult(CURLcode code) {
+void HttpTransfer::SetResult(CURLcode code, bool was_reused) {
   const Route& route = connector_.route();
   // The status and the headers decide. A body that is endless, truncated or late does not change
   // the result.
@@ -352,23 +397,51 @@ void HttpTransfer::SetResult(CURLcode code) {
     result_.response = KeepResponse(code == CURLE_OK);
     return;
   }
-  // libcurl reports the connect timeout with the same code as the deadline.
-  if (code == CURLE_OPERATION_TIMEDOUT && (is_sent_ || connect_deadline_ == deadline_)) {
-    return SetTimedOut();
-  }
-  if (connector_.failure().has_value()) return SetHopFailure(*connector_.failure());
-  result_.is_unreachable = code == CURLE_COULDNT_CONNECT && !is_sent_ && is_first_hop();
+  if (code == CURLE_OPERATION_TIMEDOUT) return SetTimedOut();
   if (code == CURLE_ABORTED_BY_CALLBACK) {
-    return SetHopFailure("the connection closed without a response");
+    return SetHopFailure("the connection closed without a response when it was reused");
   }
   if (is_head_too_long_) {
     return SetHopFailure(
         fmt::format("the response headers exceed {} bytes", options_.response_head_bytes_max));
   }
-  const std::string_view why =
-      error_[0] != '\0' ? ExplainCurlError(error_) : curl_easy_strerror(code);
-  if (route.proxy == nullptr) return SetHopFailure(why);
-  SetHopFailure(fmt::format("through the proxy {}: {}", route.proxy->address, why));
+  SetRouteFailure(CurlError(code, was_reused));
+}
+
+void HttpTransfer::SetNotSent(CURLcode code) {
+  if (connector_.failure().has_value()) {
+    SetHopFailure(*connector_.failure());
+    if (connector_.lacks_certificates()) MarkLocal(LocalCause::kCertificates);
+    return;
+  }
+  const bool is_timeout = code == CURLE_OPERATION_TIMEDOUT;
+  const bool is_unreachable = (is_timeout || code == CURLE_COULDNT_CONNECT) && !HasConnected(easy_);
+  if (is_timeout) {
+    SetRouteFailure(fmt::format(
+        "no connection within {} s{}",
+        absl::ToDoubleSeconds(std::min(options_.connect_timeout, parts_.deadline)),
+        is_unreachable ? "" : fmt::format(" ({})", CurlError(code, /*was_reused=*/false))));
+  } else {
+    SetRouteFailure(CurlError(code, /*was_reused=*/false));
+  }
+  if (is_unreachable) MarkUnreachable();
+  if (TunnelStatusOf(easy_) == kStatusProxyAuthenticationRequired)
+    MarkLocal(LocalCause::kHttpsProxy);
+}
+
+std::string_view HttpTransfer::CurlError(CURLcode code, bool was_reused) const {
+  const std::string_view error = error_;
+  // libcurl takes any bytes without a status line for HTTP/0.9.
+  if (error.find("HTTP/0.9") != std::string_view::npos) {
+    return was_reused ? "the response on a reused connection is not HTTP; the receiver's previous "
+                        "response probably had surplus bytes, such as a body with the status 204"
+                      : "the response is not HTTP/1.1; the receiver may accept only HTTP/2 or "
+                        "gRPC, or need https://";
+  }
+  if (error.find("no application protocol") != std::string_view::npos) {
+    return "the receiver refused HTTP/1.1 in the TLS handshake; it probably accepts only HTTP/2";
+  }
+  return error.empty() ? curl_easy_strerror(code) : error;
 }
 
 core::SharedResponse HttpTransfer::KeepResponse(bool is_body_complete) const {
@@ -417,6 +490,38 @@ void HttpTransfer::SetTimedOut() {
 
 void HttpTransfer::SetHopFailure(std::string_view why) {
   result_.message = Bounded(fmt::format("{}: {}", Origin(parts_.url), why));
+}
+
+void HttpTransfer::SetRouteFailure(std::string_view why) {
+  const HttpProxy* const proxy = connector_.route().proxy;
+  if (proxy == nullptr) return SetHopFailure(why);
+  SetHopFailure(fmt::format("through the proxy {}: {}", proxy->address, why));
+}
+
+void HttpTransfer::MarkUnreachable() {
+  result_.is_unreachable = is_first_hop();
+  if (connector_.route().proxy != nullptr) MarkLocal(ProxyCauseOf(connector_.route()));
+}
+
+void HttpTransfer::MarkLocal(LocalCause cause) {
+  // After a redirect, the receiver has had the request, so the attempt must count.
+  if (!is_first_hop()) return;
+  MarkLocal(cause, options_.local_failures->Persists(cause, std::chrono::steady_clock::now()));
+}
+
+void HttpTransfer::MarkLocal(LocalCause cause, Duration age) {
+  result_.is_local = true;
+  result_.repeat_after = options_.local_failures->Report(cause, age, result_.message);
+}
+
+void HttpTransfer::ClearLocalCauses() {
+  LocalFailures& failures = *options_.local_failures;
+  const Route& route = connector_.route();
+  failures.Cleared(LocalCause::kRequestLimit);
+  failures.Cleared(LocalCause::kFileDescriptors);
+  if (parts_.has_token) failures.Cleared(LocalCause::kToken);
+  if (route.is_https) failures.Cleared(LocalCause::kCertificates);
+  if (route.proxy != nullptr) failures.Cleared(ProxyCauseOf(route));
 }
 
 HttpTransfer::Ended HttpTransfer::Take() {

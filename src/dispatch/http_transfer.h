@@ -25,6 +25,7 @@
 #include "dispatch/http_connector.h"
 #include "dispatch/http_exchange.h"
 #include "dispatch/http_options.h"
+#include "dispatch/local_failures.h"
 #include "dispatch/name_resolver.h"
 #include "dispatch/route_cache.h"
 #include "sluice/env/monotonic_clock.h"
@@ -52,6 +53,8 @@ class HttpTransfer {
 
   /// Starts the request of an exchange.
   State Begin(std::unique_ptr<HttpExchange> exchange);
+  /// Ends an exchange without sending it, because `in_flight_max` requests are open already.
+  State Refuse(std::unique_ptr<HttpExchange> exchange, std::size_t in_flight_max);
   State Continue(CURLcode code);
   State Resume();
   /// If its exchange is cancelled, closes the connection and returns true. Take then has the
@@ -77,16 +80,30 @@ class HttpTransfer {
   State StartHop(env::MonotonicTime now);
   State Connect(env::MonotonicTime now);
   void Send(env::MonotonicTime now);
+  /// Whether a request that was not sent might have been sent at another address.
+  [[nodiscard]] bool IsFaultOfAddress() const;
   /// Turns the request into the one that the response redirects to. False if it is not followed.
   bool ApplyRedirect();
   void ReportUnfollowedRedirect(std::string_view location) const;
-  void SetResult(CURLcode code);
+  void SetResult(CURLcode code, bool was_reused);
+  /// For a request that libcurl has ended before it was sent.
+  void SetNotSent(CURLcode code);
+  /// libcurl's reason for `code`, or a clearer one.
+  [[nodiscard]] std::string_view CurlError(CURLcode code, bool was_reused) const;
   [[nodiscard]] core::SharedResponse KeepResponse(bool is_body_complete) const;
   [[nodiscard]] bool MayKeepResponse() const;
   [[nodiscard]] bool IsDeniedByAdminApi(std::int32_t status) const;
   void SetTimedOut();
   [[nodiscard]] bool is_first_hop() const;
   void SetHopFailure(std::string_view why);
+  /// As SetHopFailure, but names the proxy if there is one.
+  void SetRouteFailure(std::string_view why);
+  /// The host to connect to is unknown or accepts no connection. A proxy is our own responsibility.
+  void MarkUnreachable();
+  void MarkLocal(LocalCause cause);
+  void MarkLocal(LocalCause cause, Duration age);
+  /// The request is being sent, so it has got past all local causes that apply to it.
+  void ClearLocalCauses();
 
   const HttpTransferOptions& options_;
   CurlReactor* const reactor_;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/http_worker.h"
 
-#include <fmt/format.h>
 #include <signal.h>
 
 #include <algorithm>
@@ -104,11 +103,6 @@ void HttpWorker::StartSubmitted() {
 }
 
 void HttpWorker::Start(Submitted submitted) {
-  if (submitted.is_refused) {
-    return Finish(*submitted.exchange,
-                  {.message = fmt::format("the server already has {} requests open, its limit",
-                                          options_.in_flight_max)});
-  }
   if (free_.empty()) {
     transfers_.push_back(
         std::make_unique<HttpTransfer>(options_.transfer, &reactor_, &routes_, &resolver_, &pool_));
@@ -116,7 +110,9 @@ void HttpWorker::Start(Submitted submitted) {
   }
   HttpTransfer* const transfer = free_.back();
   free_.pop_back();
-  Track(transfer, transfer->Begin(std::move(submitted.exchange)));
+  Track(transfer, submitted.is_refused
+                      ? transfer->Refuse(std::move(submitted.exchange), options_.in_flight_max)
+                      : transfer->Begin(std::move(submitted.exchange)));
 }
 
 void HttpWorker::Track(HttpTransfer* transfer, HttpTransfer::State state) {

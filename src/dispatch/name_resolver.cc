@@ -75,6 +75,14 @@ std::shared_ptr<const HostLookup> NameResolver::Resolve(const std::string& name,
   return is_cached ? entry.resolved : entry.running;
 }
 
+std::string_view NameResolver::FirstAddress(const std::string& name) {
+  return entries_[name].first_address;
+}
+
+void NameResolver::SetFirstAddress(const std::string& name, std::string address) {
+  entries_[name].first_address = std::move(address);
+}
+
 std::shared_ptr<const HostLookup> NameResolver::StartLookup(const std::string& name) const {
   auto lookup = std::make_shared<HostLookup>();
   try {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Resolves and caches the host names of targets. All requests for a name share one lookup, and a
-// name that is in use is refreshed in the background, so only its first requests wait.
+// Resolves and caches the names of targets and proxies. All requests for a name share one lookup,
+// and a name that is in use is refreshed in the background, so only its first requests wait.
 //
 // libcurl would start a lookup for each connection, and its newer versions run all lookups on 20
 // threads, which one slow name can occupy. net::NameLookup would bypass the system's name service
@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "dispatch/lru_cache.h"
@@ -47,12 +48,18 @@ class NameResolver {
   [[nodiscard]] std::shared_ptr<const HostLookup> Resolve(const std::string& name,
                                                           env::MonotonicTime now);
 
+  /// The address of `name` at which the next connection should begin, because those before it have
+  /// failed. Empty if none has. It outlasts new lookups of the name.
+  [[nodiscard]] std::string_view FirstAddress(const std::string& name);
+  void SetFirstAddress(const std::string& name, std::string address);
+
  private:
   struct Listener;
   struct Entry {
     std::shared_ptr<const HostLookup> resolved;
     std::shared_ptr<const HostLookup> running;
     env::MonotonicTime refresh_at;
+    std::string first_address;
   };
 
   [[nodiscard]] std::shared_ptr<const HostLookup> StartLookup(const std::string& name) const;

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "dispatch/ip_address.h"
 #include "net/client/proxy.h"
 
 namespace sluice::dispatch {
@@ -49,7 +50,10 @@ StatusOr<std::optional<HttpProxy>> ProxyOfVariable(const ReadVariable& read, con
 
 StatusOr<HttpProxy> HttpProxy::Parse(std::string_view url) {
   SLUICE_ASSIGN_OR_RETURN(const net::Proxy proxy, net::Proxy::Parse(url));
-  return HttpProxy{std::string(url), proxy.address.ToString(), proxy.address.port};
+  const std::string& host = proxy.address.host;
+  const bool is_address = host.find(':') != std::string::npos || IpAddress::Parse(host).has_value();
+  return HttpProxy{std::string(url), proxy.address.ToString(), proxy.address.port,
+                   is_address ? "" : host};
 }
 
 Status ProxyTable::AddException(std::string_view entry) {

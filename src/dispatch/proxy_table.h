@@ -22,6 +22,7 @@ struct HttpProxy {
   std::string url;      // may contain a password
   std::string address;  // `HOST:PORT`, for messages
   std::uint16_t port = 0;
+  std::string name = {};  // the host, or empty if that is an IP address
 
   /// `http://[USER:PASSWORD@]HOST[:PORT]`; the scheme is optional.
   /// Errors: INVALID_ARGUMENT, without the password.

@@ -126,7 +126,7 @@ class PushSender::Request final : public TokenExchange {
       SLUICE_RETURN_IF_ERROR(parts->headers.Add(kContentType, "application/json"));
     }
     AddTraceParent(push_.message.view(), &parts->headers);
-    return AddToken(&parts->headers);
+    return AddToken(parts);
   }
 
   void Finished(HttpResult result) override {
@@ -136,6 +136,7 @@ class PushSender::Request final : public TokenExchange {
     outcome.http_status = result.http_status;
     outcome.message = std::move(result.message);
     outcome.response = std::move(result.response);
+    outcome.counts = result.repeat_after == absl::ZeroDuration();
     finished_(std::move(outcome));
   }
 

@@ -22,6 +22,7 @@
 #include "dispatch/lru_cache.h"
 #include "dispatch/outbound_policy.h"
 #include "dispatch/proxy_table.h"
+#include "dispatch/reuse_guard.h"
 #include "dispatch/tls_handshake.h"
 
 namespace sluice::dispatch {
@@ -39,6 +40,7 @@ struct Route {
   bool has_exposed_addresses = false;
   std::shared_ptr<SavedSession> tls_session = std::make_shared<SavedSession>();
   mutable IdleLimit idle_limit = {};
+  ReuseGuard reuse = {};
 
   /// Whether the name must be resolved and checked before a request goes to the proxy.
   [[nodiscard]] bool NeedsLookup() const {

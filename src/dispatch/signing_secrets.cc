@@ -15,7 +15,6 @@ namespace {
 
 constexpr std::size_t kSigningSecretBytesMin = 24;
 constexpr std::size_t kSigningSecretBytesMax = 64;
-constexpr Duration kSecretWaitMax = absl::Hours(1);
 
 StatusOr<std::string> DecodeSecret(const std::string& word) {
   std::string secret;
@@ -86,9 +85,9 @@ void SigningSecrets::Replace(SecretTable table) {
                 [&table = *table_](const auto& each) { return table.contains(each.first); });
 }
 
-bool SigningSecrets::IsNewlyMissing(std::string_view name, Time now) const {
+Duration SigningSecrets::NoteMissing(std::string_view name, Time now) const {
   const env::MutexLock lock(mutex_);
-  return now - missing_since_.try_emplace(std::string(name), now).first->second < kSecretWaitMax;
+  return now - missing_since_.try_emplace(std::string(name), now).first->second;
 }
 
 bool SigningSecrets::Has(std::string_view name, std::string_view resource) const {

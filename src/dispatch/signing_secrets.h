@@ -45,8 +45,8 @@ class SigningSecrets final : public core::SecretDirectory {
   [[nodiscard]] std::shared_ptr<const SecretLine> Find(std::string_view name,
                                                        std::string_view queue) const;
 
-  /// Notes that an attempt lacks a secret. Returns whether that began less than an hour ago.
-  bool IsNewlyMissing(std::string_view name, Time now) const;
+  /// Notes that an attempt lacks a secret. Returns for how long attempts have lacked it.
+  Duration NoteMissing(std::string_view name, Time now) const;
 
  private:
   mutable env::Mutex mutex_;

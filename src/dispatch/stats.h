@@ -12,6 +12,7 @@
 #include <cstdint>
 
 #include "core/tasks/types.h"
+#include "dispatch/local_failures.h"
 #include "sluice/time.h"
 
 namespace sluice::dispatch {
@@ -35,6 +36,7 @@ struct DispatchStats {
   std::uint64_t attempts_refused = 0;    // beyond the limit of open requests
   std::uint64_t attempts_abandoned = 0;  // by Stop, without an outcome
   std::uint64_t connections_opened = 0;
+  LocalFailureCounts local_failures = {};  // including those of pushes
   /// By first digit of the status; index zero is for invalid ones.
   std::array<std::uint64_t, 6> responses = {};
   /// By core::AttemptOutcome::Kind.

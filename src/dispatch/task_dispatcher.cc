@@ -32,6 +32,8 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
   outcome.retry_after = result.retry_after;
   outcome.response = std::move(result.response);
   outcome.is_unreachable = result.is_unreachable;
+  outcome.is_local = result.is_local;
+  outcome.repeat_after = result.repeat_after;
   return outcome;
 }
 
@@ -72,19 +74,18 @@ class TaskDispatcher::Attempt final : public TokenExchange {
     }
     if (parts->headers.Has(kSignHeader)) {
       // Receivers compare the timestamp with the real time, even if ours is virtual.
-      const Status status = SignRequest(start_, targets_->signing_secrets, env::SystemClock().Now(),
-                                        parts, &awaits_secret_);
+      const Status status =
+          SignRequest(start_, targets_->signing_secrets, env::SystemClock().Now(), parts);
       if (!status.ok())
         return FailedPrecondition("nothing was sent, because the request cannot be signed: {}",
                                   Message(status));
     }
-    return AddToken(&parts->headers);
+    return AddToken(parts);
   }
 
   void Finished(HttpResult result) override {
     const Duration latency = result.latency;
     core::AttemptOutcome outcome = OutcomeOf(std::move(result));
-    outcome.awaits_secret = awaits_secret_;
     recorder_->Count(outcome, latency);
     finished_(std::move(outcome));
   }
@@ -96,7 +97,6 @@ class TaskDispatcher::Attempt final : public TokenExchange {
   DispatchRecorder* recorder_;
   const Cancellations* cancellations_;
   std::uint64_t generation_;
-  bool awaits_secret_ = false;
 };
 
 TaskDispatcher::TaskDispatcher(const HttpClient::Options& options, TargetOptions targets,
@@ -130,6 +130,7 @@ DispatchStats TaskDispatcher::stats() const {
   stats.attempts_refused = client.refused;
   stats.attempts_abandoned = client.abandoned;
   stats.connections_opened = client.connections_opened;
+  stats.local_failures = client.local_failures;
   recorder_.Read(&stats);
   return stats;
 }

@@ -25,10 +25,12 @@ void TokenExchange::SubmitWithToken(std::unique_ptr<TokenExchange> exchange,
   });
 }
 
-Status TokenExchange::AddToken(HeaderLines* headers) const {
+Status TokenExchange::AddToken(HttpRequestParts* parts) const {
+  parts->lacks_token = !bearer_.ok();
   if (!bearer_.ok() || bearer_->empty()) return bearer_.status();
-  headers->Remove("Authorization");
-  return headers->Add("Authorization", "Bearer " + *bearer_);
+  parts->has_token = true;
+  parts->headers.Remove("Authorization");
+  return parts->headers.Add("Authorization", "Bearer " + *bearer_);
 }
 
 }  // namespace sluice::dispatch

@@ -10,7 +10,6 @@
 #include <string>
 
 #include "core/tasks/target.h"
-#include "dispatch/header_lines.h"
 #include "dispatch/http_client.h"
 #include "dispatch/http_exchange.h"
 #include "dispatch/token_source.h"
@@ -35,7 +34,7 @@ class TokenExchange : public HttpExchange {
  protected:
   /// Replaces any Authorization header with the token, if the exchange was submitted with one.
   /// Fails if the token could not be issued.
-  Status AddToken(HeaderLines* headers) const;
+  Status AddToken(HttpRequestParts* parts) const;
 
  private:
   StatusOr<std::string> bearer_ = std::string();  // empty if no token is needed

@@ -22,7 +22,7 @@ std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& tas
 }
 
 Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
-                   HttpRequestParts* request, bool* awaits_secret) {
+                   HttpRequestParts* request) {
   HeaderLines& headers = request->headers;
   SLUICE_ASSIGN_OR_RETURN(const auto references,
                           core::ParseSignHeader(headers.Find(kSignHeader).value_or("")));
@@ -41,8 +41,8 @@ Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secr
   for (const core::SecretReference& reference : references) {
     const auto line = secrets == nullptr ? nullptr : secrets->Find(reference.name, resource);
     if (line == nullptr) {
-      if (awaits_secret != nullptr && secrets != nullptr)
-        *awaits_secret = secrets->IsNewlyMissing(reference.name, now);
+      if (secrets != nullptr)
+        request->secret_missing_for = secrets->NoteMissing(reference.name, now);
       return core::UnknownSecret(reference.name, resource);
     }
     for (const std::string& secret : line->secrets) {

@@ -16,9 +16,9 @@ namespace sluice::dispatch {
 
 /// Replaces the request's Sluice-Sign with the three headers of a signature. Method, body and the
 /// other headers must be final. `secrets` may be null. After an error, the request must not be
-/// sent. `awaits_secret`, if not null, is then set as core::AttemptOutcome::awaits_secret.
+/// sent. If a secret is missing, this sets `request->secret_missing_for`.
 Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
-                   HttpRequestParts* request, bool* awaits_secret = nullptr);
+                   HttpRequestParts* request);
 
 void RemoveSignature(HeaderLines* headers);
 

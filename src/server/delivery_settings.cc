@@ -74,8 +74,6 @@ StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
   client.transfer.is_tls_verified = !options.dispatch_skip_tls_verification;
   SLUICE_RETURN_IF_ERROR(CheckCertificates(delivery, client.transfer.is_tls_verified));
   client.transfer.ca_file = delivery.ca;
-  client.transfer.client_certificate_file = delivery.client_cert;
-  client.transfer.client_key_file = delivery.client_key;
   client.transfer.redirects_max = options.dispatch_follow_redirects ? dispatch::kRedirectsMax : 0;
   client.transfer.kept_body_bytes_max = delivery.response_bytes_max;
   client.transfer.keeps_private_responses =

@@ -39,6 +39,7 @@
 #include "store/rocksdb_store.h"
 #include "telemetry/attempt_log.h"
 #include "telemetry/compatibility_log.h"
+#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 namespace {
@@ -159,6 +160,38 @@ dispatch::TargetOptions TargetOptionsOf(const Context& context) {
   return targets;
 }
 
+Status LoadClientCertificate(Context& context, PartObjects& objects) {
+  const config::DeliveryOptions& options = context.options.delivery;
+  if (options.client_cert.empty()) return {};
+  const auto log_change = [&context](const Status& status) {
+    context.log_writer->Post([&log = *context.host.log, status] {
+      if (status.ok()) return log.Info("client_cert_reloaded", {});
+      log.Error("client_cert_refused",
+                {{"reason", Message(status)}, {"effect", "the previous certificate stays in use"}});
+    });
+  };
+  context.client_certificate = objects.Make<dispatch::ClientCertificate>(
+      *context.host.files, options.client_cert, options.client_key, log_change);
+  const Status status = context.client_certificate->Current().status;
+  return status.ok() ? status : InvalidArgument("dispatch.client_cert: {}", Message(status));
+}
+
+/// Logs the failures that are the server's own, once a minute for each cause.
+class LocalFailureLog {
+ public:
+  LocalFailureLog(telemetry::Logger* log, env::Executor* writer)
+      : limiter_("sends_failed", "cause", log, writer) {}
+
+  void Add(std::string_view cause, const std::string& message) {
+    limiter_.Warn(std::string(cause), [cause, message](telemetry::Logger& log) {
+      log.Error("cannot_send", {{"cause", cause}, {"reason", message}});
+    });
+  }
+
+ private:
+  telemetry::WarningLimiter limiter_;
+};
+
 engine::Options EngineOptionsOf(const Context& context) {
   const config::ServerOptions& options = context.options;
   engine::Options engine;
@@ -272,6 +305,13 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
   const dispatch::DispatchTokens tokens{context.issuer, context.token_worker};
   dispatch::HttpClient::Options client = context.settings.delivery;
   client.transfer.compatibility = context.compatibility;
+  if (const Status status = LoadClientCertificate(context, objects); !status.ok())
+    return SettingsFailure(status);
+  client.transfer.client_certificate = context.client_certificate;
+  client.transfer.local_failures = std::make_shared<dispatch::LocalFailures>(
+      options.strict,
+      std::bind_front(&LocalFailureLog::Add,
+                      objects.Make<LocalFailureLog>(context.host.log, context.log_writer)));
   client.threads = std::clamp(std::thread::hardware_concurrency(), 1u, kSendingThreadsMax);
   client.in_flight_max =
       static_cast<std::size_t>(options.limits.in_flight_max) +

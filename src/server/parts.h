@@ -21,6 +21,7 @@
 #include "admin/resource_history.h"
 #include "base/compatibility.h"
 #include "config/queue_apply.h"
+#include "dispatch/client_certificate.h"
 #include "dispatch/push_sender.h"
 #include "dispatch/task_dispatcher.h"
 #include "dispatch/tokens/token_issuer.h"
@@ -102,6 +103,7 @@ struct Context {
   dispatch::KeyRing* keys = nullptr;
   dispatch::TokenIssuer* issuer = nullptr;
   env::ThreadPool* token_worker = nullptr;
+  dispatch::ClientCertificate* client_certificate = nullptr;  // null without dispatch.client_cert
   dispatch::TaskDispatcher* dispatcher = nullptr;
   dispatch::PushSender* push_sender = nullptr;
 

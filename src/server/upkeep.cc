@@ -15,8 +15,6 @@
 namespace sluice::server {
 namespace {
 
-constexpr std::size_t kCertificateFileBytesMax = 1u << 20;
-
 std::string BackupMarkPath(const Context& context) {
   return env::JoinPath(context.data->path(), "last-backup");
 }
@@ -76,11 +74,11 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
   if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {
     stats.certificate_expiry["server"] = *tls->expiry();
   }
-  // libcurl reads this file for each connection, so it has the certificate that is in use.
-  if (const std::string& path = context.options.delivery.client_cert; !path.empty()) {
-    const auto pem = env::ReadFile(*context.host.files, path, kCertificateFileBytesMax);
+  if (context.client_certificate != nullptr) {
+    const dispatch::ClientCertificate::Snapshot own = context.client_certificate->Current();
+    stats.reload_failed["client_cert"] = !own.status.ok();
     stats.certificate_expiry["dispatch"] =
-        net::CertificateExpiry(pem.value_or("")).value_or(absl::UnixEpoch());
+        net::CertificateExpiry(own.pair->chain_pem).value_or(absl::UnixEpoch());
   }
   return stats;
 }

@@ -66,7 +66,7 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_data_damaged", kGauge, "0 or 1", "",
        "1 if data that this node still needs is damaged or missing on its disk."},
       {"sluice_reload_failed", kGauge, "0 or 1", "source",
-       "1 if the last reload of config, tls, access or signing_secrets failed."},
+       "1 if the last reload of config, tls, access, signing_secrets or client_cert failed."},
       {"sluice_certificate_expiry_timestamp_seconds", kGauge, "seconds", "certificate",
        "When the chain in use expires: server (tls.cert) or dispatch (dispatch.client_cert)."},
       {"sluice_clock_ahead_seconds", kGauge, "seconds", "",
@@ -165,6 +165,9 @@ const std::vector<MetricDescription>& MetricTable() {
        "Attempts abandoned at shutdown, without an outcome."},
       {"sluice_dispatch_connections_opened_total", kCounter, "connections", "",
        "Connections opened to targets."},
+      {"sluice_dispatch_local_failures_total", kCounter, "attempts", "cause",
+       "Attempts and pushes that this server could not send, by cause: signing_secret, token, "
+       "request_limit, file_descriptors, certificates, http_proxy, https_proxy."},
 
       // Connections of clients.
       {"sluice_connections_accepted_total", kCounter, "connections", "", "Connections accepted."},

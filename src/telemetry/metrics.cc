@@ -139,6 +139,10 @@ void AddDispatch(const dispatch::DispatchStats& dispatch, Page* page) {
   page->Set("sluice_dispatch_refused_total", dispatch.attempts_refused);
   page->Set("sluice_dispatch_abandoned_total", dispatch.attempts_abandoned);
   page->Set("sluice_dispatch_connections_opened_total", dispatch.connections_opened);
+  for (std::size_t i = 0; i < dispatch.local_failures.size(); ++i) {
+    page->Set("sluice_dispatch_local_failures_total", dispatch.local_failures[i],
+              {{"cause", dispatch::kLocalCauseNames[i]}});
+  }
 }
 
 void AddConnections(const listener::ListenerStats& stats, Page* page) {

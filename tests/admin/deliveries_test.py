@@ -7,6 +7,8 @@ import json
 import os
 import pathlib
 import re
+import shutil
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -20,7 +22,7 @@ from certificates import Authority
 from options import BINARY
 from ports import free_ports
 from proxy import TunnelProxy
-from pubsub import SOON, http_call
+from pubsub import SOON, http_call, metric
 from server import Server, Target, wait_until
 
 QUEUE = "projects/local/locations/local/queues/q"
@@ -268,6 +270,42 @@ class Company(DeliveryTest):
         Authority(self.folder, "untrusted").sign("sluice")  # replaces both files
         self.assert_explained(server, self.create_task(server, target.url), target.url)
         self.assertEqual(target.count(), 1)
+
+    def test_the_last_valid_client_certificate_is_presented_during_a_renewal(self):
+        self.tls.verify_mode = ssl.CERT_REQUIRED
+        self.tls.load_verify_locations(self.authority.certificate)
+        files, renewed, names = self.authority.sign("old"), self.authority.sign("new"), []
+
+        def answer(request):
+            names.append(request.connection.getpeercert()["subject"][0][0][1])
+            return 200, {"Connection": "close"}
+
+        target = self.target(tls=self.tls, answer=answer)
+        server = self.start("--dispatch-ca", self.authority.certificate, "--dispatch-client-cert", files[0],
+                            "--dispatch-client-key", files[1])
+        steps = ((files[0].unlink, "old"), (lambda: shutil.copy(renewed[0], files[0]), "old"), (lambda: shutil.copy(renewed[1], files[1]), "new"))
+        for change, name in steps:
+            change()
+            self.create_task(server, target.url)
+            wait_until(lambda: names, SOON, server.output)
+            self.assertEqual(names.pop(), name)
+            self.assertEqual(metric(server, "sluice_reload_failed", "client_cert"), name == "old")
+        for text in "client_cert_refused", "does not belong", "client_cert_reloaded":
+            wait_until(lambda text=text: text in server.output(), SOON, server.output)
+
+    def test_an_outage_of_the_proxy_uses_no_attempt_and_is_reported_for_the_server(self):
+        target, down = self.target(), self.enterContext(socket.socket())
+        down.bind(("127.0.0.1", 0))
+        server = self.start("--dispatch-proxy", f"127.0.0.1:{down.getsockname()[1]}")
+        self.call(server, "PATCH", f"/v2/{QUEUE}?updateMask=retryConfig", {"retryConfig": {"maxAttempts": 1}})
+        task = self.create_task(server, target.url, b"task")
+        for name in task, self.push(server, target.url, b"push"):
+            self.assert_explained(server, name, "through the proxy")
+        self.assertGreaterEqual(metric(server, "sluice_dispatch_local_failures_total", "http_proxy"), 2)
+        wait_until(lambda: "cannot_send cause=http_proxy" in server.output(), SOON, server.output)
+        server.stop()
+        server = self.start()
+        wait_until(lambda: set(target.bodies()) == {b"task", b"push"}, SOON, server.output)
 
     def test_a_mismatched_key_fails_the_start(self):
         certificate, key = self.authority.sign("one")[0], self.authority.sign("two")[1]

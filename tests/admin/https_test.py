@@ -18,7 +18,7 @@ import time
 
 from certificates import Authority
 from deliveries_test import QUEUE, DeliveryTest
-from pubsub import SOON, http_call
+from pubsub import SOON, http_call, metric
 from server import wait_until
 
 VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)
@@ -122,6 +122,7 @@ class Trust(HttpsTest):
         missing, target = self.folder / "missing.pem", self.https_target()
         self.serve(SSL_CERT_FILE=str(missing))
         self.assertIn(f"{missing} cannot be read", self.attempt(target.url))
+        self.assertGreater(metric(self.server, "sluice_dispatch_local_failures_total", "certificates"), 0)
         self.bundle.rename(missing)
         self.assertEqual(self.attempt(target.url), "ok")
 

@@ -102,6 +102,7 @@ class Signatures(CommandTest):
         self.sluice("queues", "resume", "hooks")
         wait_until(lambda: 'has no secret "hooks"' in self.sluice("explain", name).stdout, SOON, self.server.output)
         self.assertEqual(self.receiver.count(), 0)
+        self.assertGreater(metric(self.server, "sluice_dispatch_local_failures_total", "signing_secret"), 0)
         self.serve(*self.flags)
         verify(self.derive("a"), self.receiver.wait_for(1)[0])
 

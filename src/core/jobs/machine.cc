@@ -54,8 +54,8 @@ JobRun& BeginRun(JobTime now, bool is_manual, JobProgress* progress) {
 /// Counts a failure, and returns whether the run gets another attempt.
 bool PlanJobRetry(const Job& job, const AttemptOutcome& outcome, JobTime now, JobRun* run) {
   if (run->predates_pause) return false;
-  if (outcome.awaits_secret) {
-    run->attempt_time = now.steady + kSecretRetryDelay;
+  if (!outcome.counts()) {
+    run->attempt_time = now.steady + outcome.repeat_after;
     return true;
   }
   if (outcome.is_unreachable && now.steady < run->waits_until) {

@@ -161,6 +161,20 @@ TEST_F(Jobs, RetriesLastUntilBothLimitsAreReachedAndSkipOccurrences) {
   EXPECT_THAT(Attempts(6, 500), ElementsAre(60, 65, 75, 95, 135, 180));
 }
 
+TEST_F(Jobs, AnAttemptThatDoesNotCountIsRepeatedWithoutRetries) {
+  Create(Define("0 * * * *"));
+  for (const int second : {3600, 3620, 3640}) {
+    EXPECT_EQ(Start(), second);
+    machine_->AttemptFinished(last_attempt_,
+                              {.kind = AttemptOutcome::Kind::kConnectionFailed,
+                               .is_local = true,
+                               .repeat_after = absl::Seconds(20)},
+                              now());
+  }
+  EXPECT_THAT(Attempts(2, 200), ElementsAre(3660, 7200));
+  EXPECT_EQ(job().progress.runs_failed, 0U);
+}
+
 TEST_F(Jobs, OnlyAppEngineIsRetriedForBeingBusy) {
   const auto job = Define("* * * * *");
   Create(job);

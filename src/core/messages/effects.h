@@ -59,6 +59,8 @@ struct PushOutcome {
   std::int32_t http_status = 0;       // of a response
   std::string message;                // describes the failure when there was no response
   SharedResponse response = nullptr;  // of kRefused
+  /// False if the message keeps its delivery attempt, because this server could not send it.
+  bool counts = true;
 
   [[nodiscard]] bool is_acknowledged() const { return kind == Kind::kAcknowledged; }
 };

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -213,6 +214,21 @@ TEST_F(Push, CountsFailuresForDeadLetters) {
   }
   EXPECT_THAT(Begun(), IsEmpty());
   EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("a"));
+}
+
+TEST_F(Push, PausesWithoutUsingAttemptsWhileTheServerCannotSend) {
+  harness_.MakeTopic("dead");
+  Subscribe({.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
+  harness_.PublishData("top", {"a"});
+  for (int round = 0; round < 20; ++round) {
+    const auto begun = Begun();
+    ASSERT_THAT(begun, SizeIs(1)) << round;
+    EXPECT_EQ(begun[0].message.attempt, 1);
+    harness_.machine().PushFinished(begun[0].id, {.counts = false}, harness_.now());
+    harness_.RunFor(absl::Milliseconds(99));
+    EXPECT_THAT(Begun(), IsEmpty());
+    harness_.RunFor(std::min(absl::Milliseconds(100 << round), absl::Minutes(1)));
+  }
 }
 
 TEST_F(Push, CountsWhenItFinishesAfterAChangeToPull) {

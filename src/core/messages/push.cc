@@ -64,6 +64,12 @@ bool MayBeBadMessage(const PushOutcome& outcome) {
 /// Slows down the endpoint if it may be failing, and the message if it may be bad.
 void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome& outcome,
                 Time now) {
+  if (!outcome.counts) {
+    // Every other message would fail in the same way, so the whole subscription pauses.
+    sub.window.OnFailure(now, /*pauses=*/true, push.request.start_time);
+    sub.machine->Return(push.token, now);
+    return;
+  }
   const PushWindowOptions& options = sub.state.limits.push;
   const bool has_policy = sub.resource.config.retry.has_value();
   const bool has_few_failures = sub.pushes.has_few_failures();

@@ -162,6 +162,36 @@ TEST(KeyHealth, IsKeptUntilTheLastDeadLetterIsGoneEvenIfItsFlowIsCold) {
   EXPECT_EQ(KeyRecords(h), 0U);
 }
 
+TEST(KeyHealth, TheServersOwnFailuresNeverConcernAKeyAndUseNoAttemptWhileTheyDoNotCount) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("", {.max_attempts = 1})).ok());
+  constexpr std::size_t kKeys = 120;  // enough failures to throttle their host
+  for (std::size_t i = 0; i < kKeys; ++i)
+    ASSERT_TRUE(h.CreateTask("q", TaskWithKey(std::to_string(i))).ok());
+  h.DisableLedgerChecks();
+  const auto fail_all = [&h](Duration repeat_after) {
+    std::size_t count = 0;
+    for (int step = 0; step < 40; ++step) {
+      h.RunFor(absl::Seconds(1));
+      for (; !h.open().empty(); ++count) {
+        EXPECT_EQ(h.open().front().task.progress.dispatch_count, 1);
+        EXPECT_TRUE(h.open().front().task.progress.past.empty());
+        h.Finish(h.open().front().id, {.kind = AttemptOutcome::Kind::kConnectionFailed,
+                                       .is_local = true,
+                                       .repeat_after = repeat_after});
+      }
+    }
+    h.RunFor(absl::Minutes(4) - absl::Seconds(40));
+    return count;
+  };
+  for (int round = 0; round < 4; ++round) EXPECT_EQ(fail_all(absl::Minutes(4)), kKeys);
+  EXPECT_EQ(StatsOf(h).dead_letter_count, 0U);
+  EXPECT_EQ(fail_all(absl::ZeroDuration()), kKeys);
+  EXPECT_EQ(StatsOf(h).dead_letter_count, kKeys);
+  EXPECT_EQ(StatsOf(h).keys.failing, 0U);
+  for (const QueueEvent& event : h.events()) EXPECT_NE(event.type, QueueEvent::Type::kKeyFailing);
+}
+
 TEST(KeyListing, HasTheKeysOfDeadLettersThatAnEarlierVersionStoredWithoutRecords) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 1}).ok());

@@ -152,11 +152,14 @@ struct AttemptOutcome {
   Duration retry_after = absl::ZeroDuration();
   SharedResponse response = nullptr;  // of a failure
   bool is_unreachable = false;        // no connection was made, so nothing was sent
-  /// This server lacks the signing secret, which may soon arrive. The attempt does not count, and
-  /// is repeated after kSecretRetryDelay.
-  bool awaits_secret = false;
+  /// Nothing was sent, and the cause is on this server's side, such as a proxy that is down. The
+  /// outcome then says nothing about the receiver.
+  bool is_local = false;
+  /// Unless this is zero, the attempt does not count, and is repeated after this delay.
+  Duration repeat_after = absl::ZeroDuration();
+
+  [[nodiscard]] bool counts() const { return repeat_after == absl::ZeroDuration(); }
 };
-inline constexpr Duration kSecretRetryDelay = absl::Seconds(5);
 
 struct Explanation {
   Task task;

@@ -160,21 +160,23 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
       {body.task_id, attempt, status.message, std::string(ShownKey(failed, body))});
   // An attempt with an earlier URL or secret says nothing about the present ones.
   const bool is_outdated = failed.redirections != failed.flow->redirections;
-  if (!is_outdated) {
+  if (!is_outdated && !outcome.is_local) {
     NoteKeyFailure(state, queue, *failed.flow, attempt.dispatch_time,
                    {.time = now, .http_status = attempt.http_status, .status = status});
   }
   TaskProgress progress = in_flight.task.progress;
   const bool is_app_engine = body.request.app_engine.has_value();
-  CountFailure(outcome, is_app_engine, &progress);
   if (id == in_flight.latest) {
     progress.last_attempt->response_time = now;
     progress.last_attempt->status = std::move(status);
   }
-  if (state.limits.dead_letters_max > 0 || attempt.response != nullptr) {
-    AddPastAttempt(attempt, &progress.past);
+  if (outcome.counts()) {
+    CountFailure(outcome, is_app_engine, &progress);
+    if (state.limits.dead_letters_max > 0 || attempt.response != nullptr)
+      AddPastAttempt(attempt, &progress.past);
+  } else if (--progress.dispatch_count == 0) {
+    progress.first_dispatch_time = now;
   }
-  if (outcome.awaits_secret && --progress.dispatch_count == 0) progress.first_dispatch_time = now;
   if (queue.IsExpired(body, state.sure_now())) {
     MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExpired, now);
     return;
@@ -185,8 +187,8 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
     in_flight.task.progress = std::move(progress);
     return;
   }
-  if (outcome.awaits_secret) {
-    progress.schedule_time = is_outdated ? now : RetryTime(now, kSecretRetryDelay);
+  if (!outcome.counts()) {
+    progress.schedule_time = is_outdated ? now : RetryTime(now, outcome.repeat_after);
     return ScheduleRetry(state, queue, in_flight.task, progress);
   }
   const RetryConfig& retry = RetryConfigOf(body, queue.queue.config);
@@ -216,6 +218,7 @@ void RaiseRate(Throttle& throttle, Destination* destination, Time now) {
 void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAttempt& attempt,
                     const AttemptOutcome& outcome, bool is_app_engine, Time now) {
   if (!state.limits.throttles || attempt.redirections != attempt.flow->redirections) return;
+  if (outcome.is_local) return;
   const bool is_by_key = queue.throttles_keys();
   Throttle& throttle = is_by_key ? attempt.flow->throttle : queue.throttle;
   const bool is_success = IsSuccess(outcome);
@@ -245,6 +248,12 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAt
     return;
   }
   if (!is_by_key) queue.ApplyRate(now);
+}
+
+RequestEnd RequestEndOf(const AttemptOutcome& outcome) {
+  if (outcome.is_local) return RequestEnd::kNotSent;
+  if (outcome.kind != AttemptOutcome::Kind::kResponse) return RequestEnd::kNoResponse;
+  return IsSuccess(outcome) ? RequestEnd::kSuccess : RequestEnd::kFailure;
 }
 
 void CountEnd(QueueRuntime& queue, const OpenAttempt& attempt, RequestEnd end, Time now) {
@@ -299,8 +308,7 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
   if (found == nullptr) return UnblockQueues(state, allowed_probes);
   const QueueChange queue(state, *found);
   const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
-  const RequestEnd failure = has_response ? RequestEnd::kFailure : RequestEnd::kNoResponse;
-  CountEnd(*queue, *finished, IsSuccess(outcome) ? RequestEnd::kSuccess : failure, now);
+  CountEnd(*queue, *finished, RequestEndOf(outcome), now);
   queue->waits_for_next_owner = false;  // its receiver may be quick again
   UnblockQueues(state, allowed_probes);
   if (has_response) queue->executed.Add(now);
