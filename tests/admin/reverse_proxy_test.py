@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """All kinds of clients work through nginx and HAProxy with the configurations of the manual."""
 
+import contextlib
 import pathlib
 import socket
 import subprocess
@@ -18,6 +19,7 @@ from pubsub import SOON, Stream, Subscriber
 from server import wait_until
 
 SUPPORT = pathlib.Path(__file__).resolve().parents[1] / "support"
+READERS = [f"reader{number}" for number in range(8)]
 
 
 def is_listening(port):
@@ -29,7 +31,7 @@ class ReverseProxy:
     def start_server(self, port):
         (self.folder / "port").unlink(missing_ok=True)
         self.process = self.spawn("serve", "--in-memory", "--listen", f"127.0.0.1:{port}", "--port-file", "port", "--queues", "hooks",
-                                  "--topics", "orders:billing", "--http-allowed-hosts", "sluice.example.com")
+                                  "--topics", "orders:billing,news:" + ":".join(READERS), "--http-allowed-hosts", "sluice.example.com")
         wait_until(lambda: self.read("port"), SOON, lambda: self.read("out"))
 
     def setUp(self):
@@ -71,16 +73,6 @@ class ReverseProxy:
         self.assertRaises(exceptions.NotFound, subscriber.get_subscription, subscription=name)
         self.wait_for(f"action=DeleteSubscription resource={name} removed=1 queued=0 forwarded_for=127.0.0.1\n")
 
-    def test_a_subscriber_continues_after_a_restart(self):
-        with Subscriber(self.address, self.ca, "projects/local/subscriptions/billing") as subscriber:
-            self.sluice("publish", "orders", "before")
-            subscriber.wait_for("before")
-            self.process.terminate()
-            self.assertEqual(self.process.wait(SOON), 0)
-            self.start_server(self.server_port)
-            self.sluice("publish", "orders", "after")
-            subscriber.wait_for("after")
-
     def test_the_console_and_rest(self):
         site = {"Host": "sluice.example.com", "Origin": "https://sluice.example.com"}
         for prefix in self.PREFIXES:
@@ -103,3 +95,19 @@ class Nginx(ReverseProxy, CommandTest):
 
 class Haproxy(ReverseProxy, CommandTest):
     PROXY, PREFIXES = "haproxy", ("",)
+
+    def test_subscribers_continue_after_a_restart(self):
+        with contextlib.ExitStack() as stack:
+            # Whether a reset overtakes the status of a stream is a race, so one subscriber would often be lucky.
+            subscribers = [stack.enter_context(Subscriber(self.address, self.ca, f"projects/local/subscriptions/{name}")) for name in READERS]
+
+            def assert_arrives(text):
+                self.sluice("publish", "news", text)
+                for subscriber in subscribers:
+                    subscriber.wait_for(text)
+
+            assert_arrives("before")
+            self.process.terminate()
+            self.assertEqual(self.process.wait(SOON), 0)
+            self.start_server(self.server_port)
+            assert_arrives("after")
