@@ -50,6 +50,8 @@ struct Simulation {
                       is_compared ? isolation::Run(world, true, options.sabotage, false) : full,
                       &report);
       report.counts["attempts"] += full.attempts;
+      report.counts["errors of healthy receivers"] += full.errors;
+      report.counts["lost requests"] += full.lost;
       for (const ReceiverRecord& receiver : full.receivers) {
         for (const Item& item : receiver.items)
           report.trace_hash = SplitMix(report.trace_hash + item.rank);

@@ -77,11 +77,13 @@ class Check {
     });
   }
 
-  /// Whether a receiver that still counts as healthy gets a backlog at about that time, so that the
-  /// healthy ones need more than half of the rate.
+  /// Whether receivers that still count as healthy begin an outage with a backlog at about that
+  /// time, so that the healthy ones need more than half of the rate.
   [[nodiscard]] bool IsCrowded(Duration created) const {
     return std::ranges::any_of(world_.receivers, [&](const Receiver& other) {
-      return other.queue == receiver_.queue && other.fault == Fault::kHangs && other.batch > 0 &&
+      if (other.queue != receiver_.queue || other.batch == 0) return false;
+      if (other.fault == Fault::kRefuses) return created <= other.backlog_at + absl::Minutes(1);
+      return other.fault == Fault::kHangs &&
              absl::AbsDuration(created - other.backlog_at) <= absl::Seconds(2);
     });
   }
@@ -104,12 +106,16 @@ class Check {
         ++prompt;
         if (item.started > twin.started + kPromptDelayMax && ++late == 1) late_from = item.created;
       }
-      if (item.created + 5 * receiver_.latency >= end) continue;
+      if (item.created + 5 * receiver_.latency >= end || item.is_lost || twin.is_lost) continue;
       if (item.done != kNever) ++done;
       if (twin.done != kNever) ++done_if_quiet;
     }
     report_.counts["prompt attempts"] += static_cast<std::uint64_t>(prompt);
     if (suspended_at_ != kNever) ++report_.counts["suspensions"];
+    if (world_.has_preset) {
+      Expect(suspended_at_ == kNever, "preset", "lacks slots from {} on",
+             absl::FormatDuration(suspended_at_));
+    }
     Expect(late * 100 <= prompt && first_delay <= kFirstDelayMax && done * 10 >= done_if_quiet * 9,
            "service",
            "completed {} of {}; {} of {} attempts were late from {} on, and a first one by {}",

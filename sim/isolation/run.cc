@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "base/split_mix.h"
@@ -13,10 +14,12 @@ namespace sluice::sim::isolation {
 namespace {
 
 constexpr Duration kRecentSuccess = absl::Minutes(1);
+constexpr int kFailuresInRowMax = 4;  // of a healthy key
 
 struct KeyState {
   Duration succeeded_at = -kNever;
   int unfinished = 0;
+  int errors_in_row = 0;
   bool has_caught_up = false;
   Duration last_success = -kNever;  // unlike `succeeded_at`, it survives a restart
   Duration failures_since = kNever;
@@ -29,6 +32,7 @@ struct ReceiverState {
   std::int64_t second = -1;  // in which it has served `served` requests
   int served = 0;
   Duration busy_until;
+  Duration lost_until;  // the deadline of its latest lost request
 };
 
 /// The use of one limit.
@@ -164,6 +168,34 @@ class Runner {
     }
   }
 
+  /// The error or the loss that replaces a success of a healthy receiver. It depends on the item
+  /// and not on the time, so that both runs of a world have much the same mishaps.
+  std::optional<Response> MishapOf(std::size_t index, int number) {
+    const Receiver& receiver = world_.receivers[index];
+    ReceiverState& state = receivers_[index];
+    Item& item = record_.receivers[index].items[number];
+    KeyState& key = state.keys[item.key];
+    const std::uint64_t salt = absl::ToInt64Microseconds(receiver.start + receiver.period) + index;
+    const auto dice =
+        static_cast<int>(SplitMix(SplitMix(SplitMix(salt) + number) + item.attempts) % 100);
+    const bool has_succeeded = key.succeeded_at != -kNever;
+    if (has_succeeded && dice >= 100 - receiver.loss_percent && now() > state.lost_until) {
+      state.lost_until = now() + world_.deadline;
+      item.is_lost = true;
+      ++record_.lost;
+      return Response{.latency = kNever};
+    }
+    // The timeout of a lost request can add one failure to a run of errors.
+    const int errors_max = kFailuresInRowMax - (receiver.loss_percent > 0 ? 1 : 0);
+    if (has_succeeded && dice < receiver.error_percent && key.errors_in_row < errors_max) {
+      ++key.errors_in_row;
+      ++record_.errors;
+      return Response{.status = receiver.status, .latency = receiver.latency};
+    }
+    key.errors_in_row = 0;
+    return std::nullopt;
+  }
+
   void Serve(const Request& request) {
     const auto [index, number] = items_[request.item];
     const Receiver& receiver = world_.receivers[index];
@@ -171,13 +203,14 @@ class Runner {
     ReceiverState& state = receivers_[index];
     Item& item = record.items[number];
     ++record_.attempts;
+    ++item.attempts;
     if (item.started == kNever) {
       item.started = now();
       item.rank = record_.attempts;
     }
     record.attempts.push_back(now());
     record.open_max = std::max(record.open_max, ++state.open);
-    Response response = ResponseTo(receiver, state, item);
+    Response response = MishapOf(index, number).value_or(ResponseTo(receiver, state, item));
     if (response.latency > world_.deadline)
       response = {.status = 0, .is_timeout = true, .latency = world_.deadline};
     if (is_verbose_) {

@@ -26,6 +26,8 @@ struct Item {
   Promise promise = Promise::kNone;
   int key = 0;  // within its receiver
   bool is_bad = false;
+  int attempts = 0;
+  bool is_lost = false;  // its healthy receiver has left a request unanswered
   Duration created;
   Duration started = kNever;
   std::uint64_t rank = 0;  // of the first attempt among all attempts
@@ -46,6 +48,8 @@ struct Record {
   std::vector<Duration> suspended_at;
   std::size_t bytes_max = 0;  // of the bodies in flight
   std::uint64_t attempts = 0;
+  std::uint64_t errors = 0;  // of healthy receivers
+  std::uint64_t lost = 0;
   std::uint64_t failing_keys = 0;  // how often a key has begun to fail
   std::string wrong_health;        // the first report that differs from what the receivers saw
 };

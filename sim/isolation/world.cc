@@ -38,7 +38,11 @@ class WorldDrawer {
         world_.is_push ? DrawBurst() : DrawChangesOfMode();
         break;
       default:
-        DrawCrowds();
+        if (!world_.is_push && random_.OneIn(24)) {
+          DrawWebhooks();
+        } else {
+          DrawCrowds();
+        }
     }
     return std::move(world_);
   }
@@ -76,17 +80,28 @@ class WorldDrawer {
                                               std::pair(1, 5), std::pair(kKeyForEachItem, 1));
       Receiver& receiver = Add(Role::kHealthy, keys, hosts);
       if (random_.OneIn(4)) receiver.latency = absl::Seconds(2);
-      receiver.batch = random_.Pick(1, batch_max);
+      // Retries and a lost request must fit into the receiver's part of the slots and the rate.
+      const bool has_mishaps = batch_max >= 3 && !random_.OneIn(3);
+      if (has_mishaps) DrawMishaps(receiver);
+      receiver.batch = random_.Pick(1, has_mishaps ? (batch_max - 1) / 2 : batch_max);
+      const int need = has_mishaps ? 2 * receiver.batch + 1 : receiver.batch;
       receiver.period =
           std::max(1.25 * receiver.latency + absl::Seconds(1) * receiver.batch / queue.rate,
                    absl::Seconds(part) * receiver.batch * count / queue.rate) *
-          random_.Pick(1, 1, 4);
+          random_.Pick(1, 1, 4) * 100 / (100 - receiver.error_percent);
       receiver.start = random_.OneIn(2) ? absl::ZeroDuration() : random_.UpTo(world_.length / 2);
-      const auto in_flight = static_cast<std::size_t>(receiver.batch) * count * queue_count_;
+      const auto in_flight = static_cast<std::size_t>(need) * count * queue_count_;
       const std::size_t bytes = BodyBytes();
       if ((bytes + kRequestOverheadBytes) * in_flight * 30 <= world_.bytes)
         receiver.body_bytes = bytes;
     }
+  }
+
+  void DrawMishaps(Receiver& receiver) {
+    receiver.error_percent = random_.Pick(0, 5, 20, 30);
+    receiver.loss_percent = receiver.error_percent == 0 ? 10 : random_.Pick(0, 2, 10);
+    // Frequent 429s or 503s would ask for throttling.
+    receiver.status = random_.Pick(0, 404, 500, 502);
   }
 
   void AddFailing(const Queue& queue) {
@@ -166,6 +181,32 @@ class WorldDrawer {
       world_.operations.push_back(
           {Kind::kResume, operation.at + absl::Seconds(2), operation.queue});
     }
+  }
+
+  /// The claim of the README: 1,000 customers are down, and 50 that were healthy begin to hang.
+  void DrawWebhooks() {
+    world_ = {.has_preset = true, .deadline = absl::Seconds(30), .length = absl::Seconds(45)};
+    const Queue queue = world_.queues.emplace_back(Queue{.flow_control = "concurrency=10"});
+    for (int n = UpTo(5); n > 0; --n) AddHealthy({.rate = queue.rate / 5}, 10);
+
+    Receiver& down = Add(Role::kDisturbs, 0, 1000);
+    down.fault = Fault::kRefuses;
+    down.latency = absl::Milliseconds(20);
+    down.status = random_.Pick(0, 404, 500, 503);
+    down.backlog = 1000 * UpTo(3);
+    down.backlog_at = random_.UpTo(absl::Seconds(10));
+    if (random_.OneIn(4)) {  // these were healthy too
+      down.batch = 50;
+      down.stop = down.fault_from = down.backlog_at = absl::Seconds(20);
+      world_.length = absl::Seconds(110);
+    }
+
+    Receiver& hanging = Add(Role::kDisturbs, 0, 50);
+    hanging.batch = 5;
+    hanging.period = absl::Milliseconds(500);
+    hanging.fault = Fault::kHangs;
+    hanging.fault_from = hanging.backlog_at = absl::Seconds(5) + random_.UpTo(absl::Seconds(5));
+    hanging.backlog = 50 * 30;
   }
 
   void DrawLoneReceiver() {
@@ -329,11 +370,12 @@ std::string Describe(const World& world) {
   for (std::size_t n = 0; const Receiver& r : world.receivers) {
     text += fmt::format(
         "receiver {}: role {}, queue {}, {} keys, {} hosts from {}, {} s, {} bytes; fault {} from "
-        "{} s, status {}, Retry-After {} s, capacity {}; {} every {} s from {} s, {} at {} s\n",
+        "{} s, status {}, Retry-After {} s, capacity {}; {} % errors, {} % lost; "
+        "{} every {} s from {} s, {} at {} s\n",
         n++, static_cast<int>(r.role), r.queue, r.keys, r.hosts, r.first_host, seconds(r.latency),
         r.body_bytes, static_cast<int>(r.fault), seconds(r.fault_from), r.status,
-        seconds(r.retry_after), r.capacity, r.batch, seconds(r.period), seconds(r.start), r.backlog,
-        seconds(r.backlog_at));
+        seconds(r.retry_after), r.capacity, r.error_percent, r.loss_percent, r.batch,
+        seconds(r.period), seconds(r.start), r.backlog, seconds(r.backlog_at));
   }
   for (const Operation& each : world.operations) {
     text += fmt::format("operation {} on queue {} at {} s: rate {}, {} slots, \"{}\"\n",

@@ -53,6 +53,11 @@ struct Receiver {
   Duration retry_after;
   int capacity = 0;
 
+  // Even a healthy receiver has mishaps. They begin after the first success of each key, because
+  // nothing distinguishes a key that has only ever failed from one that is down.
+  int error_percent = 0;  // of its requests fail with `status`, but never five of a key in a row
+  int loss_percent = 0;   // get no response, but only one of them is open at a time
+
   // A batch in each period from `start` to `stop`, and one backlog.
   Duration start;
   Duration stop = absl::InfiniteDuration();
@@ -80,6 +85,7 @@ struct Operation {
 struct World {
   bool is_push = false;        // then `queues` has one entry, which stands for the server
   bool checks_health = false;  // of keys, and no other property
+  bool has_preset = false;     // the limits of `--preset webhooks`, which rule out a suspension
   int slots = 5000;
   std::size_t bytes = 256u << 20;
   Duration deadline = absl::Minutes(10);
