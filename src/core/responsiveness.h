@@ -4,12 +4,17 @@
 // What a receiver has in flight, and how it has responded lately. A receiver is a key, a queue, a
 // destination or a push subscription. sharing.h decides from this what it may take.
 //
+// Healthy receivers have mishaps too. So once a receiver has succeeded, a few failures in a row and
+// one lost request are not held against it. A receiver that has never succeeded gets no such
+// credit, because a thousand dead ones would use it to delay every new one.
+//
 // Threading: one thread. Failure: none.
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 
+#include "absl/container/btree_set.h"
 #include "sluice/time.h"
 
 namespace sluice::core {
@@ -58,22 +63,25 @@ class Responsiveness {
   [[nodiscard]] const Load& unanswered() const { return unanswered_; }
 
   [[nodiscard]] std::optional<Time> last_success() const {
-    return succeeded_at_ == absl::InfinitePast() ? std::nullopt : std::optional(succeeded_at_);
+    return has_succeeded() ? std::optional(succeeded_at_) : std::nullopt;
   }
   [[nodiscard]] bool HasRecentSuccess(Time now) const;
-  /// Whether it has had a recent success, and its open requests are not overdue.
+  /// Whether it has had a recent success, and its open requests are not overdue. The oldest one
+  /// does not count, because it may be lost.
   [[nodiscard]] bool IsResponding(Time now) const;
   /// Whether it has had a recent success, and its recent and open requests take under a second.
   [[nodiscard]] bool IsQuick(Time now) const;
+  /// Whether it owes a response: it has an unanswered request, or two if it has ever succeeded.
+  [[nodiscard]] bool owes_response() const { return unanswered_.slots > (has_succeeded() ? 1 : 0); }
   /// Whether the latest request that ended has failed.
   [[nodiscard]] bool has_failed() const { return failures_in_row_ > 0; }
+  /// Whether it has failed several times in a row, or has only ever failed.
+  [[nodiscard]] bool keeps_failing() const;
   [[nodiscard]] std::int64_t failures_in_row() const { return failures_in_row_; }
   /// Whether so few first attempts fail that a failure is due to its item, and not to the receiver.
   /// Retries do not count, because those of a few bad items can outnumber all other requests.
   [[nodiscard]] bool has_few_failures() const;
-  [[nodiscard]] bool IsFailing(Time now) const {
-    return has_failed() && !(has_few_failures() && HasRecentSuccess(now));
-  }
+  [[nodiscard]] bool IsFailing(Time now) const { return keeps_failing() && !HasRecentSuccess(now); }
 
   /// Whether the open requests have taken much longer than the recent responses.
   [[nodiscard]] bool IsStalled(Time now) const;
@@ -81,14 +89,16 @@ class Responsiveness {
   [[nodiscard]] Duration MeanAge(Time now) const;
 
  private:
-  [[nodiscard]] bool IsOverdue(Time now, std::int64_t slack_us) const;
+  [[nodiscard]] bool has_succeeded() const { return succeeded_at_ != absl::InfinitePast(); }
+  [[nodiscard]] bool IsOverdue(std::int64_t age_us, std::int64_t slack_us) const;
   [[nodiscard]] std::int64_t MeanAgeMicros(Time now) const;
 
   Load load_;
   Load unanswered_;
   Time succeeded_at_ = absl::InfinitePast();
-  std::int64_t latency_us_ = 0;     // the highest recent latency
-  std::uint64_t start_sum_us_ = 0;  // of the open requests, modulo 2^64
+  std::int64_t latency_us_ = 0;                   // the highest recent latency
+  std::uint64_t start_sum_us_ = 0;                // of the open requests, modulo 2^64
+  absl::btree_multiset<std::int64_t> starts_us_;  // of the same requests
   // The recent first attempts, including open ones. Earlier ones count for less and less.
   float first_attempts_ = 0;
   float first_failures_ = 0;

@@ -18,11 +18,10 @@ namespace sluice::core {
 
 enum class Claim : std::uint8_t {
   /// The reserve is not reached, or the receiver is responding. It may then have two requests or a
-  /// twentieth of the
-  /// limit unanswered, and hold eight times as much as is free.
+  /// twentieth of the limit unanswered, and hold eight times as much as is free.
   kOrdinary,
-  /// The only unanswered request of a receiver that is not responding. All probes together may
-  /// take a seventh of the limit.
+  /// A request of a receiver that is not responding, but owes no response either. All probes
+  /// together may take a seventh of the limit.
   kProbe,
   /// A probe of a key whose destination has not answered that of another key. These may take a
   /// fortieth of the limit, so that a host cannot fill the reserve through its many keys.
@@ -96,7 +95,7 @@ struct Capacities {
 
 /// Whether the receiver's next request would be a probe in the reserve.
 [[nodiscard]] inline bool IsProbing(const Responsiveness& receiver, Time now) {
-  return receiver.unanswered().slots == 0 && !receiver.IsResponding(now);
+  return !receiver.owes_response() && !receiver.IsResponding(now);
 }
 
 }  // namespace sluice::core

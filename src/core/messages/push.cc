@@ -73,8 +73,10 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
   const PushWindowOptions& options = sub.state.limits.push;
   const bool has_policy = sub.resource.config.retry.has_value();
   const bool has_few_failures = sub.pushes.has_few_failures();
-  if (!has_few_failures)
-    sub.window.OnFailure(now, !has_policy, push.request.start_time, MayBeBadMessage(outcome));
+  if (!has_few_failures) {
+    sub.window.OnFailure(now, !has_policy, push.request.start_time, MayBeBadMessage(outcome),
+                         !sub.pushes.keeps_failing());
+  }
   Duration delay;
   if (!has_policy && (has_few_failures || (MayBeBadMessage(outcome) && push.attempt > 1)))
     delay = RedeliveryDelay(MessageRetryPolicy{options.pause_min, options.pause_max}, push.attempt);
@@ -86,7 +88,8 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
 // A request has one message. Each has its own key owner, so that only one request of a key is open.
 void SendPushes(MessageState& s, SubscriptionState& sub) {
   if (!s.is_pushing) return;
-  if (s.is_winding_down && (!sub.pushes.IsQuick(s.now) || sub.pushes.IsFailing(s.now))) return;
+  const bool is_reliable = !sub.pushes.has_failed() || sub.pushes.has_few_failures();
+  if (s.is_winding_down && (!sub.pushes.IsQuick(s.now) || !is_reliable)) return;
   const Duration timeout = absl::Seconds(sub.resource.config.ack_deadline_seconds);
   const Receiver endpoint;
   sub.window.OnUse(s.now, sub.pushes.open());

@@ -35,11 +35,12 @@ void PushWindow::OnSuccess(const PushSuccess& push) {
   size_ = std::min<double>(size_ + 1, options_.most);
 }
 
-void PushWindow::OnFailure(Time now, bool pauses, Time started_at, bool may_be_bad_message) {
+void PushWindow::OnFailure(Time now, bool pauses, Time started_at, bool may_be_bad_message,
+                           bool is_mostly_healthy) {
   // Failures of requests that were open together count as one.
   if (now < paused_until_ || started_at < halved_at_) return;
   halved_at_ = now;
-  size_ = std::max(1.0, size_ / 2);
+  size_ = std::max(is_mostly_healthy ? std::min(2.0, size_) : 1.0, size_ / 2);
   if (!pauses) return;
   pause_ = std::clamp(pause_ * (may_be_bad_message ? kSlowPauseGrowth : 2), options_.pause_min,
                       options_.pause_max);

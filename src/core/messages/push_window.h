@@ -49,8 +49,9 @@ class PushWindow {
   void OnSuccess(const PushSuccess& push);
   /// `pauses`: the subscription has no retry policy, which would delay the message instead.
   /// `may_be_bad_message`: the pause grows slowly, so that a run of bad messages is soon passed.
+  /// `is_mostly_healthy`: the window keeps room for two, so that one lost request cannot fill it.
   void OnFailure(Time now, bool pauses, Time started_at = absl::InfiniteFuture(),
-                 bool may_be_bad_message = false);
+                 bool may_be_bad_message = false, bool is_mostly_healthy = false);
   /// To be called before the number of open requests changes.
   void OnUse(Time now, int open);
 

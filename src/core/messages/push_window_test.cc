@@ -41,6 +41,14 @@ PushRun PushToHandler(PushWindow& window, int messages, std::size_t workers,
   return run;
 }
 
+TEST(PushWindow, KeepsRoomBesideALostRequestWhileTheEndpointIsMostlyHealthy) {
+  PushWindow window({});
+  for (const bool is_mostly_healthy : {true, false}) {
+    for (int i = 0; i < 4; ++i) window.OnFailure(kOpened, false, kOpened, false, is_mostly_healthy);
+    EXPECT_EQ(window.Allowed(kOpened), is_mostly_healthy ? 2 : 1);
+  }
+}
+
 TEST(PushWindow, GrowsToItsLimitWhateverTheLatencyAndRecoversAfterFailures) {
   PushWindow window({});
   for (const Duration latency : {absl::Milliseconds(5), absl::Seconds(2), absl::Seconds(9)}) {

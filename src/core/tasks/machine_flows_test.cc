@@ -139,6 +139,56 @@ TEST(Flows, AKeyWithOneFailureDoesNotWaitBehindTheDeadKeysOfItsHost) {
   }
 }
 
+TEST(Flows, AKeyThatHasSucceededWaitsBehindDeadHostsOnlyWhenItKeepsFailing) {
+  MachineHarness h;
+  h.DisableLedgerChecks();
+  ASSERT_TRUE(h.CreateQueue("q", {.max_dispatches_per_second = 10, .max_burst_size = 1}).ok());
+  for (int i = 0; i < 100; ++i) {
+    NewTask task = TaskWithKey(std::to_string(i));
+    task.request.url = fmt::format("http://dead-{}/", i);
+    ASSERT_TRUE(h.CreateTask("q", task).ok());
+  }
+  // Responds to the next attempt of "flaky" with `status`, and returns how long it took to come.
+  const auto next_attempt = [&h](int status) {
+    const Time from = h.now();
+    while (OpenOf(h, "flaky").empty()) {
+      while (!h.open().empty()) h.RespondFirst(500);
+      h.RunFor(absl::Milliseconds(100));
+    }
+    h.Respond(OpenOf(h, "flaky").front(), status);
+    return h.now() - from;
+  };
+  Add(h, "flaky", 20);
+  next_attempt(200);
+  for (int i = 0; i < 7; ++i) EXPECT_LT(next_attempt(500), absl::Seconds(1)) << i;
+  next_attempt(200);
+  h.SkipTo(h.now() + absl::Minutes(2));
+  for (int i = 0; i < 5; ++i) EXPECT_LT(next_attempt(500), absl::Seconds(1)) << i;
+  EXPECT_GT(next_attempt(500), absl::Seconds(5));
+}
+
+TEST(Flows, OneLostRequestDoesNotKeepAKeyOutOfTheReserve) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("on", {.max_concurrent_dispatches = 100})).ok());
+  Add(h, "hangs", 100);
+  Add(h, "healthy");
+  h.RunFor(absl::Seconds(1));
+  RespondTo(h, "healthy");
+  Add(h, "healthy");
+  h.RunFor(absl::Seconds(30));
+  Add(h, "healthy", 4);
+  h.Settle();
+  ASSERT_EQ(OpenOf(h, "healthy").size(), 5u);
+  while (OpenOf(h, "healthy").size() > 1) h.Respond(OpenOf(h, "healthy").back(), 200);
+
+  // After a second loss, and without a recent success, it still gets a probe.
+  Add(h, "healthy");
+  h.RunFor(absl::Minutes(2));
+  Add(h, "healthy", 4);
+  h.RunFor(absl::Seconds(10));
+  EXPECT_EQ(OpenOf(h, "healthy").size(), 3u);
+}
+
 TEST(Flows, AHostWhoseFailuresAreOldOrFewIsNotThrottled) {
   for (const int status : {500, 503}) {
     MachineHarness h;
@@ -185,12 +235,12 @@ TEST(Flows, OnlyKeysThatRespondFillTheReserve) {
   EXPECT_EQ(h.open().size(), 80u);
   EXPECT_TRUE(StatsOf(h).is_stalled);
 
-  // A receiver that hangs on most requests gains nothing from the few that it answers.
+  // A receiver that hangs on most requests gains only a second probe by answering one.
   h.Finish(h.open().back().id, {.kind = AttemptOutcome::Kind::kTimedOut});
   h.Settle();
   h.Respond(h.open().back().id, 200);
   h.Settle();
-  EXPECT_EQ(h.open().size(), 80u);
+  EXPECT_EQ(h.open().size(), 81u);
 
   Add(h, "responds", 100);
   h.Settle();
@@ -202,7 +252,7 @@ TEST(Flows, OnlyKeysThatRespondFillTheReserve) {
     h.Respond(OpenOf(h, "responds").front(), 200);
     h.RunFor(absl::Milliseconds(20));
   }
-  EXPECT_EQ(OpenOf(h, "responds").size(), 18u) << "eight ninths of the reserve";
+  EXPECT_EQ(OpenOf(h, "responds").size(), 17u) << "eight ninths of the reserve";
 }
 
 TEST(Flows, ATwentiethIsLeftForKeysThatRespondHoweverManyHostsHang) {

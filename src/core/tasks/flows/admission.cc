@@ -77,6 +77,11 @@ void WaitFor(const std::shared_ptr<Destination>& destination, QueueRuntime& queu
                   destination->throttle.next_send() > now ? now : now + kAdmissionRetry);
 }
 
+/// A key is exempt from the throttle of its host while its own attempts show that the host works.
+bool IsJudgedByDestination(const Responsiveness& key, Time now) {
+  return !key.HasRecentSuccess(now) || (key.keeps_failing() && !key.has_few_failures());
+}
+
 /// A key without a record of its own is judged by its destination.
 bool MaySendInHandOver(const QueueRuntime& queue, const Flow& flow, const Destination* destination,
                        const Task& task, Time now) {
@@ -138,8 +143,7 @@ std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& f
     return std::nullopt;
   }
   const bool was_released = std::exchange(flow.is_released, false);
-  if (destination &&
-      (!flow.attempts.HasRecentSuccess(now) || flow.attempts.IsFailing(now) || !claim)) {
+  if (destination && (IsJudgedByDestination(flow.attempts, now) || !claim)) {
     if (!claim || destination->throttle.next_send() > now ||
         (destination->waiting() > 0 && !was_released)) {
       WaitFor(destination, queue, flow, now);

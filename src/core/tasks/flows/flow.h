@@ -28,7 +28,7 @@ namespace sluice::core {
 /// Flows take turns with the others of their lane, and the lanes share the rate of the queue.
 enum class Lane : std::uint8_t {
   kPrompt,   // responding, and keeping up with its tasks
-  kUntried,  // about to probe, or after a single failure; includes the flows on disk
+  kUntried,  // about to probe, or failing despite a recent success; includes the flows on disk
   kBacklog,  // responding, with tasks that are late or many unanswered requests
   kHeld,     // without a claim on the reserve until one of its attempts ends
   kFailing,

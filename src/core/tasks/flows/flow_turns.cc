@@ -28,9 +28,8 @@ Lane LaneFor(const QueueRuntime& queue, const Flow& flow, Time now) {
   if (!queue.uses_flow_control()) return Lane::kPrompt;
   const Responsiveness& attempts = flow.attempts;
   if (attempts.IsFailing(now)) return Lane::kFailing;
-  if (!attempts.IsResponding(now))
-    return attempts.unanswered().slots > 0 ? Lane::kHeld : Lane::kUntried;
-  if (attempts.has_failed()) return Lane::kUntried;
+  if (!attempts.IsResponding(now)) return attempts.owes_response() ? Lane::kHeld : Lane::kUntried;
+  if (attempts.keeps_failing()) return Lane::kUntried;
   const bool is_late = !flow.record.is_ordered && flow.NextTaskTime() + kBacklogDelay < now;
   return is_late || !queue.capacity.HasFewUnanswered(attempts) ? Lane::kBacklog : Lane::kPrompt;
 }

@@ -310,7 +310,7 @@ void TaskModel::Started(const StartAttempt& attempt, bool is_forced, Time now) {
   if (task.is_latest_open && task.open_attempts == 0) task.previous_response = 0;
   task.is_latest_open = true;
   task.last_attempt_time = now;
-  queue.receiver.Started({.start_time = now, .is_retry = task.dispatch_count > 0});
+  queue.receiver.Started({.is_retry = task.dispatch_count > 0});
   ++task.dispatch_count;
   if (!task.first_dispatch_time.has_value()) task.first_dispatch_time = now;
   ++task.open_attempts;
@@ -327,7 +327,7 @@ void TaskModel::Finished(const StartAttempt& attempt, bool is_forced, const Atte
   if (queue == nullptr) return;
   --queue->open_attempts;
   const bool is_retry = attempt.task.progress.dispatch_count > 1;
-  queue->receiver.Ended({.start_time = now, .is_retry = is_retry},
+  queue->receiver.Ended({.is_retry = is_retry},
                         Is2xx(outcome) ? RequestEnd::kSuccess : RequestEnd::kFailure, now);
   const auto it = queue->live.find(sequence);
   if (it == queue->live.end()) return;
