@@ -2,6 +2,7 @@
 #include "core/responsiveness.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace sluice::core {
 namespace {
@@ -65,6 +66,18 @@ void Responsiveness::Observed(const SentRequest& request, RequestEnd end, Time n
       std::max(ToMicros(now) - ToMicros(request.start_time), latency_us_ - latency_us_ / 8);
 }
 
+void Responsiveness::Reset() {
+  Responsiveness fresh;
+  fresh.earlier_count_ = open();
+  fresh.earlier_start_sum_us_ = earlier_start_sum_us_ + start_sum_us_;
+  *this = std::move(fresh);
+}
+
+void Responsiveness::EndedAfterReset(const SentRequest& request) {
+  --earlier_count_;
+  earlier_start_sum_us_ -= static_cast<std::uint64_t>(ToMicros(request.start_time));
+}
+
 bool Responsiveness::HasRecentSuccess(Time now) const {
   return now < succeeded_at_ + kRecentSuccessSpan;
 }
@@ -93,7 +106,9 @@ bool Responsiveness::IsStalled(Time now) const {
   return IsOverdue(MeanAgeMicros(now), kStalledSlackMicros);
 }
 
-Duration Responsiveness::MeanAge(Time now) const { return absl::Microseconds(MeanAgeMicros(now)); }
+Duration Responsiveness::MeanAge(Time now) const {
+  return absl::Microseconds(MeanAgeOf(open(), start_sum_us_ + earlier_start_sum_us_, now));
+}
 
 bool Responsiveness::IsOverdue(std::int64_t age_us, std::int64_t slack_us) const {
   return age_us > kOverdueFactor * latency_us_ + slack_us;

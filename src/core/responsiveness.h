@@ -51,13 +51,14 @@ class Responsiveness {
   void Ended(const SentRequest& request, RequestEnd end, Time now);
   /// The part of Ended that also applies to a request which was not passed to Started.
   void Observed(const SentRequest& request, RequestEnd end, Time now);
-  /// Keeps only the open requests.
-  void ForgetOutcomes() {
-    succeeded_at_ = absl::InfinitePast();
-    failures_in_row_ = 0;
-  }
+  /// Begins a new record, because the receiver has been replaced. The requests that are open now
+  /// count only for open() and MeanAge(), until each is passed to EndedAfterReset.
+  void Reset();
+  void EndedAfterReset(const SentRequest& request);
 
-  [[nodiscard]] std::int32_t open() const { return static_cast<std::int32_t>(load_.slots); }
+  [[nodiscard]] std::int32_t open() const {
+    return static_cast<std::int32_t>(load_.slots + earlier_count_);
+  }
   [[nodiscard]] const Load& load() const { return load_; }
   /// The open requests that have started since the last response.
   [[nodiscard]] const Load& unanswered() const { return unanswered_; }
@@ -103,6 +104,9 @@ class Responsiveness {
   float first_attempts_ = 0;
   float first_failures_ = 0;
   std::int64_t failures_in_row_ = 0;
+  // The open requests from before the last Reset.
+  std::int64_t earlier_count_ = 0;
+  std::uint64_t earlier_start_sum_us_ = 0;
 };
 
 }  // namespace sluice::core

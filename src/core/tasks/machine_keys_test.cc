@@ -7,6 +7,7 @@
 #include <map>
 #include <random>
 #include <string>
+#include <tuple>
 
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
@@ -83,6 +84,58 @@ TEST(KeySettings, AnAttemptToTheOldUrlIsRetriedAtOnceAndIsNotFinal) {
   ASSERT_EQ(h.open().size(), 1U);
   h.RespondFirst(410);
   EXPECT_EQ(StatsOf(h).dead_letter_count, 1U);
+}
+
+TEST(KeySettings, RequestsToTheOldUrlHoldBackOnlyAnOrderedKey) {
+  for (const auto& [mode, old_count, new_count] :
+       {std::tuple("on", 16U, 3U), std::tuple("concurrency=2", 2U, 2U),
+        std::tuple("ordered", 1U, 0U)}) {
+    SCOPED_TRACE(mode);
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q", WithFlowControl(mode, {.max_concurrent_dispatches = 20})).ok());
+    for (int i = 0; i < 30; ++i) ASSERT_TRUE(h.CreateTask("q", TaskWithKey("a")).ok());
+    h.RunFor(absl::Minutes(1));
+    ASSERT_EQ(h.open().size(), old_count);
+    const KeyStatus moved = h.UpdateKey("q", "a", {.url = "http://new/"})->key;
+    EXPECT_EQ(moved.in_flight, static_cast<int>(old_count));
+    EXPECT_EQ(moved.in_flight_age, absl::Minutes(1));
+    h.Settle();
+    for (int i = 0; i < 3 && h.open().size() > old_count; ++i) {
+      h.Respond(h.open().back().id, 200);
+      h.Settle();
+    }
+    EXPECT_GE(h.open().size(), old_count + new_count);
+    if (new_count == 0) {
+      EXPECT_EQ(h.open().size(), old_count);
+    }
+
+    for (unsigned i = 0; i < old_count; ++i) h.RespondFirst(503);
+    h.Settle();
+    EXPECT_FALSE(h.open().empty());
+    const KeyStatus key = h.UpdateKey("q", "a", {})->key;
+    EXPECT_FALSE(key.health.last_error);
+    EXPECT_EQ(key.effective_rate, key.limits.rate);
+    EXPECT_EQ(key.in_flight, std::ssize(h.open()));
+  }
+}
+
+TEST(KeySettings, ALastAttemptToTheOldUrlLeavesOneForTheNewUrl) {
+  for (const QueuePatch& limit :
+       {QueuePatch{.max_attempts = 1},
+        QueuePatch{.max_attempts = -1, .max_retry_duration = absl::Seconds(30)}}) {
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q", limit).ok());
+    ASSERT_TRUE(h.CreateTask("q", TaskWithKey("a")).ok());
+    h.RunFor(absl::Minutes(1));
+    ASSERT_TRUE(h.UpdateKey("q", "a", {.url = "http://new/"}).ok());
+    h.RespondFirst(500);
+    h.Restart();
+    h.RunFor(absl::Minutes(1));
+    ASSERT_EQ(h.open().size(), 1U);
+    EXPECT_EQ(h.open().front().task.body->request.url, "http://new/");
+    h.RespondFirst(500);
+    EXPECT_EQ(StatsOf(h).dead_letter_count, 1U);
+  }
 }
 
 TEST(KeySettings, NoChangeOfTheQueueLetsTasksEscapeFromThem) {

@@ -33,8 +33,10 @@ struct OpenAttempt {
   bool is_forced = false;  // by RunTask
   SentRequest request;
   Admission admission;
-  Flow* flow = nullptr;            // pinned in memory; valid as long as the queue exists
-  std::uint32_t redirections = 0;  // of the flow, when the attempt began
+  Flow* flow = nullptr;  // pinned in memory; valid as long as the queue exists
+  // The counters of the flow when the attempt began.
+  std::uint32_t redirections = 0;
+  std::uint32_t resets = 0;
 };
 
 class OpenAttempts {

@@ -192,16 +192,19 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
     return ScheduleRetry(state, queue, in_flight.task, progress);
   }
   const RetryConfig& retry = RetryConfigOf(body, queue.queue.config);
-  const bool is_final =
-      !is_outdated && std::ranges::count(queue.options.final_statuses, attempt.http_status) > 0;
+  if (is_outdated) {
+    AllowAnotherAttempt(retry, now, &progress);
+    progress.schedule_time = now;
+    return ScheduleRetry(state, queue, in_flight.task, progress);
+  }
+  const bool is_final = std::ranges::count(queue.options.final_statuses, attempt.http_status) > 0;
   if (is_final || IsExhausted(retry, progress, state.sure_now(progress))) {
     MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExhausted, now);
     return;
   }
   const Duration retry_after =
       state.limits.throttles ? RetryAfterOf(outcome, is_app_engine) : absl::ZeroDuration();
-  progress.schedule_time =
-      is_outdated ? now : NextScheduleTime(retry, progress, failed, retry_after, now);
+  progress.schedule_time = NextScheduleTime(retry, progress, failed, retry_after, now);
   ScheduleRetry(state, queue, in_flight.task, progress);
 }
 
@@ -259,7 +262,11 @@ RequestEnd RequestEndOf(const AttemptOutcome& outcome) {
 void CountEnd(QueueRuntime& queue, const OpenAttempt& attempt, RequestEnd end, Time now) {
   queue.capacity.Release(attempt.admission.claim, attempt.request.bytes);
   queue.attempts.Ended(attempt.request, end, now);
-  attempt.flow->attempts.Ended(attempt.request, end, now);
+  if (attempt.resets == attempt.flow->resets) {
+    attempt.flow->attempts.Ended(attempt.request, end, now);
+  } else {
+    attempt.flow->attempts.EndedAfterReset(attempt.request);
+  }
   const std::shared_ptr<Destination>& destination = attempt.admission.destination;
   if (destination == nullptr) return;
   if (attempt.admission.is_probe_of_key) {

@@ -42,6 +42,15 @@ bool IsExhausted(const RetryConfig& config, const TaskProgress& progress, Time n
   return !has_time_limit || now - *progress.first_dispatch_time >= config.max_retry_duration;
 }
 
+void AllowAnotherAttempt(const RetryConfig& config, Time now, TaskProgress* progress) {
+  if (!IsExhausted(config, *progress, now)) return;
+  if (config.max_retry_duration > absl::ZeroDuration()) {
+    progress->first_dispatch_time = now;
+  } else {
+    progress->dispatch_count = std::max(0, config.max_attempts - 1);
+  }
+}
+
 const RetryConfig& RetryConfigOf(const TaskBody& body, const QueueConfig& queue) {
   return body.retry.has_value() ? *body.retry : queue.retry;
 }

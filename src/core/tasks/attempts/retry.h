@@ -21,6 +21,10 @@ namespace sluice::core {
 /// reached; without any limit a task is never exhausted.
 [[nodiscard]] bool IsExhausted(const RetryConfig& config, const TaskProgress& progress, Time now);
 
+/// If the task is exhausted, takes back its last attempt, or restarts its max_retry_duration if it
+/// has one.
+void AllowAnotherAttempt(const RetryConfig& config, Time now, TaskProgress* progress);
+
 /// The task's own settings if it has some, else the queue's.
 [[nodiscard]] const RetryConfig& RetryConfigOf(const TaskBody& body, const QueueConfig& queue);
 

@@ -53,6 +53,7 @@ struct Flow {
   bool is_changed = false;  // the record must be written again
   std::unique_ptr<KeyRecord> key_record;  // null if its key has none
   std::uint32_t redirections = 0;         // counts the changes of its key's URL and secret
+  std::uint32_t resets = 0;               // counts the calls of ForgetReceiver
 
   Window window;
   absl::btree_set<ScheduleKey> in_flight_entries;
@@ -81,6 +82,12 @@ struct Flow {
   [[nodiscard]] const KeySettings& settings() const {
     static const KeySettings kNone;
     return key_record ? key_record->settings : kNone;
+  }
+
+  /// Keeps the open attempts and the earlier outcomes from affecting those that follow.
+  void ForgetReceiver() {
+    ++resets;
+    attempts.Reset();
   }
 
   /// A lower bound of the time at which the next task that is not in flight is due.

@@ -32,6 +32,12 @@ KeyLimits LimitsOf(const QueueRuntime& queue, const Flow& flow) {
   return limits;
 }
 
+bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow) {
+  const Responsiveness& attempts = flow.attempts;
+  return (flow.record.is_ordered ? attempts.open() : attempts.load().slots) >=
+         LimitsOf(queue, flow).concurrency;
+}
+
 std::optional<TokenBucket> BucketOf(const QueueRuntime& queue, const Flow& flow, Time now) {
   const KeyLimits own = ExplicitLimits(queue, flow);
   if (own.rate == 0 && own.burst == 0 && !flow.throttle.is_slow()) return std::nullopt;

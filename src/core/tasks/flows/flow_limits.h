@@ -14,6 +14,9 @@ namespace sluice::core {
 /// Without the throttle. All members are set.
 [[nodiscard]] KeyLimits LimitsOf(const QueueRuntime& queue, const Flow& flow);
 
+/// Attempts to an earlier URL of the key count only if the flow is ordered.
+[[nodiscard]] bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow);
+
 /// A copy of the flow's token bucket. Unset if only the queue's bucket limits the flow.
 [[nodiscard]] std::optional<TokenBucket> BucketOf(const QueueRuntime& queue, const Flow& flow,
                                                   Time now);

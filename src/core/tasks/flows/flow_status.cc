@@ -24,10 +24,6 @@ double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
   return std::min(limit, throttle.RateFor(queue.queue.config.rate.max_dispatches_per_second));
 }
 
-bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow) {
-  return flow.attempts.open() >= LimitsOf(queue, flow).concurrency;
-}
-
 bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& flow) {
   const std::optional<Lane> lane = queue.turns.LaneOf(flow);
   return flow.aside == Aside::kNoSlot || (lane && !IsLaneOpen(CapacitiesOf(state, queue), *lane));

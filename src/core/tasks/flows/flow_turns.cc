@@ -91,10 +91,8 @@ void ContinueReview(MachineState& state, QueueRuntime& queue, std::span<const Tu
 }  // namespace
 
 Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now) {
-  if (queue.flows.WaitingTasks(flow) == 0 ||
-      flow.attempts.open() >= LimitsOf(queue, flow).concurrency) {
+  if (queue.flows.WaitingTasks(flow) == 0 || IsAtConcurrencyLimit(queue, flow))
     return absl::InfiniteFuture();
-  }
   if (flow.settings().is_paused) return kPausedTurn;
   return std::max(flow.NextTaskTime(), NextPermittedTime(queue, flow, now));
 }

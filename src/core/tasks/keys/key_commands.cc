@@ -126,6 +126,7 @@ StatusOr<KeyUpdate> UpdateKey(MachineState& state, const KeyName& name, const Ke
       record->health.last_success =
           std::max(record->health.last_success, flow->attempts.last_success());
     }
+    if (after.url != before.url) flow->ForgetReceiver();
     ReplaceKeyRecord(state, *queue, *flow, std::move(record));
   }
   result.key = flow != nullptr ? StatusOfFlow(state, *queue, *flow, state.now)
@@ -148,7 +149,7 @@ Status ForgetKey(MachineState& state, const KeyName& name) {
   if (flow == nullptr) return {};
   flow->throttle = {};
   flow->record.tokens.reset();
-  flow->attempts.ForgetOutcomes();
+  flow->ForgetReceiver();
   ReplaceKeyRecord(state, *queue, *flow, std::nullopt);
   return {};
 }

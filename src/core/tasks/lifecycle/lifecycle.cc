@@ -107,7 +107,8 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                                       .request = request,
                                       .admission = *std::move(admission),
                                       .flow = &flow,
-                                      .redirections = flow.redirections});
+                                      .redirections = flow.redirections,
+                                      .resets = flow.resets});
   ++queue.attempts_of_live_tasks;
   const std::int32_t attempts_max = RetryConfigOf(*task.body, queue.queue.config).max_attempts;
   state.effects.attempts.push_back(StartAttempt{
