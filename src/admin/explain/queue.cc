@@ -52,9 +52,7 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
 }
 
 std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& stats) {
-  if (stats.keys.are_all_throttled) {
-    return fmt::format("all of its keys with due tasks are throttled; {}", kThrottleAdvice);
-  }
+  if (stats.keys.are_all_throttled) return "all of its active keys are throttled";
   if (stats.effective_rate <= 0) {
     return fmt::format(
         "it is throttled and sends nothing until its target's Retry-After has passed; {}",

@@ -36,7 +36,8 @@ QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
   const core::ActivityStats& activity = stats.activity;
   const bool is_throttled = IsThrottled(stats);
   if (HasCurrentFailure(stats, now) && !HasEndedWell(stats)) {
-    const bool is_overloaded = is_throttled && AsksToSlowDown(*activity.last_failure);
+    const bool is_overloaded =
+        (is_throttled || stats.keys.throttled > 0) && AsksToSlowDown(*activity.last_failure);
     const bool is_mostly_failing = activity.recent_failures * 2 > activity.recent_attempts;
     if (is_mostly_failing && !is_overloaded) return QueueStatus::kFailing;
     if (is_throttled) return QueueStatus::kThrottled;

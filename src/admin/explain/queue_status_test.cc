@@ -106,5 +106,16 @@ TEST_F(QueueStatusTest, ThrottlingNamesItsSettingWhetherOrNotATaskWaitsForIt) {
   EXPECT_THAT(Member("summary"), HasSubstr("Retry-After"));
 }
 
+TEST_F(QueueStatusTest, ThrottledKeysAreNoReasonToTurnThrottlingOff) {
+  Fail(20, 503);
+  stats_.task_count = 5;
+  stats_.keys.throttled = 1;
+  EXPECT_EQ(Member("status"), "HEALTHY");
+  stats_.keys.are_all_throttled = true;
+  stats_.effective_rate = 0.1;
+  EXPECT_EQ(Member("status"), "THROTTLED");
+  EXPECT_THAT(Member("summary"), ::testing::Not(HasSubstr("dispatch.throttle")));
+}
+
 }  // namespace
 }  // namespace sluice::admin::queue_status_test

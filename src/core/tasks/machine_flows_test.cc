@@ -377,6 +377,25 @@ TEST(Flows, AChangedUriOverrideEndsEveryBackoff) {
   EXPECT_EQ(h.open().size(), 2u);
 }
 
+TEST(Flows, AThrottledKeyLowersTheReportedRateOnlyIfNoOtherKeyWorks) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  Add(h, "busy");
+  h.Settle();
+  h.Finish(h.open().front().id, {.http_status = 503, .retry_after = absl::Hours(1)});
+  EXPECT_TRUE(StatsOf(h).keys.are_all_throttled);
+  EXPECT_EQ(StatsOf(h).effective_rate, 0);
+
+  Add(h, "healthy");
+  h.Settle();
+  RespondTo(h, "healthy");
+  h.RunFor(absl::Minutes(30));
+  const QueueStats stats = StatsOf(h);
+  EXPECT_EQ(stats.keys.throttled, 1u);
+  EXPECT_FALSE(stats.keys.are_all_throttled);
+  EXPECT_EQ(stats.effective_rate, stats.configured_rate);
+}
+
 TEST(Flows, KeysCanShareTheThrottleOfTheQueue) {
   MachineHarness h;
   ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("throttle=queue")).ok());

@@ -179,6 +179,10 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   double throttled_rate = 0;
   std::vector<const Flow*> limited;
   const auto add = [&](const Flow& flow) {
+    const bool is_throttled = flow.throttle.IsActive(now) || flow.aside == Aside::kThrottled;
+    // A healthy key seldom has a task that waits, so its success has to speak for it.
+    if (!is_throttled && (flow.attempts.last_success() || flow.attempts.open() > 0))
+      has_unthrottled_key = true;
     if (queue.flows.WaitingTasks(flow) == 0) return;
     if (flow.settings().is_paused) return limited.push_back(&flow);
     const Time task_time = flow.NextTaskTime();
@@ -196,7 +200,7 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     if (is_held) ++keys.held;
     const bool lacks_slot = is_held || IsAtConcurrencyLimit(queue, flow);
     if (lacks_slot && flow.attempts.IsStalled(now)) ++keys.stalled;
-    if (flow.throttle.IsActive(now) || flow.aside == Aside::kThrottled) {
+    if (is_throttled) {
       ++keys.throttled;
       throttled_rate += CurrentRate(queue, flow, now);
     } else {

@@ -72,6 +72,7 @@ struct KeyStats {
   std::uint64_t throttled = 0;
   std::uint64_t held = 0;     // without a claim on the reserve
   std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
+  /// No unthrottled key has due tasks, open attempts or a known success.
   bool are_all_throttled = false;
   /// The earliest time from which tasks have waited behind the oldest one of an ordered key.
   std::optional<Time> blocked_since;
