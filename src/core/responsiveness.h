@@ -48,6 +48,7 @@ enum class RequestEnd : std::uint8_t { kSuccess, kFailure, kNoResponse, kNotSent
 class Responsiveness {
  public:
   void Started(const SentRequest& request);
+  /// Requires: Started has got the same request.
   void Ended(const SentRequest& request, RequestEnd end, Time now);
   /// The part of Ended that also applies to a request which was not passed to Started.
   void Observed(const SentRequest& request, RequestEnd end, Time now);

@@ -150,8 +150,8 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_queue_running", kGauge, "0 or 1", "queue",
        "1 while the queue is neither paused nor disabled."},
       {"sluice_queue_next_schedule_timestamp_seconds", kGauge, "seconds since 1970", "queue",
-       "Schedule time of the queue's next task, or the time since which tasks have waited behind "
-       "an ordered one; absent when it has none in memory."},
+       "Schedule time of the queue's next task, or of the oldest due task of an ordered key if "
+       "that is earlier; absent when it has none in memory."},
 
       // What leaves the process.
       {"sluice_dispatch_duration_seconds", kHistogram, "seconds", "outcome",

@@ -97,10 +97,11 @@ void AddQueues(std::vector<engine::NamedStats>* queues, Page* page) {
     page->Set("sluice_queue_executed_last_minute", queue.stats.executed_last_minute, labels);
     page->Set("sluice_queue_running", queue.state == core::QueueState::kRunning ? 1 : 0, labels);
     if (queue.stats.next_schedule_time.has_value()) {
-      page->Set("sluice_queue_next_schedule_timestamp_seconds",
-                Seconds(std::min(*queue.stats.next_schedule_time,
-                                 queue.stats.keys.blocked_since.value_or(absl::InfiniteFuture()))),
-                labels);
+      page->Set(
+          "sluice_queue_next_schedule_timestamp_seconds",
+          Seconds(std::min(*queue.stats.next_schedule_time,
+                           queue.stats.keys.ordered_due_since.value_or(absl::InfiniteFuture()))),
+          labels);
     }
   }
 }

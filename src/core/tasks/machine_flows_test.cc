@@ -327,18 +327,18 @@ TEST(Flows, AnOrderedKeyNamesTheFailingTaskThatBlocksIt) {
   const Time since = h.now();
   h.Settle();
   h.RespondFirst(400);
-  EXPECT_FALSE(StatsOf(h).keys.blocked_since) << "nothing waits behind it";
+  EXPECT_FALSE(StatsOf(h).keys.ordered_due_since) << "nothing waits behind it";
   Add(h, "a");
   for (int process = 0; process < 2; ++process) {
     h.RunFor(absl::Minutes(1));
     const KeyStats keys = StatsOf(h).keys;
-    EXPECT_EQ(keys.blocked_since, since);
+    EXPECT_EQ(keys.ordered_due_since, since);
     EXPECT_EQ(keys.most_limited.at(0).block->task_id, first);
     EXPECT_EQ(keys.most_limited.at(0).wait->reason, Wait::Reason::kKeyOrder);
     h.Restart();
   }
   ASSERT_TRUE(h.DeleteTask("q", first).ok());
-  EXPECT_FALSE(StatsOf(h).keys.blocked_since);
+  EXPECT_FALSE(StatsOf(h).keys.ordered_due_since);
 }
 
 TEST(Flows, AQueueSendsWhileAHundredOthersHang) {

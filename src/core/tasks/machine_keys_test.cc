@@ -8,6 +8,7 @@
 #include <random>
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
@@ -273,8 +274,41 @@ TEST(KeyHealth, DueTasksBehindAScheduledOrderedOneAreLate) {
   for (const NewTask& task : {later, TaskWithKey("a")}) ASSERT_TRUE(h.CreateTask("q", task).ok());
   for (int starts = 0; starts < 2; ++starts) {
     h.RunFor(absl::Hours(1));
-    EXPECT_EQ(StatsOf(h).keys.blocked_since, created);
+    EXPECT_EQ(StatsOf(h).keys.ordered_due_since, created);
     h.Restart();
+  }
+}
+
+TEST(KeyHealth, AnOrderedKeyIsAsLateAsItsOldestDueTaskUnlessItIsPaused) {
+  // Each task takes five minutes, because of the receiver or because of the key's rate.
+  for (const bool is_receiver_slow : {true, false}) {
+    MachineHarness h;
+    h.ledger().MakeReadsCold();
+    ASSERT_TRUE(
+        h.CreateQueue("q", WithFlowControl(is_receiver_slow ? "ordered" : "ordered rate=12/h"))
+            .ok());
+    ASSERT_TRUE(h.PauseQueue("q").ok());
+    std::vector<Time> created;
+    for (int i = 0; i < 10; ++i) {
+      created.push_back(h.CreateTask("q", TaskWithKey("a"))->body->schedule_time);
+      h.RunFor(absl::Seconds(1));
+    }
+    ASSERT_TRUE(h.ResumeQueue("q").ok());
+    h.Restart();
+    for (std::size_t next = 1; next < created.size(); ++next) {
+      h.RunFor(absl::Seconds(1));
+      ASSERT_EQ(h.open().size(), 1U);
+      if (!is_receiver_slow) h.RespondFirst(200);
+      h.RunFor(absl::Minutes(4));
+      EXPECT_EQ(StatsOf(h).keys.ordered_due_since, created[next]);
+      ASSERT_TRUE(h.UpdateKey("q", "a", {.is_paused = true}).ok());
+      EXPECT_FALSE(StatsOf(h).keys.ordered_due_since);
+      ASSERT_TRUE(h.UpdateKey("q", "a", {.is_paused = false}).ok());
+      h.RunFor(absl::Minutes(1));
+      if (is_receiver_slow) h.RespondFirst(200);
+    }
+    h.RunFor(absl::Seconds(1));
+    EXPECT_FALSE(StatsOf(h).keys.ordered_due_since) << "the last task is in flight";
   }
 }
 

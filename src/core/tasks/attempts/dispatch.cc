@@ -28,18 +28,6 @@ void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
 }
 
-/// Only statistics depend on this, so it skips the tasks that are not in memory.
-void NoteTasksBehindOldest(MachineState& state, Flow& flow) {
-  std::size_t left = state.limits.prefetch_rows_max;
-  for (const ScheduleKey& entry : flow.window.entries()) {
-    if (left-- == 0) return;
-    if (Task task; entry != flow.window.front() &&
-                   state.ledger.FindTask(flow.queue, entry.sequence, &task) == Lookup::kFound) {
-      flow.next_behind_oldest = std::min(flow.next_behind_oldest, task.progress.schedule_time);
-    }
-  }
-}
-
 /// Sends or ends the first task of a flow, or requests its body. Returns false if it has set the
 /// flow aside instead. Requires: the limits of the queue and of the flow allow an attempt.
 bool DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time now) {
@@ -55,10 +43,11 @@ bool DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time no
       break;
   }
   SLUICE_CHECK(KeyOf(task) == front, "schedule and progress disagree");
+  // The flow may have come from disk, where its schedule has no times.
+  if (flow.record.is_ordered && flow.earliest_waiting > now) LookForDueTask(state, flow);
   if (task.progress.schedule_time > now) {
     flow.oldest_due = {task.progress.schedule_time, front.sequence};
     NoteBlock(flow, task);
-    NoteTasksBehindOldest(state, flow);
     return true;
   }
 

@@ -62,10 +62,11 @@ struct Flow {
   /// The schedule of an ordered flow has no times. This is the time and sequence of its oldest
   /// task, once a turn has found that it is not due.
   std::optional<ScheduleKey> oldest_due;
-  /// While that task is not due: the earliest schedule time of those that are known to follow it.
-  Time next_behind_oldest = absl::InfiniteFuture();
+  /// For statistics: the earliest known schedule time of an ordered flow's tasks that are not in
+  /// flight.
+  Time earliest_waiting = absl::InfiniteFuture();
 
-  /// Set while that task has failed, and blocks the others.
+  /// Set while the oldest task has failed, and blocks the others.
   std::unique_ptr<const KeyBlock> block;
 
   /// The flow's place in `line`, which is that of a lane or of a destination. Unset while it waits

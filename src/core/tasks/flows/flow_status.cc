@@ -33,12 +33,9 @@ bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {
   return flow.block && queue.flows.TaskCount(flow) > 1;
 }
 
-/// Since when tasks have waited behind an ordered one that is failing, or is not due.
-std::optional<Time> BlockedSince(const QueueRuntime& queue, const Flow& flow, Time now) {
-  if (IsBlocked(queue, flow)) return flow.block->since;
-  if (flow.oldest_due && flow.NextTaskTime() > now && flow.next_behind_oldest <= now)
-    return flow.next_behind_oldest;
-  return std::nullopt;
+/// Whether tasks wait behind an ordered one that is failing, or is not due.
+bool WaitsForOldest(const QueueRuntime& queue, const Flow& flow, Time now) {
+  return IsBlocked(queue, flow) || (flow.NextTaskTime() > now && flow.earliest_waiting <= now);
 }
 
 /// A lower bound of the schedule times in the flows that are not in memory.
@@ -123,7 +120,7 @@ KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, con
   } else if (throttle.paused_until() > now) {
     waits.push_back({Wait::Reason::kKeyThrottled, throttle.paused_until()});
   } else if (has_waiting_task && task_time > now) {
-    const bool is_blocking = status.block || BlockedSince(queue, flow, now);
+    const bool is_blocking = WaitsForOldest(queue, flow, now);
     waits.push_back({is_blocking ? Wait::Reason::kKeyOrder : Wait::Reason::kScheduled, task_time});
   } else if (has_waiting_task) {
     AddFlowWaits(state, queue, flow, now, &waits);
@@ -189,11 +186,11 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     // An ordered flow and a window that is being loaded know only a lower bound.
     const bool is_exact = !flow.record.is_ordered && !flow.window.empty();
     next_task = std::min(next_task, is_exact ? task_time : std::max(task_time, now));
-    const std::optional<Time> blocked_since = BlockedSince(queue, flow, now);
-    if (blocked_since) {
-      keys.blocked_since = std::min(keys.blocked_since.value_or(now), *blocked_since);
-      limited.push_back(&flow);
-    }
+    if (flow.earliest_waiting <= now)
+      keys.ordered_due_since =
+          std::min(keys.ordered_due_since.value_or(now), flow.earliest_waiting);
+    const bool waits_for_oldest = WaitsForOldest(queue, flow, now);
+    if (waits_for_oldest) limited.push_back(&flow);
     // A Retry-After also postpones the task that received it.
     if (task_time > now && flow.throttle.paused_until() <= now) return;
     const bool is_held = IsHeld(state, queue, flow);
@@ -208,7 +205,7 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     }
     const bool must_wait =
         lacks_slot || flow.aside != Aside::kNo || NextPermittedTime(queue, flow, now) > now;
-    if (must_wait && !blocked_since) limited.push_back(&flow);
+    if (must_wait && !waits_for_oldest) limited.push_back(&flow);
   };
   queue.flows.ForEach(add);
 

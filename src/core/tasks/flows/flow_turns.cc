@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <utility>
 
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
@@ -142,6 +143,24 @@ void NoteBlock(Flow& flow, const Task& task) {
   if (!flow.window.empty() && flow.window.front().sequence < task.body->sequence) return;
   flow.block =
       std::make_unique<KeyBlock>(KeyBlock{task.body->task_id, *task.progress.first_dispatch_time});
+}
+
+void LookForDueTask(MachineState& state, Flow& flow) {
+  std::size_t left = std::max<std::size_t>(1, state.limits.prefetch_rows_max);
+  for (const ScheduleKey& entry : flow.window.entries()) {
+    if (left-- == 0 || flow.earliest_waiting <= state.now) return;
+    if (Task task; state.ledger.FindTask(flow.queue, entry.sequence, &task) == Lookup::kFound)
+      flow.earliest_waiting = std::min(flow.earliest_waiting, task.progress.schedule_time);
+  }
+}
+
+void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& flow) {
+  if (!flow.record.is_ordered) return;
+  const Time before = std::exchange(flow.earliest_waiting, absl::InfiniteFuture());
+  if (queue.flows.WaitingTasks(flow) == 0) return;
+  LookForDueTask(state, flow);
+  // Until the next task has been read from disk, the previous one is the best estimate.
+  if (flow.earliest_waiting == absl::InfiniteFuture()) flow.earliest_waiting = before;
 }
 
 bool IsLaneOpen(const Capacities& capacities, Lane lane) {

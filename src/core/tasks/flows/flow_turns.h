@@ -27,6 +27,13 @@ void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
 /// Records that the task blocks its ordered flow, if it has had an attempt.
 void NoteBlock(Flow& flow, const Task& task);
 
+/// Lowers `earliest_waiting` of an ordered flow by reading its next tasks, up to the first one that
+/// is due. Only statistics depend on this, so it skips the tasks that are not in memory.
+void LookForDueTask(MachineState& state, Flow& flow);
+
+/// Finds `earliest_waiting` again after a task of an ordered flow has stopped waiting.
+void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& flow);
+
 /// Whether the flows of a lane can have a claim on what is free.
 [[nodiscard]] bool IsLaneOpen(const Capacities& capacities, Lane lane);
 

@@ -74,8 +74,8 @@ struct KeyStats {
   std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
   /// No unthrottled key has due tasks, open attempts or a known success.
   bool are_all_throttled = false;
-  /// The earliest time from which tasks have waited behind the oldest one of an ordered key.
-  std::optional<Time> blocked_since;
+  /// The schedule time of the oldest due task that waits in an ordered key which is not paused.
+  std::optional<Time> ordered_due_since;
   std::vector<KeyStatus> most_limited;
   std::vector<std::pair<std::string, KeyHealth>> some_failing;
 };

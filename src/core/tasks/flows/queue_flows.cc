@@ -205,7 +205,7 @@ void QueueFlows::TasksPurged() {
     flow.window.Reset();
     flow.in_flight_entries.clear();
     flow.block.reset();
-    flow.next_behind_oldest = absl::InfiniteFuture();
+    flow.earliest_waiting = absl::InfiniteFuture();
     flow.record.task_count = 0;
     if (!IsFirst(flow)) flow.record.purged_through = queue_.queue.purged_through;
   });

@@ -48,8 +48,8 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
   Flow& flow = JoinFlow(state, queue, key, body.get());
   const ScheduleKey entry = ScheduleEntry(*body, body->schedule_time);
   if (queue.counters.task_count == 0) queue.expiry.RaiseBounds(body->sequence, body->create_time);
-  if (body->is_ordered && queue.flows.TaskCount(flow) > 0)
-    flow.next_behind_oldest = std::min(flow.next_behind_oldest, body->schedule_time);
+  if (body->is_ordered)
+    flow.earliest_waiting = std::min(flow.earliest_waiting, body->schedule_time);
   queue.flows.TaskAdded(flow);
   queue.activity.Created();
   NoteCopyState(state, queue.incarnation(), body->task_id, body->sequence, CopyState::kWaiting);
@@ -95,6 +95,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   flow.window.Erase(key_before);
   if (!is_first) flow.in_flight_entries.erase(key_before);
   flow.in_flight_entries.insert(ScheduleEntry(*task.body, progress.schedule_time));
+  RenewEarliestWaiting(state, queue, flow);
 
   InFlightTask& in_flight = it->second;
   in_flight.task = Task{task.body, std::move(progress)};
@@ -133,7 +134,10 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
   const ScheduleKey key_before = KeyOf(before);
   const ScheduleKey key = ScheduleEntry(*before.body, progress.schedule_time);
   Flow& flow = queue.flows.Of(*before.body);
-  if (before.body->is_ordered) NoteBlock(flow, {before.body, progress});
+  if (before.body->is_ordered) {
+    NoteBlock(flow, {before.body, progress});
+    flow.earliest_waiting = std::min(flow.earliest_waiting, progress.schedule_time);
+  }
   RemoveInFlight(queue, flow, key_before);  // `before` may be part of what this removes
   // The window does not have the old entry, but an open load may return it.
   if (key != key_before) flow.window.Erase(key_before);
@@ -171,11 +175,9 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   RemoveInFlight(queue, flow, KeyOf(ended));
   flow.window.Erase(KeyOf(ended));
   if (flow.block && flow.block->task_id == ended.body->task_id) flow.block.reset();
-  if (ended.body->is_ordered) {
-    flow.next_behind_oldest = absl::InfiniteFuture();
-    flow.oldest_due.reset();  // the next turn finds both again
-  }
+  flow.oldest_due.reset();  // the next turn finds it again
   queue.flows.TaskRemoved(flow);
+  RenewEarliestWaiting(state, queue, flow);
   ++queue.expiry.ends_since_query;
   if (queue.counters.task_count == 0) {
     queue.expiry.RaiseBounds(state.next_sequence, now);
