@@ -59,6 +59,7 @@ queues:
     history: full
     events: hook-events
     no_retry: [410, 422]
+    jitter: true
     user_agent: Shop/1.0
     sign: hooks
 )",

@@ -47,6 +47,8 @@ constexpr HeaderOption kHeaderOptions[] = {
      "Topic in the queue's project for events about failing keys and dead letters"},
     {"no_retry", "no-retry", kQueueOptionsHeader, "no-retry", StoredAs::kList, "STATUS,...",
      "HTTP statuses that make a task a dead letter at once, such as 410,422"},
+    {"jitter", "jitter", kQueueOptionsHeader, "jitter", StoredAs::kSwitch, "true|false",
+     "Shorten each backoff by up to 20%, so that tasks which fail together are retried apart"},
     {"user_agent", "user-agent", kQueueOptionsHeader, "user-agent", StoredAs::kValue, "NAME",
      "User-Agent of requests, without spaces, instead of Google-Cloud-Tasks"},
     {"sign", "sign", kSignHeader, "", StoredAs::kWhole, "NAME[/LABEL]",

@@ -13,7 +13,7 @@
 namespace sluice::journal {
 
 /// The newest format of a cluster that this build reads and writes (docs/format/journal.md).
-inline constexpr std::uint32_t kFormatNewest = 6;
+inline constexpr std::uint32_t kFormatNewest = 7;
 /// From this format on, each claim has a new secret.
 inline constexpr std::uint32_t kFormatWithSecretPerOwner = 3;
 

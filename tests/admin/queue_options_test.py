@@ -86,17 +86,17 @@ class QueueOptions(CommandTest):
         self.serve()
         done = self.sluice("queues", "create", "hooks", "more", "--preset", "webhooks")
         self.assertEqual(done.stdout.split(), [f"{QUEUES}/hooks", f"{QUEUES}/more"])
-        self.assertEqual(done.stderr, "sluice: the preset webhooks chose --max-attempts 18 --min-backoff 5s --max-backoff 4h "
-                                      "--key-concurrency 10 --dispatch-deadline 30s --history full\n")
-        self.assertEqual(self.overrides("more"), {FLOW: "concurrency=10", QUEUE: "deadline=30s history=full"})
+        self.assertEqual(done.stderr, "sluice: the preset webhooks chose --max-attempts 19 --min-backoff 5s --max-backoff 4h "
+                                      "--key-concurrency 10 --dispatch-deadline 30s --history full --jitter\n")
+        self.assertEqual(self.overrides("more"), {FLOW: "concurrency=10", QUEUE: "deadline=30s history=full jitter"})
         retry = self.stored()["retryConfig"]
-        self.assertEqual((retry["maxAttempts"], retry["minBackoff"], retry["maxBackoff"]), (18, "5s", "14400s"))
+        self.assertEqual((retry["maxAttempts"], retry["minBackoff"], retry["maxBackoff"]), (19, "5s", "14400s"))
         self.assertIn("webhooks", self.sluice("queues", "create", "other", "--preset", "mail", code=2).stderr)
 
     def test_other_flags_take_precedence_over_the_preset(self):
         self.serve()
-        cases = [("--key-concurrency 2 --history default", {FLOW: "concurrency=2", QUEUE: "deadline=30s"}),
-                 ("--ordered --options deadline=1m", {FLOW: "ordered", QUEUE: "deadline=1m history=full"}),
+        cases = [("--key-concurrency 2 --history default --no-jitter", {FLOW: "concurrency=2", QUEUE: "deadline=30s"}),
+                 ("--ordered --options deadline=1m", {FLOW: "ordered", QUEUE: "deadline=1m history=full jitter"}),
                  ("--flow-control off --options default", {FLOW: "off"})]
         for number, (flags, expected) in enumerate(cases):
             with self.subTest(flags):

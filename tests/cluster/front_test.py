@@ -354,6 +354,17 @@ class Changes(ClusterTest):
         for path in ("/reset", "/shutdown"):
             self.assertIn("data directory", standby.http("POST", path)[1])
 
+    def test_the_preset_leaves_out_jitter_below_format_7(self):
+        cluster = self.new_cluster(size=0)
+        node = cluster.add("--cluster-format", "6")
+        cluster.start()
+        create = ("queues", "create", "hooks", "--preset", "webhooks")
+        self.assertIn("jitter needs cluster format 7", self.sluice(node, *create, "--jitter", code=1))
+        self.sluice(node, *create)
+        shown = self.sluice(node, "queues", "show", "hooks")
+        self.assertIn("deadline=30s", shown)
+        self.assertNotIn("jitter", shown)
+
     def test_a_rolling_upgrade_ends_with_a_new_format(self):
         cluster = self.new_cluster(size=0)
         old = cluster.add("--cluster-format", "1")
@@ -379,7 +390,7 @@ class Changes(ClusterTest):
         old.stop()
         del old.arguments[-2:]
         old.start()
-        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 6\n")
+        self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 7\n")
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
         self.assertEqual(self.failed_attempt(old)["response"]["text"], "why")
         self.sluice(old, "cluster", "raise-format", "1", code=2)

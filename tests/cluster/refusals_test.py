@@ -34,7 +34,7 @@ class RefusalsTest(ClusterCase):
             clients.create_task(b"")
         self.assert_refused(self.add_copy(cluster, other), "belongs to another cluster", "--data-dir")
         self.assert_refused(cluster.add("--cluster-name", "test"), "two clusters cannot share a journal")
-        self.assert_refused(cluster.add("--cluster-format", "1"), "writes format 6", "upgrade")
+        self.assert_refused(cluster.add("--cluster-format", "1"), "writes format 7", "upgrade")
         self.brokers.produce(self.topic, [b"a slip of the hand"])
         clients.create_task(b"still works")
         self.assertIn(b"still works", clients.task_bodies())

@@ -13,7 +13,7 @@ import tarfile
 import tempfile
 
 from clock_shift import day_after
-from cluster_case import ClusterCase, NodeClients
+from cluster_case import QUEUE, ClusterCase, NodeClients
 from options import CLOCK_SHIFT
 from pubsub import PROJECT
 
@@ -38,6 +38,7 @@ class ReleasedTest(ClusterCase):
         clients = NodeClients(cluster.start().owner()).create_paused_queue()
         self.back_up(node, folder / "behind")
         clients.create_task(b"task")
+        self.command(node, "queues", "update", QUEUE, "--jitter")
         clients.publisher.create_topic(name=TOPIC)
         clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
         clients.publisher.publish(topic=TOPIC, messages=[{"data": each} for each in MESSAGES])
@@ -64,5 +65,7 @@ class ReleasedTest(ClusterCase):
                 with day_after(archive, CLOCK_SHIFT):
                     clients = NodeClients(cluster.start().owner())
                 self.assertEqual(clients.task_bodies(), [b"task"])
+                if int(archive.name.removeprefix("journal-").partition(".")[0]) >= 7:
+                    self.assertRegex(self.command(cluster.owner(), "queues", "show", QUEUE).stdout, r"jitter +true")
                 self.assertTrue([each.message.data for each in clients.pull(SUBSCRIPTION, 2)] == MESSAGES)
                 self.assertTrue(list(clients.publisher.list_topics(project="projects/released")))

@@ -200,9 +200,10 @@ test('changing an option of a queue keeps the other options and overrides', asyn
     'Statuses without a retry': '410, 422',
     'Topic for events': 'hook-events',
     'Ordered': true,
+    'Jitter': true,
     'Signing secret': 'hooks/a hooks/b',
   });
-  const words = 'deadline=20s no-retry=410,422 user-agent=Shop/1.0';
+  const words = 'deadline=20s no-retry=410,422 jitter user-agent=Shop/1.0';
   assert.deepEqual(await stored(), ['2', `history=full ${words} events=hook-events`, 'rate=5/s ordered', 'hooks/a hooks/b']);
   await tab.says('Shop/1.0');
   await look(tab, 'queue-settings');

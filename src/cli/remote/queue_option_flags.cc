@@ -28,11 +28,13 @@ struct PresetFlag {
   std::string_view flag;
   std::string_view value;
 };
-constexpr PresetFlag kWebhookOptions[] = {
-    {"key-concurrency", "10"}, {"dispatch-deadline", "30s"}, {"history", "full"}};
-// The last attempt is about 26 hours after the first.
+constexpr PresetFlag kWebhookOptions[] = {{"key-concurrency", "10"},
+                                          {"dispatch-deadline", "30s"},
+                                          {"history", "full"},
+                                          {"jitter", "true"}};
+// With jitter, the last attempt is about 26 hours after the first.
 constexpr PresetFlag kWebhookRetries[] = {
-    {"max-attempts", "18"}, {"min-backoff", "5s"}, {"max-backoff", "4h"}};
+    {"max-attempts", "19"}, {"min-backoff", "5s"}, {"max-backoff", "4h"}};
 
 HeaderOverrides OverridesOfQueue(const Json& queue) {
   HeaderOverrides overrides;
@@ -74,8 +76,9 @@ void AddPresetRetries(SettingFlags* settings, std::vector<std::string>* chosen) 
 }
 
 /// Leaves out what the command line sets, resets or excludes, as `--ordered` does a concurrency.
-void AddPresetOptions(QueueEdit* edit, std::vector<std::string>* chosen) {
+void AddPresetOptions(bool supports_jitter, QueueEdit* edit, std::vector<std::string>* chosen) {
   for (const PresetFlag& preset : kWebhookOptions) {
+    if (preset.flag == "jitter" && !supports_jitter) continue;
     const config::HeaderOption* const option =
         &*std::ranges::find(config::HeaderOptions(), preset.flag, &config::HeaderOption::flag);
     const HeaderOverrides given = EditedOverrides(*edit, {});
@@ -92,7 +95,8 @@ void AddPresetOptions(QueueEdit* edit, std::vector<std::string>* chosen) {
     if (core::ParseQueueOptions(given).ok() && !core::ParseQueueOptions(with).ok()) continue;
     if (config::ReadHeaderOptions(with).size() <= config::ReadHeaderOptions(given).size()) continue;
     edit->options[option] = value;
-    chosen->push_back(fmt::format("--{} {}", preset.flag, value));
+    const bool is_switch = option->kind == config::HeaderOption::Kind::kSwitch;
+    chosen->push_back(fmt::format("--{}{}", preset.flag, is_switch ? "" : " " + value));
   }
 }
 
@@ -133,7 +137,7 @@ void QueueOptionFlags::AddTo(CLI::App* create, CLI::App* update) {
   create
       ->add_option("--preset", preset_,
                    "webhooks: a short deadline, a concurrency limit for each key, a day of "
-                   "retries and a full history. Other flags take precedence")
+                   "retries with jitter, and a full history. Other flags take precedence")
       ->type_name("NAME")
       ->check(CLI::IsMember({"webhooks"}).description(""))
       ->group(kOptionGroup);
@@ -143,7 +147,7 @@ void QueueOptionFlags::AddTo(CLI::App* create, CLI::App* update) {
   }
   update->footer(
       "Other settings are unchanged, but --flow-control and --options replace all their options.\n"
-      "\"default\" resets a setting; --no-ordered and --no-sign reset those two.");
+      "\"default\" resets a setting; --no-ordered, --no-jitter and --no-sign reset those.");
 }
 
 void QueueOptionFlags::Add(CLI::App* command, const config::HeaderOption& option) {
@@ -169,7 +173,8 @@ void QueueOptionFlags::Add(CLI::App* command, const config::HeaderOption& option
       ->group(kOptionGroup);
 }
 
-StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNames& names) const {
+StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNames& names,
+                                           bool supports_jitter) const {
   QueueEdit edit;
   for (const auto& [option, text] : given_) {
     StatusOr<std::string> value = config::ParseHeaderOption(*option, text);
@@ -182,7 +187,7 @@ StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNam
     SLUICE_ASSIGN_OR_RETURN(edit.fields, settings.Patch(names));
   }
   if (preset_.empty()) return edit;
-  AddPresetOptions(&edit, &chosen);
+  AddPresetOptions(supports_jitter, &edit, &chosen);
   if (chosen.empty()) chosen.emplace_back("nothing");
   edit.preset_note = fmt::format("the preset {} chose {}", preset_, fmt::join(chosen, " "));
   return edit;

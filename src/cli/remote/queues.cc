@@ -132,6 +132,18 @@ void WarnOfMissingEventsTopic(const std::string& server, const Json& queue) {
     PrintError("warning: the topic {} does not exist; events are dropped until it does", topic);
 }
 
+StatusOr<Json> CreateWithEdit(const PublicApi& service, const std::string& name,
+                              const QueueEdit& edit) {
+  Json queue = edit.For(Json::object()).resource;
+  queue["name"] = name;
+  return service.Create(name.substr(0, name.rfind('/')), queue);
+}
+
+/// An older server calls an unknown option invalid, and a cluster asks for a newer format.
+bool MayLackAnOption(const Status& refusal) {
+  return absl::IsInvalidArgument(refusal) || absl::IsFailedPrecondition(refusal);
+}
+
 }  // namespace
 
 void QueueCommands::AddTo(CLI::App* app) {
@@ -218,17 +230,24 @@ Status QueueCommands::RefuseKeyArguments(const std::vector<std::string>& queues,
 }
 
 CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
-  SLUICE_ASSIGN_OR_RETURN(QueueEdit edit, options_.Edit(settings_, names_));
-  Json queue = edit.For(Json::object()).resource;
+  SLUICE_ASSIGN_OR_RETURN(const QueueEdit edit, options_.Edit(settings_, names_));
+  SLUICE_ASSIGN_OR_RETURN(const QueueEdit fallback,
+                          options_.Edit(settings_, names_, /*supports_jitter=*/false));
   const PublicApi service(server_);
+  std::string printed_note;
   return ForEachName(queues, [&](const std::string& name) -> Status {
-    queue["name"] = name;
-    const std::string collection = name.substr(0, name.rfind('/'));
-    SLUICE_ASSIGN_OR_RETURN(const Json created, service.Create(collection, queue));
-    PrintName(created, is_json_);
-    WarnOfMissingEventsTopic(server_, created);
+    StatusOr<Json> created = CreateWithEdit(service, name, edit);
+    std::string note = edit.preset_note;
+    if (fallback.options != edit.options && MayLackAnOption(created.status())) {
+      created = CreateWithEdit(service, name, fallback);
+      note = fallback.preset_note +
+             "; it left out --jitter, which needs a newer server or cluster format 7";
+    }
+    SLUICE_RETURN_IF_ERROR(created.status());
+    PrintName(*created, is_json_);
+    WarnOfMissingEventsTopic(server_, *created);
     // Once, and on standard error, because scripts read the names.
-    if (!edit.preset_note.empty()) PrintError("{}", std::exchange(edit.preset_note, ""));
+    if (std::exchange(printed_note, note) != note) PrintError("{}", note);
     return absl::OkStatus();
   });
 }

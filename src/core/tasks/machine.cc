@@ -130,6 +130,7 @@ Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor
 
 void TaskMachine::AllowFlowRecords(bool is_allowed) { impl_->state.can_store_flows = is_allowed; }
 void TaskMachine::AllowKeyRecords(bool is_allowed) { impl_->state.can_store_keys = is_allowed; }
+void TaskMachine::AllowJitter(bool is_allowed) { impl_->state.can_store_jitter = is_allowed; }
 
 // --- Queues ---
 

@@ -75,6 +75,8 @@ class TaskMachine {
   void AllowFlowRecords(bool is_allowed);
   /// The same for the records of keys, and for what else cluster format 6 adds.
   void AllowKeyRecords(bool is_allowed);
+  /// The same for the queue option `jitter`.
+  void AllowJitter(bool is_allowed);
 
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;

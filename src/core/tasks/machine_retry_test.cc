@@ -2,9 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <set>
+#include <string>
 #include <vector>
 
 #include "core/tasks/names/error_field.h"
+#include "core/tasks/testing/flow_requests.h"
 #include "core/tasks/testing/machine_harness.h"
 
 // How the outcome of an attempt changes its task.
@@ -12,6 +15,9 @@
 namespace sluice::core {
 namespace {
 
+using ::testing::AllOf;
+using ::testing::Ge;
+using ::testing::Le;
 using testing::MachineHarness;
 using testing::TestQueue;
 using Kind = AttemptOutcome::Kind;
@@ -48,6 +54,39 @@ TEST_F(MachineRetry, IntervalsFollowTheFailureTimes) {
     const TaskProgress sent = NextAttempt();
     EXPECT_EQ(sent.last_attempt->dispatch_time, sent.schedule_time);
   }
+}
+
+TEST_F(MachineRetry, JitterShortensEachBackoffByUpToAFifthButNoRetryAfter) {
+  const QueuePatch fixed{.min_backoff = absl::Seconds(100), .max_backoff = absl::Seconds(100)};
+  CreateQueue(testing::WithFlowControl("jitter", fixed, kQueueOptionsHeader));
+  std::set<Duration> backoffs;
+  for (int task = 0; task < 10; ++task) {
+    const std::string id = h.CreateTask("q")->body->task_id;
+    for (int attempt = 0; attempt < 10; ++attempt) {
+      NextAttempt();
+      h.RespondFirst(500);
+      backoffs.insert(h.GetTask("q", id)->progress.schedule_time - h.now());
+    }
+    ASSERT_TRUE(h.DeleteTask("q", id).ok());
+    h.ended().clear();
+  }
+  EXPECT_EQ(backoffs.size(), 100u);
+  EXPECT_THAT(*backoffs.begin(), AllOf(Ge(absl::Seconds(80)), Le(absl::Seconds(82))));
+  EXPECT_THAT(*backoffs.rbegin(), AllOf(Ge(absl::Seconds(98)), Le(absl::Seconds(100))));
+
+  CreateTask();
+  h.Finish(h.open().front().id, {.http_status = 503, .retry_after = absl::Seconds(100)});
+  EXPECT_EQ(Stored().schedule_time, h.now() + absl::Seconds(100));
+}
+
+TEST_F(MachineRetry, JitterTakesNoValueAndNeedsItsClusterFormat) {
+  const auto create = [this](const char* options) {
+    return h.CreateQueue("q", testing::WithFlowControl(options, {}, kQueueOptionsHeader)).status();
+  };
+  EXPECT_TRUE(absl::IsInvalidArgument(create("jitter=false")));
+  h.machine().AllowJitter(false);
+  EXPECT_TRUE(testing::Mentions(create("jitter"), "cluster format 7"));
+  EXPECT_TRUE(create("history=full").ok());
 }
 
 TEST_F(MachineRetry, CountersFollowTheRecordedSequence) {

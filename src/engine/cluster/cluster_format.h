@@ -26,7 +26,8 @@ inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
 inline constexpr std::uint32_t kFormatWithKeyRecords = 6;  // see core::TaskMachine::AllowKeyRecords
 /// Before it, skipped runs and the position of a schedule last only until the next failover.
 inline constexpr std::uint32_t kFormatWithJobSkips = 6;
-static_assert(kFormatWithSeparateRequests == journal::kFormatNewest);
+inline constexpr std::uint32_t kFormatWithJitter = 7;  // see core::TaskMachine::AllowJitter
+static_assert(kFormatWithJitter == journal::kFormatNewest);
 
 /// Removes from `command` what only a later format than `format` stores.
 inline void FitToFormat(std::uint32_t format, Command* command) {

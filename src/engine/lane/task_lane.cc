@@ -57,6 +57,7 @@ void TaskLane::ObserveFormat() {
   history_.set_separates_requests(format >= kFormatWithSeparateRequests);
   ledger_.set_stores_dead_letter_keys(format >= kFormatWithDeadLetterKeys);
   machine_.AllowKeyRecords(format >= kFormatWithKeyRecords);
+  machine_.AllowJitter(format >= kFormatWithJitter);
 }
 
 // --- Commands ---

@@ -51,6 +51,10 @@ const valued = (key, name, usual) =>
     },
   });
 
+/** A word without a value. @param {string} key @param {string} name */
+const switched = (key, name) =>
+  option(name, key, {owns: (word) => word === name, show: (word) => word && 'on', write: () => name, type: 'checkbox'});
+
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_OPTIONS = [
   {
@@ -68,11 +72,7 @@ export const QUEUE_OPTIONS = [
   {...valued(FLOW_CONTROL, 'rate'), label: 'Rate of each key', placeholder: "The queue's", hint: 'Such as 5/s, 100/m or 20/h.'},
   {...valued(FLOW_CONTROL, 'burst'), label: 'Burst of each key', placeholder: 'Automatic', hint: 'Attempts that may start at once.'},
   {...valued(FLOW_CONTROL, 'concurrency'), label: 'Concurrency of each key', placeholder: "The queue's"},
-  {
-    ...option('ordered', FLOW_CONTROL, {owns: (word) => word === 'ordered', show: (word) => word && 'on', write: () => 'ordered', type: 'checkbox'}),
-    label: 'Ordered',
-    hint: 'Each key sends one task at a time, oldest first.',
-  },
+  {...switched(FLOW_CONTROL, 'ordered'), label: 'Ordered', hint: 'Each key sends one task at a time, oldest first.'},
   {
     ...valued(QUEUE, 'deadline'),
     label: 'Dispatch deadline',
@@ -81,6 +81,7 @@ export const QUEUE_OPTIONS = [
     hint: 'For new tasks without their own: 15s to 30m.',
   },
   {...valued(QUEUE, 'no-retry'), label: 'Statuses without a retry', placeholder: 'None', hint: 'Such as 410,422: a dead letter at once.'},
+  {...switched(QUEUE, 'jitter'), label: 'Jitter', hint: 'Shortens each backoff by up to 20%, to spread retries.'},
   {...valued(QUEUE, 'user-agent'), label: 'User agent', placeholder: 'Google-Cloud-Tasks'},
   {
     ...option('sign', 'Sluice-Sign', {owns: () => true, show: String, write: String}),

@@ -15,7 +15,7 @@ import pytest
 from cluster_case import QUEUE, ClusterCase, NodeClients
 from options import BINARY
 
-PREVIOUS, PREVIOUS_FORMAT = "efa6da0", 5
+PREVIOUS, PREVIOUS_FORMAT = "ec3790c", 6
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 
@@ -91,6 +91,7 @@ class UpgradeTest(ClusterCase):
         first, (second, third) = self.cluster.start().owner(), self.cluster.standbys()
         NodeClients(first).create_paused_queue()
         self.check_every_node()
+        self.assertIn("left out --jitter", self.sluice("queues", "create", "hooks", "--preset", "webhooks").stderr)
 
         self.restart(second, new)
         self.hand_over(second)
@@ -99,7 +100,7 @@ class UpgradeTest(ClusterCase):
         self.check_every_node()
         self.assertRegex(self.command("raise-format").stderr, f"reads formats up to {PREVIOUS_FORMAT}")
         self.assertLessEqual({"a", "b"}, self.add_two_keys())
-        self.assertIn("raise-format", self.sluice("keys", "pause", QUEUE, "a").stderr)
+        self.assertIn("raise-format", self.queues("update", "--jitter").stderr)
         self.assertEqual(self.create_job().returncode, 0)
         second.kill()  # a node of the previous release continues what the new one wrote
         self.cluster.owner()
@@ -116,7 +117,7 @@ class UpgradeTest(ClusterCase):
         [old_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"old"}]).message_ids
         self.assertEqual(self.command("raise-format").returncode, 0)
         [new_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"new"}]).message_ids
-        self.assertEqual(self.sluice("keys", "pause", QUEUE, "a").returncode, 0)
+        self.assertEqual(self.queues("update", "--jitter").returncode, 0)
         self.hand_over(self.cluster.standbys()[0])
         clients = NodeClients(self.cluster.owner())
         self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, 2)], [old_id, new_id])

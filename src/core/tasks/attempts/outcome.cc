@@ -138,9 +138,10 @@ std::string_view ShownKey(const OpenAttempt& attempt, const TaskBody& task) {
 }
 
 /// The schedule time after the failure of the only open attempt.
-Time NextScheduleTime(const RetryConfig& retry, const TaskProgress& progress,
+Time NextScheduleTime(const RetryConfig& retry, bool has_jitter, const TaskProgress& progress,
                       const OpenAttempt& failed, Duration retry_after, Time now) {
-  const Duration backoff = RetryBackoff(retry, std::max(1, progress.dispatch_count));
+  Duration backoff = RetryBackoff(retry, std::max(1, progress.dispatch_count));
+  if (has_jitter) backoff = WithJitter(backoff, failed.sequence, progress.dispatch_count);
   // After RunTask, the backoff begins with the call.
   const Time from = failed.is_forced ? failed.attempt.dispatch_time : now;
   return std::max({now, RetryTime(from, backoff), RetryTime(now, retry_after)});
@@ -204,7 +205,8 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   }
   const Duration retry_after =
       state.limits.throttles ? RetryAfterOf(outcome, is_app_engine) : absl::ZeroDuration();
-  progress.schedule_time = NextScheduleTime(retry, progress, failed, retry_after, now);
+  progress.schedule_time =
+      NextScheduleTime(retry, queue.options.has_jitter, progress, failed, retry_after, now);
   ScheduleRetry(state, queue, in_flight.task, progress);
 }
 

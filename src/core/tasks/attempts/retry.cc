@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/split_mix.h"
 #include "sluice/status.h"
 
 namespace sluice::core {
@@ -14,6 +15,8 @@ constexpr std::int64_t kLatestSeconds = 253'402'300'799;
 
 // A microsecond, doubled this often, is over a hundred thousand years.
 constexpr std::int32_t kDoublingsMax = 62;
+
+constexpr double kJitterShareMax = 0.2;
 
 }  // namespace
 
@@ -27,6 +30,11 @@ Duration RetryBackoff(const RetryConfig& config, std::int32_t failed_attempts) {
     backoff *= std::int64_t{retry} - config.max_doublings;
   }
   return std::min(backoff, config.max_backoff);
+}
+
+Duration WithJitter(Duration backoff, Sequence task, std::int32_t failed_attempts) {
+  const std::uint64_t hash = SplitMix(SplitMix(task) + static_cast<std::uint64_t>(failed_attempts));
+  return backoff * (1 - kJitterShareMax * ToUnitInterval(hash));
 }
 
 Time RetryTime(Time from, Duration backoff) {

@@ -14,6 +14,10 @@ namespace sluice::core {
 /// The backoff after `failed_attempts` failures. Requires: failed_attempts >= 1.
 [[nodiscard]] Duration RetryBackoff(const RetryConfig& config, std::int32_t failed_attempts);
 
+/// Shortens a backoff by up to a fifth, so that tasks which fail together are retried apart. The
+/// amount depends only on the task and the attempt, which keeps the state machine deterministic.
+[[nodiscard]] Duration WithJitter(Duration backoff, Sequence task, std::int32_t failed_attempts);
+
 /// `from + backoff`, at most the latest time that the API can represent.
 [[nodiscard]] Time RetryTime(Time from, Duration backoff);
 

@@ -41,6 +41,12 @@ Status CheckKeyOptions(const MachineState& state, const Queue& queue, const Queu
         "then run `sluice cluster raise-format`",
         name);
   }
+  if (!state.can_store_jitter && options.has_jitter) {
+    return FailedPrecondition(
+        "queue {}: jitter needs cluster format 7; upgrade all nodes, and then run `sluice cluster "
+        "raise-format`",
+        name);
+  }
   const QueueRuntime* const present = state.catalogue.Find(queue.name);
   if (options.flow_mode != FlowMode::kOff || present == nullptr || !present->has_key_settings())
     return {};
@@ -111,7 +117,8 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
   }
   if (!state.can_store_flows) {
     const bool is_only_off = options->flow_mode == FlowMode::kOff && !options->deadline &&
-                             !options->keeps_requests && !NeedsKeyRecords(*options);
+                             !options->keeps_requests && !options->has_jitter &&
+                             !NeedsKeyRecords(*options);
     if (!is_changed || is_only_off) return {};
     return FailedPrecondition(
         "queue {}: {} and {} need cluster format 5; upgrade all nodes, and then run "

@@ -122,6 +122,10 @@ Status ApplyFinalStatuses(const HeaderSetting& setting, QueueOptions* options) {
 
 Status ApplyQueueSetting(const HeaderSetting& setting, QueueOptions* options) {
   if (setting.name() == "no-retry") return ApplyFinalStatuses(setting, options);
+  if (setting.name() == "jitter") {
+    options->has_jitter = true;
+    return setting.word == setting.name() ? Status() : setting.Invalid("it takes no value");
+  }
   if (setting.name() == "events") {
     options->events_topic = setting.value();
     return setting.value().empty() ? setting.Invalid("the value must be a topic") : Status();
@@ -177,7 +181,7 @@ StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   if (const Header* header = FindHeader(overrides, kQueueOptionsHeader)) {
     SLUICE_RETURN_IF_ERROR(ForEachSetting(
         kQueueOptionsHeader, header->value,
-        {"deadline", "history", "events", "no-retry", "user-agent"},
+        {"deadline", "history", "events", "no-retry", "user-agent", "jitter"},
         [&](const HeaderSetting& setting) { return ApplyQueueSetting(setting, &options); }));
   }
   return options;

@@ -35,6 +35,7 @@ struct QueueOptions {
   std::string events_topic = {};                  // its id or its full name
   std::vector<std::int32_t> final_statuses = {};  // after which a task is not retried
   std::string user_agent = {};
+  bool has_jitter = false;
 
   friend bool operator==(const QueueOptions&, const QueueOptions&) = default;
 };

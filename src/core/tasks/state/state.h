@@ -62,6 +62,8 @@ struct MachineState {
   /// The same for the records of keys, the origins of redriven tasks, and the options that came
   /// with them.
   bool can_store_keys = true;
+  /// False while the cluster may have nodes that would drop all options of a queue with jitter.
+  bool can_store_jitter = true;
 
   bool is_winding_down = false;  // see TaskMachine::WindDown
 
