@@ -11,7 +11,7 @@ sluice_library(sluice_server
     applied_declarations.cc
     backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_pruner.cc backup/bucket_target.cc
       backup/choice.cc backup/empty_start.cc backup/folder_target.cc backup/gcs_bucket.cc backup/generation.cc backup/manifest.cc
-      backup/restore.cc backup/restore_at_start.cc backup/s3_bucket.cc backup/schedule.cc backup/verify.cc
+      backup/restore.cc backup/outdated_data.cc backup/restore_at_start.cc backup/s3_bucket.cc backup/schedule.cc backup/verify.cc
     cluster_mark.cc
     copy_fetcher.cc
     data_directory.cc

@@ -82,13 +82,17 @@ StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
   return store;
 }
 
-/// A single server with backups either restores them, or notes that it has not. A cluster has its
-/// own rules for both.
-std::optional<Failure> HandleEmptyDisk(const Context& context) {
+/// A single server with backups restores them if its disk is empty, or notes that it has not. A
+/// cluster has its own rules for both.
+std::optional<Failure> CompareWithBackups(const Context& context) {
   const config::ServerOptions& options = context.options;
   env::FileSystem& files = *context.host.files;
-  if (options.backup.to.empty() || options.cluster.is_on() || context.data->HasData(files))
-    return std::nullopt;
+  if (options.backup.to.empty() || options.cluster.is_on()) return std::nullopt;
+  if (context.data->HasData(files)) {
+    // A copy that holds its deliveries writes no backups, so it may be as old as it likes.
+    const bool must_be_newest = options.backup.restore_if_empty && !options.hold_deliveries;
+    return must_be_newest ? RefuseOutdatedData(context) : std::nullopt;
+  }
   if (options.backup.restore_if_empty) return RestoreAtStart(context);
   const Status status = EmptyStart::Record(files, options.data_dir, context.start_time);
   if (!status.ok()) return DataFailure(options.data_dir, status);
@@ -111,7 +115,7 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
         fmt::format("the disk of {} is full: {} bytes are free, and a start needs at least {}",
                     context.options.data_dir, *free, kStartFreeBytesMin)};
   }
-  if (auto failure = HandleEmptyDisk(context)) return failure;
+  if (auto failure = CompareWithBackups(context)) return failure;
   if (context.options.cluster.is_on())
     context.cluster_id = ReadClusterMark(*context.host.files, data.path()).cluster_id;
   IgnoreError(env::RemoveTree(*context.host.files, env::JoinPath(data.path(), kStagingDirName)),

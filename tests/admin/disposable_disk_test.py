@@ -199,6 +199,32 @@ class RestoreIfEmpty(MockBucketCase):
             self.assertIn("restore_repeated", new.result().output())
         self.assertEqual(self.bodies("q"), ["late", "old"])
 
+    def test_a_restore_from_before_the_old_server_stopped_is_outdated(self):
+        old = self.start_with_task("old", "--virtual-time")
+        self.back_up()
+        self.assertIn("backup_restored", self.sluice("serve", "--listen", old.address, *self.restoring("early")[3:], code=1).stderr)
+        self.sluice("restore", self.bucket.url, "by-hand")
+        self.add_task("late")
+        self.call("POST", "/admin/v1/time:advance", {"by": "1m"})
+        old.stop()
+        for name in "early", "by-hand":
+            self.assertRegex(self.sluice(*self.restoring(name), code=2).stderr, f"{name} is outdated.*move .*{name} aside")
+        self.start("early", RESTORE, "--hold-deliveries").stop()
+        self.start("by-hand")
+        wait_until(lambda: "data_outdated" in self.server.output(), SOON, self.server.output)
+
+    def test_an_old_disk_is_outdated_once_a_replacement_has_run(self):
+        self.start_with_task("old", RESTORE).stop()
+        self.start("new", RESTORE, "--virtual-time")
+        self.back_up("1m")
+        self.server.stop()
+        self.assertIn("old is outdated", self.sluice(*self.restoring("old"), code=2).stderr)
+        listed = [json.loads(line)["time"] for line in self.sluice("restore", self.bucket.url, "--list", "--json").stdout.splitlines()]
+        self.assertEqual(listed, sorted(listed))
+        self.start("new", RESTORE)
+        self.back_up()
+        self.assertNotIn("data_outdated", self.server.output())
+
     def test_it_refuses_a_damaged_backup_and_wrong_credentials(self):
         self.start_with_task("first", "--virtual-time")
         earlier = self.back_up()

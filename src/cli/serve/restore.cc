@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "cli/common/terminal.h"
 #include "env/posix/file_system.h"
 #include "server/backup/choice.h"
+#include "server/backup/outdated_data.h"
 #include "server/backup/restore.h"
 #include "server/data_directory.h"
 #include "sluice/env/system.h"
@@ -30,8 +32,10 @@ constexpr std::chrono::seconds kRestoreProgressInterval{2};
 constexpr int kRestoreRetryMinutes = 5;
 
 /// A source without backups may name a generation or a manifest. `archive` then becomes its prefix.
+/// `listed` gets all backups of `archive`.
 StatusOr<std::vector<StoredBackup>> ListSource(env::FileSystem& files, const std::string& source,
-                                               std::optional<server::BackupArchive>* archive) {
+                                               std::optional<server::BackupArchive>* archive,
+                                               std::vector<StoredBackup>* listed) {
   const server::BucketOptions options{
       .on_retry =
           [](const Status& error) {
@@ -39,13 +43,14 @@ StatusOr<std::vector<StoredBackup>> ListSource(env::FileSystem& files, const std
           },
       .keeps_trying = [](Duration spent) { return spent < absl::Minutes(kRestoreRetryMinutes); }};
   SLUICE_ASSIGN_OR_RETURN(auto whole, server::BackupArchive::Open(files, source, options));
-  SLUICE_ASSIGN_OR_RETURN(auto backups, archive->emplace(std::move(whole)).List());
+  SLUICE_ASSIGN_OR_RETURN(*listed, archive->emplace(std::move(whole)).List());
   const std::size_t slash = source.rfind("/sluice-");
-  if (!backups.empty() || slash == std::string::npos || slash == 0 || source[slash - 1] == '/')
-    return backups;
+  if (!listed->empty() || slash == std::string::npos || slash == 0 || source[slash - 1] == '/')
+    return *listed;
   SLUICE_ASSIGN_OR_RETURN(auto prefix,
                           server::BackupArchive::Open(files, source.substr(0, slash), options));
-  SLUICE_ASSIGN_OR_RETURN(backups, archive->emplace(std::move(prefix)).List());
+  SLUICE_ASSIGN_OR_RETURN(*listed, archive->emplace(std::move(prefix)).List());
+  std::vector<StoredBackup> backups = *listed;
   std::erase_if(backups, [folder = env::JoinPath(source, "")](const StoredBackup& each) {
     return !(each.place + '/').starts_with(folder);
   });
@@ -71,7 +76,12 @@ void SuggestEarlierBackup(const std::vector<StoredBackup>& backups, const Stored
     PrintError("for an earlier one, pass --time {}", TimeText(earlier));
 }
 
-void PrintBackups(const std::vector<StoredBackup>& backups, bool is_json) {
+/// The series with the latest backup comes last, so that a server's generations are in order.
+void PrintBackups(std::vector<StoredBackup> backups, bool is_json) {
+  std::map<std::string, Time> ends;
+  for (const StoredBackup& each : backups) ends[each.series] = each.time;
+  std::ranges::stable_sort(backups, {},
+                           [&ends](const StoredBackup& each) { return ends.at(each.series); });
   if (!is_json) PrintLine("{:<22} {}", "TIME", "FROM");
   for (const StoredBackup& each : backups) {
     is_json ? PrintJson(nlohmann::json{
@@ -120,7 +130,8 @@ CommandResult RestoreCommand::Run() const {
   env::PosixFileSystem files;
   if (!dir_.empty()) SLUICE_RETURN_IF_ERROR(server::CheckRestoreTarget(files, dir_));
   std::optional<server::BackupArchive> archive;
-  SLUICE_ASSIGN_OR_RETURN(auto backups, ListSource(files, source_, &archive));
+  std::vector<StoredBackup> listed;
+  SLUICE_ASSIGN_OR_RETURN(auto backups, ListSource(files, source_, &archive, &listed));
   if (!BucketUrl::IsMeant(source_)) ReportOpenedFolders(files, source_);
   if (backups.empty())
     return NotFound("{} has no backups; give the whole value of backup.to", source_);
@@ -138,7 +149,7 @@ CommandResult RestoreCommand::Run() const {
   if (backups.empty())
     return NotFound("all backups in {} are later than {}; see --list", source_, time_);
   if (only_lists_) {
-    PrintBackups(backups, is_json_);
+    PrintBackups(std::move(backups), is_json_);
     return ExitCode::kOk;
   }
 
@@ -170,6 +181,8 @@ CommandResult RestoreCommand::Run() const {
     return ExitCode::kDataDamaged;
   }
   SLUICE_RETURN_IF_ERROR(status);
+  if (!dir_.empty() && BucketUrl::IsMeant(source_))
+    SLUICE_RETURN_IF_ERROR(server::RecordRestore(files, dir_, backup, listed));
   only_verifies_ ? PrintLine("verified {}", name) : PrintLine("restored {} to {}", name, dir_);
   return ExitCode::kOk;
 }

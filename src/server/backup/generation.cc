@@ -27,6 +27,15 @@ std::string_view SeriesOfGeneration(std::string_view name) {
   return name.substr(0, name.rfind('-'));
 }
 
+/// Returns the four lines of the file, or none if it is missing or has another format.
+std::vector<std::string> ReadGenerationFile(env::FileSystem& files, const std::string& dir) {
+  const std::string text =
+      env::ReadFile(files, env::JoinPath(dir, kGenerationFileName), 4096).value_or("");
+  std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipEmpty());
+  if (lines.size() != 4 || lines[0] != std::to_string(kBucketFormat)) lines.clear();
+  return lines;
+}
+
 }  // namespace
 
 BackupWriter BackupWriter::Of(const std::string& series) {
@@ -43,12 +52,16 @@ BackupWriter BackupWriter::Of(const std::string& series) {
 
 Generation Generation::Load(env::FileSystem& files, const std::string& dir,
                             const std::string& series, Time now) {
-  const std::string text =
-      env::ReadFile(files, env::JoinPath(dir, kGenerationFileName), 4096).value_or("");
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipEmpty());
-  const bool is_own = lines.size() == 4 && lines[0] == std::to_string(kBucketFormat) &&
-                      SeriesOfGeneration(lines[1]) == series && lines[2] == InodeOf(dir);
+  const std::vector<std::string> lines = ReadGenerationFile(files, dir);
+  const bool is_own =
+      !lines.empty() && SeriesOfGeneration(lines[1]) == series && lines[2] == InodeOf(dir);
   return is_own ? Generation{lines[1], ManifestName::Parse(lines[3])} : Begin(series, now);
+}
+
+std::optional<Generation> Generation::ReadStored(env::FileSystem& files, const std::string& dir) {
+  const std::vector<std::string> lines = ReadGenerationFile(files, dir);
+  if (lines.empty()) return std::nullopt;
+  return Generation{lines[1], ManifestName::Parse(lines[3])};
 }
 
 Generation Generation::Begin(const std::string& series, Time now) {

@@ -29,6 +29,8 @@ struct Generation {
   /// Returns the stored generation of `series` in `dir`, or a new one.
   static Generation Load(env::FileSystem& files, const std::string& dir, const std::string& series,
                          Time now);
+  /// Returns the stored generation even if `dir` is a copy, which may not continue it.
+  static std::optional<Generation> ReadStored(env::FileSystem& files, const std::string& dir);
   static Generation Begin(const std::string& series, Time now);
   /// Makes the server in `dir` begin a new generation.
   static Status Forget(env::FileSystem& files, const std::string& dir);

@@ -13,6 +13,7 @@
 #include "server/backup/choice.h"
 #include "server/backup/empty_start.h"
 #include "server/backup/generation.h"
+#include "server/backup/outdated_data.h"
 #include "server/backup/restore.h"
 #include "server/data_replacement.h"
 
@@ -20,6 +21,8 @@ namespace sluice::server {
 namespace {
 
 constexpr std::chrono::seconds kRestoreLogInterval{5};
+/// A server that has its data must be able to start while the bucket is down.
+constexpr Duration kOutdatedCheckLimit = absl::Seconds(5);
 constexpr Duration kClockWaitMax = absl::Seconds(10);
 
 std::string ServerOrShard(const std::string& shard) {
@@ -62,14 +65,15 @@ Status DownloadBesideData(const Context& context, const BackupArchive& archive,
   return files.Remove(env::JoinPath(copy, engine::kBackupManifestName));
 }
 
-Status InstallDownload(const Context& context) {
+Status InstallDownload(const Context& context, const StoredBackup& backup) {
   env::FileSystem& files = *context.host.files;
   const std::string& dir = context.data->path();
   // These two describe data that was deleted from this directory.
   SLUICE_RETURN_IF_ERROR(Generation::Forget(files, dir));
   SLUICE_RETURN_IF_ERROR(EmptyStart::Forget(files, dir));
   SLUICE_RETURN_IF_ERROR(CommitReplacement(files, dir, /*aside=*/""));
-  return context.data->InstallCopy(files);
+  SLUICE_RETURN_IF_ERROR(context.data->InstallCopy(files));
+  return RecordRestore(files, dir, backup, {});
 }
 
 /// If the clock of the previous machine was a little ahead, the first backup of this one would seem
@@ -105,7 +109,8 @@ std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive
     const StoredBackup& backup = **newest;
     if (backup.place == downloaded) {
       WaitForClockToPass(context, archive.ExactTimeOf(backup).value_or(backup.time));
-      if (const Status status = InstallDownload(context); !status.ok()) return DataFailure(status);
+      if (const Status status = InstallDownload(context, backup); !status.ok())
+        return DataFailure(status);
       log.Info("backup_restored",
                {{"from", backup.place}, {"time_of_backup", TimeText(backup.time)}});
       return std::nullopt;
@@ -142,6 +147,26 @@ std::optional<Failure> RestoreAtStart(const Context& context) {
     return Failure{Failure::Kind::kStopped, "stopped before it was ready"};
   if (failure) failure->message = fmt::format("cannot restore from {}: {}", url, failure->message);
   return failure;
+}
+
+std::optional<Failure> RefuseOutdatedData(const Context& context) {
+  const config::ServerOptions& options = context.options;
+  env::FileSystem& files = *context.host.files;
+  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), kOutdatedCheckLimit);
+  const auto is_cancelled = [&context, end] {
+    return context.host.stop.stop_requested() || std::chrono::steady_clock::now() >= end;
+  };
+  const auto archive =
+      BackupArchive::Open(files, options.backup.to, {.is_cancelled = is_cancelled});
+  if (!archive.ok()) return std::nullopt;
+  const auto newer = FindNewerBackup(files, options.data_dir,
+                                     archive->List().value_or(std::vector<StoredBackup>()));
+  if (!newer) return std::nullopt;
+  return SettingsFailure(InvalidArgument(
+      "the data in {0} is outdated, because another copy of this server has since written the "
+      "backup {1}. To go on from that backup, move {0} aside and start again. To go on from {0} "
+      "instead, start once without backup.restore_if_empty",
+      options.data_dir, newer->place));
 }
 
 }  // namespace sluice::server

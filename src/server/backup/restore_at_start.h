@@ -18,4 +18,8 @@ namespace sluice::server {
 /// Requires: the directory is locked and has no data.
 std::optional<Failure> RestoreAtStart(const Context& context);
 
+/// Fails if the directory is outdated (outdated_data.h). If the bucket does not respond within a
+/// few seconds, the server may start, and the schedule of backups warns later.
+std::optional<Failure> RefuseOutdatedData(const Context& context);
+
 }  // namespace sluice::server

@@ -12,6 +12,7 @@
 #include "env/thread_name.h"
 #include "server/backup/archive.h"
 #include "server/backup/generation.h"
+#include "server/backup/outdated_data.h"
 #include "server/scrubber.h"
 #include "server/upkeep.h"
 
@@ -87,15 +88,21 @@ void BackupSchedule::Start() {
 Status BackupSchedule::LookForOtherData() {
   const config::ServerOptions& server = context_.options;
   const bool is_new_data = empty_start_.is_undecided();
-  // A cluster has a check of its own. Older data is suspect only until its first backup.
-  if (server.cluster.is_on() ||
-      (!is_new_data && (server.shard.is_on() || LastBackupTime(context_))))
-    return {};
+  if (server.cluster.is_on()) return {};  // a cluster has checks of its own
   SLUICE_ASSIGN_OR_RETURN(
       const BackupArchive archive,
       BackupArchive::Open(*context_.host.files, options_.to,
                           {.is_cancelled = [this] { return is_stopping_.load(); }}));
   SLUICE_ASSIGN_OR_RETURN(std::vector<StoredBackup> others, archive.List());
+  if (const auto newer = FindNewerBackup(*context_.host.files, server.data_dir, others)) {
+    context_.host.log->Warn(
+        "data_outdated",
+        {{"newer_backup", newer->place},
+         {"effect", "this server lacks the work that another copy of it has accepted"},
+         {"advice", "unless that copy was a test, stop this server and restore its backup"}});
+  }
+  // Older data is suspect of being the wrong data only until its first backup.
+  if (!is_new_data && (server.shard.is_on() || LastBackupTime(context_))) return {};
   const auto is_own = [this](const StoredBackup& each) { return each.series.starts_with(series_); };
   if (std::erase_if(others, is_own) > 0 && !is_new_data) return {};
   // Shards usually share the place.
@@ -217,7 +224,7 @@ void BackupSchedule::WriteLast() {
       {{"dir", options_.to},
        {"reason", reason},
        {"effect", WhatIsNotBackedUp()},
-       {"advice", "keep the data directory, and start the server on it to write a backup"}});
+       {"advice", "keep the data directory, and start the server on it before any replacement"}});
 }
 
 // It removes nothing, since that could only delay the stop.
