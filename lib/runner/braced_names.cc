@@ -3,9 +3,11 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "runner/blank.h"
 
 namespace sluice::runner {
@@ -22,11 +24,12 @@ bool HasFieldSyntax(std::string_view name) {
          name.ends_with("|json");
 }
 
-bool CanNameField(std::string_view name, const std::vector<TableColumn>& columns) {
-  if (!columns.empty()) {
-    return FindColumn(columns, name) != nullptr ||
-           FindColumn(columns, name.substr(0, name.find('.'))) != nullptr;
-  }
+bool NamesColumn(std::string_view name, const std::vector<TableColumn>& columns) {
+  return FindColumn(columns, name) != nullptr ||
+         FindColumn(columns, name.substr(0, name.find('.'))) != nullptr;
+}
+
+bool CanNameField(std::string_view name) {
   // This excludes `{0}`, the `{3}` of a regular expression, and a UUID in braces.
   return !name.empty() && !absl::ascii_isdigit(static_cast<unsigned char>(name.front())) &&
          std::ranges::all_of(name, [](char c) { return IsWordCharacter(c) || c == '.'; });
@@ -61,18 +64,21 @@ std::vector<BracedName> FindBracedNames(std::string_view literal,
        open = literal.find('{', open + 1)) {
     const std::size_t close = literal.find_first_of("{}", open + 1);
     if (close == std::string_view::npos || literal[close] == '{') continue;
-    const std::string_view name = literal.substr(open + 1, close - open - 1);
-    const bool has_field_syntax = HasFieldSyntax(name);
-    if (!has_field_syntax && !CanNameField(name, columns)) continue;
     const std::string_view before = literal.substr(0, open);
     const std::string_view after = literal.substr(close + 1);
+    std::string_view name = literal.substr(open + 1, close - open - 1);
+    if (before.ends_with('{')) name = Trimmed(name);  // as in `{{ name }}`
+    const bool has_field_syntax = HasFieldSyntax(name);
+    const bool is_column = NamesColumn(name, columns);
+    if (!has_field_syntax && !is_column && !CanNameField(name)) continue;
     const bool suggests_graphql = is_for_graphql || (has_keyword && !before.empty());
     // Other template languages have filters too, as in `{{name|raw}}`.
     const bool is_foreign = before.ends_with('{') ||
                             (!has_field_syntax && (before.ends_with('$') ||
                                                    IsSelection(before, after, suggests_graphql)));
-    found.push_back({.text = std::string(literal.substr(open, close + 1 - open)),
+    found.push_back({.text = fmt::format("{{{}}}", name),
                      .has_field_syntax = has_field_syntax,
+                     .is_column = is_column,
                      .is_whole_value = IsWholeValue(before, after),
                      .is_foreign = is_foreign});
   }

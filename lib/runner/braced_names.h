@@ -19,15 +19,17 @@ struct BracedName {
   std::string text;
   /// It has an encoding or begins with `@message`, which only our templates do.
   bool has_field_syntax = false;
+  /// The table has a column of this name.
+  bool is_column = false;
   /// It is a whole JSON string, form value or XML element, or the whole template.
   bool is_whole_value = false;
   /// It looks like the syntax of another language: a selection in GraphQL, `{{name}}` or `${name}`.
   bool is_foreign = false;
 };
 
-/// `literal` is the text of a template without its fields. If `columns` is not empty, a name
-/// without field syntax counts only if it names a column. `is_for_graphql` says that the receiver
-/// is known to take GraphQL; otherwise the text itself has to suggest it.
+/// `literal` is the text of a template without its fields. `columns` is empty unless the source is
+/// a table. `is_for_graphql` says that the receiver is known to take GraphQL; otherwise the text
+/// itself has to suggest it.
 [[nodiscard]] std::vector<BracedName> FindBracedNames(std::string_view literal,
                                                       const std::vector<TableColumn>& columns,
                                                       bool is_for_graphql);

@@ -356,7 +356,10 @@ std::vector<RecordMapper::NamedTemplate> RecordMapper::templates() const {
   if (HasBody() && options_.body_format == "raw") all.push_back({"body.field", Use::kBody, &body_});
   if (schedule_time_) all.push_back({"schedule-time", Use::kScheduleTime, &*schedule_time_});
   for (const Header& header : headers_) {
-    all.push_back({HeaderKey(options_, header.name), Use::kUrlOrHeader, &header.value});
+    const bool is_instruction = std::ranges::any_of(
+        kSluiceHeaders, [&](std::string_view name) { return IsSameHeader(name, header.name); });
+    const Use use = is_instruction ? Use::kInstruction : Use::kUrlOrHeader;
+    all.push_back({HeaderKey(options_, header.name), use, &header.value});
   }
   return all;
 }

@@ -61,7 +61,8 @@ class RecordMapper {
   [[nodiscard]] std::vector<std::string_view> key_fields() const;
 
   struct NamedTemplate {
-    enum class Use : unsigned char { kUrlOrHeader, kBody, kScheduleTime, kTaskId };
+    /// kInstruction is a header such as Sluice-Key, which the service reads instead of sending it.
+    enum class Use : unsigned char { kUrlOrHeader, kInstruction, kBody, kScheduleTime, kTaskId };
 
     std::string key;  // of its option
     Use use = Use::kUrlOrHeader;

@@ -3,6 +3,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -40,6 +41,13 @@ bool BeginsLikeJson(std::string_view text) {
   return first != std::string_view::npos && text[first] == '"' && text.find_first_of("{[") < first;
 }
 
+/// Whether the body would be valid JSON if only `name` were a field.
+bool BreaksJson(const TemplateText& body, const BracedName& name) {
+  const std::string sample = body.Sample("1");
+  return BeginsLikeJson(sample) && !IsJson(sample) &&
+         IsJson(absl::StrReplaceAll(sample, {{name.text, "1"}}));
+}
+
 struct TemplateFinding {
   bool is_evident = false;  // no user would want this
   std::string text;
@@ -54,9 +62,8 @@ class TemplateChecker {
   std::vector<TemplateFinding> Check() && {
     for (const RecordMapper::NamedTemplate& each : mapper_.templates()) {
       CheckBracedNames(each);
-      if (!each.text->is_fixed()) continue;
-      if (each.use == Use::kBody) CheckConstantBody(each.text->Sample(""));
-      if (each.use == Use::kTaskId) ReportConstantTaskId();
+      if (each.use == Use::kBody) CheckJsonBody(*each.text);
+      if (each.use == Use::kTaskId && each.text->is_fixed()) ReportConstantTaskId();
     }
     if (mapping_.is_body_format_given && !mapper_.HasBody()) ReportUnsentBody();
     if (findings_.empty() && !uses_record_) {
@@ -91,14 +98,14 @@ class TemplateChecker {
   [[nodiscard]] bool LosesContent(const RecordMapper::NamedTemplate& in,
                                   const BracedName& name) const {
     const bool is_constant = in.text->is_fixed();
-    // For a table, the name is that of a column. A task-id is never sent, so no receiver could
-    // give it another meaning.
-    if (in.use == Use::kTaskId) return is_table() || is_constant || name.has_field_syntax;
+    // A task-id is never sent, so no receiver could give the name another meaning.
+    if (in.use == Use::kTaskId) return name.is_column || is_constant || name.has_field_syntax;
     if (name.is_foreign) return false;
     if (!uses_record_) return true;
     if (in.use != Use::kBody) return false;
+    if (BreaksJson(*in.text, name)) return true;
     // `Hello {name}` may be a template for the receiver, unless we know such a field.
-    return name.has_field_syntax || (is_constant && (is_table() || name.is_whole_value));
+    return name.has_field_syntax || (is_constant && (name.is_column || name.is_whole_value));
   }
 
   /// Reports one name for each template: an evident one, or else the first doubtful one.
@@ -119,17 +126,23 @@ class TemplateChecker {
       return;
     }
     // A user who has written one field correctly probably means the other language.
-    const auto doubtful = std::ranges::find_if(
-        names, [&](const BracedName& each) { return !each.is_foreign || in.text->is_fixed(); });
+    const auto doubtful = std::ranges::find_if(names, [&](const BracedName& each) {
+      return !each.is_foreign || in.text->is_fixed() || in.use == Use::kTaskId;
+    });
     if (doubtful == names.end()) return;
     Report(false, fmt::format("{0} has {1} as plain text; if you mean a field, write ${1}", in.key,
                               doubtful->text));
   }
 
-  void CheckConstantBody(const std::string& body) {
+  void CheckJsonBody(const TemplateText& text) {
+    const std::string body = text.Sample("1");
     if (IsBlank(body)) return;  // the nearest that the option allows to an empty body
     const bool is_json_type = media_type_ == "application/json" || media_type_.ends_with("+json");
     if (!(is_json_type || BeginsLikeJson(body)) || IsJsonOrJsonLines(body)) return;
+    if (!text.is_fixed()) {
+      // A field may have any part of the JSON text, which the sample cannot imitate.
+      return Report(false, "body.template does not seem to be valid JSON; check its fields");
+    }
     const char first = body[body.find_first_not_of(kBlank)];
     // Some receivers ignore the body, and another type may allow more than JSON does.
     const bool is_evident =
@@ -147,7 +160,10 @@ class TemplateChecker {
   }
 
   void ReportUnsentBody() {
-    const bool has_field = mapper_.wants_fields();
+    const bool has_field =
+        std::ranges::any_of(mapper_.templates(), [](const RecordMapper::NamedTemplate& each) {
+          return each.use != Use::kInstruction && !each.text->is_fixed();
+        });
     Report(!has_field,
            fmt::format("{}.method {} sends no body, so body.format has no effect{}",
                        mapping_.is_app_engine ? "app-engine" : "http", mapping_.method,

@@ -81,9 +81,9 @@ TEST(TemplateChecks, CorrectTemplatesCauseNoWarning) {
 
 TEST(TemplateChecks, ABodyWhoseOnlyFieldsLackTheirDollarSignIsRefused) {
   for (const char* body :
-       {"{payload}", "{payload|json}", "$${payload|json}", "{payload.order}",
-        R"({"data":{payload}})", R"({"data":"{payload}"})", "id={id}&a=1", "<id>{id}</id>",
-        "Sent {@message.id}", R"({"query":{"term":{"id":"{id}"}}})",
+       {"{payload}", "{Paylod}", R"({"data":{Payload}})", "{payload|json}", "$${payload|json}",
+        "{payload.order}", R"({"data":{payload}})", R"({"data":"{payload}"})", "id={id}&a=1",
+        "<id>{id}</id>", "Sent {@message.id}", R"({"query":{"term":{"id":"{id}"}}})",
         R"({"query":"mutation($$id:ID!){ship(id:$$id){id}}","variables":{"id":"{id}"}})"}) {
     EXPECT_EQ(Verdicts(Body(body)), "RR") << body;
     EXPECT_EQ(Verdicts(Body(body, {kFieldInUrl})), "RR") << body;
@@ -94,11 +94,25 @@ TEST(TemplateChecks, ABodyWhoseOnlyFieldsLackTheirDollarSignIsRefused) {
 TEST(TemplateChecks, BracesInProseAreRefusedOnlyWithMoreEvidence) {
   EXPECT_EQ(Verdicts(Body(R"({"text":"Hello {customer}"})")), "RR");
   EXPECT_EQ(Verdicts(Body(R"({"text":"Hello {customer}"})", {kFieldInUrl})), "RW");
-  EXPECT_EQ(Verdicts(Body(R"({"text":"Hello {no_column}"})", {kFieldInUrl})), "-W");
+  EXPECT_EQ(Verdicts(Body(R"({"text":"Hello {no_column}"})", {kFieldInUrl})), "WW");
   EXPECT_EQ(Verdicts(Body(R"({"text":"Hello \u007bcustomer}"})", {kFieldInUrl})), "--");
   EXPECT_EQ(Verdicts(Body(R"({"id":${id},"text":"Hello {customer}"})")), "WW");
   EXPECT_EQ(Verdicts(Body(R"({"id":${id},"data":{payload|json}})")), "RR");
   EXPECT_EQ(Verdicts(Body(R"({"text":"Hello {{customer}}"})")), "WW");
+}
+
+TEST(TemplateChecks, OneFieldOfSeveralIsRefusedIfItsMissingDollarSignBreaksTheJson) {
+  EXPECT_EQ(Verdicts(Body(R"({"id": ${id}, "data": {payload}})")), "RR");
+  EXPECT_EQ(Verdicts(Body(R"({"id": ${id}, "data": })")), "WW");
+  EXPECT_EQ(Verdicts(Body(R"({"text": "Hello {name}", ${payload|raw}})")), "WW");
+  EXPECT_EQ(Verdicts(Body("{{ payload }}", {kFieldInUrl})), "WW");
+}
+
+TEST(TemplateChecks, TheKeyDoesNotCarryTheRecordToTheReceiver) {
+  const GivenOptions::value_type key = {"http.headers.Sluice-Key", "${customer}"};
+  EXPECT_EQ(Verdicts({key}), "--");
+  EXPECT_EQ(Verdicts({key, {"http.url", "http://h/{id}"}, {"http.method", "GET"}}), "RR");
+  EXPECT_EQ(Verdicts(Body("${payload|json}", {key, {"http.method", "DELETE"}})), "RR");
 }
 
 TEST(TemplateChecks, GraphQlIsNeverRefused) {
@@ -178,6 +192,8 @@ TEST(TemplateChecks, ATaskIdMustNotMergeRecordsByMistake) {
   EXPECT_EQ(Verdicts({{"task-id", "order-{id}"}}), "RR");
   EXPECT_EQ(Verdicts({{"task-id", "${customer}-{id}"}}), "RW");
   EXPECT_EQ(Verdicts({{"task-id", "${customer}-{id|raw}"}}), "RR");
+  EXPECT_EQ(Verdicts({{"task-id", "${customer}-{ID}"}}), "WW");
+  EXPECT_EQ(Verdicts({{"task-id", "${customer}-{{ id }}"}}), "RW");
 }
 
 TEST(TemplateChecks, RandomJsonTemplatesAreRefusedExactlyIfTheyLoseTheirDollarSigns) {
