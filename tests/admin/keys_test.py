@@ -84,13 +84,18 @@ class Keys(KeysCase):
         for command, meant, key in (("purge", "erase", "acme"), ("purge --cancel-attempts", "erase", "finished"), ("delete", "erase", "idle"),
                                     ("pause", "pause", "shop.test:443"), ("resume", "resume", "acme"),
                                     ("update --max-dispatches-per-second 1", "update", "acme")):
-            self.assertIn(f"`sluice keys {meant} hooks {key}`", self.sluice("queues", *command.split(), "hooks", "other", key, code=2).stderr)
+            self.assertIn(f"`sluice keys {meant}`", self.sluice("queues", *command.split(), "hooks", "other", key, code=2).stderr)
             self.assertEqual((self.rows("queues", "list"), self.tasks("hooks")), before, command)
         # A name that is both a key and a queue means the queue, and a missing one does not stop the others.
         self.sluice("queues", "create", "acme")
         self.sluice("queues", "pause", "hooks", "acme")
         self.sluice("queues", "delete", "hooks", "missing", "acme", "other", code=1)
         self.assertEqual(self.rows("queues", "list"), [])
+
+    def test_a_purge_changes_nothing_if_an_outage_keeps_it_from_looking_for_the_key(self):
+        with Target(lambda _request: 503) as unavailable:
+            self.sluice("queues", "purge", "hooks", "acme", "--server", unavailable.url.split("/")[2], code=1)
+            self.assertEqual({request.path for request in unavailable.requests if request.method == "POST"}, {"/admin/v1/keys:list"})
 
     def test_failing_keys_are_reported_everywhere_for_forty_days(self):
         odd = 'a "b"/<c>\\'

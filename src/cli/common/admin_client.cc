@@ -132,8 +132,11 @@ StatusOr<Json> CallForJson(const AdminRequest& request) {
           "{} refuses plain HTTP; if it is a sluice server with TLS, use https://{}",
           request.server, server.substr(kPlainHttp.size()));
     }
-    return Internal("{} returned HTTP {} without JSON; is it a sluice server?", request.server,
-                    response.http_status);
+    // A proxy responds with one of these while the server behind it is down.
+    const bool is_outage = response.http_status >= 502 && response.http_status <= 504;
+    return Status(is_outage ? absl::StatusCode::kUnavailable : absl::StatusCode::kInternal,
+                  fmt::format("{} returned HTTP {} without JSON; is it a sluice server?",
+                              request.server, response.http_status));
   }
   if (response.http_status == 200) return json;
   if (response.http_status == 401) return CredentialsRefused(request.server);

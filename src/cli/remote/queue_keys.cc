@@ -13,6 +13,10 @@ namespace {
 
 constexpr std::string_view kKeyRow = "{:>9} {:>9} {:>12}  {:<16}  {:<27}  {}";
 
+bool IsOutage(const Status& status) {
+  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+}
+
 void PrintKeyRow(const responses::Key& key) {
   const responses::Reason wait = key.waits.empty() ? responses::Reason{"-", ""} : key.waits.front();
   PrintLine(kKeyRow, key.tasks, key.in_flight, RateText(key.effective_rate, key.configured_rate),
@@ -43,14 +47,16 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
   return listing.End({});
 }
 
-bool HasKey(const std::string& server, const std::string& queue, const std::string& key) {
+StatusOr<bool> HasKey(const std::string& server, const std::string& queue, const std::string& key) {
   if (key.empty()) return false;  // both requests would select all keys
   const auto page = PostAdmin<responses::KeyPage>(server, kListKeys.method,
                                                   {{"queue", queue}, {"key", key}, {"idle", true}});
+  if (IsOutage(page.status())) return page.status();
   if (page.ok() && !page->keys.empty() && page->keys.front().status) return true;
   // A key whose tasks have all ended may be known only to the history.
   const auto history = PostAdmin<responses::TaskHistory>(
       server, "tasks:history", {{"queue", queue}, {"key", key}, {"page_size", 1}});
+  if (IsOutage(history.status())) return history.status();
   return history.ok() && !history->tasks.empty();
 }
 

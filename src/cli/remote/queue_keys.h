@@ -23,8 +23,7 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
                       std::uint64_t limit, bool is_json);
 
 /// Whether `key` has tasks, dead letters, settings or a history in the queue. False also if the
-/// server does not say, as for a caller who may not read keys.
-[[nodiscard]] bool HasKey(const std::string& server, const std::string& queue,
-                          const std::string& key);
+/// server will never say, as for a caller who may not read keys. Errors: those of an outage.
+StatusOr<bool> HasKey(const std::string& server, const std::string& queue, const std::string& key);
 
 }  // namespace sluice::cli

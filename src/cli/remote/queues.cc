@@ -218,13 +218,15 @@ Status QueueCommands::RefuseKeyArguments(const std::vector<std::string>& queues,
   if (!QueueName::Parse(queues.front()).ok()) return {};  // Run reports that
   const PublicApi service(server_);
   for (std::size_t i = 1; i < queues.size(); ++i) {
-    const bool is_no_queue =
-        !QueueName::Parse(queues[i]).ok() || absl::IsNotFound(service.Get(queues[i], "").status());
-    if (!is_no_queue || !HasKey(server_, queues.front(), queues_[i])) continue;
+    if (QueueName::Parse(queues[i]).ok() && service.Get(queues[i], "").ok()) continue;
+    SLUICE_ASSIGN_OR_RETURN(const bool is_key, HasKey(server_, queues.front(), queues_[i]));
+    if (!is_key) continue;
+    // The message has no whole command, which would be wrong without the user's --project.
     return InvalidArgument(
-        "\"{1}\" is a key of the queue {0}, not a queue, so nothing was changed. Did you mean "
-        "`sluice keys {2} {0} {1}`?",
-        queues_.front(), queues_[i], verb == "purge" || verb == "delete" ? "erase" : verb);
+        "\"{}\" is a key of the queue {}, not a queue, so nothing was changed. For one key, use "
+        "{}`sluice keys {}` instead",
+        queues_[i], queues_.front(), verb == "purge" ? "`sluice tasks bulk delete --key` or " : "",
+        verb == "purge" || verb == "delete" ? "erase" : verb);
   }
   return {};
 }
