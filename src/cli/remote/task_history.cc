@@ -146,7 +146,9 @@ CommandResult HistoryCommands::Replay() const {
     return FailedPrecondition("task {} has not finished: {}", task.name, task.summary);
   if (!task.replayable.value_or(false)) {
     return FailedPrecondition(
-        "the history has not kept the request of task {}; that needs history=full", task.name);
+        "the history has not kept the request of task {}. Either its queue lacked history=full, or "
+        "the history dropped the request to stay within history.bytes_max",
+        task.name);
   }
   SLUICE_ASSIGN_OR_RETURN(const auto result,
                           PostAdmin<responses::TasksChanged>(

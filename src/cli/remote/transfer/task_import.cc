@@ -65,8 +65,10 @@ void ExplainLeftOutTasks(const ImportCounts& counts, const ImportOptions& option
                Counted(counts.name_reserved, "task"));
   }
   if (counts.name_taken > 0) {
-    PrintError("left out {} whose name belongs to a waiting task with a different request",
-               Counted(counts.name_taken, "task"));
+    PrintError(
+        "left out {} whose name belongs to a waiting task with a different request; "
+        "import never replaces a task, so delete the old one if it must not be sent",
+        Counted(counts.name_taken, "task"));
   }
   if (counts.held_back > 0) {
     PrintError("left out {} that the queue must send after one of those",
