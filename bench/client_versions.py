@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The benchmark of bench/run for `sluice consume`, and for `sluice sink` with a file and with a subscription.
+"""The benchmark of bench/run for `sluice consume`, `sluice work run`, and `sluice sink` with a file and with a subscription.
 
 With `--baseline BINARY`, both builds run each command in alternating order, each against a new server of this build.
 """
@@ -10,13 +10,14 @@ import os
 import pathlib
 import statistics
 import subprocess
+import tempfile
 import time
 from collections.abc import Callable
 from typing import Any
 
 import sinks
 
-AT_LEAST = 0.9
+AT_LEAST = 0.95
 TO_QUEUE = ["--queue", "bench", "--http.url", sinks.TARGET]
 # A dead letter policy makes the clients limit what they lease, which is their slower path.
 RESOURCES = ["topics create jobs dead", "subscriptions create dead --topic dead",
@@ -26,6 +27,7 @@ LOADS = {
     "consume": (4_000, ["consume", "jobs", "--until-empty", "--", "true"]),
     "sink from a file": (100_000, ["sink", "--from", "FILE", *TO_QUEUE]),
     "sink from Pub/Sub": (100_000, ["sink", "--from", "pubsub:jobs", "--until-empty", *TO_QUEUE]),
+    "work run": (4_000, ["work", "run", "--concurrency", "8", "--until-empty", "--", "true"]),
 }
 
 
@@ -49,16 +51,27 @@ def rate(b: Any, binary: pathlib.Path, count: int, words: list[str]) -> float:
         server.stop()
 
 
+def work_rate(b: Any, binary: pathlib.Path, count: int, words: list[str]) -> float:
+    """Returns the keys per second of a command of the work queue, which needs no server."""
+    with tempfile.TemporaryDirectory(dir=b.scratch) as store:
+        keys = "".join(f"key-{number}\n" for number in range(count))
+        subprocess.run([binary, "work", "enqueue", "--store", store, "-"], input=keys, text=True, capture_output=True, check=True)
+        begin = time.monotonic()
+        subprocess.run([binary, *words[:2], "--store", store, *words[2:]], capture_output=True, check=True)
+        return count / (time.monotonic() - begin)
+
+
 def compare(b: Any, judge: Callable[..., None]) -> None:
-    print("client-versions: the commands consume and sink with records of 1 KiB, beside another build")
+    print("client-versions: the commands consume and sink with records of 1 KiB, and work run, beside another build")
     builds = [("this", b.build / "sluice")]
     if b.has_peer("another build", b.baseline):
         builds.append(("baseline", b.baseline))
     for name, (count, words) in LOADS.items():
+        measure = work_rate if words[0] == "work" else rate
         ratios = []
         for _ in range(b.pairs):
             builds.reverse()
-            rates = {build: rate(b, binary, int(count * b.scale), words) for build, binary in builds}
+            rates = {build: measure(b, binary, int(count * b.scale), words) for build, binary in builds}
             print(f"    {name:18}", *(f"{build} {rates[build]:8.0f}/s " for build in sorted(rates)), flush=True)
             if "baseline" in rates:
                 ratios.append(rates["this"] / rates["baseline"])
