@@ -231,6 +231,18 @@ TEST_F(Push, PausesWithoutUsingAttemptsWhileTheServerCannotSend) {
   }
 }
 
+// Only endpoints that are not failing get pushes while the server winds down.
+TEST_F(Push, DoesNotBlameTheEndpointIfTheServerCannotSend) {
+  Subscribe();
+  harness_.PublishData("top", {"a"});
+  harness_.FinishPush(Begun().at(0), true);
+  harness_.PublishData("top", {"b"});
+  harness_.machine().PushFinished(Begun().at(0).id, {.counts = false}, harness_.now());
+  harness_.machine().WindDown();
+  harness_.RunFor(absl::Seconds(1));
+  EXPECT_THAT(Begun(), SizeIs(1));
+}
+
 TEST_F(Push, CountsWhenItFinishesAfterAChangeToPull) {
   Subscribe();
   harness_.PublishData("top", {"a"});

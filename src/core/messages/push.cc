@@ -61,6 +61,13 @@ bool MayBeBadMessage(const PushOutcome& outcome) {
   return outcome.kind == PushOutcome::Kind::kRefused && status != 429 && status <= 500;
 }
 
+RequestEnd RequestEndOfPush(const PushOutcome& outcome) {
+  if (outcome.is_acknowledged()) return RequestEnd::kSuccess;
+  if (!outcome.counts) return RequestEnd::kNotSent;
+  return outcome.kind == PushOutcome::Kind::kRefused ? RequestEnd::kFailure
+                                                     : RequestEnd::kNoResponse;
+}
+
 /// Slows down the endpoint if it may be failing, and the message if it may be bad.
 void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome& outcome,
                 Time now) {
@@ -149,11 +156,8 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
   const auto sub = s.subscriptions_by_incarnation.find(push.subscription);
   if (sub == s.subscriptions_by_incarnation.end()) return;
   SubscriptionState& state = *sub->second;
-  const RequestEnd failure =
-      outcome.kind == PushOutcome::Kind::kRefused ? RequestEnd::kFailure : RequestEnd::kNoResponse;
   state.window.OnUse(s.now, state.pushes.open());
-  state.pushes.Ended(push.request, outcome.is_acknowledged() ? RequestEnd::kSuccess : failure,
-                     s.now);
+  state.pushes.Ended(push.request, RequestEndOfPush(outcome), s.now);
   // Applies also when the subscription no longer pushes: the endpoint has the message.
   if (outcome.is_acknowledged()) {
     state.machine->Acknowledge({&push.token, 1}, s.now);
