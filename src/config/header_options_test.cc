@@ -161,7 +161,7 @@ TEST(HeaderOptions, TheFileChangesOnlyTheOptionsThatItDeclares) {
   const std::vector<QueueChange> changes = apply(second);
   ASSERT_EQ(changes.size(), 1u);
   EXPECT_THAT(changes[0].details,
-              ElementsAre("dispatch_deadline unset -> 30s, flow_control.rate 5/s -> unset"));
+              ElementsAre("dispatch_deadline unset -> 30s", "flow_control.rate 5/s -> unset"));
   EXPECT_THAT(stored(), ElementsAre("X-A: b", "Sluice-Queue: history=full deadline=30s"));
   EXPECT_THAT(apply(second), IsEmpty());
 }
