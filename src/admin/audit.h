@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reports the changes that the admin API makes to the audit log.
+// Records in the audit log the changes that clients make through the admin API.
 //
-// Threading: any thread. Ownership: the log outlives the responders.
+// Threading: any thread may call these functions.
+// Ownership: the audit log must outlive the responders.
 
 #include <cstdint>
 
@@ -18,12 +19,14 @@ namespace sluice::admin {
 
 enum class WorkChange : std::uint8_t { kRemoved, kQueued };
 
-/// Adds the amount of work that the request has changed, as a header. An error response needs it
-/// too if the request has failed halfway.
+/// Adds a header that says how many tasks, messages or dead letters the request has removed or
+/// queued. The audit log takes its counts from this header, so an error response also needs the
+/// header if the request failed halfway.
 [[nodiscard]] net::HttpResponse WithWorkCount(WorkChange change, std::uint64_t count,
                                               net::HttpResponse response);
 
-/// Wraps `responder`. It logs the request if that succeeds or has changed any work.
+/// Returns a responder that records the request in `log` and then passes the response on to
+/// `responder`. The request is recorded only if it succeeded or if it removed or queued any work.
 [[nodiscard]] net::HttpResponder Audited(const net::HttpRequest& request,
                                          const access::RouteRule& rule, telemetry::AuditLog& log,
                                          net::HttpResponder responder);

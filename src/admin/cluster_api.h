@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The admin calls for a cluster: show its nodes, hand over to a standby, raise the format, recover
-// from a lost tail.
+// Implements the admin calls for a cluster. They show its nodes, hand ownership over to a standby,
+// raise its format, and recover after the journal has lost its most recent records.
 //
-// Threading: any thread; nothing blocks. Ownership: the dependencies outlive this.
-// Failure: errors are JSON responses.
+// Threading: any thread may call the methods, and none of them blocks.
+// Ownership: the dependencies must outlive the ClusterApi.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <functional>
 #include <string>
@@ -39,32 +40,40 @@ class ClusterApi {
     std::string name;
     engine::ClusterNode* node = nullptr;
     front::cluster::Router* router = nullptr;
-    /// Whether this node could start again after a hand-over. Blocks.
+    /// Checks that this node could restart as a standby after a hand-over. This function blocks.
     std::function<Status()> check_restart;
-    /// Begins a hand-over to the node with this address, or to any. Must not block.
+    /// Begins a hand-over to the node with the given address, or to any standby if the address is
+    /// empty. This function must not block.
     std::function<void(std::string)> hand_over;
-    /// Called on the owner. Must not block.
+    /// Returns the state of the cluster's backups. This function is called only on the owner, and
+    /// must not block.
     std::function<responses::ClusterBackups()> backups;
   };
   explicit ClusterApi(Dependencies dependencies) : parts_(std::move(dependencies)) {}
 
-  /// UNAVAILABLE with the reason, unless this node is serving and holds its lease.
+  /// Returns OK if this node is the owner, is serving and holds its lease. Otherwise returns
+  /// UNAVAILABLE with the reason.
   Status CheckReady() const;
-  /// The same, but also OK on a standby that has caught up and reaches such an owner.
+  /// Works like CheckReady, but also returns OK on a standby that has caught up and can reach a
+  /// ready owner.
   Status CheckCanServe() const;
-  /// The same, but also OK while calls to a standby can wait for the next owner.
+  /// Works like CheckCanServe, but also returns OK on a caught-up standby that can hold calls until
+  /// the next owner is ready.
   Status CheckTakesCalls() const;
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
-  /// The view of this node, with the reason why it does not serve.
+  /// Returns the cluster as this node sees it. If this node is not serving, the result says why.
   [[nodiscard]] responses::Cluster Describe() const;
-  /// A standby queries the owner, and falls back to its own view.
+  /// Responds with the owner's view of the cluster. A standby asks the owner for that view, and
+  /// falls back to its own view if the owner does not respond.
   void Show(const net::HttpRequest& request, const Respond& respond) const;
-  /// Responds when the hand-over begins.
+  /// Hands ownership over to a standby. Responds when the hand-over begins, not when it is
+  /// complete.
   void HandOver(std::string_view body, env::Executor& worker, const Respond& respond) const;
-  /// `worker` waits for the journal.
+  /// Raises the cluster's format. The wait for the journal happens on `worker`.
   void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;
-  /// GET describes the choices. POST responds when this node begins to write one to the journal.
+  /// For GET, lists the sources from which the cluster can recover. For POST, starts a recovery
+  /// from the chosen source, and responds when this node begins to write it to the journal.
   void Recover(const net::HttpRequest& request, env::Executor& worker,
                const Respond& respond) const;
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Describes to an operator the histories from which a cluster can continue.
+// Describes an operator's choices for recovering a cluster: the sources from which it can continue
+// (the journal, or the data of a node), and the changes that each choice would lose.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <string_view>
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/dead-letters:groups: counts the dead letters of a queue by their cause
-// (explain/failure.h), and then reads one example for each of the largest groups.
+// Implements POST /admin/v1/dead-letters:groups. It counts the dead letters of a queue by the cause
+// of their failure (see explain/failure.h), and then reads one example for each of the largest
+// groups.
 //
-// Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
-// Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker.
+// Ownership: the engine and the worker must stay alive until the response is sent.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>
 
@@ -16,9 +18,11 @@
 
 namespace sluice::admin {
 
-/// Groups in a response. The dead letters of the others are counted in `other_count`.
+/// The maximum number of groups in a response. Dead letters outside these groups are counted in
+/// `other_count`.
 inline constexpr std::size_t kDeadLetterGroupsMax = 50;
-/// Causes that are counted. The dead letters of further ones are in no group.
+/// The maximum number of distinct causes that a request tracks. Dead letters with further causes
+/// belong to no group.
 inline constexpr std::size_t kCausesCountedMax = 20'000;
 
 void GroupDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,

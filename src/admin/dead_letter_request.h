@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A request of POST /admin/v1/dead-letters:VERB, and which dead letters it selects.
+// Parses a request to POST /admin/v1/dead-letters:VERB, and decides which dead letters it selects.
 //
-// Plain values; any thread.
+// Threading: these are plain values, which any thread may use.
 
 #include <cstddef>
 #include <set>
@@ -20,35 +20,41 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kDeadLettersPageDefault = 100;
 inline constexpr std::size_t kDeadLettersPageMax = 1000;
-/// Ids in one request, of dead letters or of tasks.
+/// The maximum number of dead letter ids or task ids in one request.
 inline constexpr std::size_t kDeadLetterIdsMax = 1000;
 
 struct DeadLetterRequest {
   enum class Verb { kList, kRedrive, kDelete, kGroups };
   Verb verb = Verb::kList;
   QueueName queue;
-  /// What the engine selects by. For list, `count_max` is the size of the page.
+  /// The criteria that the engine applies itself. For kList, `count_max` is the page size.
   core::DeadLetterSelection selection;
-  bool is_full = false;         // list: with headers and bodies
-  std::set<std::string> tasks;  // ids; empty: any
+  /// Whether a listing includes the headers and body of each task.
+  bool is_full = false;
+  /// The ids of the tasks to select. If the set is empty, any task matches.
+  std::set<std::string> tasks;
   TextFilter filter;
-  std::string cause;  // the key of a group; empty: any
+  /// The key of the group to select (see AttemptFailure::CauseKey). If it is empty, any cause
+  /// matches.
+  std::string cause;
   ResponseAccess responses = ResponseAccess::kDenied;
 
-  /// Whether Selects needs to be applied to what the engine has selected.
+  /// Whether the request has criteria that the engine does not apply. If so, the caller must check
+  /// each dead letter that the engine returns with Selects.
   [[nodiscard]] bool selects_by_content() const {
     return !tasks.empty() || !filter.empty() || !cause.empty();
   }
   [[nodiscard]] bool Selects(const core::DeadLetter& letter) const;
 };
 
-/// `verb` is list, groups, redrive or delete. The last two need ids, a filter, or `all`.
-/// Errors: INVALID_ARGUMENT; NOT_FOUND for another verb.
+/// Parses a request. `verb` must be list, groups, redrive or delete. A redrive or a delete needs
+/// exactly one of `ids`, a filter, or `all`.
+/// Errors: INVALID_ARGUMENT for an invalid body; NOT_FOUND for any other verb.
 StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::string_view body);
 
 [[nodiscard]] std::string PageTokenOf(const core::DeadLetterCursor& cursor);
 
-/// The inverse of PageTokenOf. Errors: INVALID_ARGUMENT.
+/// Parses a token that PageTokenOf made. Errors: INVALID_ARGUMENT.
 StatusOr<core::DeadLetterCursor> ParseDeadLetterCursor(std::string_view token);
 
 }  // namespace sluice::admin

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads dead letters in steps, between which the lane serves other commands. Only their heads are
-// in memory, so a search by name, text or cause has to read them. A scan ends even if tasks keep
-// failing: it omits those that were created after it began.
+// Reads dead letters in steps, so that the lane (the engine's thread) can serve other commands in
+// between. Only a small part of each dead letter is kept in memory, so a search by name, text or
+// cause has to read the full records. A scan skips tasks that were created after it began, so it
+// ends even if tasks keep failing.
 //
-// Threading: any thread; the callbacks run on the worker, one at a time. Ownership: engine and
-// worker outlive the callbacks. Failure: `done` gets the status of the command that failed.
+// Threading: any thread may start a scan. The callbacks run on the worker, one at a time.
+// Ownership: the engine and the worker must outlive the callbacks.
+// Failure: `done` receives the status of the command that failed.
 
 #include <cstddef>
 #include <functional>
@@ -20,8 +22,8 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kLettersPerScanStep = 256;
 
-/// Calls `visit` for the dead letters that `first` selects, until it returns false, and then
-/// `done`. A step reads `first.selection.count_max` of them.
+/// Calls `visit` for each dead letter that `first` selects, stopping early if `visit` returns
+/// false. Then calls `done`. Each step reads up to `first.selection.count_max` dead letters.
 void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env::Executor& worker,
                      std::function<bool(const core::DeadLetter&)> visit,
                      std::function<void(const Status&)> done);

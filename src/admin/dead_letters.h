@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Dead letters in the admin API: list, group, redrive, delete. A request is executed in small
-// steps, each a separate command, so that other calls are served in between. Each step is durable
-// before the next one begins. A request redrives no task twice, even if it fails again in the
-// meantime.
+// Lists, groups, redrives and deletes the dead letters of a queue for the admin API. A request runs
+// in small steps, each a separate command, so that other calls are served in between. Each step is
+// durable before the next one begins. A request never redrives a task twice, even if the task fails
+// again in the meantime.
 //
-// Threading: any thread. Ownership: engine and worker outlive the response.
+// Threading: any thread may start a request.
+// Ownership: the engine and the worker must stay alive until the response is sent.
 
 #include "admin/dead_letter_request.h"
 #include "admin/json_response.h"
@@ -18,7 +19,7 @@ class Engine;
 
 namespace sluice::admin {
 
-/// Calls `respond` once, on `worker`.
+/// Runs the request, and calls `respond` exactly once, on `worker`.
 void RunDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
                     const Respond& respond);
 

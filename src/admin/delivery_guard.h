@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps tasks and pushes away from the admin API. They come from a server's own address, so they
-// would let any client act as a local user, for example to write a backup to any directory.
+// Stops deliveries (task attempts and pushes) from calling the admin API. Deliveries come from a
+// server's own address, so without this guard any client could use them to act as a local user, for
+// example to write a backup to any directory.
 //
-// The receiver checks, because a sender cannot know all addresses that lead to a node: other
-// interfaces, published container ports, load balancers.
+// The node that receives the request makes the check, because a sender cannot know all addresses
+// that lead to a node, such as other interfaces, published container ports and load balancers.
 //
-// Threading: pure.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <optional>
 #include <string_view>
@@ -17,12 +18,14 @@
 
 namespace sluice::admin {
 
-/// The paths that Google's emulator has, too. No rule opens them to deliveries.
+/// Whether `path` is one of the admin paths that Google's emulator also has. Deliveries may never
+/// call these paths, whatever the outbound policy allows.
 [[nodiscard]] inline bool IsEmulatorPath(std::string_view path) {
   return path == "/reset" || path == "/shutdown";
 }
 
-/// The response to a delivery that is denied; nothing for other requests.
+/// Returns a 403 response if `request` is a delivery that may not call its path. Returns nullopt
+/// for all other requests.
 [[nodiscard]] std::optional<net::HttpResponse> DenyDelivery(const net::HttpRequest& request,
                                                             const dispatch::OutboundPolicy& policy);
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handlers of the routes in routes.cc, and the state that they share.
+// Declares the handlers for the routes in routes.cc, and the state that they share.
 //
-// Threading: handlers run on I/O threads and never block; the workers do what may.
-// Ownership: the dependencies outlive the context, and the context outlives all callbacks, also
-// those on the engine's lane. Failure: errors are JSON responses.
+// Threading: handlers run on I/O threads and must never block. They pass anything that may block to
+// one of the workers.
+// Ownership: the dependencies must outlive the Context. The Context must outlive all callbacks,
+// including callbacks that run on the lane (the engine's thread).
+// Failure: errors are sent to the client as JSON responses.
 
 #include <atomic>
 #include <cstdint>
@@ -52,33 +54,37 @@ enum class Phase : std::uint8_t { kStarting, kReady, kStopping };
 struct Dependencies {
   engine::Engine* engine = nullptr;
   const env::Clock* clock = nullptr;
-  env::VirtualClock* virtual_clock = nullptr;  // null: time is real
-  FaultInjector* faults = nullptr;             // null: fault injection is off
-  /// Statistics of all parts except the engine, which GetMetrics queries itself.
+  env::VirtualClock* virtual_clock = nullptr;  // Null if the server runs on real time.
+  FaultInjector* faults = nullptr;             // Null if fault injection is off.
+  /// Returns the statistics of all parts of the server except the engine, which GetMetrics queries
+  /// itself.
   std::function<telemetry::MetricsInput()> collect_stats;
-  const telemetry::History* history = nullptr;      // null: none is kept
-  ResourceHistory* resource_history = nullptr;      // null: none is kept
-  const telemetry::RemovalLog* removals = nullptr;  // null: none is kept
-  env::Executor* worker = nullptr;                  // renders responses
-  env::Executor* backup_worker = nullptr;           // may block: writes backups, and resets
+  const telemetry::History* history = nullptr;      // Null if the server keeps no metrics history.
+  ResourceHistory* resource_history = nullptr;      // Null if the server keeps no chart samples.
+  const telemetry::RemovalLog* removals = nullptr;  // Null if the server keeps no removal log.
+  env::Executor* worker = nullptr;                  // Renders responses.
+  env::Executor* backup_worker = nullptr;           // Runs backups and resets, which may block.
   telemetry::Logger* log = nullptr;
-  telemetry::AuditLog* audit_log = nullptr;                     // may be null
-  std::function<Status(const std::string& dir)> verify_backup;  // may be null
-  /// Returns where the backup is.
+  telemetry::AuditLog* audit_log = nullptr;                     // May be null.
+  std::function<Status(const std::string& dir)> verify_backup;  // May be null.
+  /// Writes a backup to the bucket at `url`, and returns the backup's location.
   std::function<StatusOr<std::string>(const std::string& url)> back_up_to_bucket;
-  std::function<void()> on_backup;      // may be null; called when a backup is complete
-  const ClusterApi* cluster = nullptr;  // null: the server is not part of a cluster
-  const ShardApi* shards = nullptr;     // null: the server is not a shard
+  /// Called after a backup to a directory has been written and verified. May be null.
+  std::function<void()> on_backup;
+  const ClusterApi* cluster = nullptr;  // Null if the server is not part of a cluster.
+  const ShardApi* shards = nullptr;     // Null if the server is not a shard.
   dispatch::OutboundPolicy outbound_policy;
-  /// These two are null if the server has a data directory. `reset` blocks, and returns the errors
-  /// of declared resources.
+  /// `reset` and `request_stop` implement /reset and /shutdown. Both are null if the server has a
+  /// data directory. `reset` blocks, and returns an error message for each resource declared in the
+  /// configuration that it could not create again.
   std::function<StatusOr<std::vector<std::string>>(std::uint64_t* removed_count)> reset;
   std::function<void()> request_stop;
   bool allows_remote_reset = false;
-  /// Access control is off. Otherwise a request without a caller has no permission.
+  /// Whether access control is off. If this is false, a request without a caller has no
+  /// permissions.
   bool is_open_to_all = false;
   bool requires_act_as = false;
-  bool has_policies = false;  // stored IAM policies are enforced
+  bool has_policies = false;  // Whether stored IAM policies are enforced.
 };
 
 struct Context {
@@ -96,15 +102,18 @@ struct Context {
 using Request = net::HttpRequest;
 using Response = net::HttpResponse;
 
-/// Whether the caller has a permission on `resource`, besides the one that its route needs. False
-/// for an unknown permission. An empty resource is the whole server.
+/// Whether the caller has `permission` on `resource`. Handlers use this for permissions beyond the
+/// one that their route requires. An empty `resource` means the whole server. Returns false for an
+/// unknown permission.
 [[nodiscard]] bool Allows(const Context& api, const Request& request, std::string_view permission,
                           std::string_view resource);
-/// By the permission `sluice.responses.get`.
+/// Returns whether the caller may read the responses of targets, which requires the permission
+/// `sluice.responses.get` on `resource`.
 [[nodiscard]] ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                               std::string_view resource);
 
-/// Submits a command, and calls `then` on the worker with its result. An error goes to `respond`.
+/// Submits a command, and calls `then` on the worker with its result. If the command fails, sends
+/// the error to `respond` instead.
 template <typename T>
 void SubmitOne(const Context& api, engine::Command command, Respond respond,
                std::function<void(const T&)> then) {
@@ -128,7 +137,8 @@ Response AddFault(Context& api, const Request& request);
 Response RemoveFault(Context& api, const Request& request);
 Response RemoveAllFaults(Context& api, const Request& request);
 
-/// Responds exactly once, possibly later. The request is valid only during the call.
+/// A handler that calls `respond` exactly once, possibly after it has returned. The request is
+/// valid only until the handler returns.
 using Deferred = void (*)(Context&, const Request&, const Respond&);
 void GetMetrics(Context& api, const Request& request, const Respond& respond);
 Response GetOpenApiDocument(Context& api, const Request& request);
@@ -149,13 +159,15 @@ void RaiseFormat(Context& api, const Request& request, const Respond& respond);
 void ResetData(Context& api, const Request& request, const Respond& respond);
 void ShutDown(Context& api, const Request& request, const Respond& respond);
 
-/// May take long, so it has its own limit of requests, and ends when its client leaves.
+/// A handler that may wait for a long time. Its requests therefore have a separate limit, and each
+/// ends when its client disconnects.
 using Waiting = void (*)(Context&, const Request&, net::HttpResponder);
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder);
 
-/// UNAVAILABLE while the server starts or stops.
+/// Returns UNAVAILABLE while the server is starting or stopping.
 Status CheckPhase(const Context& api);
-/// Why the engine of this cluster node does not reply, or OK.
+/// Returns OK if this server is not in a cluster, or is a ready owner. Otherwise returns the reason
+/// why its engine would not reply to commands.
 Status CheckNodeReady(const Context& api);
 
 }  // namespace sluice::admin::handlers

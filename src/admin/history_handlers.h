@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The routes that read the history of finished tasks. They follow the rules of handlers.h.
+// The handler that lists the history of finished tasks.
+//
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 
 namespace sluice::admin::handlers {
 
-/// `tasks:history`
+/// Handles `tasks:history`.
 void ListHistory(Context& api, const Request& request, const Respond& respond);
 
 }  // namespace sluice::admin::handlers

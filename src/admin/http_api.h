@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Serves /healthz, /readyz, /metrics, /reset, /shutdown and /admin/ by the table in routes.cc.
-// docs/reference/admin-api.md describes the requests and responses.
+// Serves /healthz, /readyz, /metrics, /reset, /shutdown and /admin/, using the table in routes.cc
+// to find each request's handler. docs/reference/admin-api.md describes the requests and responses.
 //
-// Threading: any thread; never blocks. Ownership: the dependencies outlive this; this outlives its
-// callbacks, also those on the engine's lane. Failure: errors are JSON responses.
+// Threading: any thread may call the methods, and none of them blocks.
+// Ownership: the dependencies must outlive the HttpApi. The HttpApi must outlive its callbacks,
+// including callbacks that run on the lane (the engine's thread).
+// Failure: errors are sent to the client as JSON responses.
 
 #include <atomic>
 #include <functional>
@@ -18,7 +20,7 @@
 
 namespace sluice::admin {
 
-/// Requests with a deferred handler that may be in flight.
+/// The maximum number of requests with a deferred handler that may be in flight at once.
 inline constexpr int kAdminRequestsOpenMax = 64;
 
 class HttpApi final : public net::HttpHandler {
@@ -26,7 +28,7 @@ class HttpApi final : public net::HttpHandler {
   using Phase = handlers::Phase;
   using Dependencies = handlers::Dependencies;
 
-  /// Requires: engine, clock and worker.
+  /// Requires: `engine`, `clock` and `worker` are set in `dependencies`.
   explicit HttpApi(Dependencies dependencies) : context_(std::move(dependencies)) {}
 
   /// Whether `path` is reserved for this API, even if it has no route.
@@ -34,13 +36,14 @@ class HttpApi final : public net::HttpHandler {
     return path == "/healthz" || path == "/readyz" || path == "/metrics" ||
            path.starts_with("/admin/") || IsEmulatorPath(path);
   }
-  /// Whether `path` concerns one node of a cluster, so that no other can serve it.
+  /// Whether `path` concerns the cluster node that receives the request, so that no other node can
+  /// serve it.
   [[nodiscard]] static bool IsAboutNode(std::string_view path);
 
   void Handle(net::HttpRequest request, net::HttpResponder client) override;
 
-  /// The result of /healthz. Before kReady and after it, other paths return 503. kStopping also
-  /// ends the calls that wait.
+  /// Sets the phase that /healthz and /readyz report. In any phase but kReady, all paths of this
+  /// API return 503. kStopping also ends the calls to /admin/v1/wait that are in progress.
   void SetPhase(Phase phase);
   /// While the disk is nearly full, /healthz returns 503 and all other paths work.
   void SetSpaceLow(bool is_low) { context_.is_space_low = is_low; }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `tasks:find` searches the waiting tasks, the dead letters and the history of all queues that the
-// caller may read for one task id, and for the copies that replays and redrives have made of it.
-// The handler follows the rules of handlers.h.
+// Implements `tasks:find`, which looks for one task id, and for the copies that replays and
+// redrives have made of that task. It searches the waiting tasks, the dead letters and the history
+// of every queue that the caller may read.
+//
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 

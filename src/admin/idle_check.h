@@ -3,13 +3,16 @@
 
 // Finds out whether queues and subscriptions were all idle at one moment.
 //
-// Work moves between them: the handler of a task publishes, that of a message creates a task. So
-// the queues are read in one command, between two readings of the subscriptions. A subscription
-// that was idle at the first and has the same counts at the second was idle in between. Jobs
-// are read before and after the queues, and are busy from when a run is due until it ends.
+// Work can move between them: the handler of a task may publish a message, and the handler of a
+// message may create a task. The check therefore reads the subscriptions, then all queues in a
+// single command, and then the subscriptions again. If a subscription was idle at the first reading
+// and has the same counts at the second, it was also idle in between. Jobs are read before and
+// after the queues. A job counts as busy from the time a run is due until that run ends.
 //
-// Threading: any thread; `done` runs on the worker. Ownership: engine and worker outlive the
-// callbacks, and so does the checker. Failure: NOT_FOUND for a name; errors of the engine.
+// Threading: any thread may start a check. `done` runs on the worker.
+// Ownership: the engine, the worker and the checker must outlive the callbacks.
+// Failure: `done` receives NOT_FOUND if a named queue or subscription does not exist, or if the
+// named project has nothing to check. It also receives the engine's errors.
 
 #include <cstddef>
 #include <functional>
@@ -32,20 +35,22 @@ namespace sluice::admin {
 
 inline constexpr Duration kIdleTimeoutDefault = absl::Seconds(30);
 inline constexpr Duration kIdleTimeoutMax = absl::Hours(1);
-/// Queues in a report, and subscriptions.
+/// The maximum number of busy queues that a report lists. The same limit applies separately to busy
+/// subscriptions.
 inline constexpr std::size_t kBusyListedMax = 100;
 
-/// The request of POST /admin/v1/wait.
+/// A parsed request to POST /admin/v1/wait.
 struct IdleQuery {
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<IdleQuery> Parse(std::string_view body);
 
-  /// Otherwise the query is about all queues and subscriptions of the project.
+  /// Whether the query names specific queues or subscriptions. If not, it covers all queues,
+  /// subscriptions and jobs of `project`.
   [[nodiscard]] bool has_names() const { return !queues.empty() || !subscriptions.empty(); }
 
   std::set<QueueName> queues;
   std::set<SubscriptionName> subscriptions;
-  std::string project;  // empty: all
+  std::string project;  // Empty means all projects.
   bool ignores_scheduled = false;
   Duration timeout = kIdleTimeoutDefault;
   ResponseAccess responses = ResponseAccess::kDenied;
@@ -57,7 +62,8 @@ class IdleChecker {
 
   IdleChecker(engine::Engine& engine, env::Executor& worker) : engine_(engine), worker_(worker) {}
 
-  /// Without `lists_busy`, stops at the first sign of work and leaves the lists empty.
+  /// Checks once, and passes the report to `done`. If `lists_busy` is false, the check stops at the
+  /// first sign of work and leaves the report's lists empty.
   void Check(std::shared_ptr<const IdleQuery> query, bool lists_busy, Done done);
 
  private:

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/wait: repeats the check of idle_check.h until it succeeds, the timeout has passed,
-// the client has left or the server stops. Timeouts are real time.
+// Implements POST /admin/v1/wait. It repeats the check in idle_check.h until everything is idle,
+// the timeout expires, the client disconnects or the server stops. Timeouts are measured in real
+// time, even if the server uses virtual time.
 //
-// Threading: any thread; nothing blocks. Ownership: engine and worker outlive this; this outlives
-// its callbacks and the connections. Failure: errors are JSON responses.
+// Threading: any thread may call the methods, and none of them blocks.
+// Ownership: the engine and the worker must outlive this object. This object must outlive its
+// callbacks and the clients' connections.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <atomic>
 #include <cstddef>
@@ -33,10 +36,10 @@ class IdleWaits {
  public:
   IdleWaits(engine::Engine& engine, env::Executor& worker) : checker_(engine, worker) {}
 
-  /// Requires: called within HttpHandler::Handle.
+  /// Requires: the call is made from within HttpHandler::Handle.
   void Begin(std::string_view body, net::HttpResponder responder,
              ResponseAccess responses = ResponseAccess::kDenied);
-  /// Ends all waits, also later ones, with UNAVAILABLE.
+  /// Ends all waits with UNAVAILABLE. Waits that begin later fail in the same way.
   void Stop();
 
  private:
@@ -47,23 +50,26 @@ class IdleWaits {
   };
   struct OpenCall {
     net::HttpResponder responder;
-    env::MonotonicTime overdue_at;  // a check may never complete, as on an owner without its lease
+    /// The time at which the call fails if it is still open. This is needed because a check may
+    /// never complete, for example on an owner that has lost its lease.
+    env::MonotonicTime overdue_at;
   };
 
-  /// Moves from `responder` unless there is an error.
+  /// Registers the wait and moves from `responder`. On an error, `responder` is left untouched.
   Status Add(const Wait& wait, net::HttpResponder& responder);
   void Check(const Wait& wait);
   void EndOverdue();
-  /// Does nothing if the wait has ended.
+  /// Sends `response` and removes the wait. Does nothing if the wait has already ended.
   void End(std::uint64_t id, net::HttpResponse response);
 
   IdleChecker checker_;
   std::atomic<std::uint64_t> next_id_ = 1;
   env::Mutex mutex_;
   std::map<std::uint64_t, OpenCall> open_ ABSL_GUARDED_BY(mutex_);
-  bool is_watching_ ABSL_GUARDED_BY(mutex_) = false;  // EndOverdue is scheduled
+  bool is_watching_ ABSL_GUARDED_BY(mutex_) = false;  // Whether EndOverdue is scheduled.
   bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
-  env::ThreadPool timer_{env::ThreadPool::Options{.name = "timer"}};  // last, so it stops first
+  /// The timer is the last member, so that it stops before the other members are destroyed.
+  env::ThreadPool timer_{env::ThreadPool::Options{.name = "timer"}};
 };
 
 }  // namespace sluice::admin

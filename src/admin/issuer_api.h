@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The issuer's discovery document and public keys over HTTP, for handlers that verify the tokens of
-// tasks. They need no authorization.
+// Serves the token issuer's discovery document and public keys over HTTP, so that the targets of
+// tasks can verify the tokens that they receive. These requests need no authorization.
 //
-// Threading: Handle does not block; the first request for keys generates one on the worker.
-// Ownership: issuer and worker outlive it.
+// Threading: Handle does not block. The first request for keys generates a key on the worker.
+// Ownership: the issuer and the worker must outlive the IssuerApi.
 
 #include <functional>
 #include <memory>
@@ -23,7 +23,8 @@ namespace sluice::admin {
 
 class IssuerApi final : public net::HttpHandler {
  public:
-  /// On a standby, returns an issuer with the cluster's keys; otherwise null. It may block.
+  /// A function that returns an issuer with the cluster's keys on a standby, and null on any other
+  /// node. It may block.
   using ReadShared = std::function<StatusOr<std::unique_ptr<dispatch::TokenIssuer>>()>;
 
   IssuerApi(dispatch::TokenIssuer* issuer, env::Executor* worker, ReadShared read_shared = {})
@@ -35,7 +36,8 @@ class IssuerApi final : public net::HttpHandler {
   }
   /// Requires: Owns(request.path).
   void Handle(net::HttpRequest request, net::HttpResponder responder) override;
-  /// Keys that end with the process must not stay in a handler's cache beyond a restart.
+  /// Shortens the cache lifetime of a response to one second if the issuer has its keys only in
+  /// memory. Such keys are lost at a restart, so a target must not keep them in its cache.
   [[nodiscard]] net::HttpResponse LimitCaching(net::HttpResponse keys) const;
 
  private:

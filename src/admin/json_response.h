@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// JSON responses and request bodies of the admin API. Errors have the format of Google's APIs:
-// {"error": {"code", "message", "status"}}.
+// Builds the JSON responses of the admin API, and parses its request bodies. Errors have the format
+// of Google's APIs: `{"error": {"code", "message", "status"}}`.
 //
-// Pure functions; any thread. They throw no exceptions of the JSON library.
+// Threading: the functions are pure, so any thread may call them.
+// Failure: the functions throw none of the JSON library's exceptions.
 
 #include <cstddef>
 #include <functional>
@@ -24,7 +25,8 @@
 namespace sluice::admin {
 
 inline constexpr std::size_t kAdminBodyBytesMax = access::kRouteBodyBytesMax;
-/// Copying and printing JSON is recursive.
+/// The deepest nesting allowed in a request body. The limit protects the stack, because JSON values
+/// are copied and printed recursively.
 inline constexpr int kAdminBodyDepthMax = 32;
 
 using Respond = std::function<void(net::HttpResponse)>;
@@ -34,14 +36,15 @@ template <responses::Response T>
 [[nodiscard]] net::HttpResponse OkResponse(const T& body) {
   return JsonResponse(200, responses::ToJson(body));
 }
-/// The status code determines HTTP status and name.
+/// Returns an error response, whose HTTP status and error name follow from the code of `status`.
 [[nodiscard]] net::HttpResponse ErrorResponse(const Status& status);
 [[nodiscard]] net::HttpResponse NoSuchPath(const net::HttpRequest& request);
 [[nodiscard]] net::HttpResponse MethodNotAllowed(const net::HttpRequest& request,
                                                  const std::string& allowed);
 
-/// The error for a body that is too large or not declared as JSON. Web pages can send other content
-/// types to a loopback port without the user's consent.
+/// Returns an error response if the body is too large (413) or is not declared as JSON (415), and
+/// nullopt otherwise. The content type matters because a web page can send other types to a
+/// loopback port without the user's consent.
 [[nodiscard]] std::optional<net::HttpResponse> CheckBody(const net::HttpRequest& request);
 
 /// Percent-decodes a resource name in a path. Errors: INVALID_ARGUMENT.
@@ -49,17 +52,19 @@ StatusOr<std::string> DecodeName(std::string_view name);
 
 /// Errors: INVALID_ARGUMENT.
 StatusOr<nlohmann::json> ParseBody(std::string_view body);
-/// Parses a request body, a JSON object that may have the members `known`.
+/// Parses a request body that must be a JSON object with no members other than those in `known`.
 /// Errors: INVALID_ARGUMENT.
 StatusOr<nlohmann::json> ParseObject(std::string_view body,
                                      std::initializer_list<std::string_view> known);
-// Members of a request, with a default if they are missing. Errors: INVALID_ARGUMENT.
+// The next four functions each read an optional member of a request. If the member is missing, they
+// return an empty string, false, nullopt and `fallback` respectively.
+// Errors: INVALID_ARGUMENT.
 StatusOr<std::string> OptionalText(const nlohmann::json& json, const char* key);
 StatusOr<bool> OptionalFlag(const nlohmann::json& json, const char* key);
 StatusOr<std::optional<Time>> OptionalTime(const nlohmann::json& json, const char* key);
 StatusOr<std::size_t> PageSize(const nlohmann::json& json, std::size_t fallback, std::size_t max);
 
-/// The member `queue`. Errors: INVALID_ARGUMENT.
+/// Parses the required member `queue` as the full name of a queue. Errors: INVALID_ARGUMENT.
 StatusOr<QueueName> QueueIn(const nlohmann::json& json);
 
 }  // namespace sluice::admin

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the calls `messages:*` share: commands to the engine, and the members of their requests.
+// Helpers that the `messages:*` calls share for submitting commands to the engine and for parsing
+// requests.
 //
-// Threading: any thread; callbacks run on the worker. Ownership: engine and worker outlive the
-// replies. Failure: INVALID_ARGUMENT naming the member.
+// Threading: any thread may call these functions. Callbacks run on the worker.
+// Ownership: the engine and the worker must outlive the replies.
+// Failure: the parsing functions return INVALID_ARGUMENT, with a message that says what is invalid.
 
 #include <cstddef>
 #include <functional>
@@ -21,7 +23,7 @@
 
 namespace sluice::admin {
 
-/// Messages that one command reads or removes.
+/// The maximum number of messages that one command reads or removes.
 inline constexpr std::size_t kMessagesPerStep = 1000;
 
 using MessageReply = StatusOr<engine::MessageResult>;
@@ -39,15 +41,18 @@ class MessageCall {
 };
 
 StatusOr<core::MessageId> ParseMessageId(std::string_view text);
-/// The member `subscription`, which is required.
+/// Parses the required member `subscription`.
 StatusOr<SubscriptionName> SubscriptionMember(const nlohmann::json& request);
-/// The member `after`.
+/// Parses the optional member `after`, which is a message id.
 StatusOr<std::optional<core::MessageId>> AfterMember(const nlohmann::json& request);
 
-/// Whether the text is in its data, ordering key, id, or an attribute written as `KEY=VALUE`.
+/// Whether the filter's text occurs in the message's data, in its ordering key, or in an attribute
+/// written as `KEY=VALUE`, or equals the message's id. The short ids that earlier releases assigned
+/// also match in part.
 [[nodiscard]] bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message);
 
-/// The subscription that the attributes of a dead letter name. Any publisher can write them.
+/// Returns the subscription that a dead letter came from according to its attributes, or nullopt if
+/// they name none. Do not trust the result, because any publisher can set these attributes.
 [[nodiscard]] std::optional<SubscriptionName> SourceOfLetter(const core::MessageView& message);
 
 }  // namespace sluice::admin

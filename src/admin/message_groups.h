@@ -4,8 +4,9 @@
 // Counts the dead letters in a backlog by the subscription that they come from:
 //   POST /admin/v1/messages:groups {"subscription", "filter"}
 //
-// Threading: `respond` runs on the worker, or at once for an invalid request.
-// Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
+// the calling thread.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>
 #include <string_view>
@@ -15,7 +16,8 @@
 
 namespace sluice::admin {
 
-/// A call that reaches one of these returns what it has counted, with `is_complete` false.
+/// The limits on how many messages and bytes one call reads, and on how many groups it forms. A
+/// call that reaches a limit returns what it has counted so far, with `is_complete` set to false.
 inline constexpr std::size_t kGroupedMessagesMax = 100'000;
 inline constexpr std::size_t kGroupedMessageBytesMax = std::size_t{256} << 20;
 inline constexpr std::size_t kMessageGroupsMax = 1000;

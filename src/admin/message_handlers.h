@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handlers of the routes that follow, group, redrive and delete messages. See handlers.h.
+// The handlers that tail a topic, and that group, redrive and delete the messages of a backlog.
+//
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 

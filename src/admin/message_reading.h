@@ -5,8 +5,9 @@
 //   POST /admin/v1/messages:peek {"subscription", "after", "page_size", "filter"}
 //   POST /admin/v1/messages:tail {"topic", "after", "page_size", "filter"}
 //
-// Threading: `respond` runs on the worker, or at once for an invalid request.
-// Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
+// the calling thread.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>
 #include <string_view>
@@ -19,9 +20,11 @@ namespace sluice::admin {
 inline constexpr int kPeekPageDefault = 10;
 inline constexpr int kTailPageDefault = 100;
 inline constexpr int kPeekPageMax = 1000;
-/// Data and attributes in one page. The remaining messages are on the next one.
+/// The maximum size of the data and attributes in one page. Messages that do not fit go on the next
+/// page, but the first message is always included.
 inline constexpr std::size_t kPeekBytesMax = std::size_t{4} << 20;
-/// What one peek with a filter reads before it returns a short page.
+/// The limits on how many messages and bytes one filtered peek reads. At either limit, the peek
+/// returns its page even if the page is not full.
 inline constexpr std::size_t kSearchMessagesMax = 50'000;
 inline constexpr std::size_t kSearchBytesMax = std::size_t{64} << 20;
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Returns dead letters to the subscriptions that they come from, a bounded command at a time.
+// Redrives dead letters to the subscriptions that they came from, one bounded command at a time.
 //
-// The attributes that name a source are not trusted: the caller must be allowed to publish to the
-// topic of that subscription, and the message must match the schema of the topic.
+// A dead letter names its source subscription in attributes, which any publisher can forge. The
+// caller must therefore be allowed to publish to the topic of that subscription, and the message
+// must match the topic's schema.
 //
-// Threading: one thread at a time; callbacks run on the worker.
+// Threading: only one thread at a time may work on a redrive. Callbacks run on the worker.
 
 #include <cstddef>
 #include <functional>
@@ -31,8 +32,8 @@ struct RemovalTally {
   };
 
   std::size_t removed = 0;
-  std::vector<core::MessageId> not_found;  // the first kListedMax
-  std::vector<Refusal> refused;            // the first kListedMax
+  std::vector<core::MessageId> not_found;  // Only the first kListedMax are kept.
+  std::vector<Refusal> refused;            // Only the first kListedMax are kept.
   std::size_t refused_count = 0;
 
   void Add(core::MessageId id, core::RemovalOutcome outcome);
@@ -41,13 +42,15 @@ struct RemovalTally {
 
 struct RedriveContext {
   MessageCall call;
-  SubscriptionName subscription;  // that has the letters
+  SubscriptionName subscription;  // The subscription whose backlog holds the dead letters.
   core::Incarnation incarnation = 0;
   PermissionCheck allows;
-  RemovalTally* tally = nullptr;  // valid until `done` is called
+  RemovalTally* tally = nullptr;  // Must stay valid until `done` is called.
 };
 
-/// Requires: `letters` in ascending order. `done` gets the error that ended it early, if any.
+/// Redrives `letters`, and records the outcome of each in `context.tally`. Then calls `done` with
+/// OK, or with the error that ended the redrive early.
+/// Requires: `letters` is in ascending order.
 void RedriveLetters(RedriveContext context, const std::vector<core::BatchedMessage>& letters,
                     std::function<void(const Status&)> done);
 

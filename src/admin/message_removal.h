@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Removes selected messages from a backlog, in steps of which each is durable before the next:
+// Redrives or deletes selected messages of a backlog. The work is done in steps, and each step is
+// durable before the next begins. Both calls take the same request:
 //   POST /admin/v1/messages:redrive {"subscription", "ids" | "source", "filter" | "all"}
-//   POST /admin/v1/messages:delete  the same
+//   POST /admin/v1/messages:delete  {"subscription", "ids" | "source", "filter" | "all"}
 //
-// Threading: `respond` and `allows` run on the worker; for an invalid request, `respond` runs at
-// once. Failure: errors are JSON responses, which say how many messages were removed before.
+// Threading: `respond` and `allows` run on the worker. If the request is invalid, `respond` runs
+// immediately on the calling thread.
+// Failure: errors are sent to the client as JSON responses, which say how many messages were
+// removed before the error.
 
 #include <string_view>
 

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/overview: queues or subscriptions with their statistics and what each waits for,
-// one page at a time in the requested order.
+// Implements POST /admin/v1/overview, which lists queues or subscriptions with their statistics and
+// the reasons why they are waiting. It returns one page at a time, in the requested order.
 //
-// A request reads the statistics of all (stats_scan.h), which are in memory, and explains only the
-// rows of its page.
+// A request reads the in-memory statistics of all queues or all subscriptions (see stats_scan.h),
+// but builds explanations only for the rows on its page.
 //
-// Threading: any thread; `respond` runs on the worker, or at once for an invalid request.
-// Ownership: engine and worker outlive the responses, and so does this. Failure: errors are JSON
-// responses.
+// Threading: any thread may call the methods. `respond` runs on the worker. If the request is
+// invalid, `respond` runs immediately on the calling thread.
+// Ownership: the engine, the worker and the Overview must stay alive until all responses are sent.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>
 #include <cstdint>
@@ -36,13 +37,15 @@ struct OverviewRequest {
 
   Kind kind = Kind::kQueues;
   Order order = Order::kName;
-  std::string project;            // empty: all
-  TextFilter filter;              // of the id
-  bool has_dead_letters = false;  // only those that hold some
+  std::string project;            // Empty means all projects.
+  TextFilter filter;              // Matched against the id of the queue or subscription.
+  bool has_dead_letters = false;  // Whether to list only resources that hold dead letters.
   std::size_t page_size = kOverviewPageDefault;
-  std::size_t offset = 0;       // rows on earlier pages
-  bool allows_partial = false;  // the response may lack shards that are down
-  bool has_ranks = false;       // each row has its `rank` and `position`, for merging
+  std::size_t offset = 0;       // The number of rows on earlier pages.
+  bool allows_partial = false;  // Whether the response may omit shards that are down.
+  /// Whether each row includes its `rank` and `position`, which are needed to merge the pages of
+  /// several shards.
+  bool has_ranks = false;
   ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Errors: INVALID_ARGUMENT.
@@ -61,7 +64,8 @@ class Overview {
 
   void Show(std::string_view body, const Respond& respond,
             ResponseAccess responses = ResponseAccess::kDenied, bool has_ranks = false);
-  /// The ids of the projects that have queues or subscriptions. `done` runs on the worker.
+  /// Passes to `done` the ids of all projects that have queues, subscriptions, topics or jobs.
+  /// `done` runs on the worker.
   void ListProjects(const std::function<void(const StatusOr<std::set<std::string>>&)>& done);
 
  private:

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The routes that purge or delete a queue, and that free the name of one of its dead letters.
+// The handlers that purge or delete a queue, and that free the name of one of its dead letters.
 //
-// Threading, ownership and failure: as in handlers.h.
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 

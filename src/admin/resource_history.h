@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/history: the activity of one queue or subscription in the last hours, for charts.
-// Reads the statistics of all of them every two seconds of real time, unless the engine's counters
-// show that nothing has happened.
+// Implements POST /admin/v1/history, which returns the activity of one queue or subscription over
+// the last hours, for charts. To collect this data, the class samples the statistics of all queues
+// and subscriptions every two seconds of real time. It skips the scan if the engine's counters show
+// that nothing has happened.
 //
-// A history belongs to an incarnation, so a resource that is created again, also by a reset, begins
-// a new one. Nothing is stored: a restart or a new owner of a cluster begins new ones, too.
+// A history belongs to one incarnation of a resource, that is, to its life from creation to
+// deletion. A resource that is created again, including by a reset, begins a new history. Samples
+// are kept only in memory, so all histories also begin again after a restart or when a cluster gets
+// a new owner.
 //
-// Threading: any thread; samples are recorded and responses rendered on the worker. Ownership: the
-// dependencies outlive this, and this outlives the engine's last reply. Failure: if the engine
-// refuses a scan, a later step has its counts.
+// Threading: any thread may call the methods. Samples are recorded and responses are rendered on
+// the worker.
+// Ownership: the dependencies must outlive this object, and this object must outlive the engine's
+// last reply.
+// Failure: if the engine refuses a scan, the missed counts appear in a later step of the chart.
 
 #include <cstdint>
 #include <optional>
@@ -36,29 +41,30 @@ class ResourceHistory {
     engine::Engine* engine = nullptr;
     env::Executor* worker = nullptr;
     const env::Clock* real_clock = nullptr;
-    const env::Clock* engine_clock = nullptr;  // the same, or a virtual one
+    const env::Clock* engine_clock = nullptr;  // Either `real_clock` or a virtual clock.
   };
 
   explicit ResourceHistory(const Dependencies& dependencies) : parts_(dependencies) {}
   ResourceHistory(const ResourceHistory&) = delete;
   ResourceHistory& operator=(const ResourceHistory&) = delete;
 
-  /// Takes the first sample, and another one after each interval. The engine must be open.
+  /// Takes the first sample, and schedules another after each interval. The engine must be open.
   void Start();
-  /// Does nothing if the current interval has its sample.
+  /// Takes a sample, unless the current interval already has one.
   void Sample();
   void Show(std::string_view body, const Respond& respond);
 
  private:
-  /// Of the queues or of the subscriptions.
+  /// The sampling state for one kind of resource: either all queues or all subscriptions.
   struct Samples {
     SampleTable table;
     bool is_scanning = false;
-    /// The engine's count of changes before the last scan. None: scan in any case.
+    /// The engine's count of changes just before the last scan. If it is unset, the next scan is
+    /// never skipped.
     std::optional<std::uint64_t> changes = std::nullopt;
   };
 
-  /// Nothing if the interval already has one.
+  /// Returns the moment for a new sample, or nullopt if the current interval already has a sample.
   std::optional<SampleMoment> NextMoment();
   template <typename Row>
   void Scan(StatsScan<Row>& scan, Samples* samples, const SampleMoment& moment);
@@ -69,12 +75,16 @@ class ResourceHistory {
   const Dependencies parts_;
   StatsScan<engine::NamedStats> queue_scan_{*parts_.engine, *parts_.worker};
   StatsScan<core::SubscriptionStats> subscription_scan_{*parts_.engine, *parts_.worker};
-  env::Mutex mutex_;  // also guards the two Samples, which are passed by address
+  /// Also guards `queues_` and `subscriptions_`. They have no annotation because they are passed by
+  /// address.
+  env::Mutex mutex_;
   Samples queues_{SampleTable(parts_.real_clock->Now())};
   Samples subscriptions_{SampleTable(parts_.real_clock->Now())};
-  std::optional<Duration> began_ ABSL_GUARDED_BY(mutex_);  // as ClockReading::passed
+  /// The time of the first sample, on the scale of ClockReading::passed.
+  std::optional<Duration> began_ ABSL_GUARDED_BY(mutex_);
   SampleTick tick_ ABSL_GUARDED_BY(mutex_) = -1;
-  env::ThreadPool timer_{env::ThreadPool::Options{.name = "timer"}};  // last, so it stops first
+  /// The timer is the last member, so that it stops before the other members are destroyed.
+  env::ThreadPool timer_{env::ThreadPool::Options{.name = "timer"}};
 };
 
 }  // namespace sluice::admin

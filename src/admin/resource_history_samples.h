@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The samples from which the charts of queues or of subscriptions are drawn.
+// Stores the samples from which the charts of queues and subscriptions are drawn.
 //
-// A sample is kept only if it differs from the one before, so an unused resource has none. Its
-// counts are cumulative, so dropping a sample lowers the resolution and loses no count. Older
-// samples are thinned out in this way: a resource that is always busy has about 400.
+// A sample is kept only if it differs from the previous sample, so an unused resource has no
+// samples. The counts in a sample are cumulative, so dropping a sample lowers the resolution but
+// loses no events. Older samples are thinned out in this way, which leaves about 400 samples for a
+// resource that is always busy.
 //
-// Threading: one thread at a time. Failure: none.
+// Threading: only one thread at a time may use an object.
+// Failure: no operation can fail.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +25,7 @@ namespace sluice::admin {
 
 inline constexpr Duration kSampleInterval = absl::Seconds(2);
 inline constexpr Duration kHistorySpanMax = absl::Hours(6);
-/// Of one table. Above it, the longest histories lose their oldest samples.
+/// The memory limit of one SampleTable. Above it, the longest histories lose their oldest samples.
 inline constexpr std::size_t kSampleBytesMax = std::size_t{32} << 20;
 
 /// The number of sample intervals since sampling began.
@@ -34,8 +36,8 @@ struct ResourceSample {
   std::uint64_t succeeded = 0;
   std::uint64_t failed = 0;
   std::uint64_t created = 0;
-  /// Of a queue, the total latency of its attempts. Of a subscription, the publish time of its
-  /// oldest message, or zero.
+  /// For a queue, the total latency of its attempts. For a subscription, the publish time of its
+  /// oldest unacknowledged message, or zero if it has none.
   std::int64_t micros = 0;
 
   friend bool operator==(const ResourceSample&, const ResourceSample&) = default;
@@ -44,14 +46,16 @@ struct ResourceSample {
 /// The samples of one resource.
 class SampleSeries {
  public:
-  /// Ticks must increase.
+  /// Appends `sample` unless it equals the previous sample. `tick` must increase from call to call.
   void Add(SampleTick tick, const ResourceSample& sample);
   /// Drops the samples that no chart from `now` on needs.
   void Thin(SampleTick now);
-  /// Drops the oldest samples, and with them the history before the first that remains.
+  /// Keeps only the newest `samples_max` samples. If any are dropped, the history then begins at
+  /// the oldest remaining sample.
   void Shorten(std::size_t samples_max);
 
-  /// The state at the end of a step of a chart.
+  /// Returns the last sample at or before `tick`. Because older samples are thinned out, the result
+  /// is exact only if a step of a chart ends at `tick`.
   [[nodiscard]] ResourceSample At(SampleTick tick) const;
   [[nodiscard]] SampleTick first_tick() const { return first_tick_; }
   [[nodiscard]] std::size_t bytes() const { return entries_.capacity() * sizeof(Entry); }
@@ -69,7 +73,7 @@ class SampleSeries {
 struct SampleMoment {
   SampleTick tick = 0;
   Time real_time;
-  Time engine_time;  // may be virtual
+  Time engine_time;  // May be virtual time.
 };
 
 struct ResourceChart {
@@ -80,8 +84,10 @@ struct ResourceChart {
 
   Time end_time;
   Duration step;
-  std::vector<Point> points;      // at the beginning of the first step, and at the end of each
-  std::optional<Duration> drain;  // until the backlog is gone, if it shrinks
+  /// One point for the beginning of the first step, and one for the end of each step.
+  std::vector<Point> points;
+  /// The estimated time until the backlog is empty. It is set only if the backlog is shrinking.
+  std::optional<Duration> drain;
 };
 
 class SampleTable {
@@ -89,20 +95,22 @@ class SampleTable {
   struct Row {
     core::Incarnation incarnation = 0;
     ResourceSample sample;
-    /// Set if `created` began to count before the resource existed: how much of it is from then.
-    /// Only the value in a resource's first row is used.
+    /// The part of `sample.created` that was counted before the resource existed, if the counter is
+    /// older than the resource. Only the value in a resource's first row is used.
     std::optional<std::uint64_t> created_before = std::nullopt;
   };
 
   explicit SampleTable(Time start, std::size_t bytes_max = kSampleBytesMax)
       : bytes_max_(bytes_max), latest_{0, start, start} {}
 
-  /// `rows` are all resources; the history of any other is deleted.
+  /// Records a sample for each row. `rows` must cover all existing resources, because the history
+  /// of any resource without a row is deleted.
   void Record(const SampleMoment& moment, std::span<const Row> rows);
-  /// Nothing has changed since the last call.
+  /// Advances the table to `moment` when no resource has changed since the last sample.
   void Repeat(const SampleMoment& moment);
 
-  /// Has whole steps only, and none from before sampling began. A longer span has longer steps.
+  /// Returns the chart of one resource for the last `span`. The chart has only whole steps, and
+  /// none from before sampling began. A longer span has longer steps.
   [[nodiscard]] ResourceChart Chart(core::Incarnation incarnation, Duration span) const;
   [[nodiscard]] std::size_t bytes() const;
 
@@ -116,7 +124,7 @@ class SampleTable {
   const std::size_t bytes_max_;
   SampleMoment latest_;
   SampleTick thinned_ = 0;
-  SampleSeries engine_times_;  // in `micros`
+  SampleSeries engine_times_;  // The engine's time at each tick, stored in the field `micros`.
   absl::flat_hash_map<core::Incarnation, Resource> resources_;
 };
 

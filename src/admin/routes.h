@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The table of all HTTP routes outside the public APIs: verb, path, permission and handler. HttpApi
-// dispatches by it, and access control gets its rules from it.
+// The table of all HTTP routes outside the public APIs. Each route has a verb, a path, a permission
+// and a handler. HttpApi uses the table to dispatch requests, and access control takes its rules
+// from the table.
 //
-// Constant data; any thread.
+// Threading: the table is constant, so any thread may read it.
 
 #include <cstdint>
 #include <span>
@@ -20,11 +21,16 @@ namespace sluice::admin {
 struct Route {
   enum Flags : std::uint8_t {
     kNone = 0,
-    kNodeLocal = 1,     // concerns the node that receives it, so a standby does not forward it
-    kAnyPhase = 2,      // also served while the server starts or stops
-    kChecksBody = 4,    // the handler checks the body itself
-    kAlwaysDenied = 8,  // by access control, like a request without a route
-    kAudited = 16,      // changes something, and so appears in the audit log
+    /// The route concerns the node that receives the request, so a standby does not forward it.
+    kNodeLocal = 1,
+    /// The route is also served while the server is starting or stopping.
+    kAnyPhase = 2,
+    /// The handler checks the request body itself, so HttpApi does not.
+    kChecksBody = 4,
+    /// Access control denies the request, as if it had no route.
+    kAlwaysDenied = 8,
+    /// The route changes something, so its requests appear in the audit log.
+    kAudited = 16,
   };
 
   access::RouteRule rule;
@@ -32,17 +38,17 @@ struct Route {
   std::variant<std::monostate, handlers::Immediate, handlers::Deferred, handlers::Waiting> handler =
       {};
   int flags = kNone;
-  /// If this is set, a shard passes a client's request to it instead of the handler. It asks all
-  /// shards, on each of which the handler responds.
+  /// If this is set and the server is a shard, a client's request goes to this function instead of
+  /// `handler`. The function sends the request to the shards, where `handler` responds to it.
   std::variant<std::monostate, ShardApi::Merging, ShardApi::Waiting> across_shards = {};
 
   [[nodiscard]] bool has(Flags flag) const { return (flags & flag) != 0; }
 };
 
-/// The first route that matches a request applies.
+/// Returns all routes. The first route that matches a request applies.
 [[nodiscard]] std::span<const Route> Routes();
 
-/// For access control, which denies a request if this is null.
+/// Returns the access rule for a request. If the result is null, access control denies the request.
 [[nodiscard]] const access::RouteRule* FindRouteRule(std::string_view verb, std::string_view path);
 
 }  // namespace sluice::admin

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The admin calls that concern all shards. Each asks the shards, its own included, on behalf of the
-// client, and merges their responses. Calls about one resource are routed before they get here.
+// Implements the admin calls that concern all shards. Each call asks the shards, including this
+// one, on behalf of the client, and merges their responses. Calls about a single resource do not
+// come here, because they are routed to its shard first.
 //
-// Threading: any thread; nothing blocks. Responses are merged on the worker.
-// Ownership: the dependencies outlive this, and this outlives its calls.
-// Failure: a response that lacks a shard names it in `unavailable_shards`, or is a 503.
+// Threading: any thread may call the methods, and none of them blocks. Responses are merged on the
+// worker.
+// Ownership: the dependencies must outlive the ShardApi, and the ShardApi must outlive its calls.
+// Failure: if a shard is unavailable, the response either names it in `unavailable_shards` or has
+// status 503.
 
 #include <functional>
 #include <nlohmann/json_fwd.hpp>
@@ -37,14 +40,14 @@ class ShardApi {
            ShardCalls calls)
       : ownership_(*ownership), router_(*router), calls_(calls) {}
 
-  /// UNAVAILABLE with the reason, until the shard's first list is confirmed.
+  /// Returns UNAVAILABLE with the reason until this shard's first shard list is confirmed.
   Status CheckReady() const;
-  /// The same, but OK on a standby whose owner is not a shard yet. Otherwise the rolling restart
-  /// that introduces shards could never reach that owner.
+  /// Works like CheckReady, but returns OK on a standby whose owner is not a shard yet. Without
+  /// this exception, the rolling restart that introduces shards could never reach that owner.
   Status CheckCanServe() const { return state()->instance == 0 ? Status() : CheckReady(); }
   [[nodiscard]] shards::StatePtr state() const { return ownership_.state(); }
   [[nodiscard]] telemetry::ShardStats stats() const;
-  /// The list and the state of each shard, as this node sees them.
+  /// Returns the shard list and the state of each shard, as this node sees them.
   [[nodiscard]] net::HttpResponse Show() const;
 
   void ShowOverview(const net::HttpRequest& request, const Respond& respond) const;
@@ -53,13 +56,15 @@ class ShardApi {
   void ShowNodes(const net::HttpRequest& request, const Respond& respond) const;
   void ListJobs(const net::HttpRequest& request, const Respond& respond) const;
   void ShowHistory(const net::HttpRequest& request, const Respond& respond) const;
-  /// Responds as this shard did, unless another one failed.
+  /// Sends the request to all shards. Responds with this shard's response, or with the failure if
+  /// any shard failed.
   void Broadcast(const net::HttpRequest& request, const Respond& respond) const;
-  /// Requires: called within HttpHandler::Handle.
+  /// Requires: the call is made from within HttpHandler::Handle.
   void WaitUntilIdle(const net::HttpRequest& request, net::HttpResponder responder) const;
 
  private:
-  /// Asks all shards, and responds with `merge` of the responses of those that are available.
+  /// Sends the request to all shards, and responds with the result of `merge` on the responses of
+  /// the available shards.
   template <typename T>
   void MergeAvailable(const net::HttpRequest& request, const Respond& respond,
                       T (*merge)(const ByShard<T>&)) const;

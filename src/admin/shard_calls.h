@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sends HTTP requests to several shards at once, and sorts their responses.
+// Sends HTTP requests to several shards at once, and sorts their responses into successes,
+// unavailable shards and refusals.
 //
-// Threading: any thread; `done` runs on the worker.
-// Ownership: the links and the worker outlive the calls.
+// Threading: any thread may send requests. `done` runs on the worker.
+// Ownership: the links and the worker must outlive the calls.
 
 #include <functional>
 #include <map>
@@ -24,17 +25,19 @@
 
 namespace sluice::admin {
 
-/// Longer than a takeover, for which a request waits at a standby.
+/// The timeout of a request to a shard. It is longer than a takeover, because a standby holds a
+/// request until the takeover is complete.
 inline constexpr Duration kShardRequestTimeout = absl::Seconds(6);
 
 template <typename T>
 using ByShard = std::map<std::string, T>;
 
 struct ShardResponses {
-  /// The response if the call needs every shard and one has failed.
+  /// Returns the error response for a call that needs every shard, or nullopt if all shards
+  /// succeeded. A refusal takes precedence over an unavailable shard.
   [[nodiscard]] std::optional<net::HttpResponse> FirstFailure() const;
 
-  /// Errors: INTERNAL if a body lacks a required field of T.
+  /// Parses each body as a T. Errors: INTERNAL if a body lacks a required field of T.
   template <responses::Response T>
   StatusOr<ByShard<T>> Parse() const {
     ByShard<T> parsed;
@@ -46,16 +49,20 @@ struct ShardResponses {
     return parsed;
   }
 
-  std::map<std::string, nlohmann::json> bodies;  // of status 200, by shard
+  /// The bodies of the responses with status 200, by shard name.
+  std::map<std::string, nlohmann::json> bodies;
   std::vector<responses::UnavailableShard> unavailable;
-  std::optional<net::HttpResponse> refusal =
-      std::nullopt;  // any other; 404 only if all of them are
+  /// A response that means neither success nor that the shard is unavailable. If there are several,
+  /// a 404 is chosen only if all of them are 404.
+  std::optional<net::HttpResponse> refusal = std::nullopt;
 };
 
-using ShardRequests = std::map<std::string, net::HttpRequest>;  // by shard
+using ShardRequests = std::map<std::string, net::HttpRequest>;  // Keyed by shard name.
 
 struct ShardCalls {
-  /// Returns the calls, for cancellation. Requires: at least one request.
+  /// Sends each request to its shard, and calls `done` when all have ended. Returns the calls, so
+  /// that the caller can cancel them.
+  /// Requires: there is at least one request.
   std::vector<std::shared_ptr<front::cluster::RelayedCall>> Send(
       ShardRequests requests, Duration timeout, std::function<void(ShardResponses)> done,
       front::sharding::CallLength length = front::sharding::CallLength::kShort) const;

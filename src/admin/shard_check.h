@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The dry run of a shard list: whether this server would adopt it. A server without shards is taken
-// to become the last shard.
+// Implements `shards:check`, a dry run that tells whether this server would adopt a new shard list.
+// A server that is not a shard yet is assumed to become the last shard of the list.
 //
-// Threading: as in handlers.h.
+// Threading: the rules in handlers.h apply.
 
 #include <string>
 #include <vector>
@@ -13,7 +13,8 @@
 
 namespace sluice::admin {
 
-/// The commands that find all resources, and the names in the result of each.
+/// ResourceListings returns the commands that together list all resources of this server.
+/// AddResourceNames appends the names in the result of one of those commands to `names`.
 [[nodiscard]] std::vector<engine::Command> ResourceListings();
 void AddResourceNames(const engine::Result& result, std::vector<std::string>* names);
 

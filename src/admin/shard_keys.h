@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The public signing keys of all shards, for /jwks and /certs. Each request asks the shards, since
-// a shard's first key signs at once. The last keys of each are kept for the time that it is down.
+// Serves the public signing keys of all shards at /jwks and /certs. Every request asks the shards
+// again, because a shard signs with its first key as soon as that key exists. The last known keys
+// of each shard are kept, so that they can be served while the shard is down.
 //
-// Threading: any thread; nothing blocks. The mutex is a leaf.
-// Ownership: the dependencies outlive this, and this outlives its calls.
-// Failure: a response that lacks the keys of a shard must not be cached.
+// Threading: any thread may call the methods, and nothing blocks. No other lock is taken while the
+// mutex is held.
+// Ownership: the dependencies must outlive this object, and this object must outlive its calls.
+// Failure: a response that lacks the keys of a shard is marked as not cacheable.
 
 #include <map>
 #include <nlohmann/json.hpp>
@@ -25,7 +27,7 @@ class ShardKeys {
   ShardKeys(const shards::Ownership* ownership, ShardCalls calls)
       : ownership_(*ownership), calls_(calls) {}
 
-  /// Fetches the keys in the background from now on.
+  /// Starts fetching the keys periodically in the background.
   void Start() {
     timer_.Post([this] { Refresh(); });
   }
@@ -42,10 +44,11 @@ class ShardKeys {
   const shards::Ownership& ownership_;
   const ShardCalls calls_;
   env::Mutex mutex_;
-  /// By path and shard.
+  /// The last key document that each shard returned, by path and then by shard name.
   std::map<std::string, std::map<std::string, nlohmann::json>> known_ ABSL_GUARDED_BY(mutex_);
-  env::MonotonicTime refresh_at_;  // used by the timer's thread only
-  env::ThreadPool timer_{env::ThreadPool::Options{.name = "timer"}};  // last, so it stops first
+  env::MonotonicTime refresh_at_;  // Only the timer's thread uses this.
+  /// The timer is the last member, so that it stops before the other members are destroyed.
+  env::ThreadPool timer_{env::ThreadPool::Options{.name = "timer"}};
 };
 
 }  // namespace sluice::admin

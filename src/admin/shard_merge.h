@@ -3,7 +3,8 @@
 
 // Merges the responses of several shards to one call of the admin API.
 //
-// Pure functions; any thread. Each requires at least one body.
+// Threading: the functions are pure, so any thread may call them.
+// Requires: each Merge function is given the response of at least one shard.
 
 #include <cstddef>
 #include <map>
@@ -17,12 +18,15 @@
 
 namespace sluice::admin {
 
-/// The page token of a merged overview: the rows that each shard has had on earlier pages.
+/// The content of a merged overview's page token: for each shard, how many of its rows appeared on
+/// earlier pages.
 using ShardOffsets = std::map<std::string, std::size_t>;
 /// Errors: INVALID_ARGUMENT.
 StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
 
-/// The pages have ranks (OverviewRequest::has_ranks), and begin at `offsets`.
+/// Merges one page from each shard into a page of at most `page_size` rows.
+/// Requires: the rows have ranks (see OverviewRequest::has_ranks), and each shard's page begins at
+/// its entry in `offsets`.
 [[nodiscard]] responses::QueueOverview MergeOverviews(
     const ByShard<responses::QueueOverview>& pages, std::size_t page_size,
     const ShardOffsets& offsets);
@@ -30,7 +34,8 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
     const ByShard<responses::SubscriptionOverview>& pages, std::size_t page_size,
     const ShardOffsets& offsets);
 [[nodiscard]] responses::Caller MergeCallers(const ByShard<responses::Caller>& callers);
-/// Adds the series, aligned at their ends, in the longest step of any shard.
+/// Adds up the series of all shards, aligned at their most recent points. The result uses the
+/// longest step of any shard.
 [[nodiscard]] responses::ServerHistory MergeHistories(
     const ByShard<responses::ServerHistory>& histories);
 [[nodiscard]] responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& reports);

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/wait over several shards. Work moves between them, so it responds "idle" only
-// after all have become idle and still are at a second check.
+// Implements POST /admin/v1/wait across several shards. Work can move between shards, so the call
+// reports "idle" only if all shards have become idle and are still idle at a second check.
 //
-// Threading: called within HttpHandler::Handle; continues on the worker.
-// Ownership: what `calls` points to outlives the wait. Failure: errors are JSON responses.
+// Threading: the function must be called from within HttpHandler::Handle. The wait continues on the
+// worker.
+// Ownership: the links and the worker that `calls` points to must outlive the wait.
+// Failure: errors are sent to the client as JSON responses.
 
 #include "admin/shard_calls.h"
 #include "net/http.h"

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the statistics of all queues or of all subscriptions for a page. The lane serves other
-// commands between its steps, and there is one scan at a time, however many callers there are:
-// those that arrive during a scan share the next.
+// Reads the statistics of all queues or of all subscriptions. A scan runs in steps, so that the
+// lane (the engine's thread) can serve other commands in between. A StatsScan runs only one scan at
+// a time, however many callers it has. Callers that arrive during a scan share the next scan.
 //
-// Threading: any thread; callbacks run on the worker. Ownership: engine and worker outlive the
-// callbacks, and so does this. Failure: the status of the command that failed.
+// Threading: any thread may call Run. Callbacks run on the worker.
+// Ownership: the engine, the worker and the StatsScan must outlive the callbacks.
+// Failure: the callbacks receive the status of the command that failed.
 
 #include <cstddef>
 #include <functional>
@@ -20,20 +21,21 @@
 
 namespace sluice::admin {
 
-/// Queues or subscriptions in one command. That many take the lane about half a millisecond.
+/// The number of queues or subscriptions that one command reads. Reading that many takes the lane
+/// about half a millisecond.
 inline constexpr std::size_t kStatsPerStep = 500;
 
 /// `Row` is engine::NamedStats or core::SubscriptionStats.
 template <typename Row>
 class StatsScan {
  public:
-  /// In name order; shared between callers.
+  /// The result of a scan, sorted by name. All callers of that scan share the same vector.
   using Rows = std::shared_ptr<const std::vector<Row>>;
   using Done = std::function<void(const StatusOr<Rows>&)>;
 
   StatsScan(engine::Engine& engine, env::Executor& worker) : engine_(engine), worker_(worker) {}
 
-  /// The statistics include everything that completed before this call.
+  /// Passes the statistics to `done`. They reflect everything that completed before this call.
   void Run(Done done);
 
  private:
@@ -45,9 +47,9 @@ class StatsScan {
   engine::Engine& engine_;
   env::Executor& worker_;
   env::Mutex mutex_;
-  std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);  // for the next scan
+  std::vector<Done> waiting_ ABSL_GUARDED_BY(mutex_);  // The callers that wait for the next scan.
   bool is_running_ ABSL_GUARDED_BY(mutex_) = false;
-  // State of the running scan, whose steps never overlap.
+  // The state of the running scan. It needs no lock, because the steps of a scan never overlap.
   std::vector<Done> served_;
   std::vector<Row> rows_;
 };

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Submits several commands at once and continues when all have their replies, without blocking a
-// thread as config/engine_call.h does.
+// Submits several commands to the engine at once, and calls a callback when all replies have
+// arrived. Unlike config/engine_call.h, it does not block a thread while it waits.
 //
-// Threading: any thread; `done` runs on the worker. Ownership: engine and worker outlive the
-// replies. Failure: each reply has its own status.
+// Threading: any thread may submit commands. `done` runs on the worker.
+// Ownership: the engine and the worker must outlive the replies.
+// Failure: each reply has its own status.
 
 #include <functional>
 #include <utility>

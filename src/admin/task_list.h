@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// POST /admin/v1/tasks:list: tasks of a queue in the order of their creation, filtered, each with
-// the reasons why it waits; or those that last completed, the latest first.
+// Implements POST /admin/v1/tasks:list. It lists the tasks of a queue that match the request, in
+// the order of their creation, each with the reasons why it is waiting. If the request asks for the
+// state COMPLETED, it lists the recently completed tasks instead, newest first.
 //
-// One call reads a bounded number of tasks, on the threads that read for the engine. So a page can
-// be short or empty without being the last.
+// One call reads only a bounded number of tasks, using the engine's reader threads. A page can
+// therefore be short or even empty without being the last page.
 //
-// Threading: `respond` runs on the worker, or at once for an invalid request. Ownership: engine and
-// worker outlive the response. Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
+// the calling thread.
+// Ownership: the engine and the worker must stay alive until the response is sent.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>
 #include <optional>
@@ -28,16 +31,18 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kTaskPageDefault = 50;
 inline constexpr std::size_t kTaskPageMax = 200;
-/// Tasks that one call reads.
+/// The number of tasks after which one call stops reading.
 inline constexpr std::size_t kTasksReadMax = 5000;
 
 struct TaskListRequest {
   QueueName queue;
-  TextFilter filter;  // of the id or the URL
+  TextFilter filter;  // Matched against the task's id and its URL.
   std::optional<TaskState> state;
-  std::string key;  // empty: any
+  std::string key;  // Empty means any key.
   std::size_t page_size = kTaskPageDefault;
-  core::Sequence after = 0;  // for completed tasks, the number of rows on earlier pages
+  /// The sequence number after which the page begins. When completed tasks are listed, this is the
+  /// number of rows on earlier pages instead.
+  core::Sequence after = 0;
   ResponseAccess responses = ResponseAccess::kDenied;
 
   /// Errors: INVALID_ARGUMENT.

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Explains a task by its name, also after it has ended. A name can be used again, so a live task
-// comes first, and then the latest of the dead letters, the last completed tasks and the history.
+// Finds a task by its name and explains it, even after the task has ended. Several tasks can have
+// had the same name, so a live task takes precedence. If there is none, the search takes the latest
+// task of that name among the dead letters, the recently completed tasks and the history.
 //
-// Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
-// Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker.
+// Ownership: the engine and the worker must stay alive until the response is sent.
+// Failure: errors are sent to the client as JSON responses.
 
 #include "admin/explain/response.h"
 #include "admin/json_response.h"

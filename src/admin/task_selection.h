@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The members by which `tasks:history` and `tasks:select` choose the tasks of a queue.
+// The criteria by which `tasks:history` and `tasks:select` choose the tasks of a queue.
 //
-// Plain values; any thread.
+// Threading: these are plain values, which any thread may use.
 
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
@@ -16,7 +16,7 @@ namespace sluice::admin {
 
 struct TaskSelection {
   QueueName queue;
-  std::string key;  // empty: any
+  std::string key;  // Empty means any key.
   Time from = absl::InfinitePast();
   Time before = absl::InfiniteFuture();
   std::optional<core::TaskEnd> outcome;
@@ -25,12 +25,13 @@ struct TaskSelection {
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<TaskSelection> Parse(const nlohmann::json& json);
 
-  /// Whether a stored task has the key, and `time` is in the range.
+  /// Whether `task` matches `key`, and `time` is in the range [from, before).
   [[nodiscard]] bool Selects(const core::TaskBody& task, const core::QueueTargets& targets,
                              Time time) const;
-  /// The page token as a number, or `initial` without one. Errors: INVALID_ARGUMENT.
+  /// Returns the page token as a number, or `initial` if there is no token.
+  /// Errors: INVALID_ARGUMENT if the token is not a number.
   [[nodiscard]] StatusOr<std::uint64_t> Position(std::uint64_t initial) const;
-  /// Errors: as Position.
+  /// Errors: INVALID_ARGUMENT if the page token is not a number.
   [[nodiscard]] StatusOr<engine::HistoryQuery> ToHistoryQuery(std::size_t count_max) const;
 };
 

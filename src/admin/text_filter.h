@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A substring filter that ignores the case of ASCII letters. An empty one matches everything.
+// A substring filter that ignores the case of ASCII letters. An empty filter matches everything.
 //
-// Threading: immutable.
+// Threading: a filter is immutable, so threads may share it.
 
 #include <algorithm>
 #include <string>

@@ -4,7 +4,7 @@
 // Admin calls that return the server's time and, with `--virtual-time`, advance it, so that tests
 // need not wait for schedules and backoffs.
 //
-// Threading: only the HTTP thread advances the clock.
+// Threading: the functions run on the I/O thread that received the request.
 
 #include <string_view>
 
@@ -14,14 +14,15 @@
 
 namespace sluice::admin {
 
-/// For one call; also keeps times within the range of the API.
+/// The furthest that one call may advance the clock. The limit also keeps times within the range
+/// that the API can represent.
 inline constexpr Duration kAdvanceMax = absl::Hours(24 * 3650);
 
-/// GET: {"now": ..., "virtual": true}.
+/// Handles the GET request, whose response looks like {"now": ..., "virtual": true}.
 [[nodiscard]] net::HttpResponse ShowTime(const env::Clock& clock, bool is_virtual);
 
-/// POST {"by": "10s"} or {"to": "2030-01-31T10:00:00Z"}. Null `clock`: the server uses real time,
-/// and the call fails with PERMISSION_DENIED.
+/// Handles the POST request, whose body is {"by": "10s"} or {"to": "2030-01-31T10:00:00Z"}. If
+/// `clock` is null, the server uses real time, and the call fails with PERMISSION_DENIED.
 [[nodiscard]] net::HttpResponse AdvanceTime(env::VirtualClock* clock, std::string_view body);
 
 }  // namespace sluice::admin

@@ -5,7 +5,7 @@
 // compute it, because the public API shows neither the exact time of a task's creation nor the
 // origin of a redriven task.
 //
-// Threading, ownership and failure: as in handlers.h.
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the selection and the actions agree on. Pure functions; any thread.
+// Defines the batch of ids that `tasks:select` returns and that the routes of bulk actions accept.
+//
+// Threading: the functions are pure, so any thread may call them.
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -19,7 +21,8 @@ inline constexpr std::size_t kBatchIdsMax = 500;
 inline constexpr std::size_t kBatchIdBytesMax = kAdminBodyBytesMax * 3 / 4;
 using core::kReplayMark;
 
-/// The member `ids` of a request. Errors: INVALID_ARGUMENT.
+/// Returns the member `ids` of a request.
+/// Errors: INVALID_ARGUMENT unless the member is a list of 1 to kBatchIdsMax strings.
 inline StatusOr<std::vector<std::string>> BatchIdsIn(const nlohmann::json& json) {
   const nlohmann::json ids = json.value("ids", nlohmann::json());
   if (!ids.is_array() || ids.empty() || ids.size() > kBatchIdsMax ||

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The routes of bulk actions. A client first reads all pages of `tasks:select`, which gives it the
-// count, and then passes the ids of each page to the action's route. The server keeps no state in
-// between, and each call can be repeated. The handlers follow the rules of handlers.h.
+// The handlers for bulk actions, which change many tasks at once. A client first reads all pages of
+// `tasks:select`, from which it learns how many tasks are affected. It then passes the ids of each
+// page to the action's route. The server keeps no state between these calls, and each call is safe
+// to repeat.
+//
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 
@@ -14,7 +17,9 @@ void DeleteTasks(Context& api, const Request& request, const Respond& respond);
 void ExpediteTasks(Context& api, const Request& request, const Respond& respond);
 void ReplayTasks(Context& api, const Request& request, const Respond& respond);
 
-/// Tells how many of these entries a replay with this id would skip, and changes nothing.
+/// Counts how many of the history entries in `ids` a replay with `replay_id` would skip because it
+/// has already copied them, and passes the count to `then`. Changes nothing. Errors go to
+/// `respond`.
 void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
                          const std::vector<std::string>& ids, const Respond& respond,
                          std::function<void(std::uint64_t)> then);

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A dead letter that is redriven and fails again has several entries in the history. A replay must
-// copy only one, because each copy has its own `webhook-id`. It takes the latest, which belongs to
-// the current dead letter, so that a retry of the key knows that this one has been copied.
+// Chooses which history entry to replay for a task that has ended more than once.
 //
-// Threading: any thread; the callbacks run on the worker. Failure: errors go to `respond`.
+// A dead letter that is redriven and fails again has several entries in the history. A replay must
+// copy only one entry, because each copy gets its own `webhook-id`. The replay takes the latest
+// entry, which belongs to the current dead letter. That way, a later `keys:retry` can tell that
+// this dead letter has already been copied.
+//
+// Threading: any thread may call the function. The callbacks run on the worker.
+// Failure: errors go to `respond`.
 
 #include <functional>
 
@@ -14,7 +18,8 @@
 
 namespace sluice::admin::handlers {
 
-/// Removes the rows of `page` for whose task `query` also selects a later entry, on any page.
+/// Removes a row from `page` if `query` also selects a later entry for the same task, on this page
+/// or any other. Then calls `then` with the remaining page.
 void KeepLatestEntries(const Context& api, const engine::HistoryQuery& query,
                        engine::HistoryPage page, const Respond& respond,
                        const std::function<void(const engine::HistoryPage&)>& then);

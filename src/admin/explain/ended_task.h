@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Presents tasks that have ended: dead letters, the last completed tasks, and the history.
+// Builds the responses for tasks that have ended: dead letters, recently completed tasks, and
+// entries of the history.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include "admin/explain/response.h"
 #include "base/names.h"
@@ -15,12 +16,13 @@
 
 namespace sluice::admin {
 
-/// A row of dead-letters:list. `is_full`: with the request's headers and body.
+/// Returns one row of `dead-letters:list`. If `is_full` is set, the row includes the headers and
+/// body of the task's request.
 [[nodiscard]] responses::DeadLetter DeadLetterResponse(const QueueName& queue,
                                                        const core::DeadLetter& letter, bool is_full,
                                                        ResponseAccess responses);
 
-/// The explanation of the task that became `letter`.
+/// Returns the explanation of the task that became `letter`.
 [[nodiscard]] responses::Task ExplainDeadLetter(const QueueName& queue,
                                                 const core::DeadLetter& letter, Time now,
                                                 ResponseAccess responses);
@@ -28,10 +30,11 @@ namespace sluice::admin {
 [[nodiscard]] responses::Task CompletedTaskResponse(const QueueName& queue,
                                                     const core::CompletedTask& task);
 
-/// In the order of core::TaskEnd.
+/// The names of the ways in which a task can end, in the order of core::TaskEnd.
 inline constexpr std::string_view kTaskOutcomes = "COMPLETED|DELETED|PURGED|EXPIRED|EXHAUSTED";
 
-/// `is_full`: with the headers and the body of a kept request.
+/// Describes an entry of the history. If `is_full` is set and the history has kept the task's
+/// request, the result includes its headers and body.
 [[nodiscard]] responses::Task FinishedTaskResponse(const engine::HistoryRow& row,
                                                    bool is_full = false);
 

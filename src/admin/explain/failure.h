@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Why an attempt of a task failed: as a line of text, and as a key that is the same for failures
-// with the same cause. Without the right to read responses, neither depends on the response.
+// Describes why an attempt of a task failed, in two forms: a line of text, and a cause key, which
+// is the same for all failures with the same cause. If the caller may not read the responses of
+// targets, neither form uses anything of the response except its HTTP status.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,24 +20,26 @@
 
 namespace sluice::admin {
 
-/// Hexadecimal digits in the key of a cause.
+/// The number of hexadecimal digits in a cause key.
 inline constexpr std::size_t kCauseKeyDigits = 12;
 /// The error of an attempt that a crash interrupted (docs/adr/0006).
 inline constexpr std::string_view kInterruptedAttempt =
     "the server stopped before a response arrived";
 
 struct AttemptFailure {
-  std::int32_t http_status = 0;  // zero: there was no response
-  std::string error;             // describes the failure if there was no response
+  std::int32_t http_status = 0;  // Zero if there was no response.
+  std::string error;             // The description of a failure without a response.
   core::SharedResponse response = nullptr;
 
-  /// `HTTP 422: {"error":"unsupported currency"}` or `connection failed: ...`
+  /// Returns one line, such as `HTTP 422: {"error":"unsupported currency"}` or
+  /// `connection failed: ...`.
   [[nodiscard]] std::string Describe(ResponseAccess access) const;
-  /// Ignores ids, numbers and times. The same on every node and after a restart.
+  /// Returns a hash of the failure that ignores the ids, numbers and times in its text. The hash is
+  /// the same on every node and after a restart.
   [[nodiscard]] std::string CauseKey(ResponseAccess access) const;
 };
 
-/// The last attempt whose failure is known, if there is one.
+/// Returns the most recent failure of the task that is still known, or nullopt if there is none.
 [[nodiscard]] std::optional<AttemptFailure> LastFailureOf(const core::TaskProgress& progress);
 [[nodiscard]] AttemptFailure FailureOf(const core::DeadLetter& letter);
 [[nodiscard]] AttemptFailure FailureOf(const core::QueueFailure& failure);

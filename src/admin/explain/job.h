@@ -3,7 +3,7 @@
 
 // Describes a recurring job: its status, its next runs and its last attempts.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <cstddef>
 
@@ -15,10 +15,12 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kJobsPerPage = 100;
 
-/// Has only the next run, and neither attempts, skips nor warnings.
+/// Returns the short form of a job for listings. It has only the next run, and omits attempts,
+/// skips and warnings.
 [[nodiscard]] responses::Job JobRow(const core::Job& job);
 [[nodiscard]] responses::Job JobExplanation(const core::Job& job, ResponseAccess access);
-/// Requires: the zone is loaded.
+/// Returns the next runs of a schedule, and any warnings about it.
+/// Requires: the job's time zone was loaded successfully.
 [[nodiscard]] responses::JobPreview PreviewOf(const core::JobDefinition& job, Time now);
 
 }  // namespace sluice::admin

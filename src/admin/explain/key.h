@@ -3,7 +3,7 @@
 
 // Explains why the tasks of a key wait.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <string>
 
@@ -17,7 +17,8 @@ namespace sluice::admin {
 [[nodiscard]] responses::Key KeyResponse(const core::KeyStatus& key, const std::string& queue,
                                          Time now);
 
-/// One sentence that names the failing keys, or some of them. Requires: there is one.
+/// Returns a sentence that names the failing keys, or some of them if there are many.
+/// Requires: at least one key is failing.
 [[nodiscard]] std::string DescribeFailingKeys(const core::KeyStats& keys);
 
 }  // namespace sluice::admin

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Names the causes of common troubles in the explanation of a subscription or topic.
+// Adds the causes of common problems to the explanation of a subscription or topic.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <cstdint>
 #include <string>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Messages, their receivers and their failed pushes in responses.
+// Converts messages, their receivers and their failed pushes into parts of admin responses.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <string>
 #include <string_view>
@@ -19,12 +19,15 @@ namespace sluice::admin {
 /// What the caller may read besides the explanation itself.
 struct MessageAccess {
   ResponseAccess responses = ResponseAccess::kDenied;
-  bool may_peek = false;  // data, attributes, and the ordering keys of other messages
+  /// Whether the caller may see the data and attributes of messages, and the ordering keys of
+  /// messages other than the one that it asked about.
+  bool may_peek = false;
 };
 
-/// Its id, publish time, ordering key, data and attributes.
+/// Returns the message's id, publish time, ordering key, data and attributes.
 [[nodiscard]] responses::Message MessageContent(const core::BatchedMessage& message);
-/// Why it waits and, with `may_peek`, its content.
+/// Explains why the message is waiting. The result includes the data and attributes only if
+/// `access.may_peek` is set.
 [[nodiscard]] responses::Message MessageResponse(const core::MessageExplanation& message, Time now,
                                                  MessageAccess access);
 
@@ -33,9 +36,9 @@ struct MessageAccess {
 [[nodiscard]] std::string SummaryOfWaits(const std::vector<core::MessageWait>& waits, Time now);
 [[nodiscard]] responses::Receiver ReceiverResponse(const core::ReceiverStats& receiver);
 
-/// The outcome of a push request, such as `timed_out`.
+/// Returns the name of a push request's outcome, such as `timed_out`.
 [[nodiscard]] std::string_view NameOf(core::PushOutcome::Kind kind);
-/// One line, such as `HTTP 302, a redirect to /login`.
+/// Describes a failed push in one line, such as `HTTP 302, a redirect to /login`.
 [[nodiscard]] std::string DescribePush(const core::PushOutcome& outcome, ResponseAccess access);
 [[nodiscard]] responses::FailedPush FailedPushOf(const core::PushFailure& failure,
                                                  ResponseAccess access);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The reasons why a message or a subscription waits, as text.
+// Turns the reasons why a message or a subscription is waiting into text.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <string>
 #include <string_view>
@@ -13,9 +13,9 @@
 
 namespace sluice::admin {
 
-/// The reason's code in responses, such as `NO_CREDIT`.
+/// Returns the code that responses use for the reason, such as `NO_CREDIT`.
 [[nodiscard]] std::string_view NameOf(core::MessageWait::Reason reason);
-/// One reason as a sentence.
+/// Describes one reason in a sentence.
 [[nodiscard]] std::string DescribeWait(const core::MessageWait& wait, Time now);
 
 }  // namespace sluice::admin

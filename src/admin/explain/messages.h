@@ -7,8 +7,10 @@
 //   GET  /admin/v1/explain/projects/P/subscriptions/S[/messages/ID]
 //   POST /admin/v1/messages:peek {"subscription": ..., "after": ID, "page_size": N}
 //
-// Threading: `respond` runs on the worker, or at once for an invalid request.
-// Ownership: engine and worker outlive the response. Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
+// the calling thread.
+// Ownership: the engine and the worker must stay alive until the response is sent.
+// Failure: errors are sent to the client as JSON responses.
 
 #include <string_view>
 
@@ -30,11 +32,13 @@ class MessageExplainer {
 
   /// Whether the path after `explain/` is the name of a topic or subscription.
   [[nodiscard]] static bool IsFor(std::string_view name);
-  /// The topic or subscription at the start of a decoded name.
+  /// Returns the name of the topic or subscription with which `name` begins. `name` must already be
+  /// percent-decoded.
   [[nodiscard]] static std::string_view ResourceOf(std::string_view name);
 
   void Explain(std::string_view name, MessageAccess access, const Respond& respond);
-  /// For a caller who may read neither responses nor the content of messages.
+  /// Explains `name` to a caller who may read neither the responses of push endpoints nor the
+  /// content of messages.
   void Explain(std::string_view name, const Respond& respond) { Explain(name, {}, respond); }
   void Peek(std::string_view body, const Respond& respond);
 
@@ -44,7 +48,7 @@ class MessageExplainer {
 
 [[nodiscard]] responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e,
                                                            Time now, MessageAccess access);
-/// Without the content of messages.
+/// Explains a subscription to a caller who may not read the content of messages.
 [[nodiscard]] responses::Subscription SubscriptionResponse(
     const core::SubscriptionExplanation& e, Time now,
     ResponseAccess access = ResponseAccess::kDenied);

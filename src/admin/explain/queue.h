@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Explains why a queue sends nothing: its status and statistics, its last failure, and the reasons
-// why its next task waits.
+// Explains why a queue is not sending tasks. The explanation has the queue's status and statistics,
+// its last failure, and the reasons why its next task is waiting.
 //
-// Threading: `respond` runs on the worker. Ownership: engine and worker outlive the response.
-// Failure: errors are JSON responses.
+// Threading: `respond` runs on the worker.
+// Ownership: the engine and the worker must stay alive until the response is sent.
+// Failure: errors are sent to the client as JSON responses.
 
 #include "admin/explain/response.h"
 #include "admin/json_response.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Whether a queue needs attention now, in one word. It follows
-// from statistics that are in memory, so a restart makes a queue healthy until its next attempts.
+// Sums up in one word whether a queue needs attention now. The status is derived from statistics
+// that exist only in memory, so after a restart a queue looks healthy until its next attempts.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <cstdint>
 #include <string_view>
@@ -17,23 +17,25 @@ namespace sluice::admin {
 
 /// How long a failure affects the status of an empty queue.
 inline constexpr Duration kFailureCountsFor = absl::Minutes(5);
-/// The same for a queue with tasks, which may be in backoff: twice the longest by default.
+/// How long a failure affects the status of a queue that has tasks. Those tasks may be in backoff,
+/// so this is twice the default maximum backoff.
 inline constexpr Duration kFailureCountsWithTasksFor = absl::Hours(2);
-/// An empty queue is not failing if at most this many tasks were exhausted, and at least
-/// kSuccessesPerExhaustedMin times as many succeeded.
+/// Recent failures do not affect the status of an empty queue if at most this many tasks exhausted
+/// their retries, and at least kSuccessesPerExhaustedMin times as many succeeded.
 inline constexpr std::uint64_t kFewExhaustedMax = 100;
 inline constexpr std::uint64_t kSuccessesPerExhaustedMin = 10;
 
-/// In the order of their need for attention, except that kStalled ranks with kFailing. Shards of
-/// different releases exchange these numbers.
+/// The values are ordered from most to least urgent, except that kStalled is as urgent as kFailing.
+/// Do not renumber them, because shards that run different releases exchange the numbers.
 enum class QueueStatus : std::uint8_t { kFailing, kThrottled, kPaused, kHealthy, kStalled };
 
 [[nodiscard]] QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
                                         Time now);
-/// Whether the rate is lowered, even if this delays nothing at present.
+/// Whether throttling has lowered the rate of the queue or of all its active keys, even if this
+/// delays no task at present.
 [[nodiscard]] bool IsThrottled(const core::QueueStats& stats);
 
-/// Such as `HEALTHY`.
+/// Returns the name that responses use for the status, such as `HEALTHY`.
 [[nodiscard]] std::string_view NameOf(QueueStatus status);
 
 }  // namespace sluice::admin

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Presents the kept response of a failed attempt or push. A response may come from a private
-// service, so what clients get depends on their permission.
+// Formats the response that a target sent to a failed attempt or push, as far as the server has
+// kept it. A response may come from a private service, so how much of it a client sees depends on
+// the client's permissions.
 //
-// Pure functions.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <cstdint>
 #include <string>
@@ -21,12 +22,13 @@ enum class ResponseAccess : std::uint8_t { kDenied, kAllowed };
 [[nodiscard]] std::optional<responses::TargetResponse> TargetResponseOf(
     const core::SharedResponse& response, ResponseAccess access);
 
-/// The start of the body on one line, for the server's log; empty if there is none. Error pages
-/// often quote the path of `url`, which is hidden.
+/// Returns the start of the body as one line, for the server's log. If the body is empty, returns
+/// the Location header instead, or an empty string if there is none. Error pages often quote the
+/// request's URL, so all parts of `url` except its scheme, host and port are redacted.
 [[nodiscard]] std::string ResponseExcerpt(const core::SharedResponse& response,
                                           std::string_view url);
 
-/// One line of valid UTF-8 without control characters, such as
+/// Describes a response in one line of valid UTF-8 without control characters, such as
 /// `HTTP 422: {"error":"unsupported currency"}` or `HTTP 302, a redirect to /login`.
 [[nodiscard]] std::string DescribeResponse(std::int32_t http_status,
                                            const core::SharedResponse& response,

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reduces the text of an error to the words that stay the same when it occurs again. It omits
-// punctuation, numbers, dates, email addresses and whatever looks like a generated id. This is a
-// heuristic that knows no format, since responses are JSON, HTML or text, and may be cut anywhere.
+// Reduces the text of an error to the words that stay the same when the error occurs again. It
+// omits punctuation, numbers, dates, email addresses and whatever looks like a generated id. It
+// uses a heuristic instead of a parser, because a response can be JSON, HTML or plain text, and may
+// be truncated anywhere.
 //
-// Pure function; any thread. The text is untrusted and need not be UTF-8; time is linear.
+// The text is untrusted and need not be UTF-8. The running time is linear in its length.
+//
+// Threading: the function is pure, so any thread may call it.
 
 #include <string>
 #include <string_view>

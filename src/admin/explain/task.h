@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Explains why a task has not run yet: its counters and all reasons why it waits, each as a code
-// and as a sentence, and its failed attempts.
+// Explains why a task has not run yet. The explanation has the task's counters, its failed
+// attempts, and every reason why it is waiting, both as a code and as a sentence.
 //
-// Pure functions; any thread.
+// Threading: the functions are pure, so any thread may call them.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +21,8 @@
 
 namespace sluice::admin {
 
-/// A response that equals the one before it is shown only for this many of the latest attempts.
+/// The number of most recent attempts whose response is always shown in full. An older attempt that
+/// got the same response as the attempt before it is only marked with `same_response`.
 inline constexpr std::size_t kRepeatedResponsesShownMax = 10;
 
 inline constexpr std::string_view kThrottleAdvice =
@@ -32,38 +33,40 @@ inline constexpr std::string_view kDeliveriesAreHeld =
     "hand-over, until the next owner takes over";
 
 enum class TaskState : std::uint8_t {
-  kScheduled,  // its first attempt is due in the future
-  kDue,        // waits for its first attempt
-  kRetrying,   // waits for another attempt
+  kScheduled,  // The first attempt is due in the future.
+  kDue,        // The first attempt is due, but has not started.
+  kRetrying,   // The task is waiting for another attempt.
   kInFlight,
   kCompleted,
 };
 inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGHT|COMPLETED";
-/// By the record alone. An attempt that a crash interrupted counts as in flight until the next one.
+/// Derives the state from the task's stored record alone. An attempt that a crash interrupted
+/// therefore counts as in flight until the next attempt.
 [[nodiscard]] TaskState StateOf(const core::Task& task, Time now);
 
 [[nodiscard]] responses::Task TaskResponse(const TaskName& name,
                                            const core::Explanation& explanation, Time now,
                                            ResponseAccess responses = ResponseAccess::kDenied);
 
-/// The failed attempts of a task, with their responses.
+/// Returns the failed attempts of a task, with their responses.
 [[nodiscard]] std::vector<responses::FailedAttempt> FailedAttemptsOf(
     const std::vector<core::PastAttempt>& past, ResponseAccess responses);
 
 [[nodiscard]] responses::Reason MakeReason(std::string_view code, std::string text,
                                            const std::optional<Time>& until = std::nullopt);
 
-/// The reason's code in responses, such as `BACKOFF`.
+/// Returns the code that responses use for the reason, such as `BACKOFF`.
 [[nodiscard]] std::string_view NameOf(core::Wait::Reason reason);
 
-/// `2030-01-31T10:00:00Z (in 5m10s)`
+/// Formats a time and how far away it is, such as `2030-01-31T10:00:00Z (in 5m10s)`.
 [[nodiscard]] std::string TimeAndDelay(const std::optional<Time>& until, Time now);
 
-/// One reason as a sentence; `queue` is the queue's full name. The reasons of a key need `key`.
+/// Describes one reason in a sentence. `queue` is the queue's full name. `key` is needed only for
+/// reasons that concern a key.
 [[nodiscard]] std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time now,
                                        const core::KeyStatus& key = {});
 
-/// `3 attempts have been open for 12s on average`
+/// Returns a phrase such as `3 attempts have been open for 12s on average`.
 [[nodiscard]] std::string DescribeOpenAttempts(std::int32_t count, Duration age);
 
 }  // namespace sluice::admin

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Fault injection, for tests of applications: makes selected calls fail, delays them, or drops
-// their response, either before the call has any effect or after it is durable. Which calls a
-// probability hits depends only on the seed, the rule's id and the number of calls that matched
-// before.
+// Injects faults into API calls, so that users can test their applications. A rule makes selected
+// calls fail, delays them, or drops their response, either before the call has any effect or after
+// it is durable. Rules with a probability are reproducible: which calls they hit depends only on
+// the seed, the rule's id and the number of calls that matched before.
 //
-// Matching rules are evaluated in the order in which they were added: delays add up, and the first
-// rule that fails or drops the call ends the evaluation. Rules for after_commit apply to successful
-// calls only.
+// Matching rules are evaluated in the order in which they were added. Their delays add up, and the
+// first rule that fails or drops the call ends the evaluation. Rules for after_commit apply only to
+// successful calls.
 //
-// Threading: any thread. Delayed calls continue on a timer thread.
-// Ownership: owns the rules and the delayed calls until `Stop`. The clock outlives it.
-// Failure: at kCallsHeldMax, a call to be delayed fails with RESOURCE_EXHAUSTED, and a call to be
-// dropped is cancelled at once.
+// Threading: any thread may call the methods. Delayed calls continue on a timer thread.
+// Ownership: the injector owns the rules and the delayed calls until `Stop`. The clock must outlive
+// the injector.
+// Failure: at most kCallsHeldMax calls are held at a time. Beyond that, a call that should be
+// delayed fails with RESOURCE_EXHAUSTED, and a call that should be dropped is cancelled at once.
 
 #include <atomic>
 #include <cstdint>
@@ -40,8 +41,8 @@ inline constexpr std::size_t kCallsHeldMax = 10'000;
 
 class FaultInjector final : public front::CallGate {
  public:
-  /// `clock` is for rules that end after some time. `methods`: the names that rules may have
-  /// besides "*"; empty: any.
+  /// `clock` decides when rules with a time limit end. `methods` lists the method names that a rule
+  /// may use besides "*". If the list is empty, any name is accepted.
   FaultInjector(const env::Clock* clock, std::uint64_t seed, std::vector<std::string> methods = {});
   FaultInjector(const FaultInjector&) = delete;
   FaultInjector& operator=(const FaultInjector&) = delete;
@@ -50,22 +51,23 @@ class FaultInjector final : public front::CallGate {
   void Before(const front::CallInfo& call, Continue proceed) override;
   void After(const front::CallInfo& call, const Status& result, Continue finish) override;
 
-  /// Returns the rule with its id. Errors: INVALID_ARGUMENT for an unknown
-  /// method; RESOURCE_EXHAUSTED at kFaultRulesMax.
+  /// Adds a rule, and returns it with its new id.
+  /// Errors: INVALID_ARGUMENT for an unknown method; RESOURCE_EXHAUSTED if there are already
+  /// kFaultRulesMax rules.
   StatusOr<FaultRule> Add(FaultRule rule);
-  /// In the order in which they were added, including rules that have ended.
+  /// Returns the rules in the order in which they were added, including rules that have ended.
   [[nodiscard]] std::vector<FaultRule> List() const;
   /// Errors: NOT_FOUND.
   Status Remove(std::uint64_t id);
   /// Returns the number of removed rules.
   std::size_t RemoveAll();
 
-  /// Starts again as a new injector. Delayed calls fail with UNAVAILABLE, and calls whose response
-  /// is dropped are cancelled.
+  /// Returns the injector to its initial state, without rules. Delayed calls fail with UNAVAILABLE,
+  /// and calls whose response is being dropped are cancelled.
   void Reset();
 
-  /// Ends all delays, cancels all calls whose response is dropped, and has no effect on later
-  /// calls.
+  /// Removes all rules, so that later calls pass unaffected. Delayed calls continue at once, and
+  /// calls whose response is being dropped are cancelled.
   void Stop();
 
   [[nodiscard]] std::size_t held_count() const;
@@ -73,7 +75,7 @@ class FaultInjector final : public front::CallGate {
  private:
   struct ActiveRule {
     FaultRule rule;
-    std::uint64_t draws = 0;  // calls that matched
+    std::uint64_t draws = 0;  // The number of calls that have matched the rule.
   };
   /// The calls that were delayed since the last reset.
   struct HeldCalls {
@@ -81,11 +83,11 @@ class FaultInjector final : public front::CallGate {
     env::ThreadPool timer{
         env::ThreadPool::Options{.name = "timer", .leftovers = env::ThreadPool::Leftovers::kRun}};
   };
-  /// The fault for one call.
+  /// What the matching rules do to one call.
   struct Verdict {
     Duration delay = absl::ZeroDuration();
-    Duration hold = absl::ZeroDuration();  // of a dropped call
-    Status status;                         // with which it then continues
+    Duration hold = absl::ZeroDuration();  // How long a dropped call stays open.
+    Status status;  // The status with which the call continues after waiting.
     std::shared_ptr<HeldCalls> held;
   };
 
@@ -97,7 +99,8 @@ class FaultInjector final : public front::CallGate {
   const env::Clock& clock_;
   const std::uint64_t seed_;
   const std::vector<std::string> methods_;
-  std::atomic<bool> has_rules_ = false;  // avoids the lock while there are none
+  /// Lets calls skip the mutex while there are no rules.
+  std::atomic<bool> has_rules_ = false;
   mutable env::Mutex mutex_;
   std::vector<ActiveRule> rules_ ABSL_GUARDED_BY(mutex_);
   std::uint64_t next_id_ ABSL_GUARDED_BY(mutex_) = 1;

@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Two states of a queue that clients of Google's service cannot cause, for tests of applications:
-//   disable-queue {"queue": Q}               accepts tasks but sends none until ResumeQueue
-//   idle-queue {"queue": Q, "lasts": "5m"}   as after 30 days without use: beginning with the next
-//                                            call, the queue returns NOT_FOUND for some time
-// The first is the core's DISABLED state, the second a fault rule.
+// Puts a queue into one of two states that clients of Google's service cannot cause themselves, so
+// that users can test their applications against them:
+//   disable-queue {"queue": Q}
+//       The queue accepts tasks but sends none until ResumeQueue. This is the core's DISABLED
+//       state.
+//   idle-queue {"queue": Q, "lasts": "5m"}
+//       The queue behaves as after 30 days without use: starting with the next call, it returns
+//       NOT_FOUND for the given time. This is implemented as a fault rule.
 //
-// Threading: pure functions, except for Finish, which adds the rule; any thread.
+// Threading: any thread may call these functions. They are pure, except that Finish adds the rule.
 
 #include <cstdint>
 #include <string_view>
@@ -20,21 +23,23 @@
 
 namespace sluice::admin {
 
-/// Google documents "a few minutes".
+/// How long an idle queue returns NOT_FOUND by default. Google documents "a few minutes".
 inline constexpr Duration kReactivationDefault = absl::Minutes(5);
 
 struct QueueFault {
   enum class Kind : std::uint8_t { kDisabled, kIdle };
   Kind kind = Kind::kDisabled;
   QueueName queue;
-  Duration lasts = kReactivationDefault;  // of kIdle
+  Duration lasts = kReactivationDefault;  // Used only by kIdle.
 
-  /// `verb` is disable-queue or idle-queue. Errors: INVALID_ARGUMENT; NOT_FOUND for another verb.
+  /// Parses a request. `verb` must be disable-queue or idle-queue.
+  /// Errors: INVALID_ARGUMENT for an invalid body; NOT_FOUND for any other verb.
   static StatusOr<QueueFault> Parse(std::string_view verb, std::string_view body);
 
-  /// The command to run first; it fails if the queue does not exist.
+  /// Returns the command to submit before calling Finish. It fails if the queue does not exist.
   [[nodiscard]] engine::Command Command() const;
-  /// The response after the engine's reply.
+  /// Turns the engine's reply to that command into the response. For kIdle, also adds the rule to
+  /// `faults`.
   net::HttpResponse Finish(const engine::Reply& reply, FaultInjector& faults) const;
 };
 

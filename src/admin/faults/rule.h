@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A rule that injects a fault into calls, and its JSON form:
+// Defines a rule that injects a fault into calls, and converts it from and to JSON. For example:
 //   {"method": "CreateTask", "when": "after_commit", "action": "drop_reply", "count": 1}
 // docs/reference/admin-api.md describes all members.
 //
-// Pure values and functions; any thread. Failure: INVALID_ARGUMENT.
+// Threading: these are plain values and pure functions, which any thread may use.
+// Failure: an invalid rule is rejected with INVALID_ARGUMENT.
 
 #include <cstdint>
 #include <nlohmann/json_fwd.hpp>
@@ -20,33 +21,38 @@
 namespace sluice::admin {
 
 inline constexpr Duration kFaultDurationMax = absl::Hours(1);
-/// Longer than the default deadline of any client, but limited, so that the call's memory is freed.
+/// How long a call whose response is dropped stays open by default. This is longer than the default
+/// deadline of any client, but finite, so that the call's memory is eventually freed.
 inline constexpr Duration kDropHoldDefault = absl::Minutes(10);
 inline constexpr Duration kFaultLastsMax = absl::Hours(24 * 366);
 inline constexpr std::size_t kFaultMessageBytesMax = 1024;
 
 struct FaultRule {
   enum class When : std::uint8_t {
-    kBeforeCommit,  // before the call has any effect
-    kAfterCommit,   // the call has succeeded and is durable; affects its response only
+    kBeforeCommit,  // The fault occurs before the call has any effect.
+    kAfterCommit,   // The call has succeeded and is durable, so only its response is affected.
   };
   enum class Action : std::uint8_t { kFail, kDelay, kDropReply };
 
-  std::uint64_t id = 0;  // set by the injector
-  std::string method;    // "CreateTask", or "*" for all
-  std::string resource;  // only calls for this resource or one inside it; empty: all
+  std::uint64_t id = 0;  // Assigned by the injector.
+  std::string method;    // A method name such as "CreateTask", or "*" for all methods.
+  /// Limits the rule to calls for this resource or for a resource inside it. If it is empty, the
+  /// rule applies to all resources.
+  std::string resource;
   When when = When::kBeforeCommit;
   Action action = Action::kFail;
-  absl::StatusCode code = absl::StatusCode::kUnavailable;  // of kFail
-  std::string message;                                     // of kFail
-  /// kDelay: the delay. kDropReply: how long the call stays open without a response before it is
-  /// cancelled; zero cancels it at once.
+  absl::StatusCode code = absl::StatusCode::kUnavailable;  // Used only by kFail.
+  std::string message;                                     // Used only by kFail.
+  /// For kDelay, the length of the delay. For kDropReply, how long the call stays open without a
+  /// response before it is cancelled; zero cancels it at once.
   Duration duration = absl::ZeroDuration();
-  double probability = 1;              // of each call that matches
-  std::optional<std::uint64_t> count;  // ends after this many hits; unset: never
-  /// The rule ends this long after its first hit, by the server's clock; unset: never.
+  /// The probability that the rule hits a matching call.
+  double probability = 1;
+  /// If this is set, the rule ends after this many hits.
+  std::optional<std::uint64_t> count;
+  /// If this is set, the rule ends this long after its first hit, by the server's clock.
   std::optional<Duration> lasts;
-  std::optional<Time> ends_at;  // set by the first hit
+  std::optional<Time> ends_at;  // Computed from `lasts` at the first hit.
   std::uint64_t hits = 0;
 
   [[nodiscard]] bool has_ended(Time now) const {
@@ -58,7 +64,7 @@ struct FaultRule {
   }
 };
 
-/// Errors: INVALID_ARGUMENT naming the member, the value and what is allowed.
+/// Errors: INVALID_ARGUMENT, with a message that names the member, its value and what is allowed.
 StatusOr<FaultRule> FaultRuleFromJson(const nlohmann::json& json);
 [[nodiscard]] responses::Fault FaultResponse(const FaultRule& rule);
 

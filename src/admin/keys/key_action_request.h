@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A validated request for an action on one key.
+// Parses and validates a request for an action on one key of a queue.
 //
-// Pure functions; any thread. Failure: INVALID_ARGUMENT that names the member.
+// Threading: the functions are pure, so any thread may call them.
+// Failure: an invalid request is rejected with INVALID_ARGUMENT, and the message names the member.
 
 #include <cstdint>
 #include <optional>
@@ -18,12 +19,14 @@ namespace sluice::admin {
 
 enum class KeyAction : std::uint8_t { kUpdate, kPause, kResume, kRetry, kErase };
 
-/// Where an action continues. It is the page token.
+/// The position at which an unfinished action continues. The client receives it as the page token.
 struct KeyProgress {
   std::size_t phase = 0;
   Time began;
-  core::Sequence sequence_end = 0;  // the action itself has created the later tasks; zero: unknown
-  std::optional<core::ScheduleKey> after;  // within the phase
+  /// Tasks from this sequence number on are newer than the action, which creates tasks itself when
+  /// it redrives. Zero means that the number is not known yet.
+  core::Sequence sequence_end = 0;
+  std::optional<core::ScheduleKey> after;  // The position within the current phase.
 
   [[nodiscard]] std::string ToToken() const;
 };
@@ -31,7 +34,7 @@ struct KeyProgress {
 struct KeyActionRequest {
   KeyAction action = KeyAction::kUpdate;
   core::KeyName name;
-  core::KeyPatch patch;  // the first step
+  core::KeyPatch patch;  // The change to the key's record, which is the action's first step.
   std::optional<KeyProgress> progress;
 
   /// `verb` is the part of the path after `keys:`.

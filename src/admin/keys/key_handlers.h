@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The routes `keys:*`. The handlers follow the rules of handlers.h.
+// The handlers for the routes `keys:*`, which list and change the keys of a queue.
+//
+// Threading, ownership and failure: the rules in handlers.h apply.
 
 #include "admin/handlers.h"
 
@@ -9,8 +11,9 @@ namespace sluice::admin::handlers {
 
 void ListKeys(Context& api, const Request& request, const Respond& respond);
 
-/// `keys:update`, `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`. A call does a bounded
-/// amount of work. If more is left, the client repeats it with the page token of the response.
+/// Handles `keys:update`, `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`. A call does a
+/// bounded amount of work. If work remains, the client repeats the call with the page token from
+/// the response.
 void ActOnKey(Context& api, const Request& request, const Respond& respond);
 
 }  // namespace sluice::admin::handlers
