@@ -3,9 +3,10 @@
 
 // Connects the parts of access control, and logs the requests that it denies.
 //
-// Threading: Start and Reload from the server's thread; the rest from any.
-// Ownership: the dependencies outlive it. It outlives the services and the network server.
-// Failure: as access_sources.h.
+// Threading: call Start and Reload on the server's thread. Any thread may call the other methods.
+// Ownership: the dependencies must outlive this object, and this object must outlive the services
+// and the network server.
+// Failure: access_sources.h describes what happens when tokens or keys cannot be read.
 
 #include <memory>
 #include <vector>
@@ -33,16 +34,18 @@ class AccessControl {
     env::Executor* worker = nullptr;  // resumes calls that waited for a stored policy
   };
 
-  /// Errors: INVALID_ARGUMENT naming a file.
+  /// Reads the token file and the key sets, and begins to watch them for changes.
+  /// Errors: INVALID_ARGUMENT if a file cannot be used. The message names the file.
   static StatusOr<std::unique_ptr<AccessControl>> Start(const Settings& settings,
                                                         const Dependencies& dependencies);
 
-  /// Fails and warns as Start does, but fetches no URL.
+  /// Returns the same errors and logs the same warnings as Start, but does not fetch any URL.
   static Status Check(const Settings& settings, const Dependencies& dependencies);
 
   AccessControl(const Settings& settings, const Dependencies& dependencies);
 
-  /// Uses the bindings of `settings`, and reads all files that have changed.
+  /// Switches to the role bindings of `settings`. The token file and all key sets, including those
+  /// at URLs, are reloaded in the background.
   void Reload(const Settings& settings);
 
   /// Clears the caches of stored policies and queue settings, after a reset.
@@ -61,7 +64,7 @@ class AccessControl {
   access::Authenticator authenticator_;
   AccessSources sources_;
   front::Refusals refusals_;
-  std::unique_ptr<front::StoredPolicies> policies_;  // if they are enforced
+  std::unique_ptr<front::StoredPolicies> policies_;  // null unless access.iam_policies is set
   front::CallAccess calls_;
   front::EntryGuard guard_;
 };

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps the authenticator up to date: reads the token file and the key sets of issuers, and reloads
-// a file when it has changed. A URL is fetched again after an hour, or after a minute if that
-// failed or a token had an unknown key; sooner if access.keys_max_age requires it.
+// Keeps the authenticator's tokens and keys up to date. A "source" is either the token file or the
+// key set of one issuer, which is a file or a URL.
 //
-// Threading: Load first; then Refresh from any thread. After Load, only reader_ uses the sources.
-// Ownership: authenticator, clock, files and log outlive it.
-// Failure: files that cannot be read fail the start. Later, and for URLs, errors are logged once.
-// A missing or empty source revokes its tokens or keys. After other errors the last valid ones
-// remain in use, keys only until they reach access.keys_max_age.
+// A file is reloaded when it changes. A URL is fetched again every hour, or after a minute if the
+// last fetch failed or a token used an unknown key. Both intervals are capped at 25% of
+// access.keys_max_age.
+//
+// Threading: call Load first. After that, any thread may call Refresh, and only the thread of
+// `reader_` touches the sources.
+// Ownership: the authenticator, the clock, the file system and the log must outlive this object.
+// Failure: a file that cannot be read at startup makes the start fail. Later errors, and all errors
+// of URLs, are logged once. If a source is missing or empty, its tokens or keys are revoked. After
+// any other error, the last valid tokens or keys stay in use, but keys expire when they reach
+// access.keys_max_age.
 
 #include <atomic>
 #include <cstdint>
@@ -34,28 +39,31 @@ class AccessSources {
   AccessSources& operator=(const AccessSources&) = delete;
   ~AccessSources() { reader_.Stop(); }
 
-  /// Errors: INVALID_ARGUMENT naming the file.
+  /// Reads the sources that are files, and skips the URLs.
+  /// Errors: INVALID_ARGUMENT, with a message that names the file.
   Status ReadFiles();
-  /// Reads all files, and then begins to watch them. Errors: INVALID_ARGUMENT naming the file.
+  /// Reads all files, and then begins to watch the sources. URLs are fetched in the background.
+  /// Errors: INVALID_ARGUMENT, with a message that names the file.
   Status Load();
   /// Reloads all sources in the background.
   void Refresh();
   /// Whether the last read of any source has failed.
   [[nodiscard]] bool has_failed() const { return has_failed_; }
-  /// Of the token file in use.
+  /// Returns a digest of the token file in use, by which the nodes of a cluster compare their
+  /// tokens.
   [[nodiscard]] std::uint64_t tokens_digest() const { return tokens_digest_; }
 
  private:
   struct Source {
-    std::string issuer;    // empty: the token file
+    std::string issuer;    // empty if this source is the token file
     std::string location;  // a file or a URL
     bool is_url = false;
-    std::string text = {};  // what the authenticator has; empty: nothing
+    std::string text = {};  // the content that the authenticator uses; empty if it has none
     std::string last_error = {};
-    Duration tried_at = {};      // the last attempt to read it, as ClockReading::passed
-    Duration read_at = {};       // the last successful one
-    bool is_key_wanted = false;  // since the last attempt, a token had an unknown key
-    bool is_missing = false;     // the last attempt found it missing or empty
+    Duration tried_at = {};      // the time of the last read attempt (ClockReading::passed)
+    Duration read_at = {};       // the time of the last successful read
+    bool is_key_wanted = false;  // a token has used an unknown key since the last attempt
+    bool is_missing = false;     // the last attempt found the source missing or empty
     bool has_expired = false;
   };
 
@@ -66,7 +74,7 @@ class AccessSources {
   void Reload(Source* source, bool is_forced);
   void Revoke(Source* source);
   void ExpireIfStale(Source* source);
-  /// `is_forced`: also URLs that are not due.
+  /// Reloads the sources that are due. With `is_forced`, also fetches the URLs that are not due.
   void RefreshAll(bool is_forced);
   void Watch();
 

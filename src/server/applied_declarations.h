@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The declarations that the owners of a cluster have applied (docs/format/records.md). A takeover
-// applies only those that have changed, so that it undoes nothing that an operator has done since.
-// For the same reason, a node applies none if the cluster has applied a file that was read later.
+// Remembers which declarations (the resources in the configuration file) the owners of a cluster
+// have applied. docs/format/records.md describes the stored record.
 //
-// Threading: one thread; calls block. Ownership: the node outlives it.
+// A node that takes over applies only the declarations that have changed, so that it does not undo
+// what an operator has done since. For the same reason, the node applies nothing if the cluster has
+// already applied a file that was read later than the node's own.
+//
+// Threading: use it from one thread. Calls block.
+// Ownership: the cluster node must outlive this object.
 
 #include <cstdint>
 #include <map>
@@ -29,17 +33,20 @@ struct DeclaredVersion {
 
 class AppliedDeclarations {
  public:
-  /// `declared` is what is about to be applied.
+  /// Loads the cluster's record. `declared` holds the declarations that are about to be applied.
   AppliedDeclarations(engine::ClusterNode& node, const config::Config& declared,
                       const DeclaredVersion& version);
 
   [[nodiscard]] bool empty() const { return declared_.empty(); }
-  /// Whether the cluster has applied other declarations, which a node has read more recently.
+  /// Whether the cluster has applied different declarations, from a file that was read more
+  /// recently than this node's file.
   [[nodiscard]] bool IsOutdated(Time now) const;
-  /// Marks the declarations that are unchanged. A changed one does not end a pause if it declared
-  /// the resource as running before, too.
+  /// Marks each unchanged declaration as `only_creates`, so that an existing resource keeps its
+  /// settings and state. If a declaration said "running" before and still does, its state is
+  /// cleared, so that a change to its other settings does not end an operator's pause.
   void KeepSettings(config::Config* declared) const;
-  /// Stores the declarations, except for those that `failures` name.
+  /// Records the declarations as applied. A resource that `failures` names keeps its previous
+  /// entry.
   Status Save(const std::vector<std::string>& failures);
 
  private:
@@ -56,8 +63,9 @@ class AppliedDeclarations {
   std::map<std::string, Entry> declared_;  // by name
 };
 
-/// Removes the declarations that KeepSettings has marked and that `on_disk` no longer has. A node
-/// that has not reloaded its file would otherwise recreate what an operator has just retired.
+/// Removes from `declared` the declarations that KeepSettings has marked as unchanged and that are
+/// no longer in `on_disk`. Otherwise, a node that has not reloaded its file would recreate a
+/// resource that an operator has just retired.
 void OmitWithdrawn(const config::Config& on_disk, config::Config* declared);
 
 }  // namespace sluice::server

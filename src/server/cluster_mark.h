@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The file that says to which cluster a data directory or a scheduled backup belongs. The id is in
-// its name, so that it survives damage to the content of files (docs/format/journal.md).
+// Reads and writes the cluster mark, an empty file that says which cluster a data directory or a
+// scheduled backup belongs to. The cluster's id is part of the file's name, so it survives damage
+// to the content of files (docs/format/journal.md).
 //
 // Threading: any thread; the functions block.
 
@@ -14,14 +15,14 @@
 namespace sluice::server {
 
 struct ClusterMark {
-  std::uint64_t cluster_id = 0;  // 0: there is no mark
-  std::uint64_t recoveries = 0;  // in a backup: the cluster's count when it was written
+  std::uint64_t cluster_id = 0;  // 0 if there is no mark
+  std::uint64_t recoveries = 0;  // in a backup, how often the cluster had been recovered by then
 
   friend bool operator==(const ClusterMark&, const ClusterMark&) = default;
 };
 
 [[nodiscard]] ClusterMark ReadClusterMark(const env::FileSystem& files, const std::string& dir);
-/// Replaces or, with the default value, removes the mark.
+/// Replaces the mark in `dir`. Passing a default ClusterMark removes the mark.
 Status WriteClusterMark(env::FileSystem& files, const std::string& dir, const ClusterMark& mark);
 
 }  // namespace sluice::server

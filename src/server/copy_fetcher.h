@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds new data for a node that needs a copy (journal/README.md). It tries the other nodes, then
-// the scheduled backups from the newest on, and then the journal's first record, until one works.
-// The copy is verified beside the old data, and the next start installs it.
+// Fetches a copy of the cluster's data for a node that cannot continue with its own data
+// (journal/README.md). It tries these sources until one works: the other nodes, the scheduled
+// backups from newest to oldest, and finally a replay of the journal from its first record. The
+// copy is downloaded and verified beside the old data, and the next start installs it.
 //
-// Threading: it has a thread of its own. Ownership: the dependencies outlive it.
+// Threading: the fetcher runs on its own thread.
+// Ownership: the dependencies must outlive this object.
 
 #include <atomic>
 #include <functional>
@@ -36,13 +38,15 @@ class CopyFetcher {
     telemetry::Logger& log;
     front::cluster::NodeSecurity security;
     std::function<StatusOr<std::unique_ptr<journal::PolledJournal>>()> open_journal;
-    /// Called once: the process must restart or, after an error, exit.
+    /// Called at most once. If the status is OK, the copy is ready and the process must restart.
+    /// After an error, the process must exit.
     std::function<void(const Status&)> on_done;
-    /// Not empty if the node can do with its own data. It is then called instead of waiting.
+    /// Set only if the node can continue with its own data. If no source has a copy, the fetcher
+    /// then calls this function instead of waiting for a copy.
     std::function<void()> on_no_copy;
   };
 
-  /// Does nothing while the node needs no copy.
+  /// Starts the thread, which stays idle until the node needs a copy.
   explicit CopyFetcher(Dependencies dependencies);
   ~CopyFetcher() { is_stopping_ = true; }
 
@@ -50,7 +54,8 @@ class CopyFetcher {
   using Source = front::cluster::CopySource;
 
   void Poll();
-  /// Errors: RESOURCE_EXHAUSTED if the disk has no room; otherwise the reason to try again later.
+  /// Errors: RESOURCE_EXHAUSTED if the disk has no room for the copy. Any other error says why no
+  /// source worked, and the caller may try again later.
   Status TrySources();
   Status TryPeer(const std::string& donor);
   Status TryBackups(std::uint64_t cluster_id);
@@ -66,8 +71,10 @@ class CopyFetcher {
   std::atomic<bool> is_stopping_ = false;
   env::SystemRandom random_;
   env::Backoff backoff_{{.initial = absl::Seconds(1), .max = absl::Minutes(1)}};
-  env::MonotonicTime try_at_;                       // the default: the node needs no copy
-  std::vector<std::string> donors_;                 // at the last try
+  /// The time of the next attempt. It has the default value while the node needs no copy.
+  env::MonotonicTime try_at_;
+  /// The nodes that could provide a copy at the last attempt.
+  std::vector<std::string> donors_;
   std::map<std::string, Status> rejected_backups_;  // by path
   env::ThreadPool thread_{{.name = "copy-fetcher"}};
 };

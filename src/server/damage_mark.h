@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The file by which a node that has found damage asks its next start to fetch a copy. It counts for
-// one start only: if no copy can be had, the node returns with its own data, most of which is
-// sound. The file lies in the log's folder, so that it disappears with the damaged data.
+// Writes and reads the damage mark, a file with which a node that has found damage tells its next
+// start to fetch a copy of the data. The mark counts for only one start: if no copy is available,
+// the node comes back with its own data, most of which is intact. The file is in the log's folder,
+// so it disappears together with the damaged data.
 //
 // Threading: any thread; the functions block.
 
@@ -20,10 +21,11 @@ inline Status WriteDamageMark(env::FileSystem& files, const std::string& log_dir
 }
 
 struct DamageMark {
-  Status damage;           // DATA_LOSS if this start is to fetch a copy
-  bool was_tried = false;  // the previous start got none
+  Status damage;           // DATA_LOSS if this start should fetch a copy
+  bool was_tried = false;  // the previous start looked for a copy and got none
 };
 
+/// Reads the mark and uses it up, so that the next start sees only `was_tried`.
 [[nodiscard]] inline DamageMark TakeDamageMark(env::FileSystem& files, const std::string& log_dir) {
   const std::string mark = env::JoinPath(log_dir, "DAMAGED");
   const std::string tried = mark + ".tried";

@@ -8,13 +8,16 @@
 //   store/   RocksDB (src/store)
 //   shards.json        the state of a shard that is a single server (src/shards)
 //   last-backup        an empty file whose time is that of the last backup (upkeep.h)
-//   started-empty      when a server with backups began without data (backup/empty_start.h)
-//   signing-keys.json  the keys of tokens (src/dispatch/tokens), if any were used
-// A node of a cluster has further entries for its repair (docs/format/journal.md).
-// Only the server's user can read its content. The directory itself keeps the mode with which it
+//   started-empty      records that a server with backups began empty (backup/empty_start.h)
+//   signing-keys.json  the keys that sign tokens (src/dispatch/tokens), if any were used
+// A cluster node has further entries for its repair (docs/format/journal.md). Backups to a bucket
+// also add entries (docs/format/bucket.md).
+//
+// Only the server's user can read the content. The directory itself keeps the mode with which it
 // was created.
 //
-// Threading: one thread. Failure: see Open.
+// Threading: use it from one thread.
+// Failure: see Open.
 
 #include <memory>
 #include <optional>
@@ -31,27 +34,32 @@ inline constexpr char kPartialSuffix[] = ".partial";
 
 class DataDirectory {
  public:
-  /// Finds, without a lock or a write, that `path` is not meant to be a data directory. Failures:
-  /// kDataDamaged for an incomplete backup; kSettings for a folder of backups; kOther for a file.
+  /// Detects a `path` that is not meant to be a data directory, without locking or writing it.
+  /// Failures: kDataDamaged for an incomplete backup, kSettings for a folder that contains backups,
+  /// and kOther for a file.
   static std::optional<Failure> Check(env::FileSystem& files, const std::string& path);
 
-  /// Failures: those of Check; kDataInUse if another process has locked it; kOther for I/O errors.
+  /// Creates the directory if necessary, locks it, and installs a committed copy if there is one.
+  /// Failures: the same as Check, kDataInUse if another process holds the lock, and kOther for I/O
+  /// errors.
   static std::variant<DataDirectory, Failure> Open(env::FileSystem& files, const std::string& path);
 
   /// Whether a server has ever used `path` as its data directory.
   static bool WasOpened(const env::FileSystem& files, const std::string& path);
 
-  /// Whether `path` has no data, and nothing else but what a server leaves behind if it ends before
-  /// it has any.
+  /// Whether the directory `path` is empty, apart from lost+found and from the files that a server
+  /// leaves behind if it exits before it has stored any data.
   static bool IsBlank(const env::FileSystem& files, const std::string& path);
 
-  /// False only if neither a store nor a file of the log exists.
+  /// Returns false only if there is no store and the log's folder is empty.
   [[nodiscard]] bool HasData(const env::FileSystem& files) const;
-  /// Completes a committed replacement (data_replacement.h). Requires: the data is not open.
+  /// Completes a committed replacement of the data (data_replacement.h).
+  /// Requires: the log and the store are not open.
   Status InstallCopy(env::FileSystem& files) const;
 
-  /// Removes the permissions of other users from the data, which a copy made with other tools may
-  /// have. Errors: PERMISSION_DENIED for files of another user.
+  /// Takes away other users' access to the data. They may have access if the data was copied with
+  /// other tools.
+  /// Errors: PERMISSION_DENIED if a file belongs to another user.
   Status RestrictToOwner() const;
 
   [[nodiscard]] const std::string& path() const { return path_; }

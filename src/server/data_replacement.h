@@ -4,7 +4,7 @@
 // Replaces the content of a data directory with a copy, in steps that a crash may interrupt at any
 // point (docs/format/journal.md). The directory itself stays, since it is often a mount point.
 //
-// Threading: one thread, which holds the lock of the directory.
+// Threading: call these functions from one thread, while holding the lock of the directory.
 
 #include <span>
 #include <string>
@@ -21,12 +21,14 @@ inline constexpr std::string_view kIncomingName = "copy.incoming";
 StatusOr<std::string> BeginReplacement(env::FileSystem& files, const std::string& dir);
 Status AbandonReplacement(env::FileSystem& files, const std::string& dir);
 
-/// Decides that the next start uses the copy, which must be durable. The old data is set aside in
-/// the folder `aside` within `dir`. An empty name means that the node has no data to keep.
+/// Commits the copy, so that the next start installs it. That start moves the old data to the
+/// folder `aside` within `dir`. Pass an empty `aside` if the node has no data worth keeping.
+/// Requires: the copy is durable.
 Status CommitReplacement(env::FileSystem& files, const std::string& dir, std::string_view aside);
 
-/// Completes a committed replacement, and removes any other. `names` are the entries of `dir` that
-/// make up its data. Requires: none of them is open.
+/// Installs a committed copy, and removes a copy that was not committed. `names` lists the entries
+/// of `dir` that make up its data.
+/// Requires: none of these entries is open.
 Status FinishReplacement(env::FileSystem& files, const std::string& dir,
                          std::span<const std::string_view> names);
 

@@ -3,7 +3,7 @@
 
 // Applies the resources that the settings declare, and logs the changes and the errors.
 //
-// Threading: any thread but the lane; blocks.
+// Threading: any thread except the lane (the engine's thread). The functions block.
 
 #include "config/config.h"
 #include "config/queue_apply.h"
@@ -17,25 +17,28 @@ namespace sluice::server {
 
 config::ApplyReport ApplyDeclaredQueues(const config::Config& config, engine::Engine& engine,
                                         telemetry::Logger& log);
-/// Applies everything except queues. Returns the refusals.
+/// Applies all declared resources except queues. Returns a message for each refused declaration.
 std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
                                                 engine::Engine& engine, telemetry::Logger& log);
 
-/// Whether one of the `failures` of these two functions is about the resource `name`.
+/// Whether one of `failures`, as returned by the two functions above, is about the resource `name`.
 [[nodiscard]] bool IsRefused(const std::string& name, const std::vector<std::string>& failures);
 
-/// Skips the resources that `failures` name. If this reload has refused a declaration, it has
-/// undone nothing. If the previous one has, the resource differed from its declaration for that
-/// reason.
+/// Warns that a reload has undone changes that were made through the API.
+///
+/// Resources that `failures` names are skipped, so pass the failures of both this reload and the
+/// previous one. If this reload refused a declaration, nothing was undone. If the previous reload
+/// refused it, that refusal is why the resource differed from its declaration.
 void WarnOfUndoneChanges(const std::vector<config::UndoneChanges>& undone,
                          const std::vector<std::string>& failures, telemetry::Logger& log);
 
-/// Warns of declared service accounts that a non-empty tokens.service_accounts lacks. This is not
-/// an error, since the same operator controls both.
+/// Warns about service accounts that declarations use but tokens.service_accounts does not list.
+/// Does nothing if that list is empty. An unlisted account is not an error, since the same operator
+/// controls the declarations and the list.
 void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
                             telemetry::Logger& log);
 
-/// Logs a limited number of each kind.
+/// Logs up to telemetry::kWarningSubjectsMax warnings of each kind, and the number left out.
 void LogJobWarnings(const std::vector<core::JobWarning>& warnings, telemetry::Logger& log);
 
 [[nodiscard]] engine::JobOptions JobOptionsOf(const Settings& settings);

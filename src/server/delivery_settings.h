@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Converts the options for outbound connections to those of the HTTP client. Validates them at
-// startup, where a mistake is easier to see than in failed attempts.
+// Converts the server's options for outbound connections into options for the HTTP client. The
+// options are validated at startup, where a mistake is easier to notice than in failed attempts.
 
 #include <functional>
 
@@ -12,7 +12,8 @@
 
 namespace sluice::server {
 
-/// `read_variable` is getenv or a fake. Errors: INVALID_ARGUMENT with the key of the option.
+/// `read_variable` is getenv, or a fake in tests.
+/// Errors: INVALID_ARGUMENT, with a message that names the option.
 StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
     const config::ServerOptions& options,
     const std::function<const char*(const char*)>& read_variable);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The limit of open files, the number that a server may need with its options, and the resulting
-// limit of connections.
+// Raises the process's limit on open files, and works out how many descriptors the server may need
+// and how many client connections fit within the limit.
 //
-// Threading: call before other threads start; the limit applies to the process.
-// Failure: if the limit cannot be raised, it stays and is returned.
+// Threading: call these functions before other threads start, since the limit applies to the whole
+// process.
+// Failure: if the limit cannot be raised, RaiseDescriptorLimit returns the unchanged limit.
 
 #include <cstdint>
 
@@ -21,12 +22,13 @@ std::uint64_t RaiseDescriptorLimit();
 /// period, which can take tens of milliseconds.
 void GrowDescriptorTable(std::uint64_t limit);
 
-/// File descriptors in use with the maximum number of connections, attempts and pushes.
+/// Returns how many descriptors the server needs when connections, attempts and pushes are all at
+/// their maximum.
 [[nodiscard]] std::uint64_t DescriptorsNeeded(const config::ServerOptions& options);
 
-/// The maximum number of client connections with `limit`, a result of RaiseDescriptorLimit. It
-/// leaves enough descriptors for the server's own files, without which it could not continue, and a
-/// share for attempts and pushes.
+/// Returns how many client connections the server may accept under `limit`, which is a result of
+/// RaiseDescriptorLimit. It reserves descriptors for the server's own files, without which the
+/// server could not continue, and a share for attempts and pushes.
 [[nodiscard]] int ConnectionsMax(std::uint64_t limit, const config::ServerOptions& options);
 
 }  // namespace sluice::server

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Why a server cannot start or continue. Each kind has an exit code (docs/reference/cli.md).
+// Describes why a server cannot start or continue. Each kind of failure has an exit code
+// (docs/reference/cli.md).
 
 #include <cstdint>
 #include <string>
@@ -19,19 +20,20 @@ struct Failure {
   std::string message;
 };
 
-/// An error from the log, the store or the journal.
+/// Converts an error from the log, the store or the journal into a Failure.
 [[nodiscard]] inline Failure DataFailure(const Status& status) {
   const bool is_damage = absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
   return {is_damage ? Failure::Kind::kDataDamaged : Failure::Kind::kOther,
           std::string(Message(status))};
 }
 
-/// The data in `where` could not be opened.
+/// Returns the Failure for data in `where` that could not be opened.
 [[nodiscard]] inline Failure DataFailure(std::string_view where, const Status& status) {
   return {DataFailure(status).kind, fmt::format("data in {}: {}", where, Message(status))};
 }
 
-/// Something that the settings name could not be used.
+/// Returns the Failure for something that the settings name, such as a file or an address, and that
+/// could not be used.
 [[nodiscard]] inline Failure SettingsFailure(const Status& status) {
   const bool is_invalid = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
   return {is_invalid ? Failure::Kind::kSettings : Failure::Kind::kOther,

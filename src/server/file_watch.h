@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads a file every second, and reports its new content. It does so after two equal reads, because
-// a file that is being written can look valid.
+// Watches a file by reading it every second, and reports its content when it changes. A change is
+// reported only after two reads in a row agree, because a half-written file can look valid.
 //
-// Threading: the callback runs on the watch's own thread. Ownership: the file system outlives it.
+// Threading: the callback runs on the watch's own thread.
+// Ownership: the file system must outlive this object.
 
 #include <cstdint>
 #include <functional>

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One blocking HTTP request: for the key sets of issuers, for S3, and for the commands that call a
-// server. It uses libcurl, which reads the standard proxy variables, and follows no redirects.
+// Sends one HTTP request and waits for the response. It is used for the key sets of issuers, for
+// S3, and by the commands that call a server. It runs on libcurl, which reads the standard proxy
+// variables. Redirects are not followed.
 //
 // Threading: any thread.
 
@@ -19,24 +20,29 @@ namespace sluice::server {
 
 struct FetchRequest {
   std::string url;
-  const char* method = nullptr;      // null: GET, or POST with a body
+  const char* method = nullptr;      // if null, POST when there is a body and GET otherwise
   std::vector<std::string> headers;  // "Name: value"
   std::optional<std::string> body;
   std::size_t response_bytes_max = 0;
-  std::optional<Duration> timeout;  // of the whole request; connecting may take five seconds
+  /// The timeout for the whole request. Connecting has its own limit of five seconds.
+  std::optional<Duration> timeout;
   bool may_use_proxy = true;
   bool verifies_host_name = true;
-  std::string certificate_file;  // of the client; empty: none
+  std::string certificate_file;  // the client certificate; empty to send none
   std::string certificate_key_file;
   std::function<bool()> is_cancelled;  // optional; polled about once a second
-  std::string ca_file;                 // empty: the certificates of the system
-  /// If not empty, libcurl signs the request for AWS: "aws:amz:REGION:SERVICE". It sorts and
-  /// encodes neither the path nor the query.
+  std::string ca_file;                 // if empty, the system's certificates are trusted
+  /// The scope of an AWS signature, as "aws:amz:REGION:SERVICE". If it is set, libcurl signs the
+  /// request. The caller must encode the path and the query and sort the query's parameters,
+  /// because libcurl does neither.
   std::string aws_scope;
   std::string aws_key_id;
   std::string aws_secret;
-  std::optional<Duration> stall_max;  // the time for which it may transfer next to nothing
-  bool keeps_connection = false;      // for the next request of this thread
+  /// The request fails if it transfers less than 100 bytes per second for this long.
+  std::optional<Duration> stall_max;
+  /// Whether to keep the connection open for this thread's next request.
+  bool keeps_connection = false;
+  /// The name of a response header whose value the caller wants, or null.
   const char* wanted_header = nullptr;
 };
 
@@ -46,8 +52,9 @@ struct FetchResponse {
   std::string header;  // the value of `wanted_header`
 };
 
-/// Returns the response, whatever its status. Errors: UNAVAILABLE if no connection could be made,
-/// RESOURCE_EXHAUSTED if the response is too large, otherwise UNKNOWN.
+/// Returns the response, whatever its HTTP status is.
+/// Errors: UNAVAILABLE if no connection could be made, RESOURCE_EXHAUSTED if the response is too
+/// large, and UNKNOWN otherwise.
 StatusOr<FetchResponse> Fetch(const FetchRequest& request);
 
 }  // namespace sluice::server

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Routes HTTP requests to the REST APIs, the token issuer, the admin API and the web pages, after
-// the check of host name and origin (listener/web_access.h) and, with access control, of the
-// client. A shard then forwards requests about the resources of other shards, and a standby those
-// that are not about itself.
+// Routes each HTTP request to the REST APIs, the token issuer, the admin API or the console.
 //
-// The REST APIs are built on first use: their routes come from the descriptors of the
-// APIs, which take some milliseconds to build.
+// It first checks the request's host name and origin (listener/web_access.h) and, if access control
+// is on, the client. A shard then forwards requests about the resources of other shards. A standby
+// forwards requests to the owner, unless they are about the standby itself.
 //
-// Threading: as its handlers.
-// Ownership: the handlers outlive this; the REST APIs belong to it.
+// The REST APIs are built on first use, because their routes come from the descriptors of the APIs,
+// which take some milliseconds to build.
+//
+// Threading: the same rules apply as for the handlers that it calls.
+// Ownership: this object owns the REST APIs. The other handlers must outlive it.
 
 #include <functional>
 #include <memory>
@@ -40,8 +41,9 @@ class HttpRoutes final : public net::HttpHandler {
  public:
   using MakeRest = std::function<std::unique_ptr<front::RestApi>()>;
 
-  /// `make_rest` is called at most once, on the thread of a request. `guard` is null without access
-  /// control, `pages` when they are disabled, `router` without a cluster, `shard` without shards.
+  /// `make_rest` is called at most once, on the thread of a request. Four arguments may be null:
+  /// `guard` without access control, `pages` if the console is disabled, `router` outside a
+  /// cluster, and `shard` if the server is not a shard.
   HttpRoutes(listener::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
              admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages,
              front::cluster::Router* router, ShardMember* shard)
@@ -72,7 +74,8 @@ class HttpRoutes final : public net::HttpHandler {
     Admit(std::move(request), std::move(shared));
   }
 
-  /// For a request from a standby or another shard, which has checked host name and origin.
+  /// Handles a request that a standby or another shard has forwarded. That node has already checked
+  /// the host name and the origin.
   void HandleForwarded(net::HttpRequest request, net::HttpResponder responder) {
     if (admin::HttpApi::IsAboutNode(request.path)) {
       return responder.Send(admin::ErrorResponse(
@@ -90,8 +93,9 @@ class HttpRoutes final : public net::HttpHandler {
     return pages_ != nullptr && pages::Pages::Owns(request.path);
   }
 
-  /// Paths that return only health or public data. Load balancers send health checks with their own
-  /// host names, and handlers request the keys by the issuer's name.
+  /// Whether the request reads only health or public data, and so skips the check of host name and
+  /// origin. Load balancers send health checks with their own host names, and handlers request the
+  /// public keys under the issuer's host name.
   [[nodiscard]] bool IsPublic(const net::HttpRequest& request) const {
     const bool is_read = request.method == "GET" || request.method == "HEAD";
     return is_read &&
@@ -103,8 +107,10 @@ class HttpRoutes final : public net::HttpHandler {
     return !admin::IssuerApi::Owns(path) && !admin::HttpApi::Owns(path) && Rest().Owns(path);
   }
 
-  /// A standby serves "/" for liveness checks, and its own view of a cluster that has no owner.
-  /// An owner without its lease also serves the pages and public keys.
+  /// Whether the request must be forwarded to the cluster's owner. A standby itself serves requests
+  /// about this node, "/" for liveness checks, and its view of the cluster, which is needed when
+  /// there is no owner. An owner that has lost its lease also serves the console and the public
+  /// keys.
   [[nodiscard]] bool IsForOtherNode(const net::HttpRequest& request) const {
     if (router_ == nullptr || router_->takes_calls()) return false;
     if (router_->is_serving() && IsPublic(request)) return false;
@@ -112,7 +118,8 @@ class HttpRoutes final : public net::HttpHandler {
     return path != "/" && path != admin::kClusterPath && !admin::HttpApi::IsAboutNode(path);
   }
 
-  /// What an operator or a receiver needs also while the cluster has no owner.
+  /// Whether this node serves the request itself if it cannot be forwarded. Operators and receivers
+  /// need these responses even while the cluster has no owner.
   [[nodiscard]] bool HasFallback(const net::HttpRequest& request) const {
     return IsPublic(request) || (request.method == "GET" && (request.path == "/admin/v1/nodes" ||
                                                              request.path == "/admin/v1/whoami"));
@@ -134,7 +141,8 @@ class HttpRoutes final : public net::HttpHandler {
     Route(std::move(request), std::move(responder));
   }
 
-  /// The resource name by which a request goes to a shard; may be empty.
+  /// Returns the resource name that decides which shard gets the request, or an empty string if the
+  /// request does not name a resource.
   std::string NameIn(const net::HttpRequest& request) {
     if (IsForApi(request.path)) {
       const std::string path = DecodePercent(request.path).value_or("");

@@ -4,8 +4,9 @@
 // Connects the parts that make a server a node of a cluster: journal, node, router and admin API.
 // Logs changes of the cluster, and tells the process when it has to act.
 //
-// Threading: from the server's thread; its parts from any.
-// Ownership: the dependencies outlive it. It outlives the services and the network server.
+// Threading: call this class on the server's thread. Any thread may use the parts that it exposes.
+// Ownership: the dependencies must outlive this object, and this object must outlive the services
+// and the network server.
 
 #include <memory>
 #include <optional>
@@ -31,19 +32,22 @@
 
 namespace sluice::server {
 
-/// Checks the URL of the journal and the files that go with it, without connecting.
+/// Checks the journal's URL and the files that the connection needs, without connecting.
 Status CheckJournalSettings(const config::ClusterOptions& cluster);
 
-/// What a node needs of its process. Called on any thread.
+/// The actions that a cluster node asks of the process in which it runs. The methods may be called
+/// on any thread.
 class NodeProcess {
  public:
-  /// The process must call Server::TakeOver. Must not block.
+  /// Reports that this node was elected owner. The process must then call Server::TakeOver. This
+  /// method must not block.
   virtual void OnElected() = 0;
-  /// The process must call Server::Stop, and then restart. `reason` is a constant. Must not block.
+  /// Asks the process to call Server::Stop and then restart. `reason` is a string constant. This
+  /// method must not block.
   virtual void RequestRestart(const char* reason) = 0;
   /// Fails if the process could not start again with the settings that are now on disk. Blocks.
   virtual Status CheckRestart() = 0;
-  /// The configuration that is now on disk. Blocks.
+  /// Reads the configuration that is now on disk. Blocks.
   virtual StatusOr<config::Config> ReadConfig() = 0;
   /// Exits or restarts the process, as engine::ClusterListener::OnFailed requires.
   virtual void OnFailed(const Status& status) = 0;
@@ -72,26 +76,34 @@ class Membership final : private engine::ClusterListener {
   Membership& operator=(const Membership&) = delete;
   ~Membership() override { DestroyRouter(); }
 
-  /// Follows the journal as a standby. Failures: kSettings for settings and servers that do not
-  /// fit, kDataDamaged for data that does not belong to the journal, otherwise kOther. It supplies
-  /// the journal, listener and random of `dependencies`.
+  /// Opens the journal and begins to follow it as a standby. Join fills in the `journal`,
+  /// `listener` and `random` fields of `dependencies` itself.
+  /// Failures: kSettings if the settings are invalid or the journal's servers are unsuitable,
+  /// kDataDamaged if the data does not belong to the journal, and kOther for anything else.
   std::optional<Failure> Join(const engine::Options& engine,
                               engine::ClusterNode::Dependencies dependencies,
                               log::RecoveryReport* report);
 
   // --- After Join ---
 
-  /// The node may now be elected, or fetch a copy of the data. Requires: the port is open.
+  /// Allows the node to be elected, or to fetch a copy of the data. `read_settings` returns the
+  /// settings that a standby must have in common with the owner.
+  /// Requires: the port is open.
   void Begin(std::function<front::cluster::OwnerLink::Settings()> read_settings);
-  /// Calls are served here from now on. Requires: the engine has taken over.
+  /// Makes this node serve calls itself instead of forwarding them.
+  /// Requires: the engine has taken over.
   void BeginServing();
-  /// Restarts the node to fetch a copy, if another node can serve meanwhile. Any thread.
+  /// Restarts a node with damaged data so that it fetches a copy. Does nothing unless another node
+  /// can serve in the meantime. If the previous start found no copy, it also does nothing for the
+  /// first ten minutes. Any thread may call it.
   void GiveWay(const Status& damage);
-  /// On the owner, waits up to `shutdown_grace` for attempts in flight, while still serving calls.
-  /// If there is a standby, new calls then wait for it.
+  /// Prepares the node to stop. An owner waits up to `shutdown_grace` for its attempts in flight,
+  /// and keeps serving calls meanwhile. After that, if the cluster has a standby, new calls wait
+  /// for the standby to take over.
   void PrepareStop();
-  /// Cancels the calls to the owner. The router and the node call each other from their threads, so
-  /// this precedes the node's destruction. Idempotent.
+  /// Destroys the router, which cancels the calls forwarded to the owner. This must happen before
+  /// the node is destroyed, because the router and the node call each other from their threads. It
+  /// is safe to call more than once.
   void DestroyRouter();
 
   [[nodiscard]] engine::ClusterNode& node() { return *node_; }
@@ -104,7 +116,8 @@ class Membership final : private engine::ClusterListener {
  private:
   void OnChanged(const engine::ClusterView& view) override;
   void OnFailed(const Status& status) override;
-  /// An error if the backups show that the cluster which this node would found already exists.
+  /// Returns an error if this node is about to found a new cluster, but the backups show that a
+  /// cluster of that name already exists.
   Status CheckFounding() const;
   void MakeDonor();
   void BeginHandOver(std::string successor);

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The engine of a server in memory. Reset replaces it by an empty one with a new log and store, so
-// nothing can be left behind, and all memory is freed.
+// The engine of a server that runs with --in-memory. It wraps a real engine, which Reset replaces
+// with an empty engine that has a new log and store. A reset therefore leaves nothing behind and
+// frees all memory.
 //
-// What clients may still hold keeps its meaning. The new engine continues the time, the counters
-// and the identity key of the old one, so an old acknowledgement id is stale and no task id is
-// generated twice. Stream ids include the number of their engine.
+// Ids that clients got before a reset cannot be confused with new ids. The new engine continues the
+// time, the counters and the identity key of the old engine, so an old acknowledgement id is
+// recognized as stale and no task id is generated twice. Stream ids include the number of the
+// engine that opened the stream.
 //
-// Threading: as Engine; Reset from any thread but the lane.
-// Ownership: what the dependencies point to outlives it.
+// Threading: the same as Engine. Any thread except the lane (the engine's thread) may call Reset.
+// Ownership: the objects that the dependencies point to must outlive this object.
 
 #include <cstddef>
 #include <cstdint>
@@ -27,15 +29,16 @@ namespace sluice::server {
 
 class MemoryEngine final : public engine::Engine {
  public:
-  /// Provides the files and the store itself. Errors: as Engine::Open.
+  /// Creates the engine with its own files and store in memory, so `dependencies` needs neither.
+  /// Errors: the same as Engine::Open.
   static StatusOr<std::unique_ptr<MemoryEngine>> Create(const engine::Options& options,
                                                         Dependencies dependencies,
                                                         log::RecoveryReport* report);
   ~MemoryEngine() override;
 
-  /// Discards all data, and lets `prepare` fill the new engine before it gets other commands. Those
-  /// that arrive meanwhile wait, up to the size of the inbox. Streams and waiting pulls end with
-  /// UNAVAILABLE; outcomes of attempts and pushes in flight are ignored. Blocks.
+  /// Discards all data, and lets `prepare` fill the new engine before it gets any other command.
+  /// Commands that arrive in the meantime wait, up to the size of the inbox. Streams and waiting
+  /// pulls end with UNAVAILABLE. The outcomes of attempts and pushes in flight are ignored. Blocks.
   /// Errors: UNAVAILABLE after Stop.
   Status Reset(absl::FunctionRef<void(Engine&)> prepare);
 
@@ -44,7 +47,7 @@ class MemoryEngine final : public engine::Engine {
   void ClockMoved() override;
   void Stop(Duration grace) override;
   Status Backup(const std::string& dir) override;
-  /// The counts include those from before a reset.
+  /// The counters continue across resets.
   [[nodiscard]] engine::EngineMetrics Metrics() const override;
   [[nodiscard]] std::uint64_t identity_key() const override;
   [[nodiscard]] Time now() const override;
@@ -54,14 +57,16 @@ class MemoryEngine final : public engine::Engine {
 
   MemoryEngine(engine::Options options, Dependencies dependencies);
   [[nodiscard]] Generation& Current() const;
-  /// Returns the engine when no thread submits to it any more.
+  /// Makes new commands wait in `held_`. Returns the current engine once no thread is submitting to
+  /// it any more.
   Generation& HoldCommands();
   void ReleaseCommands();
 
   const engine::Options options_;
   const Dependencies dependencies_;
 
-  env::Mutex control_mutex_;  // held while current_ is replaced, or used without mutex_ for long
+  /// Held while `current_` is replaced, and during long calls that use `current_` without `mutex_`.
+  env::Mutex control_mutex_;
   bool is_dispatching_ ABSL_GUARDED_BY(control_mutex_) = options_.is_dispatching;
   bool is_stopped_ ABSL_GUARDED_BY(control_mutex_) = false;
 
@@ -71,7 +76,7 @@ class MemoryEngine final : public engine::Engine {
   std::size_t submitting_ ABSL_GUARDED_BY(mutex_) = 0;  // threads that use current_
   bool is_holding_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<engine::InboundCommand> held_ ABSL_GUARDED_BY(mutex_);
-  engine::EngineMetrics earlier_ ABSL_GUARDED_BY(mutex_);  // counts of the replaced engines
+  engine::EngineMetrics earlier_ ABSL_GUARDED_BY(mutex_);  // counters of replaced engines
 };
 
 }  // namespace sluice::server

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A proxy for the engine of a cluster node, which exists only after a takeover. It lets a standby
-// build and validate all its services at startup, and keep its sockets when it is elected. Until
-// then it refuses commands, and a backup copies the standby's data.
+// A proxy for the engine of a cluster node. The real engine exists only after a takeover. The proxy
+// lets a standby build and validate all its services at startup, and keep its sockets when it is
+// elected. Until the takeover, the proxy refuses commands, and a backup copies the standby's data.
 //
-// Threading: TakeOver and Stop from one thread; the rest as Engine.
-// Ownership: the node outlives it.
+// Threading: call TakeOver and Stop from one thread. The other methods follow the rules of Engine.
+// Ownership: the cluster node must outlive this object.
 
 #include <atomic>
 #include <cstdint>
@@ -23,7 +23,7 @@ class NodeEngine final : public engine::Engine {
  public:
   explicit NodeEngine(engine::ClusterNode* node) : node_(*node) {}
 
-  /// As ClusterNode::TakeOver.
+  /// Opens the real engine. It has the requirements and errors of ClusterNode::TakeOver.
   Status TakeOver() {
     has_attempted_ = true;
     SLUICE_ASSIGN_OR_RETURN(engine_, node_.TakeOver());
@@ -43,7 +43,8 @@ class NodeEngine final : public engine::Engine {
     return is_open_ ? engine_->StageBackup(dir) : node_.Backup(dir, /*is_staged=*/true);
   }
   void Stop(Duration grace) override {
-    // A node that was elected while it stopped also leaves the cluster cleanly.
+    // A node that was elected while it was stopping takes over first, because stopping the engine
+    // is what leaves the cluster cleanly.
     if (!has_attempted_ && node_.view().is_owner) {
       IgnoreError(TakeOver(), "the other nodes then wait for the lease to expire");
     }
@@ -67,7 +68,7 @@ class NodeEngine final : public engine::Engine {
   engine::ClusterNode& node_;
   bool has_attempted_ = false;
   std::unique_ptr<Engine> engine_;
-  std::atomic<bool> is_open_ = false;  // publishes engine_
+  std::atomic<bool> is_open_ = false;  // once it is true, other threads may use engine_
 };
 
 }  // namespace sluice::server

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How a node connects to the other nodes of its cluster and to other shards. Any thread.
+// Decides how a node secures its connections to the other nodes of its cluster and to other shards.
+//
+// Threading: any thread.
 
 #include <utility>
 
@@ -12,7 +14,8 @@
 
 namespace sluice::server {
 
-/// TLS if this node has a certificate. Errors: INVALID_ARGUMENT.
+/// Returns settings for TLS if this node has a certificate, and for plaintext otherwise.
+/// Errors: INVALID_ARGUMENT if cluster.ca cannot be used.
 inline StatusOr<front::cluster::NodeSecurity> TlsBetweenNodes(
     const config::ServerOptions& options) {
   if (options.tls_cert.empty()) return front::cluster::NodeSecurity();

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Starts parts in order, and shuts them down in two passes, each in reverse order: the first stops
-// their work, the second destroys their objects. Since nothing is destroyed before all have
-// stopped, a part may call back into a later one until it is stopped itself.
+// Starts the parts of a server in order, and shuts them down in two passes, each in reverse order.
+// The first pass stops their work, and the second destroys their objects. Nothing is destroyed
+// until every part has stopped, so a part may call back into a later part until it is stopped
+// itself.
 //
-// Threading: one thread. Ownership: owns the objects of the parts; the context outlives it.
+// Threading: use it from one thread.
+// Ownership: the list owns the objects of the parts. The context must outlive the list.
 
 #include <list>
 #include <memory>
@@ -42,13 +44,16 @@ class PartObjects {
   std::vector<std::shared_ptr<void>> objects_;
 };
 
-/// Each function is optional. `stop` and `before_destroy` run only if `start` has succeeded.
+/// Describes how one part starts and stops. Each function is optional. `stop` and `before_destroy`
+/// are skipped if `start` has failed.
 template <typename Context>
 struct Part {
   bool is_enabled = true;
   std::optional<Failure> (*start)(Context&, PartObjects&) = nullptr;
-  void (*stop)(Context&) = nullptr;            // first pass
-  void (*before_destroy)(Context&) = nullptr;  // second pass, when later parts are destroyed
+  /// Runs in the first pass of a shutdown.
+  void (*stop)(Context&) = nullptr;
+  /// Runs in the second pass, after the later parts are destroyed and before this part is.
+  void (*before_destroy)(Context&) = nullptr;
 };
 
 template <typename Context>
@@ -59,7 +64,7 @@ class PartList {
   PartList& operator=(const PartList&) = delete;
   ~PartList() { Stop(); }
 
-  /// If a part fails, shuts down those before it.
+  /// Starts the enabled parts in order. If a part fails, shuts down the parts before it.
   std::optional<Failure> Start(std::span<const Part<Context>> parts) {
     for (const Part<Context>& part : parts) {
       if (!part.is_enabled) continue;
@@ -75,7 +80,7 @@ class PartList {
     return std::nullopt;
   }
 
-  /// Idempotent.
+  /// Runs both passes of the shutdown. It is safe to call more than once.
   void Stop() {
     for (auto each = started_.rbegin(); each != started_.rend(); ++each) Run(each->part.stop);
     for (; !started_.empty(); started_.pop_back()) Run(started_.back().part.before_destroy);
@@ -83,7 +88,7 @@ class PartList {
 
  private:
   struct Started {
-    Part<Context> part;  // without functions if its start failed
+    Part<Context> part;  // has no functions if its start failed
     PartObjects objects;
   };
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The functions that start the parts of a server, and the context through which they find each
-// other. server.cc has their order.
+// Declares the functions that start the parts of a server, and the context through which the parts
+// find each other. server.cc lists the order in which they start.
 //
-// Threading: the server's thread.
+// Threading: the start functions run on the server's thread.
 
 #include <atomic>
 #include <functional>
@@ -61,18 +61,23 @@ struct Host {
   NodeProcess* process = nullptr;  // only a node of a cluster needs it
   const char* version = "";
   int connections_max = 0;
-  /// Makes the process call Server::Stop and exit. Called on any thread; must not block.
+  /// Makes the process call Server::Stop and exit. It may be called on any thread and must not
+  /// block.
   std::function<void()> request_stop = nullptr;
-  /// Ends a start that waits, as for the bucket of a restore.
+  /// Interrupts a start that is waiting, for example for the bucket that it restores from.
   std::stop_token stop = {};
 };
 
-/// Each pointer is set by the part that owns the object, and is valid until the server has stopped.
+/// The state that the parts of a server share. Each pointer is set when the part that owns the
+/// object starts, and stays valid until the server has stopped.
 struct Context {
   Context(Settings initial, const Host& provided) : settings(std::move(initial)), host(provided) {}
 
-  Settings settings;              // a reload replaces its declarations
-  env::Mutex declarations_mutex;  // held by a reload and by a reset, which has another thread
+  /// The server's settings. A reload replaces only `settings.config`, which has the declarations.
+  Settings settings;
+  /// Held while the declarations are replaced or applied. A reload, a reset and a shard that
+  /// confirms its list do this on different threads.
+  env::Mutex declarations_mutex;
   const config::ServerOptions& options = settings.options;
   const Host host;
   const Time start_time = host.clock->Now();
@@ -80,20 +85,25 @@ struct Context {
   bool is_standby = options.cluster.is_on();
   log::RecoveryReport recovery;
   config::ApplyReport applied;
-  std::vector<std::string> declaration_failures;  // of the last start, takeover or reload
+  std::vector<std::string> declaration_failures;  // from the last start, takeover or reload
   std::atomic<bool> has_config_reload_failed = false;
   std::atomic<bool> has_tls_reload_failed = false;
 
   DataDirectory* data = nullptr;                                // null with in_memory
   engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
-  std::uint64_t cluster_id = 0;  // by the mark in the data directory; 0 unless this is a node
-  Status damage;                 // of data with such a mark, which a copy can replace
+  /// The id in the data directory's cluster mark (cluster_mark.h). It is 0 if there is no mark, or
+  /// if this server is not a cluster node.
+  std::uint64_t cluster_id = 0;
+  /// The damage found in data that has a cluster mark. The start continues despite this damage,
+  /// because a copy can replace the data.
+  Status damage;
   DamageMark damage_mark;
-  const store::Store* store =
-      nullptr;  // which the engine or the node owns; null with in_memory or damage
+  /// The store, which the engine or the cluster node owns. It is null with in_memory, or if
+  /// `damage` is set.
+  const store::Store* store = nullptr;
   env::ThreadPool* log_preallocator = nullptr;
 
-  env::Clock* clock = host.clock;              // of the engine and the APIs
+  env::Clock* clock = host.clock;              // the engine and the APIs use this clock
   env::VirtualClock* virtual_clock = nullptr;  // null without virtual_time
   admin::FaultInjector* faults = nullptr;      // null without enable_fault_injection
   telemetry::RpcRecorder* rpc_recorder = nullptr;
@@ -109,16 +119,16 @@ struct Context {
 
   env::ThreadPool* log_writer = nullptr;
   Readiness* readiness = nullptr;
-  Compatibility compatibility{options.strict};  // reports to the log once that exists
+  Compatibility compatibility{options.strict};  // logs its reports once log_writer exists
 
-  env::ThreadPool* worker = nullptr;          // of all services
-  env::ThreadPool* schema_worker = nullptr;   // a large publish takes seconds
+  env::ThreadPool* worker = nullptr;          // shared by all services
+  env::ThreadPool* schema_worker = nullptr;   // checking a large publish can take seconds
   env::ThreadPool* backup_worker = nullptr;   // also runs resets
   BackupSchedule* backup_schedule = nullptr;  // null without backup.to
   Scrubber* scrubber = nullptr;               // null without `store`
 
   engine::Engine* engine = nullptr;
-  MemoryEngine* memory_engine = nullptr;  // the same, or null without in_memory
+  MemoryEngine* memory_engine = nullptr;  // the engine with in_memory, otherwise null
   env::VirtualClock::Registration clock_registration;
   Membership* membership = nullptr;  // these three are null without a cluster
   front::cluster::Router* router = nullptr;
@@ -128,19 +138,18 @@ struct Context {
   telemetry::History* history = nullptr;
   admin::ResourceHistory* resource_history = nullptr;
   admin::HttpApi* admin_api = nullptr;
-  AccessControl* access = nullptr;  // null: all requests are allowed
+  AccessControl* access = nullptr;  // null if all requests are allowed
   HttpRoutes* routes = nullptr;
-  net::GrpcMethods* methods = nullptr;  // until the port takes them
+  net::GrpcMethods* methods = nullptr;  // valid until OpenPort moves them to the port
   listener::PortServer* port = nullptr;
 
-  // From the stop of the port to that of the engine.
+  // Stopping the port sets these two fields, and stopping the engine then uses them.
   Duration attempts_grace = options.shutdown_grace;
   std::future<void> background_drain;
 };
 
-// --- server.cc ---
-/// In a cluster, leaves the resources alone whose declarations it has applied before. Logs
-/// failures, and returns them.
+/// Applies the declared resources. In a cluster, a resource is left alone if the cluster has
+/// already applied the same declaration. Logs the failures and returns them.
 std::vector<std::string> ApplyChangedDeclarations(const Context& context, config::Config declared,
                                                   engine::Engine& engine);
 
@@ -158,9 +167,11 @@ std::optional<Failure> JoinCluster(Context& context, PartObjects& objects);
 
 // --- shard_parts.cc ---
 std::optional<Failure> JoinShards(Context& context, PartObjects& objects);
-/// Once the engine is open. Without shards, forgets the state of a last shard.
+/// Loads the stored state of the shard. If the server is not a shard, but its data belonged to the
+/// last remaining shard, forgets that state.
+/// Requires: the engine is open.
 std::optional<Failure> OpenShardState(Context& context);
-/// The configuration with the declared resources that this server has.
+/// Returns the configuration. On a shard, it has only the declared resources that the shard serves.
 [[nodiscard]] config::Config OwnDeclarations(const Context& context);
 
 // --- front_parts.cc ---

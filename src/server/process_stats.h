@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Memory, CPU time and file descriptors of this process, from the kernel. Any thread. Failure:
-// numbers that cannot be read are zero.
+// Reads this process's memory use, CPU time and number of file descriptors from the kernel.
+//
+// Threading: any thread.
+// Failure: a number that cannot be read is reported as zero.
 
 #include "telemetry/metrics.h"
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Receives events from the engine and logs them. While the disk is nearly full, reports to HTTP and
-// gRPC health checks that the server is not ready (docs/adr/0015).
+// Tells HTTP and gRPC health checks whether the server is ready, and logs the engine's events. For
+// example, the server is not ready while its disk is nearly full (docs/adr/0015).
 //
-// Threading: any thread; the engine calls this on its lane, and these calls never block.
-// Ownership: log and writer outlive this. The arguments of Begin must live until End.
+// Threading: any thread. The engine calls the listener methods on its own thread (the lane), and
+// these calls never block.
+// Ownership: the log and the writer must outlive this object. The arguments of Begin must stay
+// alive until End.
 
 #include "admin/http_api.h"
 #include "engine/engine.h"
@@ -20,7 +22,7 @@ namespace sluice::server {
 
 class Readiness final : public engine::EngineListener {
  public:
-  /// `writer` writes the log lines, which may block.
+  /// The log lines are written on `writer`, because writing them may block.
   Readiness(telemetry::Logger& log, env::Executor& writer, const env::Clock& clock)
       : log_(log),
         writer_(writer),
@@ -35,21 +37,23 @@ class Readiness final : public engine::EngineListener {
 
   [[nodiscard]] telemetry::RemovalLog& removals() { return removals_; }
 
-  /// Called on the lane when messages turn out to be damaged. Set it before the engine opens.
+  /// Sets a callback that runs on the lane when stored messages turn out to be damaged. Call this
+  /// before the engine opens.
   void set_on_damage(std::function<void()> on_damage) { on_damage_ = std::move(on_damage); }
 
-  /// The server is ready. From now on `http` and `net` report its state.
+  /// Marks the server as ready. From now on, `http` and `net` report its state to health checks.
   void Begin(admin::HttpApi* http, listener::PortServer* net);
-  /// False on a node of a cluster that does not serve or has no lease.
+  /// Pass false while this server is a cluster node that is not serving or does not hold the lease.
   void SetActive(bool is_active);
-  /// Sends the connected clients to other nodes.
+  /// Tells the connected clients to start no more requests on their connections, so that they move
+  /// to other nodes.
   void DismissClients();
-  /// True on a shard whose first list is not confirmed.
+  /// Pass true while this server is a shard whose first shard list is not confirmed yet.
   void SetShardWaiting(bool is_waiting);
-  /// The server is stopping. Does not use `http` and `net` any more.
+  /// Marks the server as stopping. After this call, the arguments of Begin are no longer used.
   void End();
-  /// Logs the remaining counts of warnings. To be called after the engine has stopped and before
-  /// the writer is destroyed.
+  /// Logs the counts of rate-limited warnings that have not been reported yet. Call this after the
+  /// engine has stopped and before the writer is destroyed.
   void EndWarnings();
 
   // --- EngineListener ---
@@ -77,7 +81,8 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter keys_;
   telemetry::WarningLimiter dropped_events_;
   telemetry::WarningLimiter jobs_;
-  telemetry::WarningLimiter job_notes_;  // all but failures, by job and text
+  /// Limits all job warnings other than failures, separately for each job and text.
+  telemetry::WarningLimiter job_notes_;
   telemetry::RemovalLog removals_;
   std::function<void()> on_damage_;
   env::Mutex mutex_;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Re-executes this program in the same process, as a supervisor would after an exit: from the file
-// that is now at its path, with the same arguments, environment and standard streams.
+// Restarts this program within the same process, with the effect that a supervisor's restart would
+// have. It executes the file that is now at the program's path, with the same arguments,
+// environment and standard streams.
 //
-// Threading: any thread; all other threads are terminated.
+// Threading: any thread may call it. The restart terminates all other threads.
 
 #include "sluice/status.h"
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads all data that the server still needs, at a limited rate, so that damage is found while a
-// backup or another node still has a sound copy. A pass begins at each start, and then daily.
+// Checks the stored data for damage in the background. It reads all data that the server still
+// needs, at a limited rate, so that damage is found while a backup or another node still has an
+// intact copy. The first pass begins when the server starts, and further passes follow daily.
 //
-// Threading: it has a thread of its own. Ownership: the dependencies are valid until Stop.
-// Failure: damage is logged and shown in a metric. It never stops a single server.
+// Threading: the scrubber runs on its own thread.
+// Ownership: the dependencies must stay valid until Stop.
+// Failure: damage is logged and shown in a metric. It never stops a server outside a cluster.
 
 #include <atomic>
 #include <functional>
@@ -30,7 +32,8 @@ class Scrubber {
     telemetry::Logger& log;
     std::function<Status()> check_log_opens;
     std::function<Status()> check_keys;
-    /// Called repeatedly while there is damage; empty unless the server is a node of a cluster.
+    /// Asks a cluster node to replace its data with a copy. It is called repeatedly while there is
+    /// damage. It is empty if the server is not a cluster node.
     std::function<void(const Status&)> give_way;
   };
 
@@ -41,15 +44,17 @@ class Scrubber {
   }
   void Stop() { thread_ = {}; }
 
-  /// There is a sign of damage. The next pass begins now, and runs at full speed. Any thread.
+  /// Reports a sign of damage, so that a pass runs now and at full speed. Has no effect if damage
+  /// is already known. Any thread may call it.
   void CheckSoon();
   [[nodiscard]] bool has_found_damage() const { return has_found_damage_; }
 
  private:
   void Run(const std::stop_token& stop);
-  /// Sets `advice` for the part that it checks last.
+  /// Checks all data once. After an error, `advice` tells the operator how to repair the part that
+  /// failed.
   Status RunPass(const std::stop_token& stop, const char** advice);
-  /// Returns early after CheckSoon, unless damage is already known.
+  /// Waits for `span`. CheckSoon ends the wait early, unless damage is already known.
   void Wait(Duration span, const std::stop_token& stop);
 
   const Dependencies parts_;

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A running server: a single one, or a node of a cluster, which forwards its calls until TakeOver.
-// server.cc lists its parts in the order in which they start; they stop in reverse.
+// A running server, either on its own or as a node of a cluster. A node forwards its calls to the
+// owner until TakeOver. server.cc lists the server's parts in the order in which they start. They
+// stop in reverse order.
 //
-// Threading: one thread.
-// Ownership: what the host points to outlives it.
+// Threading: use it from one thread.
+// Ownership: the objects that the Host points to must outlive the server.
 // Failure: if Start fails, everything is stopped and only the data directory remains.
 
 #include <cstdint>
@@ -26,7 +27,7 @@ namespace sluice::server {
 
 class Server {
  public:
-  /// Returns when the server is ready, or is a standby.
+  /// Starts a server. Returns once it is ready or, in a cluster, once it runs as a standby.
   static std::variant<std::unique_ptr<Server>, Failure> Start(const Settings& settings,
                                                               const Host& host);
   Server(const Server&) = delete;
@@ -39,18 +40,22 @@ class Server {
 
   /// Reloads the certificate and key files.
   void ReloadTls();
-  /// Applies the declared resources; a standby does so when it takes over. Changed server options
-  /// are logged and ignored.
+  /// Applies the resources that `settings` declares. A standby applies them later, when it takes
+  /// over. Changes to server options are logged and ignored, since they need a restart.
   void Reload(const Settings& settings);
-  /// Applies only the shard list.
+  /// Applies the shard list of `settings`, and ignores everything else in them.
   void ReloadShardList(const StatusOr<Settings>& settings);
-  /// Reports settings that could not be loaded.
+  /// Reports in the log and the metrics that a reload could not load the settings.
   void RefuseReload(const Status& error);
 
-  /// Accepts no new calls, gives calls and attempts in flight `shutdown_grace` to finish and the
-  /// last attempts up to one more second, then makes everything durable. A single server then
-  /// writes a last backup to its bucket. An owner waits for its attempts first, and passes its last
-  /// calls to its successor. Idempotent; no other method may follow.
+  /// Stops the server. It accepts no new calls, and gives the calls and attempts in flight
+  /// `shutdown_grace` to finish. Attempts that started during that time get up to one more second.
+  /// Then everything is made durable, and a single server writes a last backup to its bucket.
+  ///
+  /// The owner of a cluster waits for its attempts first, and passes its last calls to its
+  /// successor.
+  ///
+  /// Stop may be called again, but no other method may be called after it.
   void Stop() { parts_.Stop(); }
 
   [[nodiscard]] const std::vector<std::string>& addresses() const {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Loads the settings of a server. Flags override environment variables, these override the
-// configuration file, and this overrides the defaults.
+// Loads the settings of a server. From highest to lowest priority, they come from flags,
+// environment variables, the configuration file and the defaults.
 //
-// Threading: one thread. Failure: all errors say where the invalid value is.
+// Threading: call these functions from one thread.
+// Failure: every error says where the invalid value is.
 
 #include <functional>
 #include <map>
@@ -26,17 +27,19 @@ class FileSystem;
 
 namespace sluice::server {
 
-/// Values of flags by option key.
+/// The values of command-line flags, by the key of their option.
 using FlagValues = std::map<std::string_view, std::string>;
 using ReadVariable = std::function<const char*(const char*)>;
 
 struct Settings {
   config::ServerOptions options;
-  config::Config config;  // of the file, and what flags and the environment declare
+  /// The content of the configuration file, plus the resources that flags and environment variables
+  /// declare.
+  config::Config config;
   dispatch::HttpClient::Options delivery;       // from the options and the environment
-  front::sharding::ShardSecrets shard_secrets;  // of the file that the options name
+  front::sharding::ShardSecrets shard_secrets;  // from shards.secret_file
 
-  /// Otherwise all requests are allowed.
+  /// Whether access control is on. Without it, all requests are allowed.
   [[nodiscard]] bool is_access_controlled() const {
     return options.access.has_identities() || options.access.iam_policies ||
            options.access.require_act_as || !config.bindings.empty();
@@ -47,11 +50,12 @@ struct Settings {
 StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& read_variable,
                                 env::FileSystem& files);
 
-/// Keys of server options that differ and that a reload cannot change.
+/// Returns the keys of the server options that differ and that a reload cannot change.
 [[nodiscard]] std::vector<std::string> Differences(const config::ServerOptions& running,
                                                    const config::ServerOptions& wanted);
 
-/// Logs the warnings about a valid file. `compatibility` reports each of its rules once.
+/// Logs the warnings about a valid configuration file. Differences from Google go through
+/// `compatibility`, which reports each of its rules only once.
 void LogNotes(const config::Config& file, const Compatibility& compatibility,
               telemetry::Logger& log);
 

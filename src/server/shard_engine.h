@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The engine of a shard. However a command got here, it creates only resources that the shard
-// serves, and none that refers to another shard. Restored data dispatches nothing until the shard's
-// list is confirmed, since its queues may have moved.
+// Wraps the engine of a shard to guard what it creates. No matter how a command got here, it can
+// only create resources that this shard serves, and they must not refer to resources of another
+// shard. After a restore, nothing is dispatched until the shard list is confirmed, because the
+// restored queues may have moved to another shard.
 //
-// Threading: as Engine. Ownership: the engine and the ownership outlive its commands.
+// Threading: the same as Engine.
+// Ownership: `engine` and `ownership` must outlive the commands that are submitted here.
 
 #include <atomic>
 #include <cstdint>
@@ -21,11 +23,13 @@ class ShardEngine final : public engine::Engine {
   ShardEngine(engine::Engine* engine, shards::Ownership* ownership)
       : engine_(*engine), ownership_(*ownership) {}
 
-  /// Errors: also UNAVAILABLE, and FAILED_PRECONDITION for a reference, at once.
+  /// Errors: besides the engine's errors, UNAVAILABLE if this shard may not create the resource,
+  /// and FAILED_PRECONDITION for a reference to another shard.
   void Submit(engine::Command command, engine::Done done) override;
 
   void StartDispatch() override;
-  /// The state of the ownership has changed.
+  /// Call this after the shard's state has changed. It starts dispatching if StartDispatch was
+  /// waiting for the shard list to be confirmed.
   void OnStateChanged();
   void FlushSoon() override { engine_.FlushSoon(); }
   void ClockMoved() override { engine_.ClockMoved(); }

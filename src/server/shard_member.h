@@ -2,11 +2,14 @@
 #pragma once
 
 // Connects the parts that make a server a node of a shard, and applies the rules of
-// shards/README.md: adopts lists, confirms them from the reports of the other nodes, and stores the
-// state before it is used. A standby copies the state of its owner.
+// shards/README.md. It adopts new shard lists, which say which shard has which resource. It
+// confirms a list once every shard has reported that list, and it stores the shard's state before
+// using it. A standby copies the state of its owner.
 //
-// Threading: Open, Load and Stop from the server's thread; they block. It has a thread of its own.
-// Ownership: the dependencies outlive it. It outlives the services and the network server.
+// Threading: call Open, Start, Load and Stop on the server's thread. They block. Background work
+// runs on this object's own thread.
+// Ownership: the dependencies must outlive this object, and this object must outlive the services
+// and the network server.
 
 #include <atomic>
 #include <functional>
@@ -40,12 +43,13 @@ class ShardMember {
     front::sharding::ShardLinks::Options links;
     std::shared_ptr<net::LoopThread> loop;
     env::Executor* worker = nullptr;
-    const env::Clock* clock = nullptr;  // of the APIs
+    const env::Clock* clock = nullptr;  // the clock that the APIs use
     Readiness* readiness = nullptr;
     telemetry::Logger* log = nullptr;
-    /// False on a node of a cluster that does not hold the lease.
+    /// Returns false on a cluster node that does not hold the lease.
     std::function<bool()> is_ready;
-    /// Creates the declared resources that a state serves, before clients can ask for them.
+    /// Creates the declared resources that the shard serves in the given state. It is called before
+    /// clients can request these resources.
     std::function<void(const shards::ShardState&, engine::Engine&)> declare;
   };
 
@@ -54,13 +58,17 @@ class ShardMember {
   ShardMember& operator=(const ShardMember&) = delete;
   ~ShardMember() { Stop(); }
 
-  /// Reads the stored state and adopts the configured list. If that is refused, the shard keeps its
-  /// stored list. Without one, a cluster keeps all names under version 0, but a single server
-  /// fails, because it may be a restored backup. Requires: the engine is open.
+  /// Reads the stored state and adopts the configured list. If that list is refused, the shard
+  /// keeps its stored list. If there is no stored list either, a cluster that already has resources
+  /// keeps serving all names, under a list with version 0. A single server fails in that case,
+  /// because its data may be a restored backup.
+  /// Requires: the engine is open.
   std::optional<Failure> Open();
-  /// Begins to poll the nodes, and waits briefly for them. Requires: the port is open.
+  /// Begins to poll the nodes of all shards, and waits up to a second for their first reports.
+  /// Requires: the port is open.
   void Start();
-  /// Adopts `list`, or logs why not and keeps trying. A standby does so when it takes over.
+  /// Adopts `list`. If the list is refused, logs the reason and keeps retrying. A standby adopts
+  /// the list later, when it takes over.
   void Load(shards::ShardList list);
   void Stop();
 
@@ -84,7 +92,8 @@ class ShardMember {
   void RetryRefusedList();
   void LogNewInstances(const std::vector<shards::NodeReport>& reports)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  /// Acts on the reports of the nodes.
+  /// Updates the shard's state from the latest reports of the nodes, for example by confirming its
+  /// list.
   void Review();
   void LogProblems(const std::vector<shards::NodeReport>& reports)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -95,7 +104,7 @@ class ShardMember {
 
   env::Mutex mutex_;  // held while the state changes
   shards::ShardList configured_ ABSL_GUARDED_BY(mutex_);
-  Status refusal_ ABSL_GUARDED_BY(mutex_);  // of the configured list
+  Status refusal_ ABSL_GUARDED_BY(mutex_);  // why the configured list was refused, or OK
   std::map<std::string, std::uint64_t> instances_ ABSL_GUARDED_BY(mutex_);  // by address
   bool is_started_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<std::string, Problem> problems_ ABSL_GUARDED_BY(mutex_);  // by shard

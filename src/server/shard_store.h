@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Where a shard keeps its state: in a file of the data directory, in the journal of its cluster,
-// or nowhere with `in_memory`.
+// Loads and saves the state of a shard. A single server keeps the state in a file of its data
+// directory, and a cluster keeps it in the journal. With `in_memory`, it is not stored.
 //
-// Threading: one thread at a time; blocks. A standby may only load.
-// Ownership: the file system and the node outlive it.
+// Threading: one thread at a time. Calls block. A standby may only call Load.
+// Ownership: the file system and the cluster node must outlive this object.
 
 #include <optional>
 #include <string>
@@ -18,22 +18,25 @@
 namespace sluice::server {
 
 struct ShardStore {
-  /// Nothing if the data has not been a shard. Errors: as shards::DecodeState; those of I/O.
+  /// Returns the stored state, or nullopt if the data does not belong to a shard.
+  /// Errors: I/O errors, and the errors of shards::DecodeState.
   StatusOr<std::optional<shards::ShardState>> Load() const;
-  /// Durable when it returns. After an error, either state may be stored.
+  /// Stores `state`, which is durable when the call returns. After an error, either the old or the
+  /// new state may be stored.
   Status Save(const shards::ShardState& state) const;
-  /// For a server without the setting `shard`, which would serve every name. Forgets the state if
-  /// no other shard is left. Errors: otherwise ABORTED.
+  /// Forgets the stored state. It is for a server that starts without the setting `shard`, and so
+  /// would serve every name. That is allowed only if no other shard is left.
+  /// Errors: ABORTED if the stored list still has other shards.
   Status Leave() const;
 
   env::FileSystem* files = nullptr;
-  std::string path;                     // empty: in memory
+  std::string path;                     // empty with `in_memory`
   engine::ClusterNode* node = nullptr;  // null without a cluster
 };
 
 inline constexpr char kSharedShardsName[] = "shards";
 
-/// Copies the state from the store of a node that leaves its cluster to the file.
+/// Copies the shard's state from `store` to the file at `path`, for a node that leaves its cluster.
 Status DetachShardState(const store::Store& store, env::FileSystem& files, const std::string& path);
 
 }  // namespace sluice::server

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What all owners of a cluster have in common, so that tokens stay valid after a takeover: the
-// signing keys and the name of the issuer.
+// Shares the signing keys and the name of the token issuer among the successive owners of a
+// cluster, so that tokens stay valid after a takeover.
 //
-// Threading: any thread, on a node that has taken over; blocks.
-// Failure: as ClusterNode::WriteShared.
+// Threading: any thread. The functions block. SyncSigningKeys, ShareSigningKeys and SharedIssuerUrl
+// may only be called on a node that has taken over.
+// Failure: these three functions can fail in the same ways as ClusterNode::WriteShared.
 
 #include <memory>
 #include <string>
@@ -18,26 +19,28 @@
 
 namespace sluice::server {
 
-/// Writes the cluster's keys to the file at `path`. A cluster without keys takes those of the file,
-/// which exists if its data were adopted.
+/// Writes the cluster's keys to the file at `path`. If the cluster has no keys yet, it takes the
+/// keys from that file instead. The file exists if the cluster adopted a server's data.
 Status SyncSigningKeys(engine::ClusterNode& node, env::FileSystem& files, const std::string& path);
 
-/// For dispatch::KeyRing::Options::share.
+/// Stores `keys` for later owners. It implements dispatch::KeyRing::Options::share.
 Status ShareSigningKeys(engine::ClusterNode& node, std::string keys);
 
-/// `tokens.issuer` if it is set, otherwise the URL of the first owner that did not set it.
-/// Errors: also INVALID_ARGUMENT if access control trusts that issuer.
+/// Returns `tokens.issuer` if it is set. Otherwise, returns the URL of the first owner that ran
+/// without this setting.
+/// Errors: also INVALID_ARGUMENT if access control trusts that owner's URL as an issuer.
 StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
                                       const config::ServerOptions& options);
 
 inline constexpr char kSharedKeysName[] = "signing-keys";
 
-/// Copies the keys from the store of a node that leaves its cluster to the file.
+/// Copies the signing keys from `store` to the file at `path`, for a node that leaves its cluster.
 Status DetachSigningKeys(const store::Store& store, env::FileSystem& files,
                          const std::string& path);
 
-/// An issuer that shows the public keys of the cluster, as far as a standby knows them.
-/// Errors: UNAVAILABLE.
+/// Returns an issuer with which a standby can show the cluster's public keys, as far as it knows
+/// them.
+/// Errors: UNAVAILABLE if this node does not know the keys or the issuer's name.
 StatusOr<std::unique_ptr<dispatch::TokenIssuer>> ViewSharedIssuer(
     engine::ClusterNode& node, const config::ServerOptions& options, env::FileSystem* files,
     env::Clock* clock);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads dispatch.signing_secrets, and reloads the file when it changes.
+// Reads the file that dispatch.signing_secrets names, and reloads it when it changes.
 //
-// Threading: Load and Watch from the server's thread; the rest from any.
-// Ownership: the file system and the log outlive it.
+// Threading: call Load on the server's thread. Any thread may call the other methods.
+// Ownership: the file system and the log must outlive this object.
 // Failure: a reload that fails is logged once, and the previous secrets stay in use.
 
 #include <atomic>
@@ -27,12 +27,13 @@ class SigningFile {
   SigningFile(const SigningFile&) = delete;
   SigningFile& operator=(const SigningFile&) = delete;
 
-  /// Also begins to watch the file. Errors: INVALID_ARGUMENT naming the file.
+  /// Reads the file and begins to watch it.
+  /// Errors: INVALID_ARGUMENT, with a message that names the file.
   Status Load();
 
   [[nodiscard]] const dispatch::SigningSecrets* secrets() const { return &secrets_; }
   [[nodiscard]] bool has_failed() const { return has_failed_; }
-  /// Of the secrets in use.
+  /// Returns a digest of the secrets in use, by which the nodes of a cluster compare their secrets.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
 
  private:

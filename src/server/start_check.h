@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `sluice serve --check`: finds what would keep a server from starting with these settings. It
-// binds no port, opens no connection, and neither locks nor writes a file, so it can run beside
-// the server. It therefore cannot find a port in use, damaged data or an unreachable broker.
+// Implements `sluice serve --check`, which finds what would keep a server from starting with the
+// given settings. The check binds no port, opens no connection, and neither locks nor writes a
+// file, so it can run beside the server. It therefore cannot detect a port in use, damaged data or
+// an unreachable broker.
 //
-// Threading: one thread; blocks.
+// Threading: call it from one thread. It blocks.
 
 #include <vector>
 
@@ -17,7 +18,7 @@
 
 namespace sluice::server {
 
-/// Logs the warnings of a start, and returns its failures.
+/// Logs the warnings that a start would log, and returns the failures that a start would have.
 std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files, env::Clock& clock,
                                 telemetry::Logger& log);
 

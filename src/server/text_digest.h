@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Short digests by which nodes compare their settings. They are the same in every release.
+// Computes short digests by which nodes compare their settings. Every release computes the same
+// digest for the same text.
 //
-// Pure functions; any thread.
+// Threading: these are pure functions, which any thread may call.
 
 #include <cstdint>
 #include <string_view>
@@ -11,7 +12,7 @@
 namespace sluice::server {
 
 [[nodiscard]] std::uint64_t DigestOf(std::string_view text);
-/// Ignores the encoding of the file, comments, spacing, and the order of the lines.
+/// Returns a digest of a text file that ignores its encoding, comments, spacing and line order.
 [[nodiscard]] std::uint64_t DigestOfLines(std::string_view file);
 
 }  // namespace sluice::server

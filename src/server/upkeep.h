@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The state of what an operator has to renew or repeat: certificates, backups and reloaded files.
+// Tracks the things that an operator has to renew or repeat: certificates, backups and reloaded
+// files. It also has the helpers for backups that are requested through the admin API.
 //
 // Threading: any thread that may wait for the disk.
 
@@ -13,15 +14,19 @@ namespace sluice::server {
 /// Records the time of a backup, as the modification time of an empty file in the data directory.
 void RecordBackup(const Context& context);
 [[nodiscard]] std::optional<Time> LastBackupTime(const Context& context);
-/// Writes the next scheduled backup now, if `url` is backup.to. Returns where it is. Blocks.
+/// Writes the next scheduled backup now, and returns its location. Blocks.
+/// Errors: FAILED_PRECONDITION if `url` is not the server's backup.to.
 StatusOr<std::string> WriteBackupToBucket(const Context& context, const std::string& url);
 
-/// A damaged backup is kept, since it may be all that the operator can get.
+/// Verifies a backup that an operator has requested. A damaged backup is reported with DATA_LOSS
+/// but kept, since it may be all that the operator can get.
 Status VerifyRequestedBackup(const Context& context, const std::string& dir);
 
 [[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context);
 
-/// As dispatch::KeyRing::CheckFile. Requires: the server has a data directory.
+/// Checks the file of signing keys with dispatch::KeyRing::CheckFile. Always succeeds on a cluster
+/// node, which keeps the keys in its store.
+/// Requires: the server has a data directory.
 Status CheckKeyFile(const Context& context);
 
 }  // namespace sluice::server

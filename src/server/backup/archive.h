@@ -3,7 +3,8 @@
 
 // Reads the backups in a bucket or a folder, for a restore and for a node that needs a copy.
 //
-// Threading: one thread; calls block. Ownership: it outlives the sources that it opens.
+// Threading: use an archive from one thread. Calls block.
+// Ownership: an archive must outlive the sources that its Read method returns.
 
 #include <cstdint>
 #include <functional>
@@ -19,43 +20,54 @@
 namespace sluice::server {
 
 struct StoredBackup {
-  std::string series;  // the generation, or in a folder the id of the data
+  /// The name that the successive backups of one server share. In a bucket, it is the generation
+  /// (generation.h). In a folder, it is the id of the data.
+  std::string series;
   Time time;
-  std::string place;     // its path or URL
-  std::string manifest;  // its name in the bucket; empty for a plain folder
-  Time written_at = {};  // when the bucket got the manifest, by its clock; the epoch if unknown
+  std::string place;     // the path or URL of the backup
+  std::string manifest;  // the manifest's name in the bucket; empty for a plain folder
+  /// The time at which the bucket got the manifest, by the bucket's clock. The epoch if unknown.
+  Time written_at = {};
 };
 
 struct OpenedBackup {
-  /// Any number of threads may read it. Each piece from a bucket is checked against its digest.
+  /// The files of the backup. Any number of threads may read them. Each piece that comes from a
+  /// bucket is checked against its digest.
   std::unique_ptr<front::cluster::CopySource> source;
   ClusterMark mark;
 };
 
-/// Receives damage that would otherwise be an error. Called on any thread.
+/// A callback that is told about damage, so that reading can continue instead of failing. It may be
+/// called on any thread.
 using AcceptDamage = std::function<void(const Status&)>;
 
-/// The name of the generation that all owners of a cluster write ends with this.
+/// Returns the suffix of the name of a cluster's generation, to which all its owners write.
 [[nodiscard]] std::string GenerationSuffixOf(std::uint64_t cluster_id);
 
-/// The manifests of a generation, oldest first.
+/// Returns the names of the manifests in a generation, oldest first.
 StatusOr<std::vector<ManifestName>> ListManifests(Bucket& bucket, const std::string& generation);
-/// Errors: also those of Manifest::Decode.
+/// Downloads and decodes a manifest.
+/// Errors: the errors of the bucket and of Manifest::Decode, and DATA_LOSS if the content does not
+/// match the digest in the name.
 StatusOr<Manifest> ReadManifest(Bucket& bucket, const std::string& path);
 
 class BackupArchive {
  public:
-  /// `source` is the URL of a bucket, a folder of backups, one backup, or a copy of a bucket.
+  /// `source` can be the URL of a bucket, a folder of backups, the folder of one backup, or a local
+  /// copy of a bucket.
   static StatusOr<BackupArchive> Open(env::FileSystem& files, std::string source,
                                       BucketOptions options = {});
 
-  /// By series, and the oldest of each first. If `cluster_id` is not zero, only of that cluster.
+  /// Returns the backups grouped by series, oldest first within each series. If `cluster_id` is not
+  /// zero, returns only the backups of that cluster.
   [[nodiscard]] StatusOr<std::vector<StoredBackup>> List(std::uint64_t cluster_id = 0) const;
   [[nodiscard]] StatusOr<OpenedBackup> Read(const StoredBackup& backup,
                                             AcceptDamage accept = nullptr) const;
-  /// The time with its fraction of a second, which the name lacks. Empty if it cannot be read.
+  /// Returns the backup's time from its manifest, including the fraction of a second that the name
+  /// lacks. Returns nullopt if there is no manifest or it cannot be read.
   [[nodiscard]] std::optional<Time> ExactTimeOf(const StoredBackup& backup) const;
-  /// The place of a backup that a cluster of this name has written; empty if there is none.
+  /// Returns the path or URL of a backup that a cluster named `name` has written, or an empty
+  /// string if there is no such backup.
   [[nodiscard]] StatusOr<std::string> FindCluster(const std::string& name) const;
 
  private:
@@ -70,8 +82,9 @@ class BackupArchive {
   std::unique_ptr<Bucket> bucket_;
 };
 
-/// Reads all files of `source` on so many threads, and writes them durably into `dir`, unless that
-/// is empty. `progress` is called by one thread at a time with the bytes so far; an error ends it.
+/// Reads all files of `source` on up to `threads` threads, and writes them durably into `dir`. If
+/// `dir` is empty, the files are only read. `progress` gets the number of bytes read so far, from
+/// one thread at a time. If it returns an error, the copy stops.
 Status CopyFiles(front::cluster::CopySource& source, env::FileSystem& files, const std::string& dir,
                  std::size_t threads, const std::function<Status(std::uint64_t)>& progress);
 [[nodiscard]] std::uint64_t BytesOf(const front::cluster::CopySource& source);

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds credentials for AWS where its own tools do, in this order: variables, a web identity (EKS),
-// the shared credentials file, the role of a container (ECS, EKS Pod Identity), and the role of an
-// EC2 instance. They are fetched again after five minutes, which is before temporary ones expire.
+// Finds AWS credentials in the places where AWS's own tools look, in this order: environment
+// variables, a web identity (EKS), the shared credentials file, the role of a container (ECS, EKS
+// Pod Identity), and the role of an EC2 instance. Credentials are cached for five minutes, so
+// temporary credentials are renewed before they expire.
 //
-// Threading: any thread; calls block. Failure: UNAVAILABLE if a source is overloaded, or does not
-// respond although it is known to exist; otherwise PERMISSION_DENIED.
+// Threading: any thread. Calls block.
+// Failure: UNAVAILABLE if a source of credentials is overloaded, or if it is known to exist but
+// does not respond. Any other failure is PERMISSION_DENIED.
 
 #include <functional>
 #include <string>
@@ -33,17 +35,18 @@ class AwsCredentials {
       : variables_(std::move(variables)), files_(files), send_(std::move(send)) {}
 
   StatusOr<AwsKeys> Get();
-  /// The service has refused the keys.
+  /// Makes the next Get fetch the keys again. Call this when the service has refused them.
   void Forget();
 
  private:
   StatusOr<AwsKeys> Find(bool had_keys) const;
   StatusOr<AwsKeys> OfWebIdentity() const;
-  /// Returns no id if the file has no such profile.
+  /// Reads the shared credentials file. The returned id is empty if the file lacks the profile.
   [[nodiscard]] AwsKeys OfProfile() const;
   StatusOr<AwsKeys> OfContainer() const;
   StatusOr<AwsKeys> OfInstance(bool had_keys) const;
-  /// If the source `may_be_absent`, the lack of a response is not a transient error.
+  /// Sends a request to a source of credentials and returns the body. A missing response is
+  /// normally a transient error, but with `may_be_absent` it is permanent.
   StatusOr<std::string> Call(FetchRequest request, std::string_view source,
                              bool may_be_absent = false) const;
   StatusOr<std::string> ReadToken(const char* variable) const;
@@ -56,9 +59,10 @@ class AwsCredentials {
   env::MonotonicTime renew_at_ ABSL_GUARDED_BY(mutex_);
 };
 
-/// The value of AWS_REGION or AWS_DEFAULT_REGION, or an empty string.
+/// Returns the value of AWS_REGION, or else of AWS_DEFAULT_REGION, or else an empty string.
 [[nodiscard]] std::string AwsRegion(const Variables& variables);
-/// The value of the service's own variable or of AWS_ENDPOINT_URL, without a slash at its end.
+/// Returns the endpoint in the environment variable named `of_service`, or else in
+/// AWS_ENDPOINT_URL, without a trailing slash.
 [[nodiscard]] std::string AwsEndpoint(const Variables& variables, const char* of_service);
 [[nodiscard]] inline const char* AwsDomain(std::string_view region) {
   return region.starts_with("cn-") ? "amazonaws.com.cn" : "amazonaws.com";

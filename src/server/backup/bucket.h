@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The objects below one prefix of a bucket in S3 or Cloud Storage, or a copy of them in a folder.
-// Names are relative to the prefix. Requests are retried after transient errors.
+// Reads and writes the objects below one prefix of a bucket in S3 or Cloud Storage. It can also
+// read a copy of these objects in a local folder. Object names are relative to the prefix. Requests
+// are retried after transient errors.
 //
 // Threading: any thread; calls block.
 // Failure: NOT_FOUND for a missing object; FAILED_PRECONDITION for a missing bucket;
@@ -28,12 +29,12 @@ namespace sluice::server {
 using Variables = std::function<std::string(const char* name)>;
 
 struct BucketOptions {
-  Variables variables = {};                 // empty: those of the process
+  Variables variables = {};                 // if empty, the process's environment is used
   std::function<bool()> is_cancelled = {};  // may be empty
-  /// Gets the error of a request that is about to be retried. May be empty.
+  /// Called with the error of a request that is about to be retried. May be empty.
   std::function<void(const Status&)> on_retry = {};
-  /// A request is tried five times, and then for as long as this returns true for the time that it
-  /// has taken so far. May be empty.
+  /// Decides whether to keep retrying a request after five attempts. It gets the time that the
+  /// request has taken so far. If it is empty, five attempts are the limit.
   std::function<bool(Duration)> keeps_trying = {};
 };
 
@@ -41,50 +42,56 @@ class Bucket {
  public:
   struct Object {
     std::uint64_t bytes = 0;
-    Time written_at;           // by the clock of the service; the epoch if it is unknown
-    bool is_archived = false;  // its storage class cannot be read until somebody thaws it
+    Time written_at;           // by the service's clock; the epoch if unknown
+    bool is_archived = false;  // it is in an archive class, and unreadable until it is thawed
   };
   struct Listing {
     std::map<std::string, Object> objects;
     std::set<std::string> folders;
 
-    /// `key` is the full name of an object, or of a folder with a slash at its end.
+    /// Adds an entry to the listing. `key` is the full name of an object, or the full name of a
+    /// folder with a trailing slash.
     void Add(std::string_view key, std::uint64_t bytes = 0, std::string_view written_at = "",
              bool is_archived = false);
   };
 
   virtual ~Bucket() = default;
-  /// The service confirms the checksum of what it has stored.
+  /// Stores an object, and uses a checksum to confirm that the service received it intact.
   virtual Status Put(const std::string& name, std::string bytes) = 0;
   virtual StatusOr<std::string> Get(const std::string& name) = 0;
-  /// Also succeeds if there is no such object.
+  /// Deletes an object. Succeeds even if the object does not exist.
   virtual Status Delete(const std::string& name) = 0;
-  /// What is directly within `folder`, which is empty or ends with a slash.
+  /// Lists the objects and folders directly within `folder`, which must be an empty string or end
+  /// with a slash.
   virtual StatusOr<Listing> List(const std::string& folder) = 0;
 };
 
-/// The largest object, which is the manifest of about three terabytes.
+/// The size of the largest object that can be read. It fits the manifest of a backup of about three
+/// terabytes.
 inline constexpr std::size_t kObjectBytesMax = 64u << 20;
 
-/// Sends no request. Errors: INVALID_ARGUMENT; FAILED_PRECONDITION for Google's credentials.
+/// Creates a client for the bucket at `url`, without sending a request.
+/// Errors: INVALID_ARGUMENT for an invalid URL or setting, and FAILED_PRECONDITION if Google's
+/// credentials cannot be used.
 StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions options = {});
-/// It can only be read.
+/// Returns a read-only Bucket whose objects are the files in `dir`.
 [[nodiscard]] std::unique_ptr<Bucket> OpenFolderAsBucket(env::FileSystem& files, std::string dir);
 
-// For the implementations.
+// The functions below are for the implementations of Bucket.
 StatusOr<std::unique_ptr<Bucket>> OpenS3Bucket(const BucketUrl& url, BucketOptions options);
 StatusOr<std::unique_ptr<Bucket>> OpenGcsBucket(const BucketUrl& url, BucketOptions options);
 /// Repeats `request` with backoff while it returns UNAVAILABLE, as long as `options` allow.
 StatusOr<std::string> WithRetries(const BucketOptions& options,
                                   const std::function<StatusOr<std::string>()>& request);
-/// Whether a response of a bucket or of a source of credentials is worth a retry.
+/// Whether a request to a bucket or to a source of credentials is worth retrying after this status.
 [[nodiscard]] bool IsTransientHttpStatus(long http_status);
-/// The error for a failed response, by the rules that both services share.
+/// Converts a failed HTTP response into an error, by the rules that S3 and Cloud Storage share.
 [[nodiscard]] Status ErrorOfResponse(long http_status, std::string_view reason);
 
-/// In lower-case hexadecimal.
+/// Returns the digest in lower-case hexadecimal.
 [[nodiscard]] std::string Sha256Hex(std::string_view bytes);
-/// The value for the header Content-MD5. Empty if OpenSSL is configured to refuse MD5.
+/// Returns the value for the Content-MD5 header, or an empty string if OpenSSL is configured to
+/// refuse MD5.
 [[nodiscard]] std::string Md5Base64(std::string_view bytes);
 
 }  // namespace sluice::server

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Removes the old backups of one generation from a bucket, and then the pieces that no remaining
-// backup needs. A bucket with a retention policy refuses to delete young objects. A backup whose
-// manifest is still there therefore counts as kept, with all its pieces, until a later round.
+// Removes the old backups of one generation (generation.h) from a bucket. It first deletes their
+// manifests, and then the pieces of files (manifest.h) that no remaining backup needs.
 //
-// Threading: one thread; calls block. Ownership: the context and the bucket outlive it.
+// A bucket with a retention policy refuses to delete young objects. If a manifest cannot be
+// deleted, its backup therefore counts as kept, with all its pieces, until a later round.
+//
+// Threading: use it from one thread. Calls block.
+// Ownership: the context and the bucket must outlive this object.
 
 #include <cstdint>
 #include <map>
@@ -25,16 +28,18 @@ class BucketPruner {
   BucketPruner(const Context& context, Bucket& bucket, std::string generation)
       : context_(context), bucket_(bucket), generation_(std::move(generation)) {}
 
-  /// Notes which pieces a backup needs, so that its manifest need not be read.
+  /// Records which pieces a backup needs, so that Prune does not have to download its manifest.
   void Note(const ManifestName& name, const Manifest& manifest);
 
-  /// `manifests`, oldest first, and `pieces` are what the bucket has. Returns the first error.
+  /// Runs one round of deletions, and returns the first error. `manifests` (oldest first) and
+  /// `pieces` list what the bucket currently has.
   Status Prune(const std::vector<ManifestName>& manifests,
                const std::map<std::string, Bucket::Object>& pieces);
 
  private:
-  /// The numbers of the first and the last backup that name a piece. Those in between nearly always
-  /// do so too, and a list for each backup would not fit into memory under a long retention policy.
+  /// The numbers of the first and the last backup that use a piece. The backups in between nearly
+  /// always use the piece too. Only this range is kept, because a list of pieces for each backup
+  /// would not fit into memory under a long retention policy.
   struct Users {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
@@ -44,7 +49,8 @@ class BucketPruner {
   /// Returns the manifests that remain.
   std::vector<ManifestName> DeleteManifests(const std::vector<ManifestName>& manifests,
                                             Round& round);
-  /// Returns whether the pieces of all these backups are known now.
+  /// Downloads the remaining manifests that have not been noted yet, up to a limit for each round.
+  /// Returns whether the pieces of all remaining backups are now known.
   StatusOr<bool> ReadUnknown(const std::vector<ManifestName>& remaining);
   void DeletePieces(const std::vector<ManifestName>& remaining,
                     const std::map<std::string, Bucket::Object>& pieces, Round& round);
@@ -54,7 +60,8 @@ class BucketPruner {
   const std::string generation_;
   std::set<std::string> noted_;         // the names of the manifests that `users_` covers
   std::map<std::string, Users> users_;  // by piece
-  /// By piece. The grace period begins again with each process, so that nothing about it is stored.
+  /// For each unused piece, the time at which it was first found to be unused. The piece is deleted
+  /// after a grace period. These times are not stored, so a restart begins the grace period again.
   std::map<std::string, Time> unneeded_since_;
 };
 

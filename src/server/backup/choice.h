@@ -2,10 +2,11 @@
 #pragma once
 
 // Decides which backup is "the newest", for `sluice restore` and for backup.restore_if_empty. It
-// follows one server through its successive generations, and refuses to guess in any other case:
-// the histories of two servers cannot be merged later.
+// chooses only if all backups come from one server, whose generations (generation.h) follow one
+// another in time. In any other case it refuses to guess, because the histories of two servers
+// cannot be merged later.
 //
-// Threading: any thread; it blocks if `exact_time` does.
+// Threading: any thread. ChooseNewest blocks only if `exact_time` blocks.
 
 #include <functional>
 #include <optional>
@@ -15,10 +16,12 @@
 
 namespace sluice::server {
 
-/// As BackupArchive::ExactTimeOf. It is needed only for backups of the same second.
+/// Returns the exact time of a backup, as BackupArchive::ExactTimeOf does. It is needed only to
+/// order backups from the same second.
 using ExactBackupTime = std::function<std::optional<Time>(const StoredBackup&)>;
 
-/// Requires: `backups` is not empty, and has each series in the order in which it was written.
+/// Requires: `backups` is not empty, and lists the backups of each series in the order in which
+/// they were written.
 /// Errors: INVALID_ARGUMENT if the operator must choose.
 StatusOr<StoredBackup> ChooseNewest(std::span<const StoredBackup> backups,
                                     const ExactBackupTime& exact_time);

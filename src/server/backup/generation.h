@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The generation in a bucket to which a single server writes (docs/format/bucket.md). It is kept in
-// the data directory, but not in backups, so a restored server begins a new one. So does a copy of
-// the directory, and a server that finds a backup there which it has not written.
+// Tracks which generation a single server writes its backups to. A generation is a folder of the
+// bucket to which only one server writes at a time (docs/format/bucket.md).
 //
-// Threading: one thread; calls block.
+// The generation's name is kept in the data directory but not in backups, so a restored server
+// begins a new generation. A server also begins a new generation if it runs on a copy of the
+// directory, or if it finds another server's backup in its generation.
+//
+// Threading: use it from one thread. Calls block.
 
 #include <optional>
 #include <string>
@@ -16,7 +19,7 @@
 
 namespace sluice::server {
 
-/// The server that has written a series of backups, as far as the name of the series tells.
+/// Identifies the server that wrote a series of backups, as far as the name of the series reveals.
 struct BackupWriter {
   static BackupWriter Of(const std::string& series);
 
@@ -26,21 +29,24 @@ struct BackupWriter {
 };
 
 struct Generation {
-  /// Returns the stored generation of `series` in `dir`, or a new one.
+  /// Returns the generation that is stored in `dir`. Begins a new generation instead if none is
+  /// stored, if it belongs to another series, or if `dir` is a copy.
   static Generation Load(env::FileSystem& files, const std::string& dir, const std::string& series,
                          Time now);
-  /// Returns the stored generation even if `dir` is a copy, which may not continue it.
+  /// Returns the stored generation even if `dir` is a copy, which must not write to that
+  /// generation.
   static std::optional<Generation> ReadStored(env::FileSystem& files, const std::string& dir);
   static Generation Begin(const std::string& series, Time now);
   /// Makes the server in `dir` begin a new generation.
   static Status Forget(env::FileSystem& files, const std::string& dir);
   Status Save(env::FileSystem& files, const std::string& dir) const;
 
-  /// Whether another server has written one of these manifests.
+  /// Whether another server has written any of `found`, the manifests in this generation.
   [[nodiscard]] bool IsShared(const std::vector<ManifestName>& found) const;
 
   std::string name;
-  std::optional<ManifestName> last = {};  // saved before it is uploaded
+  /// The name of this server's latest manifest. It is saved before the manifest is uploaded.
+  std::optional<ManifestName> last = {};
 };
 
 }  // namespace sluice::server

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The layout of backups in a bucket (docs/format/bucket.md): the names of its objects, and the
-// manifest that lists the pieces of one backup.
+// Defines the layout of backups in a bucket (docs/format/bucket.md). Each file of a backup is split
+// into pieces, which are stored as objects named by their SHA-256. A manifest lists the files and
+// pieces of one backup.
 //
-// Pure functions; any thread.
+// Threading: these are pure functions, which any thread may call.
 
 #include <cstdint>
 #include <optional>
@@ -22,7 +23,7 @@ inline constexpr int kBucketFormat = 1;
 /// Every piece has this size, except for the last one of a file.
 inline constexpr std::uint64_t kPieceBytes = 4u << 20;
 inline constexpr char kBackupTimeFormat[] = "%E4Y%m%dT%H%M%SZ";
-/// The file with the name of the cluster, in a backup in a folder.
+/// The file in which a backup in a folder keeps the name of its cluster.
 inline constexpr char kClusterNameFile[] = "cluster-name";
 /// The folders within a generation.
 inline constexpr char kManifestsFolder[] = "/backups/";
@@ -32,12 +33,13 @@ struct Manifest {
   struct File {
     std::string name;
     std::uint64_t bytes = 0;
-    std::vector<std::string> pieces = {};  // the SHA-256 of each
+    std::vector<std::string> pieces = {};  // the SHA-256 of each piece
 
     [[nodiscard]] std::uint64_t BytesOfPiece(std::size_t index) const;
   };
 
-  /// Errors: DATA_LOSS, also for a path outside the backup; FAILED_PRECONDITION for a later format.
+  /// Errors: DATA_LOSS if the manifest is invalid, which includes a file path that leads outside
+  /// the backup. FAILED_PRECONDITION if the manifest has a later format.
   static StatusOr<Manifest> Decode(std::string_view text);
   [[nodiscard]] std::string Encode() const;
 
@@ -48,15 +50,15 @@ struct Manifest {
 };
 
 struct ManifestName {
-  /// Returns nothing for the name of any other object.
+  /// Returns nullopt if `name` is not the name of a manifest.
   static std::optional<ManifestName> Parse(std::string_view name);
   static ManifestName Of(std::uint64_t number, Time time, std::string_view content);
   [[nodiscard]] std::string ToString() const;
 
-  std::uint64_t number = 0;  // counts the backups of a generation, whatever the clock does
+  std::uint64_t number = 0;  // orders the backups of a generation, even if the clock jumps
   Time time;
   std::string digest;  // the first digits of the SHA-256 of the content
-  // These two come from a listing, and are not a part of the name.
+  // These two fields come from the bucket's listing, and are not part of the name.
   Time written_at = {};
   bool is_archived = false;
 };

@@ -6,7 +6,7 @@
 // server had stopped, or if an old disk comes back after a replacement has run. The directory then
 // lacks the work of the other copy, and its next backup would pass for the newest.
 //
-// Threading: one thread; calls block.
+// Threading: call these functions from one thread. They block.
 
 #include <optional>
 #include <span>
@@ -17,8 +17,9 @@
 
 namespace sluice::server {
 
-/// Notes in `dir` that it was restored from `source` while the bucket had the backups `listed`.
-/// None of those makes it outdated, because an operator may restore an earlier one on purpose.
+/// Records in `dir` that it was restored from `source`. `listed` has the backups that were in the
+/// bucket at that time. None of these backups makes `dir` outdated, because an operator may restore
+/// an earlier backup on purpose.
 Status RecordRestore(env::FileSystem& files, const std::string& dir, const StoredBackup& source,
                      std::span<const StoredBackup> listed);
 

@@ -3,9 +3,9 @@
 
 // Makes a data directory from a backup, or only verifies the backup.
 //
-// Threading: any thread; it blocks.
-// Failure: DATA_LOSS for a damaged backup. After an error, `dir` is as it was. After a crash, it is
-// marked as incomplete, and no server starts on it.
+// Threading: any thread. The functions block.
+// Failure: DATA_LOSS for a damaged backup. After an error, `dir` is left as it was before. After a
+// crash, `dir` is marked as incomplete, and no server starts on it.
 
 #include <cstdint>
 #include <functional>
@@ -20,8 +20,10 @@ using RestoreProgress = std::function<void(std::uint64_t done, std::uint64_t tot
 /// Errors: ALREADY_EXISTS unless `dir` is missing or blank (DataDirectory::IsBlank).
 Status CheckRestoreTarget(const env::FileSystem& files, const std::string& dir);
 
-/// An empty `dir` only verifies. With `accept`, damaged files are written as they are.
-/// Errors: also those above; RESOURCE_EXHAUSTED.
+/// Restores `backup` into `dir`. If `dir` is an empty string, only verifies the backup. If `accept`
+/// is set, damage is reported to it, and the damaged files are written as they are.
+/// Errors: DATA_LOSS, the errors of CheckRestoreTarget, and RESOURCE_EXHAUSTED if the disk has too
+/// little room.
 Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::FileSystem& files,
                const std::string& dir, const RestoreProgress& progress, const AcceptDamage& accept);
 

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes a backup into `backup.to` at each interval, and then removes its own oldest ones. A
-// single server writes one more to its bucket when it stops.
+// Writes a backup to `backup.to` at each interval, and then removes this server's oldest backups. A
+// single server also writes a last backup to its bucket when it stops.
 //
-// The time of the newest backup comes from the target, so a restart or a failover neither repeats
-// nor postpones a backup, and one that has vanished is replaced.
+// The schedule reads the time of the newest backup from the folder or bucket itself. A restart or a
+// failover therefore neither repeats nor postpones a backup, and a backup that has vanished is
+// replaced.
 //
-// Threading: it has a thread of its own, so that no call waits for a bucket.
+// Threading: the schedule runs on its own thread, so that no API call waits for a bucket.
 // Failure: a failed backup is logged and retried. It never stops the server.
 
 #include <atomic>
@@ -34,41 +35,49 @@ class BackupSchedule {
   BackupSchedule(const Context& context, std::function<void()> on_written)
       : context_(context), on_written_(std::move(on_written)) {}
 
-  /// Requires: the engine is open. In a cluster that is so on the owner only.
+  /// Requires: the engine is open. In a cluster, only the owner has an open engine.
   void Start();
   /// Abandons a running backup. Requires: the engine still exists.
   void Stop();
-  /// From now on, a backup that the stopping engine aborts is not a failure. Does not block.
+  /// Announces that the server is stopping, so that a backup which the engine aborts does not count
+  /// as a failure. Does not block.
   void BeginStop() { is_stopping_ = true; }
 
-  /// Writes the last backup to a bucket, or logs what is not backed up. Does nothing for a folder,
-  /// or if the schedule was never started. Requires: the engine and this schedule have stopped.
+  /// Writes the last backup to the bucket. If that fails, logs which work is not backed up. Does
+  /// nothing if backup.to is a folder, or if the schedule was never started.
+  /// Requires: the engine and this schedule have stopped.
   void WriteLast();
 
-  /// Writes a backup now, and returns where it is. Any thread; blocks.
+  /// Writes a backup now, and returns its location. Any thread may call it. Blocks.
   StatusOr<std::string> WriteNow();
 
   /// Whether the last attempt has failed, or the current one is stuck. Any thread.
   [[nodiscard]] bool has_failed() const;
   /// Whether the last round has left old backups that it should have removed. Any thread.
   [[nodiscard]] bool has_removal_failed() const { return has_removal_failed_; }
-  /// Whether the server began empty beside other backups, within the last day. Any thread.
+  /// Whether the server began empty within the last day although backups of other data existed
+  /// (empty_start.h). Any thread.
   [[nodiscard]] bool has_started_empty() const {
     return empty_start_.IsReported(context_.clock->Now());
   }
-  /// Any thread. Requires: the server is a node of a cluster.
+  /// Returns the age of the newest backup, and whether the journal still reaches back to it. Any
+  /// thread.
+  /// Requires: the server is a node of a cluster.
   [[nodiscard]] responses::ClusterBackups Describe() const;
 
  private:
   void Poll();
-  /// Returns where the backup is, or an empty string if none was due.
+  /// Writes a backup if one is due or requested. Returns its location, or an empty string if no
+  /// backup was written.
   StatusOr<std::string> RunRound(bool is_requested);
-  /// Errors: those of reading backup.to.
+  /// Warns if backup.to has backups which suggest that this server runs on outdated or wrong data.
+  /// Fails if backup.to cannot be read.
   Status LookForOtherData();
   [[nodiscard]] ClusterMark CurrentMark() const;
-  /// Returns as RunRound does, and sets `due_` if it succeeds.
+  /// Returns the same result as RunRound. On success, sets `due_` to the time of the next round.
   StatusOr<std::string> WriteIfDue(Time now, bool is_requested);
-  /// Returns where the backup is. Requires: the target has looked at what is there.
+  /// Writes a backup and returns its location.
+  /// Requires: BackupTarget::FindNewest has just been called.
   StatusOr<std::string> Write(const ClusterMark& mark, Time now);
   void RemoveOld();
   Status TryLast();
@@ -86,7 +95,9 @@ class BackupSchedule {
   Duration interval_;
   bool was_restorable_ = true;
   std::atomic<std::int64_t> newest_us_ = 0;  // the time of the newest usable backup, or 0
-  std::optional<Time> backed_up_until_;      // the same, but an outage does not reset it
+  /// The time of the newest usable backup seen. Unlike `newest_us_`, it survives an outage of the
+  /// target.
+  std::optional<Time> backed_up_until_;
   Time due_ = absl::InfinitePast();
   std::atomic<bool> has_failed_ = false;
   std::atomic<bool> has_removal_failed_ = false;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Where a server writes its scheduled backups: a folder or a bucket. A target sees only the backups
-// of this server's data, and never changes any others.
+// The interface to the folder or bucket to which a server writes its scheduled backups. A target
+// sees only the backups of this server's data, and never changes any other backups.
 //
-// Threading: one thread; calls block. Ownership: the context outlives it.
+// Threading: use it from one thread. Calls block.
+// Ownership: the context must outlive the target.
 
 #include <functional>
 #include <memory>
@@ -20,21 +21,26 @@ class BackupTarget {
  public:
   struct Dependencies {
     const Context& context;
-    std::string series;                     // "sluice-" and an id of the data
-    std::function<Status()> check_running;  // fails once the target must give up
-    std::function<void()> on_progress;      // an upload has verified or stored another part
-    std::function<bool()> is_last;          // no later backup will make up for this one
+    std::string series;  // "sluice-" and an id of the data
+    /// Returns an error once the target must abandon its work.
+    std::function<Status()> check_running;
+    /// Called each time an upload has verified or stored more data.
+    std::function<void()> on_progress;
+    /// Returns true during the last backup of a stopping server, which no later backup can replace.
+    std::function<bool()> is_last;
   };
 
   virtual ~BackupTarget() = default;
 
-  /// Looks at what is really there. Returns the time of the newest backup if that is whole, has
-  /// this mark, and is not from the future. The other two calls rely on what it has seen.
+  /// Lists the backups that actually exist. Returns the time of the newest backup if that backup is
+  /// complete, has the given mark, and is not dated in the future. Otherwise returns nullopt. Write
+  /// and Prune rely on the listing from this call.
   virtual StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) = 0;
-  /// Writes and verifies a backup, and returns where it is. Errors: DATA_LOSS if it is damaged.
+  /// Writes and verifies a backup, and returns its location.
+  /// Errors: DATA_LOSS if the backup is damaged.
   virtual StatusOr<std::string> Write(const ClusterMark& mark, Time now) = 0;
-  /// Removes old backups, as many as it can, and returns the first error.
-  /// Requires: the newest one is usable.
+  /// Removes as many old backups as it can, and returns the first error.
+  /// Requires: the newest backup is usable.
   virtual Status Prune() = 0;
   /// How often FindNewest should be called.
   [[nodiscard]] virtual Duration check_interval() const = 0;
@@ -43,7 +49,7 @@ class BackupTarget {
 [[nodiscard]] std::unique_ptr<BackupTarget> MakeFolderTarget(BackupTarget::Dependencies parts);
 [[nodiscard]] std::unique_ptr<BackupTarget> MakeBucketTarget(BackupTarget::Dependencies parts);
 
-/// The folder of the data directory in which an upload keeps its files.
+/// The folder within the data directory that holds a backup's files while they are uploaded.
 inline constexpr char kStagingDirName[] = "backup.outgoing";
 
 }  // namespace sluice::server

@@ -4,7 +4,8 @@
 // Tests that a server could start on a backup in a folder, and that all data which it would need is
 // intact. The backup is not changed.
 //
-// Threading: any thread; it blocks. Failure: DATA_LOSS for damage; the errors of `pace`.
+// Threading: any thread. The functions block.
+// Failure: DATA_LOSS if the backup is damaged. An error from `pace` ends the check and is returned.
 
 #include <memory>
 #include <set>
@@ -15,11 +16,12 @@
 
 namespace sluice::server {
 
-/// `verified` has the names, relative to `dir`, of complete files that need not be read again.
+/// `verified` lists files that are already known to be intact and need not be read again. Their
+/// names are relative to `dir`.
 Status VerifyBackup(env::FileSystem& files, const std::string& dir, const engine::Pace& pace,
                     const std::set<std::string>& verified = {});
 
-/// It can only be read.
+/// Opens the store of the backup in `dir` for reading only.
 StatusOr<std::unique_ptr<store::Store>> OpenStoreOfBackup(const std::string& dir);
 
 }  // namespace sluice::server

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the responses of S3 and STS, whose elements have no attributes and do not nest in
-// themselves.
+// Extracts values from the XML responses of S3 and STS. It is not a general parser: it relies on
+// their elements having no attributes and never containing an element of the same name.
 //
-// Pure functions; any thread.
+// Threading: these are pure functions, which any thread may call.
 
 #include <absl/strings/str_replace.h>
 #include <fmt/format.h>
@@ -15,7 +15,7 @@
 
 namespace sluice::server {
 
-/// The content of each element with this name.
+/// Returns the raw content of each element named `name`.
 [[nodiscard]] inline std::vector<std::string_view> XmlElements(std::string_view xml,
                                                                std::string_view name) {
   const std::string open = fmt::format("<{}>", name);
@@ -30,7 +30,7 @@ namespace sluice::server {
   return found;
 }
 
-/// The text of the first such element, or an empty string.
+/// Returns the unescaped text of the first element named `name`, or an empty string.
 [[nodiscard]] inline std::string XmlText(std::string_view xml, std::string_view name) {
   const std::vector<std::string_view> found = XmlElements(xml, name);
   if (found.empty()) return "";
