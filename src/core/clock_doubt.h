@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A clock that has just jumped ahead may be wrong. Until it has held, the time it added is in
-// doubt, and nothing that cannot be brought back - tasks, names, messages, subscriptions,
-// snapshots - ends by it. Whatever else depends on time goes by `now`.
+// Protects data from a clock that has just jumped ahead, and may be wrong. The time that the jump
+// added is "in doubt" until the clock has kept its new time for a while. Tasks, task names,
+// messages, subscriptions and snapshots cannot be brought back, so they do not expire because of
+// time that is in doubt. Everything else that depends on time uses `now` as it is.
 
 #include "sluice/time.h"
 
 namespace sluice::core {
 
 struct ClockDoubt {
-  Duration span;                      // how much of the time now is in doubt; zero: none
-  Time since = absl::InfinitePast();  // when the last of it came in
+  /// The amount of time that is in doubt, or zero if the clock is trusted.
+  Duration span;
+  /// The time right after the latest jump.
+  Time since = absl::InfinitePast();
 
-  /// The time by which resources may expire irreversibly.
+  /// Returns `now` without the time that is in doubt. Irreversible expiry is decided by this time.
   [[nodiscard]] Time Sure(Time now) const { return now - span; }
-  /// The same for what is measured from `from`: since the jump time has passed without doubt.
+  /// Returns the time by which to measure a period that began at `from`. A period that began before
+  /// the latest jump is measured by Sure(now). A later period contains no jump, so `now` is used.
   [[nodiscard]] Time SureSince(Time from, Time now) const { return from < since ? Sure(now) : now; }
 };
 

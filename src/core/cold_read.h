@@ -5,8 +5,9 @@
 
 namespace sluice::core {
 
-/// The status a command returns when something it must read is on disk. It has left no
-/// trace and is run again once that was read. Never reaches a client.
+/// Returns the status by which a command reports that it needs data that is only on disk. The
+/// command has changed nothing, and the engine runs it again once the data is in memory. This
+/// status never reaches a client.
 [[nodiscard]] Status ColdRead();
 [[nodiscard]] bool IsColdRead(const Status& status);
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Maps the dense sequences of a topic's messages, or of all tasks, to numbers that are never issued
-// twice. Sequences repeat after a backup is restored, so they cannot serve as ids (docs/adr/0029).
+// Maps sequences to ids that are never issued twice. A sequence is the position of a message in its
+// topic, or of a task among all tasks. Sequences have no gaps, but they repeat after a backup is
+// restored, so they cannot serve as ids (docs/adr/0029).
 //
 // The map is a list of blocks, in each of which ids are consecutive. A sequence before the first
 // block is its own id, which keeps the ids that earlier releases issued.
@@ -15,7 +16,7 @@
 
 namespace sluice::core {
 
-/// A block ends where the sequences of the next one begin.
+/// A run of consecutive sequences with consecutive ids. It ends where the next block begins.
 struct IdBlock {
   std::uint64_t first_sequence = 0;
   std::uint64_t first_id = 0;
@@ -24,7 +25,7 @@ struct IdBlock {
 class IdMap {
  public:
   /// Appends a block, which replaces any blocks that begin at or after its first sequence.
-  /// Requires: its first id is greater than the ids of all earlier sequences.
+  /// Requires: the block's first id is greater than the ids of all earlier sequences.
   void Add(const IdBlock& block);
   void RemoveOldest() { blocks_.erase(blocks_.begin()); }
 

@@ -5,8 +5,8 @@
 
 namespace sluice::core {
 
-/// Identity of one life of a name: never used again, also not after the resource
-/// is deleted and created again.
+/// A number that tells a resource apart from earlier and later resources of the same name. It is
+/// never reused, so a resource that is deleted and created again gets a new incarnation.
 using Incarnation = std::uint64_t;
 
 }  // namespace sluice::core

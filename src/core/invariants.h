@@ -3,7 +3,7 @@
 
 // Collects the result of a state machine's Verify: the first invariant that does not hold.
 //
-// Threading: a value.
+// Threading: a plain value without locks.
 
 #include <string_view>
 
@@ -13,13 +13,15 @@ namespace sluice::core {
 
 class Invariants {
  public:
-  /// `statement` says what must hold, and must outlive this object.
+  /// Records `statement` as violated if `holds` is false and no earlier check has failed. The
+  /// statement describes what must hold, and its text must outlive this object.
   void Require(bool holds, std::string_view statement) {
     if (!holds && ok()) broken_ = statement;
   }
 
   [[nodiscard]] bool ok() const { return broken_.empty(); }
-  /// Errors: INTERNAL, with `subject` and the statement.
+  /// Returns OK if every check has passed.
+  /// Errors: INTERNAL, with a message that names `subject` and the first violated statement.
   [[nodiscard]] Status Result(std::string_view subject) const {
     return ok() ? Status() : Internal("{} violates the invariant that {}", subject, broken_);
   }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The start of the response to a failed attempt or push, for operators. No rule depends on it.
+// Holds the beginning of the HTTP response to a failed attempt or push, so that operators can see
+// what went wrong. The state machines base no decision on it.
 //
-// Plain values; any thread.
+// Threading: plain values that any thread may use.
 
 #include <cstddef>
 #include <memory>
@@ -11,11 +12,13 @@
 
 namespace sluice::core {
 
-/// All strings are bytes as the target sent them, bounded by the dispatcher: not always UTF-8.
+/// The strings hold the bytes that the target sent, so they are not always valid UTF-8. The
+/// dispatcher limits their length.
 struct KeptResponse {
-  /// The target has a private address whose responses must not be exposed. The rest is empty.
+  /// True if the target has a private address whose responses must not be exposed. All other fields
+  /// are then empty.
   bool is_withheld = false;
-  bool is_truncated = false;  // the body was longer
+  bool is_truncated = false;  // true if `body` is only the beginning of the body
   std::string content_type;
   std::string location;
   std::string body;
@@ -26,7 +29,7 @@ struct KeptResponse {
   friend bool operator==(const KeptResponse&, const KeptResponse&) = default;
 };
 
-/// Null: there was no response, or none is kept.
+/// The pointer is null if there was no response, or if the response was not kept.
 using SharedResponse = std::shared_ptr<const KeptResponse>;
 
 [[nodiscard]] inline bool AreEqual(const SharedResponse& a, const SharedResponse& b) {

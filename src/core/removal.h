@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// All the ways in which a task, a dead letter or a message leaves the server without having been
-// completed. Metrics, log events and the console's overview are derived from this list, and the
-// simulator checks that no work leaves in any other way.
+// Lists all the ways in which a task, a dead letter or a message leaves the server without having
+// been completed. Metrics, log events and the console's overview are derived from this list, and
+// the simulator checks that no work leaves in any other way.
 //
-// Plain values; any thread.
+// Threading: plain values that any thread may use.
 
 #include <array>
 #include <cstddef>
@@ -54,7 +54,8 @@ using RemovalCounts = std::array<std::uint64_t, kRemovalCauseCount>;
 struct RemovalDescription {
   WorkKind kind = WorkKind::kTask;
   std::string_view reason;
-  bool is_requested = false;  // by a call, or by the filter of a subscription
+  /// True if a user asked for the removal, through a call or the filter of a subscription.
+  bool is_requested = false;
 
   [[nodiscard]] std::string_view kind_name() const;
 };
@@ -80,9 +81,10 @@ class Removals {
   std::uint64_t total_ = 0;
 };
 
-/// The other terms of the equation accepted = waiting + completed + removed, for one kind of work.
-/// `accepted` and `completed` count from the start of the process. Work that is redriven or
-/// forwarded to a dead letter topic is completed in one place and accepted in another.
+/// The counts that, together with the removals, must satisfy the equation accepted = waiting +
+/// completed + removed for one kind of work. `accepted` and `completed` count from the start of the
+/// process. Work that is redriven or forwarded to a dead letter topic is completed in one place and
+/// accepted in another.
 struct WorkBalance {
   std::uint64_t accepted = 0;
   std::uint64_t waiting = 0;
