@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Messages in their stored form: encoded once when they are published, kept as these bytes in the
-// log and in memory, and read in place (docs/format/records.md, "message").
+// Defines the stored form of messages. A message is encoded once, when it is published. The log and
+// the memory hold the same bytes, which are read in place (docs/format/records.md, "message").
 //
-// Threading: immutable once created; any thread.
+// Threading: a payload is immutable once it is created, so any thread may read it.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,7 +21,7 @@
 
 namespace sluice::core {
 
-/// One message; views point into its payload.
+/// A view of one message. It points into a MessagePayload, which must outlive it.
 class MessageView {
  public:
   MessageView(std::string_view key, std::string_view attributes, std::string_view data)
@@ -29,7 +29,7 @@ class MessageView {
 
   [[nodiscard]] std::string_view ordering_key() const { return key_; }
   [[nodiscard]] std::string_view data() const { return data_; }
-  /// In the order they were written.
+  /// Calls `visit` for each attribute, in the order in which the attributes were written.
   void ForEachAttribute(
       absl::FunctionRef<void(std::string_view key, std::string_view value)> visit) const;
   [[nodiscard]] std::optional<std::string_view> FindAttribute(std::string_view key) const;
@@ -40,20 +40,21 @@ class MessageView {
   std::string_view data_;
 };
 
-/// The messages of one publish call, without their place in a topic.
+/// The encoded messages of one publish call. MessageBatch adds their position in a topic.
 class MessagePayload {
  public:
-  /// Errors: DATA_LOSS for bytes that MessageWriter did not write.
+  /// Errors: DATA_LOSS if the bytes are not in the format that MessageWriter produces.
   static StatusOr<std::shared_ptr<const MessagePayload>> FromBytes(std::string bytes);
 
   [[nodiscard]] std::size_t count() const { return ends_.size(); }
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
   /// Requires: index < count().
   [[nodiscard]] MessageView At(std::size_t index) const;
-  /// Copies `count` messages, beginning at `index`. Requires: they exist, and count > 0.
+  /// Copies `count` messages, beginning at `index`.
+  /// Requires: these messages exist, and count > 0.
   [[nodiscard]] std::shared_ptr<const MessagePayload> Slice(std::size_t index,
                                                             std::size_t count) const;
-  /// Stored size of the message in bytes.
+  /// Returns the stored size of the message, in bytes.
   [[nodiscard]] std::size_t SizeOf(std::size_t index) const {
     return ends_[index] - (index == 0 ? 0 : ends_[index - 1]);
   }
@@ -63,12 +64,12 @@ class MessagePayload {
   MessagePayload() = default;
 
   std::string bytes_;
-  std::vector<std::uint32_t> ends_;  // of each message in `bytes_`
+  std::vector<std::uint32_t> ends_;  // the offset in `bytes_` at which each message ends
 };
 
 class MessageWriter {
  public:
-  /// For each message: Begin, its attributes, End.
+  /// Starts a message. To complete it, call Attribute for each of its attributes, and then End.
   void Begin(std::string_view ordering_key);
   void Attribute(std::string_view key, std::string_view value);
   void End(std::string_view data);
@@ -81,7 +82,7 @@ class MessageWriter {
   std::string attributes_;
 };
 
-/// Messages with consecutive sequences of one topic, published at the same time.
+/// Messages of one topic that have consecutive sequences and were published at the same time.
 struct MessageBatch {
   MessageSequence first = 0;
   Time publish_time;
@@ -96,7 +97,7 @@ struct MessageBatch {
   }
 };
 
-/// One message, which keeps its batch in memory.
+/// One message together with its batch, which keeps the message's bytes in memory.
 struct BatchedMessage {
   MessageSequence sequence = 0;
   MessageBatch batch;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds what is wrong with a subscription: a message that keeps failing, a filter that drops
-// everything, failed pushes. Each function reads a bounded number of messages.
+// Finds out what is wrong with a subscription: a message that keeps failing, a filter that drops
+// everything, or failed pushes. Each function reads a bounded number of messages.
 
 #include <optional>
 #include <vector>
@@ -14,11 +14,14 @@ namespace sluice::core {
 [[nodiscard]] std::optional<FailingMessage> FindFailingMessage(MessageState& s,
                                                                const SubscriptionState& sub);
 
-/// Applies the filter to more of the backlog, unless a message has matched already. Changes only
-/// SubscriptionState::filter_record. Errors: ColdRead().
+/// Applies the filter to more of the backlog, to learn whether any message matches. Does nothing
+/// once a message has matched. The findings go into SubscriptionState::filter_record, and the
+/// backlog does not change.
+/// Errors: ColdRead() if the next message must first be loaded from disk.
 Status SampleFilter(MessageState& s, SubscriptionState& sub);
 
-/// Latest first. `message`: only those of this one.
+/// Returns the subscription's most recent failed pushes, newest first. If `message` is set, only
+/// the failures of that message are returned.
 [[nodiscard]] std::vector<PushFailure> LatestPushFailures(const MessageState& s,
                                                           const SubscriptionState& sub,
                                                           std::optional<MessageId> message);

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts and reports of dead letters, from any source.
+// Counts the dead letters that clients publish themselves, and reports dead letter topics that
+// nobody reads.
 
 #include "core/messages/state.h"
 
 namespace sluice::core {
 
-/// Counts the dead letters among messages that a client publishes to the topic: those whose
-/// attributes name a subscription that has it as its dead letter topic.
+/// Counts the dead letters among the messages that a client publishes to `topic`. A message is a
+/// dead letter if its attributes name a subscription whose dead letter topic is `topic`.
 void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,
                                const MessagePayload& messages);
 
-/// Reports that the dead letter topic of the subscription has no subscription; once, until it has
-/// had one.
+/// Emits UnreadDeadLetters if the subscription's dead letter topic has no subscription of its own.
+/// The report is not repeated until a later call has found that the topic has a subscription.
 void ReportUnreadDeadLetters(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

@@ -7,8 +7,8 @@
 
 namespace sluice::core {
 
-/// Ends expired leases, delivers messages to receivers and the push endpoint, and schedules the
-/// next call.
+/// Ends expired leases, and delivers messages to the subscription's receivers or push endpoint.
+/// Then sets the timer for the next time that the subscription must be served.
 void ServeSubscription(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes the records of one subscription's deliveries to the ledger. It knows which ranges and
-// progress are recorded, so that it can erase those that a new range replaces, each by its own key.
+// Writes the delivery records of one subscription to the ledger: the ranges of messages that are
+// done, and the progress of single messages. The class remembers which records exist, so that it
+// can erase the records that a new range replaces one by one. It erases them as a whole range only
+// if there are many, because that slows down later scans of the store.
 //
-// Threading: one thread. Ownership: the ledger outlives it.
+// Threading: one thread.
+// Ownership: the ledger must outlive this object.
 
 #include <cstddef>
 
@@ -22,16 +25,17 @@ class DeliveryJournal {
   void RestoreDone(SequenceRange range) { done_[range.first] = range.last; }
   void RestoreProgress(MessageSequence sequence) { progress_.insert(sequence); }
 
-  /// As in DeliveryRecords.
+  /// PutDone and PutProgress implement the functions of DeliveryRecords that have the same names.
   void PutDone(SequenceRange range);
   void PutProgress(MessageSequence sequence, const DeliveryProgress& progress);
-  /// Erases all records, at the end of a delivery.
+  /// Erases all records, for example after a seek or when the subscription is deleted.
   void EraseAll();
 
  private:
   MessageLedger* ledger_;
   Incarnation delivery_;
-  absl::btree_map<MessageSequence, MessageSequence> done_;  // last by first
+  /// The recorded ranges, as a map from the first sequence of each range to its last.
+  absl::btree_map<MessageSequence, MessageSequence> done_;
   absl::btree_set<MessageSequence> progress_;
 };
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Leases, delivered messages and acknowledgements. Values only.
+// Defines the value types for leases, delivered messages and acknowledgements.
 
 #include <cstdint>
 #include <string>
@@ -14,9 +14,10 @@
 
 namespace sluice::core {
 
-/// Number of a lease. Unique in a subscription until it is deleted, also across restarts.
+/// The number that identifies a lease. A subscription never uses a number twice, even across
+/// restarts.
 using LeaseGeneration = std::uint64_t;
-/// Identity of a stream, a pull or a push request. Never zero.
+/// Identifies a receiver of messages: a stream, a pull or a push request. A valid id is never zero.
 using ReceiverId = std::uint64_t;
 
 /// The lease that an acknowledgement id names.
@@ -28,32 +29,39 @@ struct LeaseToken {
 
 /// The recorded state of a leased or waiting message.
 struct DeliveryProgress {
-  std::string ordering_key;    // empty: none, or the subscription is not ordered
-  std::int32_t failures = 0;   // nacks and expired leases
-  LeaseGeneration leased = 0;  // of the current lease; zero: waiting
-  Time until;                  // leased: its deadline; waiting: not delivered before
+  /// The ordering key. It is empty if the message has none or the subscription is not ordered.
+  std::string ordering_key;
+  std::int32_t failures = 0;   // the number of nacks and expired leases
+  LeaseGeneration leased = 0;  // the current lease, or zero if the message is waiting
+  /// For a leased message, the deadline of the lease. For a waiting message, the earliest time at
+  /// which it may be delivered.
+  Time until;
 
-  /// An early acknowledgement, which waits for earlier messages of its key. It is recorded as a
-  /// lease that ends at the epoch.
+  /// Returns whether the message was acknowledged early, that is, before an earlier message of its
+  /// ordering key. An early acknowledgement is recorded as a lease that ends at the Unix epoch.
   [[nodiscard]] bool is_acknowledged() const { return leased != 0 && until == absl::UnixEpoch(); }
   friend bool operator==(const DeliveryProgress&, const DeliveryProgress&) = default;
 };
 
 struct Delivery {
   LeaseToken token;
-  std::int32_t attempt = 1;  // 1 + failures so far
+  std::int32_t attempt = 1;  // one more than the number of failures so far
 };
 
 enum class AckOutcome : std::uint8_t {
   kDone,
-  kStale,      // already acknowledged, nacked, withdrawn, unknown, or expired
-  kUnordered,  // exactly-once only: an earlier message of the key is not acknowledged yet
+  /// The lease is unknown, has expired, or has ended by an acknowledgement, a nack or a withdrawal.
+  kStale,
+  /// An earlier message of the ordering key is not acknowledged yet. This outcome occurs only with
+  /// exactly-once delivery.
+  kUnordered,
 };
 
 struct DeliveredMessage {
-  MessageBatch batch;  // that holds it
+  MessageBatch batch;  // the batch that holds the message
   LeaseToken token;
-  std::int32_t attempt = 0;  // 1 + failures; zero: the subscription has no dead letters
+  /// The number of this attempt, from 1. It is zero if the subscription has no dead letter policy.
+  std::int32_t attempt = 0;
   MessageId id = 0;
 
   [[nodiscard]] MessageView view() const { return batch.At(token.sequence); }
@@ -67,18 +75,19 @@ struct DeliveryProperties {
 };
 
 struct PulledMessages {
-  Incarnation subscription = 0;  // for the acknowledgement ids
+  Incarnation subscription = 0;  // becomes part of the acknowledgement ids
   DeliveryProperties properties;
   std::vector<DeliveredMessage> messages;
 };
 
 /// A decoded acknowledgement id.
 struct AckId {
-  Incarnation subscription = 0;  // zero: the text is not a valid id
+  Incarnation subscription = 0;  // zero if the client's text is not a valid id
   LeaseToken token;
 };
 
-/// Result of an acknowledgement or a change of deadlines: one outcome for each id, in their order.
+/// The result of acknowledging messages or changing their deadlines. It has one outcome for each
+/// acknowledgement id, in the order of the request.
 struct AckReport {
   DeliveryProperties properties;
   std::vector<AckOutcome> outcomes;

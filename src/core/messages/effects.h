@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Requests of the messaging machine to the engine. The engine carries them out only when the log
-// position at which they were computed is durable. LoadMessages and FindByTime only read and may
-// run at once; each gets exactly one answer.
+// Defines the effects of the messaging machine: the actions that it asks the engine to perform. The
+// engine performs an effect only when the log is durable up to the position at which the effect was
+// computed. LoadMessages and FindByTime are exceptions: they only read, so they may run at once.
+// Each of these two gets exactly one response.
 
 #include <cstdint>
 #include <string>
@@ -16,29 +17,33 @@
 
 namespace sluice::core {
 
-/// Messages for a receiver. This ends a pull, also when there are none.
+/// Sends messages to a receiver. If the receiver is a pull, this ends it, even without messages.
 struct DeliverMessages {
   ReceiverId receiver = 0;
   PulledMessages messages;
 };
 
-/// Ends the receiver: its subscription was deleted (NOT_FOUND), was detached or changed to push
-/// (FAILED_PRECONDITION), or the stream reached its maximum age (UNAVAILABLE). Messages already
-/// delivered to it are still sent.
+/// Ends a receiver with an error. Messages that were already delivered to it are still sent. The
+/// status is one of these:
+///   NOT_FOUND            the subscription was deleted
+///   FAILED_PRECONDITION  the subscription was detached or changed to push
+///   UNAVAILABLE          the stream has reached its maximum age, or needs a damaged message
+///   DATA_LOSS            the pull needs a damaged message
 struct EndReceiver {
   ReceiverId receiver = 0;
   Status status;
 };
 
-/// The properties that responses on the stream carry have changed.
+/// Tells a stream that the properties that its responses carry have changed.
 struct SendProperties {
   ReceiverId receiver = 0;
   DeliveryProperties properties;
 };
 
-/// Identity of a request to a push endpoint, unique in this process.
+/// Identifies a request to a push endpoint. It is unique within this process.
 using PushId = std::uint64_t;
-/// Sends the message to the endpoint. Answer: MessageMachine::PushFinished.
+/// Sends a message to a push endpoint. The engine reports the outcome to
+/// MessageMachine::PushFinished.
 struct StartPush {
   PushId id = 0;
   SubscriptionName subscription;
@@ -50,31 +55,32 @@ struct StartPush {
 struct PushOutcome {
   enum class Kind : std::uint8_t {
     kAcknowledged,
-    kRefused,           // a response that does not acknowledge
-    kTimedOut,          // no response by the deadline
-    kConnectionFailed,  // no connection, a broken one, or the request cannot be sent
+    kRefused,           // the endpoint's response does not acknowledge the message
+    kTimedOut,          // no response arrived by the deadline
+    kConnectionFailed,  // the connection failed or broke, or the request cannot be sent
   };
   Kind kind = Kind::kConnectionFailed;
   Duration latency;
-  std::int32_t http_status = 0;       // of a response
+  std::int32_t http_status = 0;       // set only if there was a response
   std::string message;                // describes the failure when there was no response
-  SharedResponse response = nullptr;  // of kRefused
-  /// False if the message keeps its delivery attempt, because this server could not send it.
+  SharedResponse response = nullptr;  // set only for kRefused
+  /// Whether a failure uses up a delivery attempt. It is false if this server could not send the
+  /// request.
   bool counts = true;
 
   [[nodiscard]] bool is_acknowledged() const { return kind == Kind::kAcknowledged; }
 };
 
-/// Reads the messages of a topic from `sequence` on into memory.
-/// Answer: MessageMachine::MessagesLoaded.
+/// Reads a topic's messages into memory, starting at `sequence`. The engine then calls
+/// MessageMachine::MessagesLoaded.
 struct LoadMessages {
   Incarnation topic = 0;
   MessageSequence sequence = 0;
-  std::uint64_t bytes_max = 0;  // how far it reads ahead; the engine chooses it
+  std::uint64_t bytes_max = 0;  // how far to read ahead; chosen by the engine
 };
 
-/// Finds the first message published at or after `time`, starting at `from`.
-/// Answer: MessageMachine::TimeFound.
+/// Finds the first message that was published at or after `time`. The search starts at `from`. The
+/// engine reports the result to MessageMachine::TimeFound.
 struct FindByTime {
   std::uint64_t query = 0;
   Incarnation topic = 0;
@@ -82,28 +88,31 @@ struct FindByTime {
   Time time;
 };
 
-/// The dead letter topic of the subscription has no subscription itself, so nobody receives its
-/// dead letters. Reported when the policy is set, at a start, and for the first such message.
+/// Reports that a subscription's dead letter topic has no subscription of its own, so that nobody
+/// receives the dead letters. It is emitted when the dead letter policy is set, when the server
+/// starts, and for the first such dead letter if it has not been reported yet.
 struct UnreadDeadLetters {
   SubscriptionName subscription;
   TopicName topic;
 };
 
-/// A subscription was not used for its expiration time, and was deleted with its backlog.
+/// Reports that a subscription was deleted with its backlog, because it was not used for its
+/// expiration time.
 struct SubscriptionExpired {
   SubscriptionName name;
-  Duration ttl;               // its expiration setting
-  std::uint64_t backlog = 0;  // messages
+  Duration ttl;               // the subscription's expiration setting
+  std::uint64_t backlog = 0;  // the number of messages that were deleted with it
 };
 
-/// A request to a push endpoint failed. For the server's log.
+/// Reports a failed request to a push endpoint, for the server's event log.
 struct FailedPush {
   SubscriptionName subscription;
   std::string endpoint;
   PushOutcome outcome;
 };
 
-/// Filled by the machine, drained by the engine after every call.
+/// The pending effects. The machine adds to the lists, and the engine empties them after every
+/// call.
 struct MessageEffects {
   std::vector<DeliverMessages> deliveries;
   std::vector<SendProperties> properties;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Statistics of subscriptions, and explanations why a message was not delivered: where it is, what
-// the subscription waits for, and who receives from it. Values for operators; no rule uses them.
+// Defines statistics of subscriptions, and explanations of why a message was not delivered: where
+// the message is, what the subscription waits for, and who receives from the subscription. These
+// values are for operators. Only FilterRecord also affects a rule: the maintenance uses it to
+// decide whether it may drop filtered messages.
 
 #include <cstdint>
 #include <optional>
@@ -17,54 +19,56 @@
 
 namespace sluice::core {
 
-/// What a message or a subscription waits for, or why a message will not be delivered. There can be
-/// several at once.
+/// One reason why a message or a subscription is waiting, or why a message will not be delivered.
+/// Several reasons can apply at once. The reason determines what `until` and `other` mean.
 struct MessageWait {
   enum class Reason : std::uint8_t {
-    // Of a subscription.
+    // Reasons that apply to a whole subscription.
     kDetached,
     kNoBacklog,
-    kAllLeased,   // the whole backlog is leased; `until` the first lease ends
-    kAllRetried,  // the whole backlog failed; `until` the first retry
+    kAllLeased,   // nothing is ready and messages are leased; the first lease ends at `until`
+    kAllRetried,  // nothing is ready and messages have failed; the first retry is at `until`
     kLeaseLimit,  // MessageLimits::held_max is reached
     kNoReceiver,  // neither a stream nor a pull is open
     kNoCredit,    // every receiver has as many messages as it requested
     kKeysTaken,   // the remaining messages belong to ordering keys of other receivers
-    kPushPaused,  // the endpoint failed; `until`
+    kPushPaused,  // the endpoint has failed, and pushes resume at `until`
     kPushBusy,    // the endpoint has as many open requests as allowed
-    kPushHeld,    // the server sends no pushes
+    kPushHeld,    // the server is holding back all pushes
     kReading,     // the next messages are being read from disk
-    // Of a message that the subscription is done with.
-    kDone,          // acknowledged, or skipped by a seek, or older than the subscription
-    kFiltered,      // does not match the filter
-    kDeadLettered,  // forwarded; `other` is its id in the dead letter topic
-    kNotStored,     // no longer on disk
-    // Of a message that is not done.
-    kExpired,     // older than the retention; about to be dropped
-    kLeased,      // `until` the lease ends
-    kKept,        // acknowledged, but `other`, an earlier message of its key, is not
-    kRetried,     // failed; `until` the retry
+    // Reasons that apply to a message that the subscription is done with.
+    kDone,          // it was acknowledged, skipped by a seek, or predates the subscription
+    kFiltered,      // it does not match the filter
+    kDeadLettered,  // it was forwarded; `other` is its id in the dead letter topic
+    kNotStored,     // it is no longer on disk
+    // Reasons that apply to a message that is not done.
+    kExpired,     // it is older than the retention, and is about to be dropped
+    kLeased,      // it is leased, and the lease ends at `until`
+    kKept,        // it was acknowledged, but `other`, an earlier message of its key, was not
+    kRetried,     // it has failed, and is retried at `until`
     kBehindKey,   // `other`, an earlier message of its key, must be delivered first
-    kForwarding,  // waits to be copied to the dead letter topic
-    kBehind,      // `other` messages of the backlog come first
-    // Of a message that the subscription never had.
-    kBeforeSubscription,  // `other` is 1 if the topic is known to have had no subscription then
+    kForwarding,  // it is waiting to be copied to the dead letter topic
+    kBehind,      // `other` is the number of messages ahead of it in the backlog
+    /// The message was published before the subscription was created. `other` is 1 if the topic is
+    /// known to have had no subscription at that time.
+    kBeforeSubscription,
   };
   Reason reason = Reason::kDone;
   std::optional<Time> until = std::nullopt;
   std::uint64_t other = 0;
 };
 
-/// A stream or a waiting pull.
+/// The statistics of a stream or a waiting pull.
 struct ReceiverStats {
   bool is_stream = false;
   std::string client_id;
-  std::string peer;  // address of the client, as the transport formats it
+  std::string peer;  // the client's address, as the transport formats it
   std::int64_t outstanding = 0;
   std::int64_t outstanding_bytes = 0;
-  std::int64_t outstanding_max = 0;        // zero: no limit
-  std::int64_t outstanding_bytes_max = 0;  // zero: no limit
-  bool is_behind = false;                  // reads more slowly than messages are sent
+  std::int64_t outstanding_max = 0;        // zero means no limit
+  std::int64_t outstanding_bytes_max = 0;  // zero means no limit
+  /// True if the client reads more slowly than the server sends messages.
+  bool is_behind = false;
 };
 
 /// A failed request to a push endpoint.
@@ -77,34 +81,43 @@ struct PushFailure {
 struct MessageExplanation {
   MessageSequence sequence = 0;
   MessageId id = 0;
-  std::optional<MessageBatch> batch;       // that holds it; nothing: no longer stored
-  std::int32_t failures = 0;               // nacks and expired leases
-  std::optional<ReceiverStats> holder;     // an open stream that has it leased
-  std::vector<MessageWait> waits;          // empty: it can be delivered at once
-  std::vector<PushFailure> push_failures;  // latest first; only from MessageMachine::Explain
+  /// The batch that holds the message, unless the message is no longer stored.
+  std::optional<MessageBatch> batch;
+  std::int32_t failures = 0;            // the number of nacks and expired leases
+  std::optional<ReceiverStats> holder;  // the open stream that holds the lease, if any
+  std::vector<MessageWait> waits;       // empty if the message can be delivered at once
+  /// The failed pushes of the message, newest first. Only MessageMachine::Explain fills this in.
+  std::vector<PushFailure> push_failures;
 };
 
-/// Current levels, and counts since the process started.
+/// The current levels of a subscription, and its counts since the process started.
 struct SubscriptionStats {
   SubscriptionName name;
   TopicName topic;
-  std::optional<TopicName> dead_letter_topic;  // of its policy
-  std::uint64_t backlog = 0;  // not done; includes messages that the filter has not seen yet
+  std::optional<TopicName> dead_letter_topic;  // set if there is a dead letter policy
+  /// The number of messages that are not done, including messages that the filter has not seen yet.
+  std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
-  std::uint64_t held = 0;              // leased or waiting, or acknowledged early
-  std::optional<Time> oldest_unacked;  // its publish time
-  /// The oldest message when it is not in memory: the engine looks up its publish time.
+  /// The number of messages that are leased, waiting, or acknowledged early.
+  std::uint64_t held = 0;
+  /// The publish time of the oldest message in the backlog.
+  std::optional<Time> oldest_unacked;
+  /// If the oldest message is not in memory, these two fields identify it, so that the engine can
+  /// look up its publish time.
   Incarnation oldest_topic = 0;
-  MessageSequence oldest_on_disk = 0;  // zero: in memory, or none
+  MessageSequence oldest_on_disk = 0;  // zero if the message is in memory or there is no backlog
   std::uint64_t streams = 0;
   std::uint64_t delivered = 0;
-  std::uint64_t redelivered = 0;  // of these
+  std::uint64_t redelivered = 0;  // the part of `delivered` that was delivered before
   std::uint64_t acknowledged = 0;
-  std::uint64_t failed = 0;  // nacks and expired leases
+  std::uint64_t failed = 0;  // the number of nacks and expired leases
   std::uint64_t dead_lettered = 0;
-  std::uint64_t dead_lettered_unread = 0;  // of these, to a topic without a subscription
+  /// The part of `dead_lettered` that went to a topic without a subscription.
+  std::uint64_t dead_lettered_unread = 0;
   Incarnation incarnation = 0;
-  /// Messages of the topic, also from before the subscription and the process. Never decreases.
+  /// The number of messages that the topic has ever received, even before the subscription was
+  /// created or the process started. Dead letters that this process has redriven to other
+  /// subscriptions are left out. The number never decreases.
   std::uint64_t published = 0;
 };
 
@@ -112,16 +125,21 @@ struct SubscriptionStats {
 struct FailingMessage {
   MessageSequence sequence = 0;
   std::int32_t failures = 0;
-  std::string ordering_key;   // empty: none, or the subscription is not ordered
-  std::uint64_t blocked = 0;  // later messages of its key, as far as they are known
+  /// The ordering key. It is empty if the message has none or the subscription is not ordered.
+  std::string ordering_key;
+  /// The number of later messages with the same key. Only a part of the backlog is searched, so
+  /// there may be more.
+  std::uint64_t blocked = 0;
   MessageId id = 0;
 };
 
 /// What a filter has decided since the process started. Each message counts once.
 struct FilterRecord {
   bool has_matched = false;
-  std::uint64_t dropped = 0;                    // before the first match
-  std::vector<std::string> dropped_attributes;  // some names, from the first dropped message
+  /// The number of messages that the filter dropped before its first match.
+  std::uint64_t dropped = 0;
+  /// Some of the attribute names of the first message that was dropped.
+  std::vector<std::string> dropped_attributes;
   MessageSequence seen_through = 0;
 
   [[nodiscard]] bool drops_all() const { return !has_matched && dropped > 0; }
@@ -130,7 +148,7 @@ struct FilterRecord {
 /// Messages that were published while their topic had no subscription, since the process started.
 struct UnsubscribedMessages {
   std::uint64_t count = 0;
-  SequenceRange latest;  // the last consecutive ones
+  SequenceRange latest;  // the most recent unbroken run of these messages
   Time last_time;
   MessageId last_id = 0;
 };
@@ -138,32 +156,35 @@ struct UnsubscribedMessages {
 struct SubscriptionExplanation {
   Subscription resource;
   SubscriptionStats stats;
-  Duration retention;  // in effect: the setting, capped by the server's limit
+  Duration retention;  // the subscription's setting, capped by the server's limit
   std::vector<MessageWait> waits;
-  std::vector<ReceiverStats> receivers;  // the first 100
+  std::vector<ReceiverStats> receivers;  // at most the first 100 receivers
   std::size_t receiver_count = 0;
   std::optional<FailingMessage> failing;
-  std::string damage;  // why its next message cannot be read, or empty
+  /// The reason why the next message cannot be read from disk. It is empty if there is no damage.
+  std::string damage;
   FilterRecord filter;
-  /// Messages of the topic that are older than the subscription; zero: none, or unknown.
+  /// The number of messages that were published to the topic before the subscription was created.
+  /// It is zero if there are none, or if the number is unknown.
   MessageSequence earlier_messages = 0;
-  // Push subscriptions only.
+  // The next five fields apply only to push subscriptions.
   int pushes_open = 0;
   int pushes_allowed = 0;
-  std::optional<PushFailure> push_failure;  // the last one
-  std::vector<PushFailure> push_failures;   // latest first
+  std::optional<PushFailure> push_failure;  // the most recent failure
+  std::vector<PushFailure> push_failures;   // recent failures, newest first
   std::uint64_t pushes_failed_in_row = 0;
-  // Subscriptions with a dead letter policy only.
+  // The next two fields apply only to subscriptions with a dead letter policy.
   bool is_dead_letter_topic_gone = false;
   std::size_t dead_letter_subscriptions = 0;
 
-  std::optional<MessageExplanation> message;  // that was requested
+  std::optional<MessageExplanation> message;  // set if the caller asked about a message
 };
 
 struct TopicExplanation {
   Topic resource;
-  std::optional<Duration> retention;  // in effect
-  MessageSequence end = 0;            // of the last message; zero: none yet
+  /// The retention that is in effect, after the server's default and limit are applied.
+  std::optional<Duration> retention;
+  MessageSequence end = 0;  // the sequence of the last message, or zero if there is none yet
   Time end_time;
   MessageSequence first_kept = 1;
   MessageId first_kept_id = 0;
@@ -173,21 +194,23 @@ struct TopicExplanation {
   UnsubscribedMessages unsubscribed;
 };
 
-/// Result of MessageMachine::Peek.
+/// The result of MessageMachine::Peek.
 struct MessagePage {
   std::vector<MessageExplanation> messages;
-  MessageId next_after = 0;  // zero: the backlog ends here
+  MessageId next_after = 0;  // the `after` for the next page, or zero if the backlog ends here
   Incarnation subscription = 0;
   MessageId topic_end = 0;
 };
 
-/// Result of MessageMachine::Tail.
+/// The result of MessageMachine::Tail.
 struct TailPage {
   std::vector<BatchedMessage> messages;
   MessageId next_after = 0;
   MessageId topic_end = 0;
-  std::uint64_t skipped = 0;    // up to `next_after`: neither stored nor in memory
-  std::uint64_t remaining = 0;  // messages after `next_after`
+  /// The number of messages up to `next_after` that were left out, because they are neither stored
+  /// nor in memory.
+  std::uint64_t skipped = 0;
+  std::uint64_t remaining = 0;  // the number of messages after `next_after`
 };
 
 }  // namespace sluice::core

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The filter of a subscription: selects messages by their attributes.
+// Parses and evaluates the filter of a subscription, which selects messages by their attributes.
 //
 //   attributes:lang AND -(attributes.name = "com" OR hasPrefix(attributes.name, "co"))
 //
 // Syntax:
-//   attributes:K             the message has the attribute K, also an empty one
-//   attributes.K = "V"       it has K, and its value is V
-//   attributes.K != "V"      the opposite of `=`: also true without K
-//   hasPrefix(attributes.K, "V")   it has K, and the value begins with V
-//   NOT x, -x                bind tightest, and may be repeated
-//   AND, OR                  in capitals; to combine both, use parentheses
-// A key with other characters than ASCII letters, digits, `_` and `-` must be a string. Strings are
-// in double quotes with the escapes \\ \" \n \t \r \xHH \OOO \uHHHH \UHHHHHHHH, whose numbers are
-// Unicode code points.
+//   attributes:K                  the message has the attribute K, even if its value is empty
+//   attributes.K = "V"            the message has K, and its value is V
+//   attributes.K != "V"           the opposite of `=`, so it is also true if K is missing
+//   hasPrefix(attributes.K, "V")  the message has K, and its value begins with V
+//   NOT x, -x                     negation, which binds tightest and may be repeated
+//   AND, OR                       must be in capitals; mixing the two requires parentheses
+// A key must be written as a string if it contains anything but ASCII letters, digits, `_` and `-`.
+// Strings are in double quotes, and may contain the escapes \\ \" \n \t \r \xHH \OOO \uHHHH
+// \UHHHHHHHH. The numbers in these escapes are Unicode code points.
 //
-// Threading: immutable after Parse. Failure: Parse returns an error; Matches cannot fail.
+// Threading: a filter is immutable after Parse.
+// Failure: Parse returns an error. Matches cannot fail.
 
 #include <cstdint>
 #include <optional>
@@ -36,10 +37,11 @@ class MessageFilter {
   /// Returns the value of an attribute by its key, or nothing.
   using Attributes = absl::FunctionRef<std::optional<std::string_view>(std::string_view key)>;
 
-  /// Matches everything, like the empty text.
+  /// Creates a filter that matches everything, as an empty filter text does.
   MessageFilter() = default;
 
-  /// Errors: INVALID_ARGUMENT with the position of the first byte that is not valid.
+  /// Errors: INVALID_ARGUMENT if the text is longer than kFilterBytesMax or is not a valid filter.
+  /// For a syntax error, the message gives the position of the first byte that is not valid.
   static StatusOr<MessageFilter> Parse(std::string_view text);
 
   [[nodiscard]] bool matches_everything() const { return steps_.empty(); }
@@ -48,12 +50,13 @@ class MessageFilter {
  private:
   friend class FilterParser;  // in filter.cc
 
-  // The filter in postfix order: conditions push a boolean, operators replace the topmost ones.
+  // The filter is stored in postfix order and evaluated on a stack. A condition pushes a boolean,
+  // and an operator replaces its operands with the result.
   enum class Operation : std::uint8_t { kHas, kEquals, kHasPrefix, kNot, kAnd, kOr };
   struct Step {
     Operation operation;
-    std::string key;    // of a condition
-    std::string value;  // of kEquals and kHasPrefix
+    std::string key;    // the attribute that a condition tests
+    std::string value;  // the string that kEquals and kHasPrefix compare with
   };
   static bool Holds(const Step& condition, Attributes attributes);
 

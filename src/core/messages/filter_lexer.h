@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Splits the text of a subscription's filter (filter.h) into tokens, and keeps the position for
-// errors.
+// Splits the text of a subscription's filter (filter.h) into tokens, and tracks the position for
+// error messages.
 //
-// Threading: one thread. Failure: INVALID_ARGUMENT with the position in bytes.
+// Threading: one thread.
+// Failure: errors are INVALID_ARGUMENT, and give the position in bytes.
 
 #include <cstddef>
 #include <string>
@@ -20,11 +21,12 @@ class FilterLexer {
 
   // The functions that read or peek skip spaces first.
 
-  /// Whether the text ends here.
+  /// Returns whether the whole text has been read.
   bool AtEnd();
-  /// The next byte, or zero at the end.
+  /// Returns the next byte without consuming it, or zero at the end of the text.
   char Peek();
-  /// The unquoted word that comes next, without reading it; empty: none.
+  /// Returns the next unquoted word without consuming it. The result is empty if no word comes
+  /// next.
   std::string_view PeekWord();
 
   /// Reads the symbol or the whole word if it comes next, and returns whether it did.
@@ -36,7 +38,7 @@ class FilterLexer {
   /// Reads a string in double quotes and decodes its escapes.
   StatusOr<std::string> String();
 
-  /// The error that something other than `wanted` comes next.
+  /// Returns an error that says that `wanted` was expected at the current position.
   [[nodiscard]] Status Expected(std::string_view wanted);
   [[nodiscard]] Status ErrorAt(std::size_t byte, std::string_view what) const;
 

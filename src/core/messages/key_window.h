@@ -6,7 +6,7 @@
 // time, and gets more as they are acknowledged. This keeps redeliveries a small part of all
 // deliveries, however often messages fail.
 //
-// Pure; one thread.
+// Threading: one thread. The class does no I/O and reads no clock.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,29 +15,31 @@ namespace sluice::core {
 
 class KeyWindow {
  public:
-  /// Size of the window after the first failure.
+  /// The size of the window after the first failure.
   static constexpr std::uint32_t kAfterFailure = 10;
-  /// A window that grows to this size is removed.
+  /// When the window grows to this size, the key is no longer limited.
   static constexpr std::uint32_t kWidest = 1000;
-  /// Messages that must be done before the window grows by one.
+  /// The number of messages that must be done before the window grows by one.
   static constexpr std::uint32_t kDoneForOneMore = 8;
 
   [[nodiscard]] bool HasRoom(std::size_t outstanding) const {
     return size_ == 0 || outstanding < size_;
   }
-  /// False: no limit.
+  /// Returns whether the key is currently limited.
   [[nodiscard]] bool is_narrow() const { return size_ != 0; }
 
   void OnDone();
-  /// A delivery failed. `lease` is its generation, `next` that of the next lease. Failures of
-  /// messages that were outstanding together count as one.
+  /// Narrows the window after a failed delivery. `lease` is the generation of the failed lease, and
+  /// `next` is the generation that the next lease will get. Failures of messages that were
+  /// outstanding together count as one failure.
   void OnFailure(std::uint64_t lease, std::uint64_t next);
-  /// The failed message was forwarded to the dead letter topic.
+  /// Widens a narrow window to at least kAfterFailure, because the failing message was forwarded to
+  /// the dead letter topic.
   void OnGivenUp();
 
  private:
-  std::uint32_t size_ = 0;         // zero: no limit
-  std::uint32_t done_ = 0;         // since it last widened
+  std::uint32_t size_ = 0;         // zero means no limit
+  std::uint32_t done_ = 0;         // the messages done since the window last grew or shrank
   std::uint64_t counts_from_ = 0;  // failures of earlier leases are ignored
 };
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Durable storage of the messaging machine: records its changes and finds messages. The engine
-// implements it with frames and the log, tests with maps. All changes are absolute values. Only
-// messages are read back; everything else is in the machine's memory.
+// Declares the ledger, the durable storage of the messaging machine. The ledger records the
+// machine's changes and finds messages. The engine implements it on top of the log, and tests
+// implement it with maps. Every change is an absolute value, never an increment. The machine reads
+// only messages back from the ledger, and keeps everything else in its own memory.
 //
-// Threading: one thread, that of the lane.
+// Threading: only the lane, which is the engine's single thread, calls the ledger.
 
 #include <string_view>
 
@@ -17,11 +18,11 @@
 
 namespace sluice::core {
 
-/// The range of a topic's stored messages. Outlives the deletion of the topic for as long as a
-/// subscription or snapshot needs the messages.
+/// The range of a topic's stored messages. After the topic is deleted, its extent remains for as
+/// long as a subscription or snapshot needs the messages.
 struct TopicExtent {
-  MessageSequence end = 0;  // of the last message published
-  Time end_time;            // when it was published
+  MessageSequence end = 0;  // the sequence of the last message that was published
+  Time end_time;            // the publish time of that message
   MessageSequence first_kept = 1;
   friend bool operator==(const TopicExtent&, const TopicExtent&) = default;
 };
@@ -33,9 +34,10 @@ class MessageLedger {
   virtual void PutTopic(const Topic& topic) = 0;
   virtual void EraseTopic(const TopicName& name) = 0;
   virtual void PutExtent(Incarnation topic, const TopicExtent& extent) = 0;
-  /// Erases every message and id block of the incarnation, too.
+  /// Erases the extent, together with all messages and id blocks of the topic.
   virtual void EraseExtent(Incarnation topic) = 0;
-  /// Messages that are appended to the topic from now on belong to this block.
+  /// Records a block of ids. Messages that are appended to the topic from now on get their ids from
+  /// this block.
   virtual void PutIdBlock(Incarnation topic, const IdBlock& block) = 0;
   virtual void EraseIdBlock(Incarnation topic, const IdBlock& block) = 0;
   virtual void PutSubscription(const Subscription& subscription) = 0;
@@ -45,22 +47,26 @@ class MessageLedger {
   virtual void PutSchema(const Schema& schema) = 0;
   virtual void EraseSchema(const SchemaName& name) = 0;
 
-  /// `delivery` is Subscription::delivery. A range is identified by its first sequence.
+  /// Records a range of messages as done. The range is identified by its first sequence. Here and
+  /// below, `delivery` is Subscription::delivery, or a topic's incarnation for the ranges of its
+  /// released messages (release.h).
   virtual void PutDone(Incarnation delivery, SequenceRange range) = 0;
   virtual void EraseDone(Incarnation delivery, MessageSequence first) = 0;
   virtual void PutProgress(Incarnation delivery, MessageSequence sequence,
                            const DeliveryProgress& progress) = 0;
   virtual void EraseProgress(Incarnation delivery, MessageSequence sequence) = 0;
-  /// Erases all ranges that begin in `range` after its first sequence, and all progress in `range`.
+  /// Erases all progress records in `range`, and all done ranges that begin in `range`, except for
+  /// a done range that begins at `range.first`.
   virtual void EraseWithin(Incarnation delivery, SequenceRange range) = 0;
   /// Erases all ranges and progress of the delivery.
   virtual void EraseDelivery(Incarnation delivery) = 0;
 
   /// Appends messages to the topic.
   virtual void Append(Incarnation topic, const MessageBatch& batch) = 0;
-  /// The batch that holds the message; null: not in memory. Valid until the next call.
+  /// Returns the batch that holds the message, or null if the message is not in memory. The pointer
+  /// is valid until the next call to the ledger.
   virtual const MessageBatch* FindBatch(Incarnation topic, MessageSequence sequence) = 0;
-  /// No message before `first` will be read again.
+  /// Erases the messages before `first`, which the machine will never read again.
   virtual void EraseMessages(Incarnation topic, MessageSequence first) = 0;
 };
 

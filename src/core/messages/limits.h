@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Limits of the messaging machine, from the settings of the server. Values only.
+// Defines the limits of the messaging machine, which come from the server's settings.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,43 +17,50 @@ struct MessageLimits {
   std::size_t subscriptions_max = 10'000;
   std::size_t snapshots_max = 5'000;
   std::size_t schemas_max = 10'000;
-  /// Leased and waiting messages of one subscription. At the limit no fresh message is delivered.
+  /// The most messages that one subscription may have leased or waiting. At this limit, it delivers
+  /// no fresh messages.
   std::size_t held_max = 100'000;
-  /// Caps the unacknowledged messages that a stream may request; zero: no cap.
+  /// The most unacknowledged messages that a stream may have, even if its client asks for more.
+  /// Zero means no limit.
   std::int64_t outstanding_per_stream_max = 0;
-  /// An older stream is ended with UNAVAILABLE. Its client reconnects, which moves load to servers
-  /// that were added. Zero: never.
+  /// The age at which a stream is ended with UNAVAILABLE. Its client then reconnects, which moves
+  /// load to newly added servers. Zero means that streams have no maximum age.
   Duration stream_life = absl::ZeroDuration();
-  /// Bytes delivered to a stream that are not yet written to its connection. At the limit it gets
-  /// no more messages.
+  /// The most bytes that may be delivered to a stream but not yet written to its connection. At
+  /// this limit, the stream gets no more messages.
   std::size_t unwritten_bytes_max = 8u << 20;
-  /// Of the messages in one response to a pull, or on a stream. With their ack ids and the framing
-  /// of their attributes, 1,000 messages then stay below the 4 MiB that gRPC clients accept by
-  /// default.
+  /// The most bytes of messages in one response to a pull, and in one response on a stream. Even
+  /// with their acknowledgement ids and the framing of their attributes, 1,000 messages then stay
+  /// below the 4 MiB that gRPC clients accept by default.
   std::size_t pull_bytes_max = 3u << 20;
   std::size_t stream_bytes_max = 3u << 20;
   std::size_t stream_messages_max = 1'000;
-  /// For topics without a retention of their own; zero: none.
+  /// The retention of topics that do not set their own. Zero means that they have no retention.
   Duration topic_retention_default = absl::ZeroDuration();
-  /// Caps the retentions of topics and subscriptions.
+  /// The upper limit for the retention of any topic or subscription.
   Duration retention_max = absl::Hours(24 * 31);
   Duration snapshot_life = absl::Hours(24 * 7);
   Compatibility compatibility;
   PushWindowOptions push;
-  /// Open push requests of all subscriptions together. The sender must have room for as many.
+  /// The most push requests that all subscriptions together may have in flight. The component that
+  /// sends them must have room for this many.
   std::size_t pushes_max = 10'000;
-  std::size_t push_bytes_max = 256u << 20;  // of their bodies
-  /// Failed pushes that are kept for explanations, with their responses.
+  std::size_t push_bytes_max = 256u << 20;  // the limit on the total size of their bodies
+  /// These two limit the failed pushes that are kept, with their responses, for explanations. The
+  /// limit on bytes applies to all subscriptions together.
   std::size_t push_failures_per_subscription_max = 100;
   std::size_t push_failure_bytes_max = 16u << 20;
-  /// Recent messages of the topics that MessageMachine::Tail follows: of one topic, and of all.
+  /// These two limit the recent messages that are kept in memory for MessageMachine::Tail, for each
+  /// topic and for all topics together.
   std::size_t tail_bytes_per_topic_max = 8u << 20;
   std::size_t tail_bytes_max = 32u << 20;
-  /// How often retention, expiration and unneeded messages are checked.
+  /// How often the machine checks for expired messages and resources, and releases unneeded
+  /// messages.
   Duration maintenance_interval = absl::Seconds(5);
-  /// The caller advances the machine more often than this. After a longer step of time the process
-  /// must have been suspended: leases are extended by that step, so that acknowledgements sent
-  /// meanwhile arrive before their end. Infinite when a test sets the time.
+  /// The shortest gap between two calls that counts as a pause of the process. The caller advances
+  /// the machine more often than this, so a longer gap means that the process was suspended. Leases
+  /// are then extended by the gap, so that acknowledgements that were sent meanwhile still arrive
+  /// in time. The value is infinite when a test controls the clock.
   Duration pause_min = absl::InfiniteDuration();
 };
 

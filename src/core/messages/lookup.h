@@ -10,15 +10,17 @@
 
 namespace sluice::core {
 
-// Errors of all: NOT_FOUND naming the resource.
+// Each of these functions returns NOT_FOUND, with the resource's name, if the resource is missing.
 StatusOr<TopicState*> FindTopic(MessageState& s, const TopicName& name);
 StatusOr<SubscriptionState*> FindSubscription(MessageState& s, const SubscriptionName& name);
-/// Errors: also FAILED_PRECONDITION when detached.
+/// Finds a subscription that is still attached to its topic.
+/// Errors: NOT_FOUND; FAILED_PRECONDITION if the subscription is detached.
 StatusOr<SubscriptionState*> FindAttached(MessageState& s, const SubscriptionName& name);
 StatusOr<Snapshot*> FindSnapshot(MessageState& s, const SnapshotName& name);
 StatusOr<Schema*> FindSchema(MessageState& s, const SchemaName& name);
 
-/// The resources of the project of `after`, in name order, that follow it.
+/// Returns up to `count_max` resources that follow `after` in name order and belong to the same
+/// project. `show` converts each value of the map to a Resource.
 template <typename Resource, typename Map, typename Name, typename Show>
 std::vector<Resource> ListOf(const Map& map, const Name& after, std::size_t count_max, Show show) {
   std::vector<Resource> list;

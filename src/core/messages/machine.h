@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The state machine of the messaging service: topics, subscriptions, snapshots and schemas.
-// Commands and times go in; changes (to the ledger) and effects come out. No clock, thread, file,
-// socket or random source inside.
+// The state machine of the messaging service, which manages topics, subscriptions, snapshots and
+// schemas. It takes commands and the current time. It produces changes, which go to the ledger
+// (ledger.h), and effects, which the engine performs (effects.h). It uses no clock, thread, file,
+// socket or random source.
 //
-// Memory holds all resources, the done ranges and held messages of each subscription
-// (subscription_machine.h), and the messages that the ledger caches; never a whole backlog.
+// The machine never has a whole backlog in memory. Memory holds all resources, the done ranges and
+// held messages of each subscription (subscription_machine.h), and the messages that the ledger
+// caches.
 //
-// The members are defined in the files that README.md names for each subject.
+// README.md lists which file defines the member functions for each subject.
 //
-// Threading: one thread. Ownership: ledger and effects outlive the machine.
-// Failure: client errors are statuses, with nothing changed; broken invariants end the process.
-// After ColdRead(), run the load in `effects` and repeat the command.
+// Threading: one thread.
+// Ownership: the ledger and the effects must outlive the machine.
+// Failure: a client's error is returned as a status, and changes nothing. A broken invariant ends
+// the process. If a command returns ColdRead(), perform the load that it has requested in
+// `effects`, and then repeat the command.
 
 #include <cstddef>
 #include <cstdint>
@@ -49,56 +53,64 @@ class MessageMachine {
   MessageMachine(const MessageMachine&) = delete;
   MessageMachine& operator=(const MessageMachine&) = delete;
 
-  // --- Recovery: before any command, in this order ---
-  /// `life` counts the starts of a process on this data, from 1: it keeps lease generations unique.
+  // --- Recovery. Call these functions in this order, before any command. ---
+  /// `life` is the number of times that a process has started on this data, counting from 1. It
+  /// keeps lease generations unique across restarts.
   void RestoreCounters(Incarnation next_incarnation, std::uint64_t life);
   void RestoreExtent(Incarnation topic, const TopicExtent& extent);
   void RestoreIdBlock(Incarnation topic, const IdBlock& block);
   void RestoreTopic(const Topic& topic);
   void RestoreSchema(const Schema& schema);
   void RestoreSnapshot(const Snapshot& snapshot);
-  /// Followed by the records of all subscriptions: ranges first, then progress.
+  /// After all subscriptions are restored, restore their done ranges, and then their progress.
   void RestoreSubscription(const Subscription& subscription);
-  /// `delivery` may also be a topic, whose released messages the range then has.
+  /// `delivery` is usually a Subscription::delivery. If it is the incarnation of a topic, the range
+  /// holds released messages of that topic (release.h).
   void RestoreDone(Incarnation delivery, SequenceRange range);
   void RestoreProgress(Incarnation delivery, MessageSequence sequence,
                        const DeliveryProgress& progress);
   void Start(Time now);
 
-  /// The engine records it in every frame; never decreases.
+  /// Returns the next unused incarnation, which never decreases. The engine records it in every
+  /// frame of the log.
   [[nodiscard]] Incarnation next_incarnation() const;
   /// Gives new messages ids from `first` on. Until this is called, their ids are their sequences.
   void BeginIds(MessageId first);
-  /// The lowest id that no topic has reserved; zero before BeginIds.
+  /// Returns the lowest id that no topic has reserved, or zero before BeginIds is called.
   [[nodiscard]] MessageId next_id() const;
-  /// Requires: the topic's messages are stored.
+  /// Requires: the topic exists, or it was deleted and its messages are still kept.
   [[nodiscard]] MessageId IdOf(Incarnation topic, MessageSequence sequence) const;
 
   // --- Topics ---
-  /// Errors: ALREADY_EXISTS; NOT_FOUND for the schema or a revision; INVALID_ARGUMENT for a
-  /// first revision newer than the last; RESOURCE_EXHAUSTED at topics_max.
+  /// Errors: ALREADY_EXISTS; NOT_FOUND if the schema or a revision is missing; INVALID_ARGUMENT if
+  /// the first revision is newer than the last; RESOURCE_EXHAUSTED at topics_max.
   StatusOr<Topic> CreateTopic(const TopicName& name, TopicConfig config);
-  /// Errors: NOT_FOUND; those of `change`; those of the schema settings.
+  /// Errors: NOT_FOUND; any error that `change` returns; the schema errors of CreateTopic.
   StatusOr<Topic> UpdateTopic(const TopicName& name, const TopicChange& change);
   StatusOr<Topic> GetTopic(const TopicName& name) const;
-  /// Topics of a project in name order, after `after_id`. Without a project, the first of each.
+  /// Returns the project's topics that follow `after_id`, in name order. If `project` is empty,
+  /// returns the first topic of each project instead.
   [[nodiscard]] std::vector<Topic> ListTopics(std::string_view project, std::string_view after_id,
                                               std::size_t count_max) const;
-  /// Subscriptions stay, with their backlog. Errors: NOT_FOUND.
+  /// Deletes the topic. Its subscriptions remain, and keep their backlogs. Errors: NOT_FOUND.
   Status DeleteTopic(const TopicName& name);
-  /// Names, in order, after `after`. Errors: NOT_FOUND.
+  /// Returns the sorted names of the topic's attached subscriptions that follow `after`.
+  /// Errors: NOT_FOUND.
   StatusOr<std::vector<std::string>> TopicSubscriptions(const TopicName& name,
                                                         std::string_view after,
                                                         std::size_t count_max) const;
   StatusOr<std::vector<std::string>> TopicSnapshots(const TopicName& name, std::string_view after,
                                                     std::size_t count_max) const;
-  /// Errors: NOT_FOUND, also for a topic whose schema was deleted.
+  /// Appends the messages to the topic. `checked` names the schema revisions against which the
+  /// caller has validated them. If the topic accepts different revisions, nothing is published and
+  /// the result is SchemaCheckNeeded.
+  /// Errors: NOT_FOUND if the topic is missing, or if its schema was deleted.
   StatusOr<std::variant<Published, SchemaCheckNeeded>> Publish(
       const TopicName& name, std::shared_ptr<const MessagePayload> messages,
       const AcceptedSchema& checked, Time now);
 
   // --- Subscriptions ---
-  /// Errors: ALREADY_EXISTS; NOT_FOUND for the topic or the dead letter topic;
+  /// Errors: ALREADY_EXISTS; NOT_FOUND if the topic or the dead letter topic is missing;
   /// RESOURCE_EXHAUSTED at subscriptions_max.
   StatusOr<Subscription> CreateSubscription(const SubscriptionName& name, const TopicName& topic,
                                             SubscriptionConfig config, Time now);
@@ -109,77 +121,92 @@ class MessageMachine {
                                                             std::string_view after_id,
                                                             std::size_t count_max) const;
   Status DeleteSubscription(const SubscriptionName& name);
-  /// Drops the backlog and the leases. Errors: NOT_FOUND.
+  /// Disconnects the subscription from its topic, and drops its backlog and its leases.
+  /// Errors: NOT_FOUND.
   Status DetachSubscription(const SubscriptionName& name);
-  /// These subscriptions do not expire, whatever their settings. Replaces the previous list.
+  /// Keeps these subscriptions from expiring, whatever their settings. Each call replaces the
+  /// previous list.
   void ExemptFromExpiration(std::span<const SubscriptionName> names);
 
-  // --- Deliveries. Errors: NOT_FOUND; FAILED_PRECONDITION when detached. ---
-  /// The response is a DeliverMessages for the returned receiver, at the latest after `wait`; for
-  /// messages that are being read from disk, 2 seconds later.
+  // --- Deliveries ---
+  // Errors: NOT_FOUND if the subscription is missing. Pull and OpenStream also return
+  // FAILED_PRECONDITION if the subscription is detached or is a push subscription.
+  /// Starts a pull and returns its receiver id. The response is a DeliverMessages effect for that
+  /// receiver, which comes after `wait` at the latest. If messages are being read from disk, the
+  /// pull waits up to 2 seconds longer.
   StatusOr<ReceiverId> Pull(const SubscriptionName& name, std::size_t messages_max, Duration wait,
                             Time now);
   StatusOr<StreamOpened> OpenStream(const SubscriptionName& name, const StreamRequest& request,
                                     Time now);
   void SetStreamLease(ReceiverId stream, Duration lease);
-  /// This many bytes of messages were written to the client's connection.
+  /// Reports that `bytes` bytes of messages were written to the client's connection.
   void StreamWritten(ReceiverId stream, std::size_t bytes);
   void CloseStream(ReceiverId stream);
-  /// Errors: INVALID_ARGUMENT for an id that is invalid or of another subscription, after the
-  /// others were applied; with exactly-once delivery such an id is stale instead. Ids of deleted
-  /// subscriptions are always stale.
+  /// Acknowledges messages. An id of a deleted subscription always gets the outcome kStale.
+  /// Errors: INVALID_ARGUMENT if an id is not valid or belongs to another subscription. The other
+  /// ids are still applied. With exactly-once delivery, such an id gets kStale instead of an error.
   StatusOr<AckReport> Acknowledge(const SubscriptionName& name, std::span<const AckId> ids,
                                   Time now);
-  /// One extension for all ids, or one for each; zero is a nack. Outcomes: kDone or kStale. Errors:
-  /// as for Acknowledge.
+  /// Changes the deadlines of leases. `extensions` has either one value for all ids, or one value
+  /// for each id. An extension of zero is a nack. Each outcome is kDone or kStale.
+  /// Errors: as for Acknowledge.
   StatusOr<AckReport> ModifyDeadlines(const SubscriptionName& name, std::span<const AckId> ids,
                                       std::span<const Duration> extensions, Time now);
-  /// Takes back messages that never left for their receiver; this is not a failed delivery.
-  /// Outcomes: as for ModifyDeadlines.
+  /// Takes back messages that were never sent to their receiver. This does not count as a failed
+  /// delivery. Each outcome is kDone or kStale.
   StatusOr<AckReport> Return(const SubscriptionName& name, std::span<const AckId> ids, Time now);
   void PushFinished(PushId id, const PushOutcome& outcome, Time now);
-  /// No push request starts between these two calls. Initially, requests start.
+  /// HoldPushes keeps new push requests from starting until StartPushes is called. A new machine
+  /// does not hold pushes.
   void HoldPushes();
   void StartPushes(Time now);
-  /// From now on, only endpoints that acknowledge quickly get pushes.
+  /// Prepares for a hand-over to another node. From now on, only endpoints that acknowledge quickly
+  /// and reliably get pushes.
   void WindDown();
   void AddOpenPushes(StartRange* starts) const;
   [[nodiscard]] bool has_open_pushes() const;
 
-  // --- Removal from a backlog, also of leased messages, in ascending order. Errors: NOT_FOUND;
-  // FAILED_PRECONDITION when detached. ---
-  /// Appends each letter to the topic of its source, without the attributes of a dead letter and
-  /// for the source alone, and removes it from the backlog of `name`: all in one step.
-  /// Errors: also those of Publish; FAILED_PRECONDITION when the topic of the source was deleted.
+  // --- Removal from a backlog ---
+  // The messages must be in ascending order, and may be leased.
+  // Errors: NOT_FOUND; FAILED_PRECONDITION if a subscription is detached.
+  /// Moves dead letters from the backlog of `name` back to their source subscription, in one atomic
+  /// step. Each letter loses its dead letter attributes and is appended to the source's topic,
+  /// where only the source receives it.
+  /// Errors: also the errors of Publish; FAILED_PRECONDITION if the source's topic was deleted.
   StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> Redrive(const SubscriptionName& name,
                                                                    const RedriveRequest& request,
                                                                    Time now);
-  /// `incarnation`: MessagePage::subscription.
+  /// Deletes messages from the backlog. `incarnation` is the MessagePage::subscription that Peek
+  /// returned. It protects a new subscription that has the same name.
   StatusOr<RemovalReport> DeleteMessages(const SubscriptionName& name, Incarnation incarnation,
                                          std::span<const MessageSequence> messages, Time now);
 
   // --- Seek and snapshots ---
-  /// Returns the number of the search whose TimeFound completes the seek; zero: done already.
-  /// Errors: NOT_FOUND; FAILED_PRECONDITION when detached.
+  /// Starts a seek, and returns the number of the FindByTime query whose result will complete it.
+  /// Returns zero if the seek needed no search and is already complete.
+  /// Errors: NOT_FOUND; FAILED_PRECONDITION if the subscription is detached.
   StatusOr<std::uint64_t> SeekToTime(const SubscriptionName& name, Time time, Time now);
-  /// Errors: also FAILED_PRECONDITION for a snapshot of another topic.
+  /// Errors: NOT_FOUND; FAILED_PRECONDITION if the subscription is detached, or if the snapshot
+  /// belongs to another topic.
   Status SeekToSnapshot(const SubscriptionName& name, const SnapshotName& snapshot, Time now);
-  /// May return ColdRead(). Errors: NOT_FOUND; ALREADY_EXISTS; FAILED_PRECONDITION when it
-  /// would live less than an hour.
+  /// Errors: ColdRead(); NOT_FOUND; ALREADY_EXISTS; RESOURCE_EXHAUSTED at snapshots_max;
+  /// FAILED_PRECONDITION if the subscription is detached, or if the snapshot would expire in less
+  /// than an hour.
   StatusOr<Snapshot> CreateSnapshot(const SnapshotName& name, const SubscriptionName& source,
                                     std::string shown, Time now);
   StatusOr<Snapshot> UpdateSnapshot(const SnapshotName& name, const SnapshotChange& change);
   StatusOr<Snapshot> GetSnapshot(const SnapshotName& name) const;
-  /// Each without `done`.
+  /// The returned snapshots leave out `done`, which can be large.
   [[nodiscard]] std::vector<Snapshot> ListSnapshots(std::string_view project,
                                                     std::string_view after_id,
                                                     std::size_t count_max) const;
   Status DeleteSnapshot(const SnapshotName& name);
 
-  // --- Schemas. Errors: those of schema.h; ALREADY_EXISTS; NOT_FOUND; RESOURCE_EXHAUSTED. ---
+  // --- Schemas ---
+  // Errors: ALREADY_EXISTS; NOT_FOUND; RESOURCE_EXHAUSTED; the errors listed in schema.h.
   StatusOr<Schema> CreateSchema(const SchemaName& name, SchemaDraft draft, Time now);
   StatusOr<Schema> GetSchema(const SchemaName& name) const;
-  /// Each with its latest revision only.
+  /// Each returned schema has only its latest revision.
   [[nodiscard]] std::vector<Schema> ListSchemas(std::string_view project, std::string_view after_id,
                                                 std::size_t count_max) const;
   StatusOr<Schema> CommitSchema(const SchemaName& name, SchemaDraft draft, Time now);
@@ -187,63 +214,74 @@ class MessageMachine {
   StatusOr<Schema> DeleteSchemaRevision(const SchemaName& name, std::string_view revision);
   Status DeleteSchema(const SchemaName& name);
 
-  // --- IAM policies. Errors: NOT_FOUND; ABORTED when `revision` is not the current one. ---
+  // --- IAM policies. Errors: NOT_FOUND; ABORTED if `revision` is not the current revision. ---
   StatusOr<MessagePolicy> GetPolicy(const MessageResource& resource) const;
   StatusOr<MessagePolicy> SetPolicy(const MessageResource& resource, std::string bytes,
                                     std::optional<std::uint64_t> revision);
 
-  // --- Results of effects. Unknown ones are ignored. ---
-  /// The ledger has the message in memory, and perhaps some that follow, unless it was erased.
+  // --- Results of effects. A result for an unknown topic or query is ignored. ---
+  /// Reports that a load has finished. The ledger now has the requested message in memory, unless
+  /// that message was erased, and may have some of the following messages.
   void MessagesLoaded(const LoadMessages& request, Time now);
-  /// The load has found damage. Until MessagesLoaded, pulls that need the message fail. Streams end
-  /// with UNAVAILABLE, because clients would not reopen them after another error.
+  /// Reports that a load has found damaged data. Until MessagesLoaded is called, pulls that need
+  /// the message fail with DATA_LOSS. Streams end with UNAVAILABLE instead, because clients would
+  /// not reopen them after any other error.
   void MessagesDamaged(const LoadMessages& request, const Status& cause, Time now);
-  /// The error of such a message, if it was requested since the last call.
+  /// Returns the error of a damaged message if a load of that message was requested since the last
+  /// call. Otherwise returns OK.
   Status TakeDamageMet();
-  /// Whether the message will never be delivered again, so that it may be gone from the disk.
+  /// Returns whether the message will never be delivered again. Such a message may already be gone
+  /// from the disk.
   [[nodiscard]] bool IsReleased(Incarnation topic, MessageSequence sequence) const;
-  /// The messages are lost, as after damage to the disk. Subscriptions continue after them.
+  /// Reports that messages are permanently lost, for example after damage to the disk.
+  /// Subscriptions skip these messages and continue.
   void MessagesLost(Incarnation topic, SequenceRange lost, Time now);
-  /// `found`: nothing when all stored messages are older. Returns whether a client waits for it.
+  /// Reports the result of a FindByTime query. `found` is empty if all stored messages are older
+  /// than the query's time. Returns true if the query was for a seek, which a client is waiting
+  /// for.
   bool TimeFound(const FindByTime& query, std::optional<MessageSequence> found, Time now);
 
-  /// Does everything that is due at `now`: ends leases, delivers messages, runs maintenance. Called
-  /// after every batch of commands and whenever NextDeadline() has come.
+  /// Does everything that is due at `now`: ends leases, delivers messages and runs maintenance.
+  /// Call it after every batch of commands, and whenever NextDeadline() is reached.
   void Advance(Time now);
-  /// Until the next call, nothing expires by time that is in doubt. May be called before Start.
+  /// Sets how much time is in doubt after a jump of the clock (core/clock_doubt.h). Until the next
+  /// call, nothing expires because of that time. This function may be called before Start.
   void SetClockDoubt(const ClockDoubt& doubt);
-  /// Time in which the server did not run does not count towards the expiration of subscriptions.
+  /// Postpones the expiration of subscriptions by `downtime`, a time in which the server did not
+  /// run.
   void AddDowntime(Duration downtime);
-  /// A stall is a time in which nothing can leave the server, because it cannot commit. Like a
-  /// pause of the process, it does not count against a message: no lease ends by its deadline,
+  /// Begins or ends a stall, a time in which nothing can leave the server because it cannot commit.
+  /// Like a pause of the process, a stall does not count against a message: no lease expires,
   /// nothing is delivered or pushed, and pulls keep waiting. Commands, outcomes and retention still
-  /// apply. The stall is taken to have begun at the previous call that passed a time. Requires:
-  /// Start was called.
+  /// apply. The stall is assumed to have begun at the previous call that passed a time.
+  /// Requires: Start was called.
   void SetStalled(bool is_stalled, Time now);
   [[nodiscard]] Time NextDeadline() const;
-  /// Checks the invariants of everything in memory, for tests and the simulator. Requires: Start
-  /// was called. Errors: INTERNAL, with the first one that does not hold.
+  /// Checks the invariants of everything in memory, for tests and the simulator.
+  /// Requires: Start was called.
+  /// Errors: INTERNAL, which names the first invariant that does not hold.
   [[nodiscard]] Status Verify() const;
 
   // --- Explanations. Errors: NOT_FOUND. ---
-  /// Of at most `count_max` subscriptions behind `after`, in name order.
+  /// Returns the statistics of up to `count_max` subscriptions that follow `after` in name order.
   [[nodiscard]] std::vector<SubscriptionStats> Stats(
       const std::optional<SubscriptionName>& after = std::nullopt,
       std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
-  /// Reads messages of the backlog after `after`, leased ones included, and changes nothing. A page
-  /// that is short or empty may still not be the last. May return ColdRead().
+  /// Returns the backlog's messages that follow `after`, including leased messages, and changes
+  /// nothing. A short or empty page is not necessarily the last page. May return ColdRead().
   StatusOr<MessagePage> Peek(const SubscriptionName& name, MessageId after, std::size_t count_max,
                              Time now);
-  /// Reads the messages of a topic after `after`, or else its latest ones. For a while after each
-  /// call, new messages stay in memory even if no subscription needs them. May return ColdRead().
+  /// Returns the topic's messages that follow `after`, or its latest messages if `after` is not
+  /// set. For a while after each call, new messages stay in memory even if no subscription needs
+  /// them. May return ColdRead().
   StatusOr<TailPage> Tail(const TopicName& name, std::optional<MessageId> after,
                           std::size_t count_max, Time now);
-  /// `message`: explains this one, too. May return ColdRead().
+  /// Explains the subscription, and also `message` if it is set. May return ColdRead().
   StatusOr<SubscriptionExplanation> Explain(const SubscriptionName& name,
                                             std::optional<MessageId> message, Time now);
   StatusOr<TopicExplanation> ExplainTopic(const TopicName& name) const;
-  /// The names of all topics, subscriptions, snapshots and schemas, in all projects, and of the
-  /// deleted topics to which subscriptions still send their dead letters.
+  /// Returns the names of all topics, subscriptions, snapshots and schemas in all projects. The
+  /// list also has each deleted topic that a subscription still names as its dead letter topic.
   [[nodiscard]] std::vector<std::string> ResourceNames() const;
   [[nodiscard]] WorkBalance Balance() const;
 

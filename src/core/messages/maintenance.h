@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Periodic maintenance: expires messages, subscriptions and snapshots, applies the filters of idle
-// subscriptions, and releases messages on disk that nothing needs any more.
+// Runs the periodic maintenance. It expires messages, subscriptions and snapshots, applies the
+// filters of idle subscriptions, and releases messages on disk that nothing needs any more.
 
 #include "core/messages/state.h"
 
@@ -10,15 +10,17 @@ namespace sluice::core {
 
 void RunMaintenance(MessageState& s);
 
-/// A pull applies the filter to the messages that it passes. A subscription whose cursor has stood
-/// still since the last maintenance is queued instead, and its filter is applied in short steps,
-/// each of which starts at most one load. A process examines each message once in this way.
+/// Does one short step of filtering for idle subscriptions. Normally, a pull applies the filter to
+/// the messages that it reads. If a subscription's cursor has not moved since the last maintenance,
+/// the subscription is queued for these steps instead. Each step starts at most one load, and a
+/// process examines each message only once in this way.
 void RunFilterStep(MessageState& s);
-/// Applies these filters to the messages of a load, before the cache can evict them.
+/// Applies the filters of idle subscriptions to messages that were just loaded, before the cache
+/// can evict them.
 void FilterLoadedMessages(MessageState& s, TopicState& topic);
 
-/// Releases messages of the topic before the next maintenance, if the subscription is done with
-/// thousands of them. They would fill the cache meanwhile.
+/// Releases messages of the topic without waiting for the next maintenance, if the subscription is
+/// done with thousands of them. Otherwise these messages would fill the cache in the meantime.
 void ReleaseEarly(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

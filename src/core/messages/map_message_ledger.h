@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A MessageLedger in maps: for tests, and for a service inside the process of a test. It ends the
-// process when the machine makes a mistake: erases a record that does not exist, appends messages
-// out of order, or reads a released message. Messages can be dropped from memory, so that they must
-// be loaded again.
+// Implements MessageLedger with maps in memory, for tests and for a service that runs inside a
+// test's process. It ends the process if the machine makes a mistake, such as erasing a record that
+// does not exist, appending messages out of order, or reading a released message. A test can mark
+// messages as dropped from memory, so that the machine must load them again.
 //
-// It outlives the machine: a restart is a new machine with the same ledger.
+// The ledger outlives the machine. To simulate a restart, create a new machine with the same
+// ledger.
 //
 // Threading: one thread.
 
@@ -24,9 +25,9 @@ namespace sluice::core {
 
 class MapMessageLedger : public MessageLedger {
  public:
-  /// The records of one delivery.
+  /// The records that belong to one Subscription::delivery.
   struct Deliveries {
-    std::map<MessageSequence, MessageSequence> done;  // last by first
+    std::map<MessageSequence, MessageSequence> done;  // maps a range's first sequence to its last
     std::map<MessageSequence, DeliveryProgress> progress;
   };
 
@@ -54,15 +55,16 @@ class MapMessageLedger : public MessageLedger {
   const MessageBatch* FindBatch(Incarnation topic, MessageSequence sequence) override;
   void EraseMessages(Incarnation topic, MessageSequence first) override;
 
-  // --- Answers to effects ---
-  /// Loads batches into memory, from the one that holds the message, or the next one, on.
+  // --- Functions that perform effects ---
+  /// Loads several batches into memory. It starts with the batch that holds the requested message,
+  /// or with the next batch if no batch holds it.
   void Load(const LoadMessages& request);
   [[nodiscard]] std::optional<MessageSequence> FirstSince(const FindByTime& query) const;
 
-  /// All messages stored so far must be loaded before FindBatch returns them again.
+  /// Makes FindBatch return null for all messages stored so far, until they are loaded again.
   void DropFromMemory() { resident_.clear(); }
   void SetBatchesPerLoad(std::size_t count) { batches_per_load_ = count; }
-  /// Number of stored messages of the topic.
+  /// Returns the number of messages that are stored for the topic.
   [[nodiscard]] std::size_t StoredCount(Incarnation topic) const;
 
   [[nodiscard]] const std::map<TopicName, Topic>& topics() const { return topics_; }
@@ -76,8 +78,8 @@ class MapMessageLedger : public MessageLedger {
   [[nodiscard]] const std::map<Incarnation, Deliveries>& deliveries() const { return deliveries_; }
 
  private:
-  using Batches = std::map<MessageSequence, MessageBatch>;  // by first
-  /// The batch that holds the message, or the next batch.
+  using Batches = std::map<MessageSequence, MessageBatch>;  // keyed by each batch's first sequence
+  /// Returns the batch that holds the message, or the next batch if no batch holds it.
   [[nodiscard]] Batches::const_iterator AtOrBehind(const Batches& batches,
                                                    MessageSequence sequence) const;
 
@@ -89,7 +91,8 @@ class MapMessageLedger : public MessageLedger {
   std::map<std::string, Schema> schemas_;
   std::map<Incarnation, Deliveries> deliveries_;
   std::map<Incarnation, Batches> batches_;
-  std::set<std::pair<Incarnation, MessageSequence>> resident_;  // by first
+  /// The batches that count as being in memory, identified by their topic and first sequence.
+  std::set<std::pair<Incarnation, MessageSequence>> resident_;
   std::size_t batches_per_load_ = 100;
 };
 

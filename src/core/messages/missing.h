@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The error for a resource that does not exist. Its text starts like that of Google's service,
-// since clients search for it.
+// Builds the error for a resource that does not exist. Its text starts like the text of Google's
+// service, because clients search for those words.
 //
-// Threading: a pure function.
+// Threading: any thread may call the function.
 
 #include <string_view>
 
@@ -12,7 +12,7 @@
 
 namespace sluice::core {
 
-/// NOT_FOUND; `why` is appended to the text.
+/// Returns a NOT_FOUND error for the resource, with `why` appended to the text.
 [[nodiscard]] inline Status Missing(std::string_view name, std::string_view why = "") {
   return NotFound("Resource not found (resource={}){}{}", name, why.empty() ? "." : ": ", why);
 }

@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Limits the open requests to a push endpoint. The window starts small, grows by one with each
-// success, so that it doubles in each round trip, and is halved once in a round trip while the
-// endpoint is failing. Without a retry policy, consecutive failures also pause the endpoint: first
-// for 100 ms, then twice as long each time, up to 60 s. The window grows only while it is in use,
-// and shrinks while it is not, because it is not evidence of what the handler can take then.
+// Limits the requests that are in flight to a push endpoint. This limit is called the window.
 //
-// A handler that queues its requests would be driven into timeouts by that growth. So a success
-// shrinks the window instead if it took more than a quarter of the timeout, and also more than
-// twice as long as the handler needs without load.
+// The window starts small and grows by one with each success, so it doubles in each round trip.
+// While the endpoint is failing, the window is halved once per round trip. If the subscription has
+// no retry policy, consecutive failures also pause the endpoint: first for 100 ms, and then twice
+// as long each time, up to 60 s.
 //
-// Pure; one thread.
+// The window grows only while it is in use, and shrinks while it is not, because an unused window
+// says nothing about the load that the handler can take.
+//
+// A handler that queues its requests would be driven into timeouts by a growing window. A slow
+// success therefore shrinks the window. A success is slow if it took more than a quarter of the
+// timeout, and also more than twice as long as the handler needs without load.
+//
+// Threading: one thread. The class does no I/O and reads no clock.
 
 #include <algorithm>
 
@@ -29,7 +33,7 @@ struct PushWindowOptions {
 struct PushSuccess {
   Duration latency;
   Duration timeout;
-  // The open requests, including this one.
+  // The number of requests in flight when this request started and when it ended, including itself.
   int open_at_start = 1;
   int open_at_end = 1;
 };
@@ -39,20 +43,26 @@ class PushWindow {
   explicit PushWindow(const PushWindowOptions& options)
       : options_(options), size_(std::min(options.first, options.most)) {}
 
-  /// Requests that may be open at `now`.
+  /// Returns how many requests may be in flight at `now`.
   [[nodiscard]] int Allowed(Time now) const {
     return now < paused_until_ ? 0 : static_cast<int>(size_);
   }
-  /// InfinitePast: not paused.
+  /// Returns the time at which the latest pause ends, or InfinitePast if there is no pause.
   [[nodiscard]] Time paused_until() const { return paused_until_; }
 
   void OnSuccess(const PushSuccess& push);
-  /// `pauses`: the subscription has no retry policy, which would delay the message instead.
-  /// `may_be_bad_message`: the pause grows slowly, so that a run of bad messages is soon passed.
-  /// `is_mostly_healthy`: the window keeps room for two, so that one lost request cannot fill it.
+  /// Halves the window after a failed request that began at `started_at`. Failures of requests that
+  /// were in flight together count as one failure.
+  /// If `pauses` is true, the endpoint is also paused. Callers set it if there is no retry policy
+  /// to delay the message, or if this server could not send the request.
+  /// If `may_be_bad_message` is true, the pause grows only slowly, so that the subscription soon
+  /// gets past a run of bad messages.
+  /// If `is_mostly_healthy` is true, the window does not shrink below two, so that one lost request
+  /// cannot fill it.
   void OnFailure(Time now, bool pauses, Time started_at = absl::InfiniteFuture(),
                  bool may_be_bad_message = false, bool is_mostly_healthy = false);
-  /// To be called before the number of open requests changes.
+  /// Shrinks the window if it has been unused for a while. Call this before the number of requests
+  /// in flight changes, and pass that number as `open`.
   void OnUse(Time now, int open);
 
  private:
@@ -60,7 +70,8 @@ class PushWindow {
 
   PushWindowOptions options_;
   double size_;
-  Duration unloaded_latency_ = absl::ZeroDuration();  // a moving average; zero: unknown
+  /// A moving average of the latency under light load, or zero until it has been measured.
+  Duration unloaded_latency_ = absl::ZeroDuration();
   Time used_at_ = absl::InfinitePast();
   Time halved_at_ = absl::InfinitePast();
   Duration pause_ = absl::ZeroDuration();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The receivers of a subscription, streams and waiting pulls: how they start and end, and their
-// credit, the number of messages that they may get.
+// Manages the receivers of a subscription, which are its streams and waiting pulls. It starts and
+// ends them, and computes their credit: the number of messages that a receiver may still get.
 
 #include <cstdint>
 #include <optional>
@@ -14,9 +14,9 @@ namespace sluice::core {
 /// Ends all receivers of the subscription with this status.
 void EndReceivers(MessageState& s, SubscriptionState& subscription, const Status& status);
 void RemoveReceiver(MessageState& s, ReceiverId id);
-/// Messages that a stream may have unacknowledged; nothing: no limit.
+/// Returns how many unacknowledged messages a stream may have, or nothing if there is no limit.
 std::optional<std::int64_t> OutstandingLimit(const MessageState& s, const Receiver& receiver);
-/// Number of messages that the receiver can take now.
+/// Returns the number of messages that the receiver can take now.
 std::int64_t Credit(const MessageState& s, const Receiver& receiver);
 
 }  // namespace sluice::core

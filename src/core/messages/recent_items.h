@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The latest items of many resources, within limits for each resource and for all together. The
-// oldest item is evicted first, so idle resources make room for busy ones.
+// Keeps the latest items of many resources, within limits for each resource and a limit for all
+// resources together. The oldest item is evicted first, so idle resources make room for busy
+// resources.
 //
 // Threading: one thread.
 
@@ -19,8 +20,8 @@ namespace sluice::core {
 
 struct RecentLimits {
   std::size_t count_each = std::numeric_limits<std::size_t>::max();
-  std::size_t bytes_each =
-      std::numeric_limits<std::size_t>::max();  // the latest item may exceed it
+  /// The limit on the bytes of one resource. Its latest item is kept even if it exceeds this limit.
+  std::size_t bytes_each = std::numeric_limits<std::size_t>::max();
   std::size_t bytes_total = 0;
 };
 
@@ -35,7 +36,7 @@ class RecentItems {
 
   explicit RecentItems(const RecentLimits& limits) : limits_(limits) {}
 
-  /// `bytes`: the memory that the item refers to.
+  /// Adds an item. `bytes` is the size of the memory that the item points to.
   void Add(Incarnation resource, Item item, std::size_t bytes) {
     bytes += sizeof(Entry);
     List& list = lists_[resource];
@@ -54,7 +55,8 @@ class RecentItems {
     while (lists_.contains(resource)) EvictOldest(resource);
   }
 
-  /// Oldest first, and never empty; null: none. Valid until the next change.
+  /// Returns the resource's entries, oldest first, or null if it has none. The pointer is valid
+  /// until the next change.
   [[nodiscard]] const std::deque<Entry>* Find(Incarnation resource) const {
     const auto found = lists_.find(resource);
     return found == lists_.end() ? nullptr : &found->second.entries;
@@ -82,7 +84,8 @@ class RecentItems {
 
   RecentLimits limits_;
   std::map<Incarnation, List> lists_;
-  std::map<std::uint64_t, Incarnation> by_oldest_;  // each list, by the order of its first entry
+  /// The resources, keyed by the `order` of their oldest entry.
+  std::map<std::uint64_t, Incarnation> by_oldest_;
   std::uint64_t next_order_ = 0;
   std::size_t bytes_ = 0;
 };

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The delay between a failed delivery of a message and the next one. Pure; any thread.
+// Computes the delay between a failed delivery of a message and the next attempt.
+//
+// Threading: any thread may call the function.
 
 #include <cstdint>
 #include <optional>
@@ -16,9 +18,10 @@ struct MessageRetryPolicy {
   friend bool operator==(const MessageRetryPolicy&, const MessageRetryPolicy&) = default;
 };
 
-/// The delay after `failures` consecutive failures: starts at the minimum and doubles up to the
-/// maximum, without jitter. With a minimum of zero, the first retry has no delay and the second one
-/// 100 ms. Without a policy: zero. Requires: failures >= 1.
+/// Returns the delay after `failures` consecutive failures. The delay starts at the policy's
+/// minimum and doubles up to its maximum, without jitter. If the minimum is zero, the first retry
+/// has no delay and the second retry waits 100 ms. Without a policy, the delay is always zero.
+/// Requires: failures >= 1.
 [[nodiscard]] Duration RedeliveryDelay(const std::optional<MessageRetryPolicy>& policy,
                                        std::int32_t failures);
 

@@ -8,11 +8,12 @@
 
 namespace sluice::core {
 
-/// Releases the messages that precede the oldest one that is still needed.
+/// Releases all messages that precede the oldest message that is still needed.
 void ReleasePrefix(MessageState& s, TopicState& topic);
 
-/// Releases the unneeded messages between needed ones. Messages that were published since the
-/// previous call are left for the next one, because ReleasePrefix usually covers them by then.
+/// Releases the unneeded messages that lie between needed messages. Messages that were published
+/// since the previous call are left for the next call, because ReleasePrefix has usually released
+/// them by then.
 void ReleaseGaps(MessageState& s, TopicState& topic);
 
 }  // namespace sluice::core

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Arguments and results of MessageMachine's calls. Resources are in resources.h, delivered messages
-// and acknowledgements in delivery_types.h. Values only.
+// Defines the arguments and results of MessageMachine's calls. The types for resources are in
+// resources.h, and the types for delivered messages and acknowledgements are in delivery_types.h.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,9 +22,9 @@ namespace sluice::core {
 
 /// The schema revisions that a topic accepts. A message must match one of them.
 struct AcceptedSchema {
-  std::string schema;  // name; empty: none
+  std::string schema;  // the schema's name, or empty if the topic has no schema
   MessageEncoding encoding = MessageEncoding::kJson;
-  std::vector<std::string> revisions;  // ids, tried from the last to the first
+  std::vector<std::string> revisions;  // the revision ids, which are tried from last to first
   friend bool operator==(const AcceptedSchema&, const AcceptedSchema&) = default;
 };
 
@@ -34,27 +34,33 @@ struct Published {
   MessageId first_id = 0;  // the ids of one publish are consecutive
 };
 
-/// Nothing was published: check the messages against these revisions and publish again.
+/// The result of a publish whose messages were not validated against the topic's current schema.
+/// Nothing was published. The caller must check the messages against these revisions, and then
+/// publish again.
 struct SchemaCheckNeeded {
   AcceptedSchema accepted_schema;
   SchemaType type = SchemaType::kAvro;
-  std::vector<SchemaRevision> revisions;  // those of `accepted_schema`
+  std::vector<SchemaRevision> revisions;  // the revisions that `accepted_schema` names
 };
 
-/// Dead letters of one subscription, from the backlog of a subscription of its dead letter topic.
+/// Asks to return dead letters to `source`, the subscription in which they failed. They are taken
+/// from the backlog of the holder, which is a subscription of the source's dead letter topic.
 struct RedriveRequest {
-  Incarnation holder = 0;  // MessagePage::subscription
+  Incarnation holder = 0;  // the holder's incarnation, from MessagePage::subscription
   SubscriptionName source;
-  TopicName topic;         // of the source, on which the caller's permission was checked
-  AcceptedSchema checked;  // as for a publish
-  std::vector<BatchedMessage> letters;  // from MessageMachine::Peek, in ascending order
+  /// The topic of the source. The caller's permission was checked on this topic.
+  TopicName topic;
+  /// The schema revisions against which the caller has validated the letters.
+  AcceptedSchema checked;
+  /// The dead letters, as MessageMachine::Peek returned them, in ascending order.
+  std::vector<BatchedMessage> letters;
 };
 
 /// What became of a message that was to be redriven or deleted.
 enum class RemovalOutcome : std::uint8_t {
   kRemoved,
-  kNotFound,  // not in the backlog
-  kFiltered,  // the filter of the source would drop it, so it stays
+  kNotFound,  // the message is not in the backlog
+  kFiltered,  // the source's filter would drop the message, so it stays in the backlog
 };
 
 struct RemovalReport {
@@ -62,11 +68,12 @@ struct RemovalReport {
 };
 
 struct StreamRequest {
-  Duration lease;                      // of messages delivered on this stream
-  std::int64_t outstanding_max = 0;    // messages; zero: no limit
-  std::int64_t outstanding_bytes = 0;  // zero: no limit
-  std::string client_id;  // a stream takes over the ordering keys of an ended one with this id
-  std::string peer;       // address of the client, for explanations
+  Duration lease;                      // the lease duration of messages on this stream
+  std::int64_t outstanding_max = 0;    // the limit on unacknowledged messages; zero means none
+  std::int64_t outstanding_bytes = 0;  // the limit on their bytes; zero means none
+  /// Identifies the client. A stream takes over the ordering keys of an ended stream with this id.
+  std::string client_id;
+  std::string peer;  // the client's address, for explanations
 };
 
 struct StreamOpened {
@@ -75,7 +82,8 @@ struct StreamOpened {
   DeliveryProperties properties;
 };
 
-/// Each returns the changed settings, or the error that refuses the update.
+/// Each of these functions takes the current settings, and returns either the changed settings or
+/// an error that rejects the update.
 using TopicChange = std::function<StatusOr<TopicConfig>(const TopicConfig&)>;
 using SubscriptionChange = std::function<StatusOr<SubscriptionConfig>(const SubscriptionConfig&)>;
 using SnapshotChange = std::function<StatusOr<Snapshot>(const Snapshot&)>;

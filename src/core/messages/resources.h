@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Topics, subscriptions and snapshots as the core sees them. Values only; the front has validated
-// them and filled in the defaults of the API.
+// Defines topics, subscriptions and snapshots as the core sees them. They are plain values. The API
+// layer (src/front) has already validated them and filled in the API's defaults.
 //
-// `shown` holds fields that the core does not use, such as labels, the storage policy and key
-// names, as bytes that the front encodes and decodes.
+// Each `shown` field holds the settings that the core does not use, such as labels, the storage
+// policy and key names. They are opaque bytes that the API layer encodes and decodes.
 
 #include <cstdint>
 #include <optional>
@@ -23,20 +23,22 @@ namespace sluice::core {
 
 enum class MessageEncoding : std::uint8_t { kJson = 1, kBinary = 2 };
 
-/// Which schema revisions a topic accepts. An empty first or last revision: no bound on that side.
+/// Says which schema revisions a topic accepts. If the first or last revision is empty, the range
+/// has no bound on that side.
 struct SchemaSettings {
   SchemaName schema;
   MessageEncoding encoding = MessageEncoding::kJson;
   std::string first_revision;
   std::string last_revision;
-  /// The schema was deleted: nothing can be published until the settings change.
+  /// True if the schema was deleted. Nothing can then be published until the settings change.
   bool is_schema_deleted = false;
   friend bool operator==(const SchemaSettings&, const SchemaSettings&) = default;
 };
 
 struct TopicConfig {
-  /// How long messages are retained for seeks of any subscription; nothing: only as long as a
-  /// subscription needs them.
+  /// How long messages are retained, so that any subscription can seek back to them. If this is not
+  /// set, the server's default applies. Without a default, messages are kept only as long as a
+  /// subscription or snapshot needs them.
   std::optional<Duration> retention;
   std::optional<SchemaSettings> schema;
   std::string shown;
@@ -61,15 +63,16 @@ struct DeadLetterPolicy {
   friend bool operator==(const DeadLetterPolicy&, const DeadLetterPolicy&) = default;
 };
 
-/// Messages are sent to the endpoint instead of being pulled.
+/// The endpoint to which a push subscription sends its messages, and the form of the requests.
 struct PushTarget {
   std::string endpoint;
   bool is_unwrapped = false;
-  bool writes_metadata = false;  // headers of an unwrapped message
+  /// True if an unwrapped request carries the message's metadata and attributes as HTTP headers.
+  bool writes_metadata = false;
   bool has_token = false;
   std::string service_account_email;
-  std::string audience;  // empty: the endpoint
-  std::string version;   // of the envelope; only the API interprets it
+  std::string audience;  // if empty, the endpoint is used
+  std::string version;   // the version of the envelope, which only the API layer interprets
   friend bool operator==(const PushTarget&, const PushTarget&) = default;
 };
 
@@ -77,7 +80,8 @@ struct SubscriptionConfig {
   std::int32_t ack_deadline_seconds = kAckDeadlineSecondsDefault;
   bool retains_acked = false;
   Duration retention = kMessageRetentionDefault;
-  std::optional<Duration> expiration = kExpirationDefault;  // nothing: never
+  /// The subscription is deleted after this much time without use. If not set, it never expires.
+  std::optional<Duration> expiration = kExpirationDefault;
   bool is_ordered = false;
   bool is_exactly_once = false;
   std::string filter;
@@ -90,29 +94,35 @@ struct SubscriptionConfig {
 
 struct Subscription {
   SubscriptionName name;
-  /// Differs from that of a deleted subscription of the same name; part of acknowledgement ids.
+  /// Tells the subscription apart from a deleted subscription of the same name. It is part of every
+  /// acknowledgement id.
   Incarnation incarnation = 0;
-  /// Identifies the records of its deliveries. A seek erases these and starts a new delivery.
+  /// The number under which the subscription's done ranges and progress are recorded. A seek erases
+  /// these records and starts over with a new number.
   Incarnation delivery = 0;
   TopicName topic;
-  Incarnation topic_incarnation = 0;  // of the topic when the subscription was created
+  /// The incarnation that the topic had when the subscription was created.
+  Incarnation topic_incarnation = 0;
   bool is_topic_deleted = false;
   bool is_detached = false;
   SubscriptionConfig config;
   MessagePolicy policy;
-  /// Last use, rounded down to the hour, plus downtime since. Only for the expiration.
+  /// The time of the last use, rounded down to the hour, plus the server's downtime since then. It
+  /// is used only to decide when the subscription expires.
   Time last_active;
-  /// First message that it retains although it was acknowledged. Increases with time; the recorded
-  /// value may be older, and is recomputed after a restart.
+  /// The first message that the subscription retains even if it was acknowledged. The value
+  /// increases with time, but a seek can lower it. The recorded value may be out of date, and is
+  /// recomputed after a restart.
   MessageSequence retained_from = 1;
-  /// Time of the last seek: messages that it brought back are retained as if published then.
+  /// The time of the last seek. Messages that the seek brought back are retained as if they had
+  /// been published at this time.
   Time sought_at = absl::InfinitePast();
-  /// Output only: the topic's retention in effect, capped by the server's limit.
+  /// The topic's retention in effect, capped by the server's limit. Clients can only read it.
   std::optional<Duration> topic_retention;
   friend bool operator==(const Subscription&, const Subscription&) = default;
 };
 
-/// The messages that a subscription was done with when the snapshot was created.
+/// A snapshot records which messages a subscription was done with when the snapshot was created.
 struct Snapshot {
   SnapshotName name;
   TopicName topic;

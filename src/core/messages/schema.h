@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A schema and its revisions: commit, rollback, deletion of a revision, and the range of revisions
-// that a topic accepts. It does not parse definitions: the caller has validated them.
+// Defines a schema and the operations on its revisions: committing, rolling back, deleting, and
+// finding the range of revisions that a topic accepts. This code does not parse definitions,
+// because the caller has already validated them.
 //
-// Threading: plain values; one thread at a time. Failure: a status, and nothing changed.
+// Threading: plain values, used by one thread at a time.
+// Failure: a function that returns an error has changed nothing.
 
 #include <cstddef>
 #include <cstdint>
@@ -33,8 +35,8 @@ struct SchemaRevision {
 struct Schema {
   std::string name;  // projects/P/schemas/S
   SchemaType type = SchemaType::kAvro;
-  std::vector<SchemaRevision> revisions;  // by age, the latest last; never empty
-  /// Id of the next revision as a number. Never repeats, also not after revisions were deleted.
+  std::vector<SchemaRevision> revisions;  // oldest first, and never empty
+  /// The id of the next revision, as a number. Ids never repeat, even after revisions are deleted.
   std::uint32_t next_id = 0;
   MessagePolicy policy = {};
   friend bool operator==(const Schema&, const Schema&) = default;
@@ -48,25 +50,25 @@ struct SchemaDraft {
   std::string definition;
 };
 
-/// Creates a schema with one revision. `random` is the number of its first revision id.
+/// Creates a schema with one revision, whose id is `random` in hexadecimal.
 Schema MakeSchema(std::string name, SchemaDraft draft, std::uint32_t random, Time now);
 
 /// Returns the revision `id`, or the latest when `id` is empty. Errors: NOT_FOUND.
 StatusOr<const SchemaRevision*> FindRevision(const Schema& schema, std::string_view id);
 
-/// Adds a revision, also when its definition equals that of the latest.
-/// Errors: INVALID_ARGUMENT for another type; RESOURCE_EXHAUSTED when there are
-/// kSchemaRevisionsMax.
+/// Adds a revision, even if its definition equals the latest definition.
+/// Errors: INVALID_ARGUMENT if the draft has a different type than the schema; RESOURCE_EXHAUSTED
+/// if the schema already has kSchemaRevisionsMax revisions.
 Status CommitRevision(SchemaDraft draft, Time now, Schema* schema);
 
 /// Adds a revision with the definition of revision `id`.
-/// Errors: NOT_FOUND; RESOURCE_EXHAUSTED as above.
+/// Errors: NOT_FOUND; RESOURCE_EXHAUSTED if the schema already has kSchemaRevisionsMax revisions.
 Status RollbackTo(std::string_view id, Time now, Schema* schema);
 
-/// Errors: NOT_FOUND; INVALID_ARGUMENT for the only revision.
+/// Errors: NOT_FOUND; INVALID_ARGUMENT if this is the schema's only revision.
 Status DeleteRevision(std::string_view id, Schema* schema);
 
-/// Returns the revisions from `first` to `last`, inclusive; an empty id: no bound on that side.
+/// Returns the revisions from `first` to `last`, inclusive. An empty id leaves that side unbounded.
 /// Errors: NOT_FOUND; INVALID_ARGUMENT when `first` is newer than `last`.
 StatusOr<std::span<const SchemaRevision>> RevisionRange(const Schema& schema,
                                                         std::string_view first,

@@ -9,8 +9,9 @@
 
 namespace sluice::core {
 
-/// Starts a search in the messages of the topic from `from` on. The answer arrives in
-/// MessageMachine::TimeFound. Returns the number of the query.
+/// Starts a search for the topic's first message that was published at or after `query.time`. The
+/// search begins at `from`, and its result arrives in MessageMachine::TimeFound. Returns the number
+/// of the query.
 std::uint64_t StartTimeQuery(MessageState& s, TopicState& topic, MessageSequence from,
                              TimeQuery query);
 

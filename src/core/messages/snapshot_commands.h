@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Snapshots as resources: create, update, get, list, delete.
+// Implements the commands that create, update, get, list and delete snapshots.
 
 #include "core/messages/state.h"
 

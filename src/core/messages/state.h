@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Everything the messaging machine has in memory: topics, subscriptions, receivers, snapshots
-// and schemas, with the ledger and the effects. Plain data; the other files of this folder
-// implement the rules on it.
+// Defines everything that the messaging machine has in memory: topics, subscriptions, receivers,
+// snapshots and schemas, and references to the ledger and the effects. These types are mostly plain
+// data. The other files of this folder implement the rules that work on them.
 //
-// Threading: one thread, that of the machine.
+// Threading: only the machine's thread uses these types.
 
 #include <cstdint>
 #include <deque>
@@ -40,21 +40,22 @@ namespace sluice::core {
 struct MessageState;
 class SubscriptionState;
 
-/// A topic and the extent of its messages. Outlives the deletion of the topic for as long as a
-/// subscription or snapshot needs the messages.
+/// A topic and the extent of its messages. After the topic is deleted, this state remains for as
+/// long as a subscription or snapshot refers to it.
 struct TopicState {
   Incarnation incarnation = 0;
   TopicExtent extent;
   IdMap ids;
-  /// The size and the unused rest of the newest id block, if this process has reserved it.
+  /// The size of the newest id block, and the number of its ids that are still unused. Both are
+  /// zero until this process has reserved a block.
   std::uint64_t id_block_size = 0;
   std::uint64_t ids_left = 0;
-  std::optional<Topic> topic;                         // nothing: deleted
-  std::map<Incarnation, SubscriptionState*> readers;  // attached subscriptions
+  std::optional<Topic> topic;                         // empty once the topic is deleted
+  std::map<Incarnation, SubscriptionState*> readers;  // the attached subscriptions
   /// Detached subscriptions still name the topic, but receive nothing and retain no message.
   std::map<Incarnation, SubscriptionState*> detached;
   std::size_t snapshots = 0;
-  /// First message that the topic's own retention keeps.
+  /// The first message that the topic's own retention keeps.
   MessageSequence retained_from = 1;
   /// Messages published before this time have been checked against the topic's retention.
   Time retention_checked = absl::InfinitePast();
@@ -63,18 +64,22 @@ struct TopicState {
   Time kept_since = absl::InfinitePast();
   Time next_early_release = absl::InfinitePast();  // see ReleaseEarly
   bool is_loading = false;
-  std::deque<MessageSequence> pending_loads;  // start when the running load has ended
-  /// The running load has found this message damaged, and is about to be repeated.
+  /// The first sequences of the loads that wait for the running load to end.
+  std::deque<MessageSequence> pending_loads;
+  /// The message that the running load has found damaged, and the error. The engine is about to
+  /// repeat the load.
   std::optional<std::pair<MessageSequence, Status>> damage;
   AcceptedSchema accepted_schema;
-  Status schema_error;  // not OK: publishing fails with this status
-  SequenceSet lost;     // found missing after an accepted loss of the log
+  Status schema_error;  // if this is not OK, every publish fails with it
+  /// The messages that were found missing after an operator accepted a loss of log data.
+  SequenceSet lost;
   UnsubscribedMessages unsubscribed;
-  /// Until then, new messages are added to MessageState::tails.
+  /// Until this time, new messages are also added to MessageState::tails.
   std::optional<Time> tailed_until;
 
-  /// Messages that are never delivered again, although older ones may be (release.h). They are
-  /// recorded like the acknowledgements of a subscription, under the topic's incarnation.
+  /// The messages that will never be delivered again, even if older messages still may be
+  /// (release.h). They are recorded like the done ranges of a subscription, but under the topic's
+  /// incarnation.
   SequenceSet released;
   std::optional<DeliveryJournal> release_journal;
   MessageSequence end_at_last_release = 0;
@@ -90,43 +95,48 @@ struct TopicState {
 /// A stream or a waiting pull.
 struct Receiver {
   ReceiverId id = 0;
-  ReceiverId owner = 0;  // of ordering keys
+  /// The id under which this receiver owns ordering keys. It equals `id`, unless the stream has
+  /// taken over the keys of an ended stream of the same client.
+  ReceiverId owner = 0;
   SubscriptionState* subscription = nullptr;
   bool is_stream = false;
   std::string client_id;
-  std::string peer;  // address of the client, for explanations
+  std::string peer;  // the client's address, for explanations
   Duration lease;
-  // Streams only.
-  std::int64_t outstanding_max = 0;        // zero: no limit
-  std::int64_t outstanding_bytes_max = 0;  // zero: no limit
+  // The fields from here to `response_bytes` apply only to streams.
+  std::int64_t outstanding_max = 0;        // zero means no limit
+  std::int64_t outstanding_bytes_max = 0;  // zero means no limit
   std::int64_t outstanding = 0;
   std::int64_t outstanding_bytes = 0;
   std::size_t unwritten_bytes = 0;
-  std::size_t response = 0;  // index of its last response in MessageEffects::deliveries, if there
+  /// The index of the stream's last response in MessageEffects::deliveries. The engine may have
+  /// taken that response since, so the index must be checked before use.
+  std::size_t response = 0;
   std::size_t response_bytes = 0;
-  // Pulls only.
+  // This field applies only to pulls.
   std::size_t messages_max = 0;
 
   Time until = absl::InfiniteFuture();  // when the pull or the stream ends
 };
 
-/// A subscription with its deliveries: connects a SubscriptionMachine to the topic, the ledger
-/// and the receivers.
+/// The state of one subscription. It connects the subscription's SubscriptionMachine to the topic,
+/// the ledger and the receivers.
 class SubscriptionState final : public MessageSource, public DeliveryRecords {
  public:
   SubscriptionState(MessageState& s, Subscription subscription, TopicState& topic);
 
-  /// Restarts delivery with only these ranges done, under a new Subscription::delivery.
-  /// Messages that leave the backlog by this are counted under `cause`.
+  /// Restarts delivery under a new Subscription::delivery, with only the given ranges done.
+  /// Messages that leave the backlog as a result are counted as removed for `cause`.
   void BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause);
   void CountRemoval(RemovalCause cause, std::uint64_t count);
   [[nodiscard]] DeliveryConfig ConfigForDelivery() const;
   [[nodiscard]] DeliveryProperties properties() const {
     return {resource.config.is_exactly_once, resource.config.is_ordered};
   }
-  /// Since the process started.
+  /// Returns the counts since the process started.
   [[nodiscard]] SubscriptionMachine::Stats stats() const;
-  /// Null: not in memory, and `load_needed_at` is set.
+  /// Returns the batch that holds the message. If the message is not in memory, returns null and
+  /// sets `load_needed_at`, unless that field is already set.
   const MessageBatch* Batch(MessageSequence sequence);
   [[nodiscard]] bool IsWanted(const MessageView& message) const;
   /// Adds the decision of the filter to `filter_record`.
@@ -152,78 +162,86 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   MessageFilter filter;
   DeliveryJournal journal;
   std::unique_ptr<SubscriptionMachine> machine;
-  SubscriptionMachine::Stats earlier_stats;  // of the machines that a seek replaced
+  SubscriptionMachine::Stats earlier_stats;  // the totals of the machines that seeks replaced
 
   std::vector<Receiver*> receivers;
-  std::size_t next_receiver = 0;  // round robin
-  /// First message that a pull needed and that is on disk.
+  std::size_t next_receiver = 0;  // the index of the next receiver in the round robin
+  /// The first message that a pull needed but that is not in memory.
   std::optional<MessageSequence> load_needed_at;
-  // During a pull: the receiver, and how much of its response is filled.
+  // During a pull, these fields hold the receiver that is being served, the bytes in its response
+  // so far, and the limit on these bytes.
   const Receiver* filling = nullptr;
   std::size_t filled_bytes = 0;
   std::size_t fill_bytes_max = 0;
 
-  // Push subscriptions only.
+  // These fields apply only to push subscriptions.
   PushWindow window;
   Responsiveness pushes;
-  bool is_waiting_to_push = false;          // is in MessageState::waiting_to_push
-  std::optional<PushFailure> push_failure;  // the last one, without its response
+  bool is_waiting_to_push = false;          // true while listed in MessageState::waiting_to_push
+  std::optional<PushFailure> push_failure;  // the latest failure, without its response
   std::uint64_t pushes_failed_in_row = 0;
 
-  // For explanations; not recorded.
-  MessageSequence earlier_messages = 0;  // as in SubscriptionExplanation
-  std::uint64_t redriven_to_others = 0;  // messages of its topic
+  // These fields serve explanations, and are not recorded in the ledger.
+  MessageSequence earlier_messages = 0;  // see SubscriptionExplanation::earlier_messages
+  /// The number of messages that were redriven to other subscriptions of the same topic.
+  std::uint64_t redriven_to_others = 0;
   FilterRecord filter_record;
-  /// Explanations wait no longer than this for a backlog on disk that the filter has not seen.
+  /// Until this time, an explanation may wait for messages that the filter has not seen to be
+  /// loaded from disk.
   std::optional<Time> filter_load_until;
 
   /// Messages recently forwarded to the dead letter topic, with their ids there.
   std::deque<std::pair<MessageSequence, MessageId>> recent_dead_letters;
-  std::uint64_t dead_lettered_by_clients = 0;  // published there by a consumer
+  std::uint64_t dead_lettered_by_clients = 0;  // dead letters that consumers published themselves
   std::uint64_t dead_lettered_unread = 0;
   bool is_unread_reported = false;
 
-  // See RunFilterStep in maintenance.h.
+  // These fields track the filtering of an idle subscription. See RunFilterStep in maintenance.h.
   enum class Filtering : std::uint8_t { kOff, kQueued, kLoading };
-  Filtering filtering = Filtering::kOff;  // kQueued: is in MessageState::filter_queue
+  Filtering filtering = Filtering::kOff;  // kQueued while listed in MessageState::filter_queue
   MessageSequence cursor_at_maintenance = 1;
-  // How far the maintenance has searched for a first match of the filter.
+  // The maintenance drops no messages until the filter has matched once or too many bytes have
+  // piled up, because the filter may be mistyped. These fields hold the next message to examine and
+  // the bytes examined so far.
   MessageSequence filter_trial_next = 0;
   std::size_t filter_trial_bytes = 0;
 
-  bool is_due = false;                       // is in MessageState::due
-  Time next_timer = absl::InfiniteFuture();  // its time in MessageState::timers
+  bool is_due = false;                       // true while listed in MessageState::due
+  Time next_timer = absl::InfiniteFuture();  // the time of its entry in MessageState::timers
   /// Messages published before this time have been checked against the retention.
   Time retention_checked = absl::InfinitePast();
   bool is_retention_query_open = false;
 };
 
-/// An open search for the first message since a time, and its purpose.
+/// A search in progress for the first message published at or after a time, and the purpose of that
+/// search.
 struct TimeQuery {
   enum class Purpose : std::uint8_t { kSeek, kTopicRetention, kSubscriptionRetention };
   Purpose purpose = Purpose::kSeek;
-  Incarnation resource = 0;  // of the subscription, or of the topic
+  Incarnation resource = 0;  // the subscription or, for kTopicRetention, the topic
   Time time;
-  // As they were when the search started:
-  Incarnation delivery = 0;  // for the retention of a subscription
+  // The next two fields hold the values from when the search started.
+  Incarnation delivery = 0;  // set only for kSubscriptionRetention
   MessageSequence topic_end = 0;
 };
 
-/// An open request to a push endpoint.
+/// A request to a push endpoint that is in flight.
 struct OpenPush {
   Incarnation subscription = 0;
   LeaseToken token;
   SentRequest request;
   Claim claim = Claim::kOrdinary;
   std::int32_t attempt = 0;
-  int open_at_start = 0;  // the subscription's requests, including this one
+  /// The number of requests that the subscription had in flight at the start, including this one.
+  int open_at_start = 0;
 };
 
-/// The least time that a lease has left after a pause, for the calls that are still to be read.
+/// The minimum time that a lease has left after a pause of the process. It lets the server read the
+/// calls that arrived during the pause.
 inline constexpr Duration kPauseGrace = absl::Seconds(1);
 
-/// Extends all leases by `pause`, a time in which the server could not accept acknowledgements, and
-/// to at least kPauseGrace from now.
+/// Extends all leases by `pause`, a time in which the server could not accept acknowledgements.
+/// Afterwards, every lease has at least kPauseGrace left.
 void ExtendLeases(MessageState& s, Duration pause);
 
 struct MessageState {
@@ -233,51 +251,61 @@ struct MessageState {
   const MessageLimits limits;
   MessageLedger& ledger;
   MessageEffects& effects;
-  Status damage_met;  // by a load that was requested; see MessageMachine::TakeDamageMet
+  /// The error of a damaged message whose load was requested. See MessageMachine::TakeDamageMet.
+  Status damage_met;
 
   Incarnation next_incarnation = 1;
-  MessageId next_id = 0;  // of the next id block; while it is zero, sequences serve as ids
-  /// Omits the backlogs and completions of the current machines, which Balance adds.
+  /// The first id of the next id block. While it is zero, sequences serve as ids.
+  MessageId next_id = 0;
+  /// The balance without the backlogs and completions of the current subscription machines.
+  /// MessageMachine::Balance adds these counts.
   WorkBalance balance;
   std::set<SubscriptionName> exempt_from_expiration;
-  LeaseGeneration first_generation = 1;  // of this process
+  LeaseGeneration first_generation = 1;  // the first lease generation of this process
   ReceiverId next_receiver = 1;
   std::uint64_t next_query = 1;
   PushId next_push = 1;
   bool is_pushing = true;
   bool is_winding_down = false;
   Time now = absl::InfinitePast();  // the latest time that a call passed; never decreases
-  /// Set during a stall (MessageMachine::SetStalled): the time up to which leases were extended.
+  /// During a stall (MessageMachine::SetStalled), the time up to which leases have been extended.
+  /// It is empty at all other times.
   std::optional<Time> stalled_through;
   Time maintenance_due = absl::InfinitePast();
   ClockDoubt clock_doubt;
 
-  /// Deleted topics included, while their messages are needed.
+  /// All topics, including deleted topics to which a subscription or snapshot still refers.
   absl::flat_hash_map<Incarnation, std::unique_ptr<TopicState>> topics_by_incarnation;
-  std::map<TopicName, TopicState*> topics;  // without deleted ones
+  std::map<TopicName, TopicState*> topics;  // only the topics that are not deleted
   std::map<SubscriptionName, std::unique_ptr<SubscriptionState>> subscriptions;
   absl::flat_hash_map<Incarnation, SubscriptionState*> subscriptions_by_incarnation;
   std::map<SnapshotName, Snapshot> snapshots;
   std::map<SchemaName, Schema> schemas;
 
   absl::flat_hash_map<ReceiverId, std::unique_ptr<Receiver>> receivers;
-  /// A client that reconnects gets the ordering keys of its ended stream back. One open stream of
-  /// a client at a time has them.
+  /// The id under which a client owns ordering keys. It lets a client that reconnects get the keys
+  /// of its ended stream back. Only one open stream of the client uses this id at a time.
   struct KeyOwner {
     ReceiverId id = 0;
     Time last_stream_end = absl::InfiniteFuture();
   };
-  std::map<std::pair<Incarnation, std::string>, KeyOwner> key_owners;  // by client id
-  std::vector<SubscriptionState*> due;  // ServeSubscription must be called for these
-  absl::btree_set<std::pair<Time, Incarnation>> timers;  // of subscriptions
-  std::deque<Incarnation> filter_queue;                  // may name subscriptions that were deleted
+  /// The key owners, by subscription and client id.
+  std::map<std::pair<Incarnation, std::string>, KeyOwner> key_owners;
+  /// The subscriptions for which ServeSubscription must be called.
+  std::vector<SubscriptionState*> due;
+  /// The time at which each subscription must next be served.
+  absl::btree_set<std::pair<Time, Incarnation>> timers;
+  /// The idle subscriptions that wait for RunFilterStep. Some may have been deleted since.
+  std::deque<Incarnation> filter_queue;
   Time filter_step_due = absl::InfinitePast();
   absl::flat_hash_map<PushId, OpenPush> pushes;
   Capacity push_capacity{{static_cast<std::int64_t>(limits.pushes_max),
                           static_cast<std::int64_t>(limits.push_bytes_max)}};
-  std::deque<Incarnation> waiting_to_push;  // subscriptions without a claim on that capacity
+  /// The subscriptions that wait for room in `push_capacity`.
+  std::deque<Incarnation> waiting_to_push;
   absl::flat_hash_map<std::uint64_t, TimeQuery> queries;
-  absl::flat_hash_map<Incarnation, SubscriptionState*> restoring;  // by delivery, until Start
+  /// The subscriptions by their Subscription::delivery. The map is used only until Start.
+  absl::flat_hash_map<Incarnation, SubscriptionState*> restoring;
   RecentItems<PushFailure> push_failures{{.count_each = limits.push_failures_per_subscription_max,
                                           .bytes_total = limits.push_failure_bytes_max}};
   RecentItems<MessageBatch> tails{
@@ -293,13 +321,14 @@ struct MessageState {
       ExtendLeases(*this, now - before);
     }
   }
-  /// The time by which resources and messages may expire irreversibly (core/clock_doubt.h).
+  /// Returns the time by which resources and messages may expire irreversibly (core/clock_doubt.h).
   [[nodiscard]] Time sure_now() const { return clock_doubt.Sure(now); }
 };
 
 /// Requests a call of ServeSubscription in the next MessageMachine::Advance.
 void MarkDue(MessageState& s, SubscriptionState& subscription);
-/// Records that the subscription is in use, to the hour: its expiration counts from there.
+/// Records that the subscription is in use, which postpones its expiration. The time is rounded
+/// down to the hour.
 void RecordUse(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

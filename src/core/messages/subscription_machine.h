@@ -1,34 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The deliveries of one subscription: which message goes to which receiver, for how long it is
-// leased, and what an acknowledgement, a nack or an expired lease changes. Calls and times go in;
-// deliveries, records and dead letters come out. No clock, thread, file or random source inside.
+// The state machine for the deliveries of one subscription. It decides which message goes to which
+// receiver, for how long the message is leased, and what an acknowledgement, a nack or an expired
+// lease changes. It takes calls and the current time, and produces deliveries, records and dead
+// letters. It uses no clock, thread, file or random source.
 //
 // A message is in one of four places:
-//   done      in the set of done ranges; never delivered again
-//   leased    delivered; the lease ends by acknowledgement, nack or deadline
-//   waiting   to be retried, or blocked by its ordering key
-//   fresh     at or after the cursor: takes no memory, however many there are
+//   done      It is in the set of done ranges, and is never delivered again.
+//   leased    It was delivered. The lease ends by an acknowledgement, a nack or its deadline.
+//   waiting   It waits for a retry, or is blocked by its ordering key.
+//   fresh     It is at or after the cursor, the position up to which pulls have read the topic.
+// Fresh messages take no memory, however many there are. Leased and waiting messages each have an
+// entry in memory, and are called held messages.
 //
-// Ordering: a message is delivered only when all earlier ones of its key are done or leased to the
-// same receiver. An early acknowledgement, which arrives before that of an earlier message of the
-// key, is kept with the leases that it waits for until the earlier messages are done; with
-// exactly-once delivery it is refused as unordered instead. When a message fails, all later ones of
-// its key are withdrawn and delivered again after it, a few at a time (key_window.h).
+// Ordering: a message is delivered only when all earlier messages of its key are done or are leased
+// to the same receiver. An acknowledgement is early if an earlier message of the key is not
+// acknowledged yet. The machine keeps an early acknowledgement, with the leases that it waits for,
+// until the earlier messages are done. With exactly-once delivery, an early acknowledgement is
+// refused as unordered instead. When a message fails, all later messages of its key are withdrawn,
+// which ends their leases without counting a failure. They are redelivered after the failed
+// message, a few at a time (key_window.h).
 //
-// A stream that replaces an ended one of its client is another receiver with the same owner. What
-// was sent on the ended stream may have been lost, so the new one continues a key only after the
-// client has acknowledged the key's last outstanding message or extended its lease.
+// Each ordering key has an owner, which gets the key's messages. When a client replaces an ended
+// stream, the new stream is a different receiver but the same owner. Messages that were sent on the
+// ended stream may have been lost. The new stream therefore continues a key only after the client
+// has acknowledged the key's last outstanding message or extended its lease.
 //
 // Without exactly-once delivery an expired lease can still be acknowledged until the message is
 // delivered again.
 //
-// The members are defined in subscription_pull.cc (Pull, DropUnwanted), subscription_ack.cc
-// (acknowledgements), subscription_failure.cc (nacks, expired leases, dead letters), and
-// subscription_machine.cc.
+// The member functions are defined in subscription_pull.cc (Pull, DropUnwanted),
+// subscription_ack.cc (acknowledgements), subscription_failure.cc (nacks, expired leases, dead
+// letters), and subscription_machine.cc.
 //
-// Threading: one thread. Ownership: source and records outlive the machine.
+// Threading: one thread.
+// Ownership: the MessageSource and the DeliveryRecords must outlive the machine.
 
 #include <cstdint>
 #include <limits>
@@ -55,9 +62,9 @@ struct DeliveryConfig {
   bool is_ordered = false;
   bool is_exactly_once = false;
   std::optional<MessageRetryPolicy> retry;
-  /// Failed deliveries after which a message goes to the dead letter topic.
+  /// The number of failed deliveries after which a message goes to the dead letter topic.
   std::optional<std::int32_t> delivery_attempts_max;
-  /// Messages in memory, leased and waiting. At the limit no fresh message is delivered.
+  /// The most messages that may be leased or waiting. At this limit, no fresh message is delivered.
   std::size_t held_max = 100'000;
 };
 
@@ -66,122 +73,136 @@ class MessageSource {
  public:
   enum class Answer : std::uint8_t {
     kFound,
-    kUnwanted,  // filtered out, or no longer stored
-    kOnDisk,    // Pull stops here; the caller loads the message and pulls again
+    kUnwanted,  // the message does not match the filter, or is no longer stored
+    kOnDisk,    // the pull stops here; the caller loads the message and pulls again
   };
   virtual ~MessageSource() = default;
   virtual Answer Find(MessageSequence sequence, std::string* ordering_key) = 0;
-  /// Called just before a message is delivered. Returns its size; nothing when it cannot be
-  /// delivered now (payload on disk, receiver full), which ends the pull.
+  /// Is called just before a message is delivered, and returns the message's size. Returns nothing
+  /// if the message cannot be delivered now, because its payload is on disk or the receiver is
+  /// full. The pull then ends.
   virtual std::optional<std::uint32_t> Admit(MessageSequence sequence) = 0;
 };
 
 /// What happened to a message that reached the limit of attempts.
 enum class DeadLetterResult : std::uint8_t {
-  kForwarded,  // appended to the dead letter topic in this step
-  kPending,    // its payload is on disk; RetryDeadLetters tries again
-  kNoTopic,    // the dead letter topic is gone: delivery continues
+  kForwarded,  // it was appended to the dead letter topic in this step
+  kPending,    // its payload is on disk, so RetryDeadLetters must try again
+  kNoTopic,    // the dead letter topic no longer exists, so delivery continues
 };
 
-/// Records changes. The engine makes them durable before any effect of them leaves the process.
+/// Records the machine's changes. The engine makes a change durable before any of its effects
+/// leaves the process.
 class DeliveryRecords {
  public:
   virtual ~DeliveryRecords() = default;
-  /// The whole range is done; replaces all ranges and progress recorded inside it.
+  /// Records that the whole range is done. This replaces all ranges and progress that were recorded
+  /// inside the range.
   virtual void PutDone(SequenceRange range) = 0;
   virtual void PutProgress(MessageSequence sequence, const DeliveryProgress& progress) = 0;
-  /// The message reached the limit of attempts. After kForwarded, a PutDone that covers it follows;
-  /// both must become durable together or not at all.
+  /// Forwards a message that has reached the limit of attempts to the dead letter topic. After
+  /// kForwarded, the machine calls PutDone for the message. The two changes must become durable
+  /// together or not at all.
   virtual DeadLetterResult DeadLetter(MessageSequence sequence, std::int32_t attempts) = 0;
-  /// Not recorded: the receiver no longer holds a message of this size.
+  /// Reports that the receiver no longer holds a message of `bytes` bytes. Nothing is recorded.
   virtual void LeaseEnded(ReceiverId receiver, std::uint32_t bytes) = 0;
-  /// Whether the owner of a key is a stream that is still open, and can get more of its messages.
+  /// Returns whether the owner of a key has an open stream, and so can get more of the key's
+  /// messages.
   [[nodiscard]] virtual bool IsOpen(ReceiverId owner) const = 0;
 };
 
 class SubscriptionMachine {
  public:
-  /// Generations count up from `first_generation`, which must exceed all of earlier processes.
+  /// Lease generations count up from `first_generation`, which must be greater than every
+  /// generation that an earlier process has used.
   SubscriptionMachine(DeliveryConfig config, LeaseGeneration first_generation,
                       MessageSource& source, DeliveryRecords& records);
 
-  // --- Recovery: before any other call; ranges first. ---
+  // --- Recovery. Before any other call, restore the done ranges, and then the progress. ---
   void RestoreDone(SequenceRange range);
   void RestoreProgress(MessageSequence sequence, const DeliveryProgress& progress);
 
-  /// Sets the last message of the topic, which never decreases.
+  /// Sets the sequence of the topic's last message. Requires: the value never decreases.
   void SetTopicEnd(MessageSequence last);
-  /// Applies to everything that happens from here on.
+  /// Changes the configuration for everything that happens from now on.
   void SetConfig(const DeliveryConfig& config);
 
   static constexpr std::size_t kAllKeys = std::numeric_limits<std::size_t>::max();
-  /// Returns up to `messages_max` messages, each leased until `now + lease`. The messages of a key
-  /// go together to one `owner`; zero: the receiver. It gets at most `keys_max` keys that it does
-  /// not own already; messages of further keys wait for the next pull.
+  /// Returns up to `messages_max` messages, each leased until `now + lease`. The messages of an
+  /// ordering key all go to one `owner`. If `owner` is zero, the receiver is the owner. The owner
+  /// gets at most `keys_max` keys that it does not own already. Messages of further keys wait for
+  /// the next pull.
   std::vector<Delivery> Pull(std::size_t messages_max, Duration lease, ReceiverId receiver,
                              Time now, ReceiverId owner = 0, std::size_t keys_max = kAllKeys);
   /// Returns one outcome for each token, in the order given. The tokens are applied in the order of
   /// their messages, so a request may name messages of one key in any order.
   std::vector<AckOutcome> Acknowledge(std::span<const LeaseToken> tokens, Time now);
-  /// The lease ends at `now + extension`; zero is a nack. False: not the current lease, and nothing
-  /// changed.
+  /// Moves the end of the lease to `now + extension`. An extension of zero is a nack. Returns
+  /// false, and changes nothing, if the token does not name the message's current lease.
   bool ModifyDeadline(const LeaseToken& token, Duration extension, Time now);
-  /// A nack after which the message waits for at least `delay`.
+  /// Nacks the message, which then waits for at least `delay`. Returns false as ModifyDeadline
+  /// does.
   bool Nack(const LeaseToken& token, Duration delay, Time now);
-  /// Ends the lease of a message that never left for its receiver: not a failure, and ready at
-  /// once. False: as for ModifyDeadline.
+  /// Ends the lease of a message that was never sent to its receiver. This does not count as a
+  /// failure, and the message is ready again at once. Returns false as ModifyDeadline does.
   bool Return(const LeaseToken& token, Time now);
-  /// Marks the range done, leased messages included: they expired, were lost, or were removed.
-  /// Returns how many of them were not done before.
+  /// Marks a range of messages as done because they expired, were lost or were removed. Leased
+  /// messages are included. Returns how many of the messages were not done before.
   std::uint64_t Drop(SequenceRange range);
-  /// Marks the fresh messages done that the source does not want, without a pull. Continues where
-  /// the last call ended, and examines at most `*budget` messages, which it subtracts. Stops at a
-  /// message on disk, and at `held_max` done ranges. Returns whether a later call has more to do.
+  /// Applies the filter without a pull: marks fresh messages as done if the source does not want
+  /// them. Each call continues where the last call ended. It examines at most `*budget` messages,
+  /// and subtracts their number from `*budget`. It stops at a message that is on disk, and when
+  /// there are `held_max` done ranges. Returns whether a later call has more to do.
   bool DropUnwanted(std::size_t* budget);
 
-  /// Extends all leases by `pause`, in which the process stood still, and to at least `grace` from
-  /// `now`.
+  /// Extends all leases by `pause`, a time in which the process did not run. Afterwards, every
+  /// lease lasts at least until `now + grace`.
   void ExtendLeases(Duration pause, Duration grace, Time now);
 
   /// Ends expired leases, a bounded number in each call.
   void Advance(Time now);
-  /// Tries again to forward messages to the dead letter topic whose payload was on disk.
+  /// Tries again to forward the dead letters that had to wait because their payload was on disk.
   void RetryDeadLetters(Time now);
   [[nodiscard]] std::optional<MessageSequence> FirstPendingDeadLetter() const;
-  /// When the next lease ends or the next waiting message becomes ready; InfiniteFuture: never.
+  /// Returns the next time at which the machine has work, such as a lease that ends or a waiting
+  /// message that becomes ready. Returns InfiniteFuture if there is no such time.
   [[nodiscard]] Time NextDeadline(Time now) const;
 
-  /// In verify.cc. Takes time in proportion to the held messages.
+  /// Checks the invariants, in time proportional to the number of held messages. See verify.cc.
   void Verify(Invariants& all) const;
 
   // --- For explanations ---
   struct MessageLocation {
     enum class Place : std::uint8_t { kDone, kFresh, kWaiting, kLeased, kAcknowledged };
-    Place place = Place::kDone;  // kAcknowledged: early, and kept
+    Place place = Place::kDone;  // kAcknowledged means an early acknowledgement that is being kept
     std::int32_t failures = 0;
-    Time until = absl::InfinitePast();  // leased: its deadline; waiting: not delivered before
-    ReceiverId receiver = 0;            // leased; zero: of an earlier process
-    MessageSequence behind = 0;         // the first message of its key that is not done
+    /// For a leased message, the deadline of the lease. For a waiting message, the earliest time at
+    /// which it may be delivered.
+    Time until = absl::InfinitePast();
+    /// The receiver of a leased message, or zero if an earlier process granted the lease.
+    ReceiverId receiver = 0;
+    /// The first earlier message of the same key that is not done, or zero if there is none.
+    MessageSequence behind = 0;
     bool is_dead_letter_pending = false;
   };
   [[nodiscard]] MessageLocation Locate(MessageSequence sequence) const;
-  /// What could be delivered, and when more can.
+  /// Describes what could be delivered now, and when more messages can be delivered.
   struct Readiness {
     bool has_fresh = false;
-    bool is_full = false;  // held_max
+    bool is_full = false;  // true if `held_max` keeps fresh messages from being delivered
     Time next_ready = absl::InfiniteFuture();
     Time next_lease_end = absl::InfiniteFuture();
   };
   [[nodiscard]] Readiness GetReadiness() const;
-  /// The oldest of the messages that have failed most often.
+  /// The message that has failed most often. In a tie, it is the oldest such message.
   struct WorstMessage {
     MessageSequence sequence = 0;
-    std::int32_t failures = 0;
+    std::int32_t failures = 0;      // valid until the machine next changes
     std::string_view ordering_key;  // valid until the next change
-    std::size_t held_behind = 0;    // later messages of its key
+    std::size_t held_behind = 0;    // the number of later held messages with the same key
   };
   [[nodiscard]] std::optional<WorstMessage> FindWorstMessage() const;
-  /// All fresh messages are at or after it.
+  /// Returns the position up to which pulls have read. All fresh messages are at or after it.
   [[nodiscard]] MessageSequence cursor() const { return cursor_; }
 
   [[nodiscard]] std::size_t held_count() const { return held_.size(); }
@@ -190,47 +211,53 @@ class SubscriptionMachine {
   [[nodiscard]] MessageSequence topic_end() const { return topic_end_; }
   [[nodiscard]] LeaseGeneration next_generation() const { return next_generation_; }
 
-  /// Since the machine was created.
+  /// The counts since this machine was created.
   struct Stats {
     std::uint64_t delivered = 0;
-    std::uint64_t redelivered = 0;  // of these, as far as this machine knows
+    /// The part of `delivered` that this machine knows to have been delivered before.
+    std::uint64_t redelivered = 0;
     std::uint64_t acknowledged = 0;
     std::uint64_t failed = 0;
     std::uint64_t dead_lettered = 0;
   };
   [[nodiscard]] const Stats& stats() const { return stats_; }
   [[nodiscard]] std::uint64_t backlog() const { return topic_end_ - done_.size(); }
-  /// The messages that an acknowledgement or the dead letter policy has taken out of the backlog.
+  /// Returns how many messages an acknowledgement or the dead letter policy has taken out of the
+  /// backlog.
   [[nodiscard]] std::uint64_t completed_count() const { return completed_count_; }
 
  private:
-  enum class Place : std::uint8_t { kLeased, kAcked, kWaiting };  // kAcked: early, and kept
+  /// The place of a held message. kAcked means an early acknowledgement that is being kept.
+  enum class Place : std::uint8_t { kLeased, kAcked, kWaiting };
   struct Key {
-    absl::btree_set<MessageSequence> outstanding;  // leased, and early acknowledgements
-    absl::btree_set<MessageSequence> waiting;      // only the first of these is in `ready_`
-    ReceiverId owner = 0;                          // of those in `outstanding`
+    absl::btree_set<MessageSequence> outstanding;  // the leased and early-acknowledged messages
+    absl::btree_set<MessageSequence> waiting;      // only the first message is in `ready_`
+    ReceiverId owner = 0;                          // the owner of the messages in `outstanding`
     /// Until this time the owner may still process messages that were withdrawn from it.
     Time busy_until = absl::InfinitePast();
-    /// The records of those in `outstanding` up to this one are complete.
+    /// The messages in `outstanding` up to this sequence have up-to-date records in the ledger.
     MessageSequence recorded_through = 0;
     KeyWindow window;  // limits `outstanding`
-    /// The last message that was redelivered. Those after it are redelivered, too, even when
-    /// earlier leases of them are acknowledged.
+    /// The last message that was redelivered, with its new lease. Later messages of the key must be
+    /// redelivered too, so late acknowledgements of their older leases are refused.
     LeaseToken last_redelivered;
   };
   using Keys = std::map<std::string, Key, std::less<>>;
   struct Held {
     Place place = Place::kWaiting;
     std::int32_t failures = 0;
-    std::uint32_t bytes = 0;  // leased
+    std::uint32_t bytes = 0;  // the size of the message, set when it is leased
     bool was_delivered = false;
-    /// Outstanding: the client has extended or acknowledged this lease, so it has the message.
+    /// For an outstanding message, true if the client has extended or acknowledged this lease. That
+    /// proves that the client has the message.
     bool has_arrived = false;
-    /// Of the lease; waiting: of the lease that expired, or zero.
+    /// The generation of the current lease. A message that waits because a lease expired keeps its
+    /// last generation, so that a late acknowledgement can be accepted. Other waiting messages have
+    /// zero.
     LeaseGeneration generation = 0;
-    ReceiverId receiver = 0;  // leased
+    ReceiverId receiver = 0;  // set when the message is leased
     Time until = absl::InfinitePast();
-    Keys::iterator key;  // keys_.end(): without a key
+    Keys::iterator key;  // keys_.end() if the message has no ordering key
   };
   using Entry = std::pair<const MessageSequence, Held>;
   using Queue = absl::btree_set<std::pair<Time, MessageSequence>>;
@@ -239,32 +266,37 @@ class SubscriptionMachine {
     ReceiverId receiver = 0;
     ReceiverId owner = 0;
     Time now;
-    Time deadline;              // of the leases
-    std::size_t keys_left = 0;  // keys that it may get in addition to its own
+    Time deadline;              // the deadline of the leases that this pull grants
+    std::size_t keys_left = 0;  // how many more keys it may get in addition to its own
   };
   enum class Failure : std::uint8_t { kNack, kExpiry };
 
   bool HasKey(const Held& held) const { return held.key != keys_.end(); }
-  /// Null: not the current lease, or expired.
+  /// Returns the leased message, or null if the token's lease has expired or is not the current
+  /// one.
   Entry* FindLease(const LeaseToken& token, Time now);
 
   // --- Pull ---
   bool CanDeliver(const Entry& entry, const Puller& puller) const;
-  /// Whether a message that is sent to `receiver` now cannot arrive without the key's outstanding
-  /// ones. The receiver belongs to the key's owner.
+  /// Returns whether a message that is sent to `receiver` now is sure to arrive after the key's
+  /// outstanding messages. Requires: the receiver belongs to the key's owner.
   bool FollowsOutstanding(const Key& key, ReceiverId receiver) const;
-  /// Whether the message is of a key that the puller does not own, and it may get no more keys.
+  /// Returns whether the message would give the puller a new key although it may get no more keys.
   bool IsOverKeyLimit(const Entry& entry, const Puller& puller) const;
-  /// Whether the pull may read on after a message that its key's narrow window blocks.
+  /// Counts a message that is blocked by its key's narrow window, and returns whether the pull may
+  /// read past it.
   bool MayScanFurther(Time now);
-  /// Restored messages wait until the cursor has passed all before them. An earlier process held or
-  /// filtered those, so they fit.
+  /// Returns whether the fresh message may become a held message. A message before
+  /// `restored_through_` always may, because restored messages wait until the cursor has passed all
+  /// earlier messages. An earlier process held or filtered these earlier messages, so they fit.
   bool HasRoomFor(MessageSequence fresh) const {
     return held_.size() < config_.held_max || fresh < restored_through_;
   }
-  /// False: the pull is over.
+  /// Delivers waiting messages that are ready. Returns false if the source refused a message, which
+  /// ends the pull.
   bool PullWaiting(std::size_t messages_max, Puller& puller, std::vector<Delivery>* deliveries);
-  /// Stops after `blocked_max` messages that are blocked by earlier ones of their keys.
+  /// Delivers fresh messages. Stops after it has met `blocked_max` messages that are blocked by
+  /// their ordering keys.
   void PullFresh(std::size_t messages_max, std::size_t blocked_max, Puller& puller,
                  std::vector<Delivery>* deliveries);
   Delivery Lease(Entry& entry, Puller& puller, std::uint32_t bytes);
@@ -274,31 +306,33 @@ class SubscriptionMachine {
   AckOutcome AcknowledgeOne(const LeaseToken& token, Time now);
   AckOutcome AcknowledgeLate(const LeaseToken& token);
   void MarkDone(MessageSequence sequence);
-  /// Marks early acknowledgements of the key done that wait for nothing, and erases the key when it
-  /// has no messages left.
+  /// Marks the key's early acknowledgements as done if they no longer wait for an earlier message.
+  /// Erases the key if it has no messages left.
   void ReleaseKey(Keys::iterator key);
 
   // --- Failures ---
   void Fail(MessageSequence sequence, Failure failure, Time now, Duration delay_min = {});
-  /// False: the message may be delivered again.
+  /// Forwards the message to the dead letter topic if its attempts are exhausted, or leaves it
+  /// pending if its payload is on disk. Returns false if the message must be retried instead.
   bool ForwardDeadLetter(MessageSequence sequence, Failure failure);
-  /// Withdraws the later messages of the key; `failure` is that of message `sequence`.
+  /// Withdraws the key's outstanding messages after `sequence`. `failure` says how the message
+  /// `sequence` failed.
   void WithdrawAfter(MessageSequence sequence, Keys::iterator key, Failure failure);
 
   // --- Places ---
-  /// Adds a held message that is in no place yet.
+  /// Adds an entry for a held message. The caller must then lease the message or make it wait.
   Entry& AddHeld(MessageSequence sequence, std::string_view ordering_key);
   void PutWaiting(Entry& entry, Time until);
-  /// Removes the message from the sets of its place.
+  /// Removes the message from the sets that track its current place.
   void Unlink(Entry& entry);
-  /// Erases a message that is done and in no place any more.
+  /// Erases the entry of a message that is done. Requires: Unlink was called for it.
   void EraseHeld(const Entry& entry);
   void RemoveFromFailing(const Entry& entry);
   void SetBusyUntil(Key* key, Time until);
 
   // --- Records ---
   void RecordProgress(const Entry& entry);
-  /// Whether the lease is recorded, so that its record must be kept up to date.
+  /// Returns whether the lease has a record in the ledger, which must then be kept up to date.
   bool IsRecorded(const Entry& entry) const {
     return config_.is_exactly_once ||
            (HasKey(entry.second) && entry.first <= entry.second.key->second.recorded_through);
@@ -312,20 +346,28 @@ class SubscriptionMachine {
   DeliveryRecords& records_;
 
   SequenceSet done_;
-  MessageSequence cursor_ = 1;  // at or after it, only restored messages are held
+  /// The next message that a pull will read. From here on, only restored messages are held.
+  MessageSequence cursor_ = 1;
   MessageSequence topic_end_ = 0;
   MessageSequence restored_through_ = 0;
   MessageSequence unexamined_ = 1;  // where DropUnwanted continues
   Keys keys_;
   absl::flat_hash_map<MessageSequence, Held> held_;
-  Queue deadlines_;                          // of leases
-  absl::btree_multiset<Time> key_releases_;  // `busy_until` of keys, unless it has passed
-  Queue ready_;                              // waiting messages, only the first of each key
+  /// The leased messages, ordered by deadline.
+  Queue deadlines_;
+  /// The `busy_until` times of the keys, except for times that have passed.
+  absl::btree_multiset<Time> key_releases_;
+  /// The waiting messages, ordered by the time at which they are ready. Of each ordering key, only
+  /// the first waiting message is listed.
+  Queue ready_;
   static constexpr std::size_t kSkippedMax = 1000;
-  std::size_t skipped_ = 0;  // messages blocked by narrow windows, in this interval
-  Time next_scan_at_ = absl::InfinitePast();  // when the interval ends
+  /// The number of messages that pulls found blocked by narrow windows in the current scan
+  /// interval.
+  std::size_t skipped_ = 0;
+  Time next_scan_at_ = absl::InfinitePast();  // the end of the current scan interval
   absl::btree_set<MessageSequence> pending_dead_letters_;
-  /// Unacknowledged messages that have failed, by their negated failures: the worst is first.
+  /// The unacknowledged messages that have failed. Each is paired with its negated number of
+  /// failures, so that the message with the most failures comes first.
   absl::btree_set<std::pair<std::int32_t, MessageSequence>> failing_;
   Stats stats_;
   std::uint64_t completed_count_ = 0;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Topics as resources: create, update, get, list, delete.
+// Implements the commands that create, update, get, list and delete topics.
 
 #include "core/messages/state.h"
 
 namespace sluice::core {
 
-/// Works out which schema revisions publishes must follow, after the topic or its schema changed.
+/// Recomputes which schema revisions the topic accepts. Call it after the topic or its schema has
+/// changed.
 void UpdateAcceptedSchema(MessageState& s, TopicState& topic);
 
 }  // namespace sluice::core

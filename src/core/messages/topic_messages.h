@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The messages of a topic: published, loaded into memory, and kept while they are needed.
+// Manages the messages of a topic: appends them, loads them into memory, and keeps them for as long
+// as they are needed.
 
 #include <memory>
 #include <optional>
@@ -13,22 +14,26 @@ namespace sluice::core {
 /// Appends the messages to the topic and wakes its subscriptions. Returns the first sequence.
 MessageSequence AppendMessages(MessageState& s, TopicState& topic,
                                std::shared_ptr<const MessagePayload> payload);
-/// What a publisher must do first, unless `checked` is the schema that the topic accepts.
-/// Errors: NOT_FOUND for a deleted schema or revision.
+/// Returns the schema check that a publisher must perform before it can publish. Returns nothing if
+/// `checked` already equals the schema that the topic accepts.
+/// Errors: NOT_FOUND if the schema, or a revision that the topic names, was deleted.
 StatusOr<std::optional<SchemaCheckNeeded>> NeededSchemaCheck(const MessageState& s,
                                                              const TopicState& topic,
                                                              const AcceptedSchema& checked);
-/// Whether the message can be read, from memory or after a load.
+/// Returns whether the message can be read, either from memory or after a load.
 [[nodiscard]] bool IsStored(const TopicState& topic, MessageSequence sequence);
-/// Requests the part of the topic that begins at `sequence`; one load at a time, in turn.
+/// Requests a load of the topic's messages, starting at `sequence`. A topic runs one load at a
+/// time, so further requests wait in a queue.
 void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence);
-/// The retention of the topic itself: its own setting or the server's default.
+/// Returns the topic's own retention: its setting or else the server's default, capped by the
+/// server's limit. Returns nothing if neither is set, or if the topic was deleted.
 std::optional<Duration> TopicRetention(const MessageState& s, const TopicState& topic);
-/// Erases the messages of a deleted topic once no subscription or snapshot needs them.
+/// Erases a deleted topic and its messages if no subscription or snapshot refers to it any more. In
+/// that case, `topic` is destroyed.
 void EraseTopicIfUnused(MessageState& s, TopicState& topic);
 
-/// Counts the messages before `end` that only the topic's retention has kept, because the topic has
-/// no subscription.
+/// Counts the retained messages before `end` as removed for `cause`. This applies only to a topic
+/// without subscriptions, whose messages were kept only by its retention and never delivered.
 void CountUnreadRemoval(MessageState& s, const TopicState& topic, MessageSequence end,
                         RemovalCause cause);
 
