@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The commands that the engine takes and their results. Plain values, which the front has
-// validated as far as that is possible without state.
+// The commands that the engine takes, and their results. Commands are plain values, which the front
+// has already validated as far as that is possible without the engine's state.
 //
-// The large variants are classes whose copy operations and destructors are in commands.cc.
-// Compiled inline, they would cost five to ten seconds in every file that uses one.
+// The large variants are wrapped in classes whose copy operations and destructors are defined in
+// commands.cc. If these were inline, they would add five to ten seconds to the compilation of every
+// file that uses such a variant.
 
 #include <cstddef>
 #include <limits>
@@ -35,7 +36,7 @@ struct UpdateQueue {
 struct GetQueue {
   QueueName name;
 };
-/// Returns at most `count_max` queues after `after_id`; fewer mean that there are no more.
+/// Returns at most `count_max` queues after `after_id`. A shorter result means that no more follow.
 struct ListQueues {
   LocationName parent;
   std::string after_id;
@@ -43,7 +44,7 @@ struct ListQueues {
 };
 struct DeleteQueue {
   QueueName name;
-  bool requires_empty = false;  // of both tasks and dead letters
+  bool requires_empty = false;  // fail if the queue has tasks or dead letters
 };
 struct PauseQueue {
   QueueName name;
@@ -57,9 +58,9 @@ struct DisableQueue {
 };
 struct PurgeQueue {
   QueueName name;
-  bool cancels_attempts = false;  // aborts the queue's open requests
+  bool cancels_attempts = false;  // also abort the queue's attempts in flight
 };
-/// As core::TaskMachine::SetAccessPolicy.
+/// See core::TaskMachine::SetAccessPolicy.
 struct SetAccessPolicy {
   QueueName name;
   std::string policy;
@@ -69,7 +70,7 @@ struct CreateTask {
   QueueName queue;
   core::NewTask task;
 };
-/// As core::TaskMachine::CreateTasks, RecordOperation and GetOperation.
+/// This command and the next two call the core::TaskMachine methods of the same names.
 struct CreateTasks {
   core::Operation call;
   std::vector<core::BatchTask> tasks;
@@ -92,7 +93,7 @@ struct RunTask {
 struct ExpediteTask {
   TaskName name;
 };
-/// As core::TaskMachine::AddTasks.
+/// Creates the tasks of a replay. See core::TaskMachine::AddTasks.
 struct AddTasks {
   QueueName queue;
   std::vector<core::BatchTask> tasks;
@@ -104,18 +105,18 @@ struct ReadHistory {
 struct ExplainTask {
   TaskName name;
 };
-/// In creation order, tasks created after the one with sequence `after`.
+/// Lists the tasks that were created after the task with sequence `after`, in order of creation.
 struct ListTasks {
   QueueName queue;
   core::Sequence after = 0;
   std::size_t count_max = 0;
 };
-/// Returns the state of the selected keys, in their order.
+/// Returns the state of the selected keys, sorted by key.
 struct ListKeys {
   QueueName queue;
   core::KeySelection selection;
 };
-/// These three are as in core::TaskMachine.
+/// This command and the next two call the core::TaskMachine methods of the same names.
 struct UpdateKey {
   core::KeyName name;
   core::KeyPatch patch;
@@ -127,18 +128,19 @@ struct ChangeKeyTasks {
   core::KeyName name;
   core::KeyTaskChange change;
 };
-/// Returns a page of the schedule that core::TaskMachine::PlanKeyScan names.
+/// Returns one page of the schedule that lists a key's tasks. See core::TaskMachine::PlanKeyScan.
 struct ScanKey {
   core::KeyName name;
   bool of_unattributed = false;
   core::ScheduleKey after;
   std::size_t count_max = 0;
 };
-/// As core::TaskMachine::CompletedTasks.
+/// Lists the tasks that succeeded most recently. See core::TaskMachine::CompletedTasks.
 struct ListCompletedTasks {
   QueueName queue;
 };
-/// These three do one step each; the result says where the next one begins.
+/// Each of the three dead letter commands does one step of its work. The result says where the next
+/// step begins.
 struct ListDeadLetters {
   QueueName queue;
   core::DeadLetterSelection selection;
@@ -151,8 +153,8 @@ struct DeleteDeadLetters {
   QueueName queue;
   core::DeadLetterSelection selection;
 };
-/// Returns statistics of these queues, in the order given and without those that do not exist.
-/// Without a list: of at most `count_max` queues behind `after`, in name order.
+/// Returns the statistics of `queues` in the order given, and skips queues that do not exist. If
+/// `queues` is unset, it covers at most `count_max` queues after `after`, in name order.
 struct CollectStats {
   std::optional<std::vector<QueueName>> queues = std::nullopt;
   std::optional<QueueName> after = std::nullopt;
@@ -176,7 +178,7 @@ struct Command : AnyCommand {
 
 struct TaskPage {
   std::vector<core::Task> tasks;
-  core::Sequence next_after = 0;  // zero: the listing is complete
+  core::Sequence next_after = 0;  // where the next page begins, or zero after the last page
 };
 struct SchedulePage {
   std::vector<core::ScheduleKey> entries;
@@ -188,8 +190,9 @@ struct NamedStats {
   core::QueueStats stats;
 };
 
-/// DeleteQueue and DeleteTask return nothing, ListQueues, ListCompletedTasks and CollectStats a
-/// vector, all others the resource.
+/// The result of a command. Most commands return the resource that they act on, and listings return
+/// a vector or a page. DeleteQueue, DeleteTask and ForgetKey return std::monostate. AddTasks
+/// returns one status for each task. Message commands return a MessageResult.
 using AnyResult =
     std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
                  std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,
@@ -203,13 +206,14 @@ struct Result : AnyResult {
   Result& operator=(Result other) noexcept;
   ~Result();
 
-  /// The unfinished tasks, dead letters and messages that the command has removed.
+  /// The number of unfinished tasks, dead letters and messages that the command has removed.
   std::uint64_t removed = 0;
 };
 using Reply = StatusOr<Result>;
 
-/// Called once, when everything that the reply depends on is durable. Runs on the lane's thread,
-/// or on the caller's when the inbox is full. Must not block.
+/// Receives the reply to a command. It is called once, when everything that the reply depends on is
+/// durable, and it must not block. It normally runs on the lane's thread. If the inbox is full or
+/// the engine is stopping, it runs on the caller's thread instead.
 using Done = absl::AnyInvocable<void(Reply)>;
 
 }  // namespace sluice::engine

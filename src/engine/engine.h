@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The engine as the server sees it. One thread runs the state machines (lane_thread.h), others
-// write the log and the store (committer.h) and read cold data (reads.h). Opening recovers
-// the data; destroying stops after everything accepted is durable.
+// The engine as the server sees it. One thread, the lane, runs the state machines (lane_thread.h).
+// Other threads write the log and the store (committer.h), and read cold data, which is data that
+// is not in memory (reads.h). Opening the engine recovers its data. Destroying the engine stops it,
+// once everything that it has accepted is durable.
 //
-// Threading: `Submit` may be called from any thread. Callbacks run on the lane.
+// Threading: `Submit` may be called from any thread. Callbacks run on the lane's thread.
 // Failure: a failed write or sync ends the process (ARCHITECTURE.md, rule 5).
 
 #include <cstdint>
@@ -44,38 +45,39 @@ struct Options {
   std::uint64_t flush_log_bytes = 64u << 20;  // ARCHITECTURE.md, rule 6
   Duration flush_interval = absl::Seconds(30);
   Duration seal_after_idle = absl::Milliseconds(100);
-  /// A frame of this size takes no more commands until it is closed.
+  /// Once the open frame has this size, the lane takes no more commands until it has closed it.
   std::size_t frame_bytes_soft_max = 8u << 20;
-  /// Under load frames are closed this far apart, unless one is full (docs/adr/0003).
+  /// The time between frames under load. A full frame is closed sooner (docs/adr/0003).
   Duration busy_frame_interval = absl::Milliseconds(3);
   /// A frame that nobody waits for stays open this long, so that it can share a later sync.
   Duration unawaited_frame_delay = absl::Milliseconds(20);
   /// Below this many free bytes on the log's device new work is refused (rule 5).
   std::uint64_t free_bytes_reserve = 128u << 20;
-  /// Whether that refusal names the largest queues and topics, which any caller can then see.
+  /// Whether the error for a full disk names the largest queues and topics. Any caller can then see
+  /// these names.
   bool names_space_holders = false;
-  /// When false, nothing is sent before StartDispatch: a server that finds its port in use must
-  /// not have used up attempts.
+  /// If false, nothing is sent until StartDispatch is called. This keeps a server from using up
+  /// attempts before it finds out that its port is taken.
   bool is_dispatching = true;
-  /// The clock is moved by hand, and the engine's time follows it at once.
+  /// Whether the clock is virtual, that is, moved by hand. The engine's time then follows at once.
   bool is_time_virtual = false;
 };
 
-/// Sends task attempts. `Start` must not block. `finished` is called at most once, from any
-/// thread, and never after the dispatcher was stopped: stop it before the engine is destroyed. An
-/// attempt whose `finished` is never called counts, after the next start, as dispatched without a
-/// response.
+/// Sends task attempts. `Start` must not block. The dispatcher calls `finished` at most once, from
+/// any thread, and never after it was stopped, so stop it before destroying the engine. If
+/// `finished` is never called, the attempt counts as dispatched without a response after the
+/// server's next start.
 class Dispatcher {
  public:
   using Finished = absl::AnyInvocable<void(core::AttemptOutcome)>;
   virtual ~Dispatcher() = default;
   virtual void Start(core::StartAttempt attempt, Finished finished) = 0;
-  /// Aborts the attempts of the queue that were started so far; they finish as failures. Must not
+  /// Aborts the queue's attempts that have started so far, which then finish as failures. Must not
   /// block.
   virtual void Cancel(const QueueName& queue) = 0;
 };
 
-/// Sends messages to push endpoints. Same rules as for Dispatcher.
+/// Sends messages to push endpoints. It follows the same rules as Dispatcher.
 class PushDispatcher {
  public:
   using Finished = absl::AnyInvocable<void(core::PushOutcome)>;
@@ -83,47 +85,47 @@ class PushDispatcher {
   virtual void Start(core::StartPush push, Finished finished) = 0;
 };
 
-/// Receives events that an operator should know of at once. Called on the lane's thread; must not
-/// block or call the engine.
+/// Receives events that an operator should know of at once. Its methods are called on the lane's
+/// thread, and must not block or call the engine.
 class EngineListener {
  public:
   virtual ~EngineListener() = default;
-  /// True: the disk is nearly full, and new work is refused. False: it no longer is.
-  /// `holders` names what occupies the most space, and may be empty.
+  /// Called with true when the disk is nearly full and new work is refused, and with false when
+  /// there is space again. `holders` names what occupies the most space, and may be empty.
   virtual void OnSpaceLow(bool is_low, const std::string& holders) = 0;
-  /// History was removed early, because the disk is filling up.
+  /// Called when some of the task history was removed early, because the disk is filling up.
   virtual void OnHistoryTrimmed(std::uint64_t bytes) = 0;
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) = 0;
-  /// Repeated with each attempt to read them.
+  /// Called again each time that an attempt to read the messages fails.
   virtual void OnUnreadableMessages(const UnreadableMessages& messages) = 0;
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& expired) = 0;
   virtual void OnQueueWarning(const core::QueueWarning& warning) = 0;
   virtual void OnKeyHealthChanged(const core::QueueEvent& /*event*/) {}
   virtual void OnJobWarning(const core::JobWarning& warning) = 0;
-  /// The clock is ahead of the engine's time, or behind it when negative (docs/adr/0017). Zero:
-  /// they agree again.
+  /// Reports how far the wall clock is ahead of the engine's time (docs/adr/0017). A negative value
+  /// means that the clock is behind, and zero means that the two agree again.
   virtual void OnClockSkew(Duration clock_ahead) = 0;
-  /// These three may be called very often.
+  /// The following three methods may be called very often.
   virtual void OnTaskGaveUp(const core::TaskGaveUp& task) = 0;
   virtual void OnPushFailed(const core::FailedPush& push) = 0;
   virtual void OnWorkRemoved(const core::Removal& removal) = 0;
 };
 
-/// Counts since the process started, and current levels. Each number is exact, but they need not
-/// be from the same moment.
+/// The engine's counters since the process started, and its current levels. Each number is exact,
+/// but the numbers may be from slightly different moments.
 struct EngineMetrics {
   std::uint64_t commands = 0;
-  std::uint64_t commands_refused = 0;  // the inbox was full
-  std::uint64_t commands_cold = 0;     // had to wait for a read
+  std::uint64_t commands_refused = 0;  // refused because the inbox was full
+  std::uint64_t commands_cold = 0;     // had to wait for a read from disk
   std::uint64_t frames = 0;
   std::uint64_t frame_bytes = 0;
   std::uint64_t attempts_started = 0;
   std::uint64_t attempts_succeeded = 0;
   std::uint64_t attempts_failed = 0;
   std::uint64_t tasks_created = 0;
-  std::uint64_t events_published = 0;  // by the option `events` of queues
+  std::uint64_t events_published = 0;  // published for the queue option `events`
   std::uint64_t events_dropped = 0;
-  std::uint64_t tasks_ended[6] = {};  // by core::TaskEnd
+  std::uint64_t tasks_ended[6] = {};  // indexed by core::TaskEnd
   core::DeadLetterStats dead_letters;
   MessageStats messages;
   std::uint64_t inbox_commands = 0;
@@ -132,8 +134,9 @@ struct EngineMetrics {
   std::uint64_t history_bytes = 0;
   std::optional<Time> history_kept_since;
   bool is_space_low = false;
-  Duration clock_ahead;  // of the engine's time; negative: the clock is behind
-  SpaceUse space;        // as of the last flush
+  /// How far the wall clock is ahead of the engine's time. It is negative if the clock is behind.
+  Duration clock_ahead;
+  SpaceUse space;  // as of the last flush
   log::Stats log;
   store::StoreStats store;
 };
@@ -143,23 +146,25 @@ class Engine {
   struct Dependencies {
     env::Clock* clock = nullptr;
     env::FileSystem* files = nullptr;
-    std::string log_dir;  // exists
+    std::string log_dir;  // must exist already
     std::unique_ptr<store::Store> store;
     Dispatcher* dispatcher = nullptr;
-    PushDispatcher* push_dispatcher = nullptr;  // null: pushes fail at once
+    PushDispatcher* push_dispatcher = nullptr;  // if null, pushes fail at once
     EngineListener* listener = nullptr;         // may be null
     std::vector<std::string> backup_files;      // further files that a backup copies
-    std::uint64_t random_seed = 0;              // for ids; differs in every process
+    std::uint64_t random_seed = 0;              // seeds ids; must differ in every process
   };
 
-  /// Recovers and starts the threads; ready to serve when it returns.
-  /// Errors: DATA_LOSS, FAILED_PRECONDITION for damage and unknown formats.
+  /// Recovers the data and starts the threads. The engine is ready to serve when this returns.
+  /// Errors: DATA_LOSS for damaged data, and FAILED_PRECONDITION for an unknown format or for data
+  /// that belongs to a cluster.
   static StatusOr<std::unique_ptr<Engine>> Open(const Options& options, Dependencies dependencies,
                                                 log::RecoveryReport* report);
   virtual ~Engine() = default;
 
-  /// Hands a command to the lane. When the inbox is full, `done` gets RESOURCE_EXHAUSTED, or
-  /// UNAVAILABLE for the calls of a subscriber, at once and on the calling thread.
+  /// Hands a command to the lane. If the inbox is full, `done` is called at once, on the calling
+  /// thread, with RESOURCE_EXHAUSTED. A subscriber's calls get UNAVAILABLE instead, because
+  /// Google's clients retry those calls only for that code.
   virtual void Submit(Command command, Done done) = 0;
 
   /// Starts sending attempts and pushes, if Options::is_dispatching was false.
@@ -171,26 +176,29 @@ class Engine {
   /// Wakes the lane after the clock was moved by hand.
   virtual void ClockMoved() = 0;
 
-  /// Refuses new commands (UNAVAILABLE), lets started attempts finish for at
-  /// most `grace`, makes everything durable, seals the log, flushes the store.
+  /// Refuses new commands with UNAVAILABLE, and waits at most `grace` for the attempts in flight.
+  /// Then makes everything durable, seals the log and flushes the store.
   virtual void Stop(Duration grace) = 0;
 
   /// Writes a consistent copy of the data into the new directory `dir` (ARCHITECTURE.md, rule 8).
   /// Blocks the calling thread, not the lane. Errors: those of WriteBackup.
   virtual Status Backup(const std::string& dir) = 0;
-  /// The same with BackupSource::is_staged, for a `dir` on the disk of the data.
+  /// Writes a staged backup (see BackupSource::is_staged). `dir` must be on the disk of the data.
   virtual Status StageBackup(const std::string& dir) { return Backup(dir); }
-  /// See log::Log::CheckOpens. After damage, the engine writes such a frame. Any thread.
+  /// Checks that the next start could open the log (see log::Log::CheckOpens). If the log is
+  /// damaged, the engine writes a frame into a new segment, which lets a start skip the damage. Any
+  /// thread may call this.
   virtual Status CheckLogOpens() { return {}; }
 
   [[nodiscard]] virtual EngineMetrics Metrics() const = 0;
 
-  /// A random number that stays the same for a data directory. Keys for what clients keep over a
-  /// restart, such as acknowledgement ids, are derived from it. Secret.
+  /// Returns a secret random number that never changes for a data directory. It is the source of
+  /// the keys that protect what clients keep across a restart, such as acknowledgement ids.
   [[nodiscard]] virtual std::uint64_t identity_key() const = 0;
 
-  /// The time by which schedules, leases and retries are measured; at least as late as in any
-  /// reply so far. After the clock was set back, it is ahead of the clock (docs/adr/0017).
+  /// Returns the engine's time, by which schedules, leases and retries are measured. It is never
+  /// earlier than the time of any reply so far. After the wall clock was set back, it is ahead of
+  /// that clock (docs/adr/0017).
   [[nodiscard]] virtual Time now() const = 0;
 };
 

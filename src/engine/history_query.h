@@ -3,7 +3,7 @@
 
 // A search in the history of finished tasks, and its result.
 //
-// Plain values; any thread.
+// Threading: these are plain values, which any thread may use.
 
 #include <cstdint>
 #include <limits>
@@ -15,30 +15,35 @@
 
 namespace sluice::engine {
 
-/// Identifies an entry. Later entries have higher numbers.
+/// Identifies an entry of the history. Later entries have higher numbers.
 using HistoryNumber = std::uint64_t;
 inline constexpr HistoryNumber kHistoryNumberMax = std::numeric_limits<HistoryNumber>::max();
 
 struct HistoryQuery {
-  /// Only a search by task id can have several queues. It skips those that do not exist.
+  /// The queues to search. Only a search by task id may name several. Queues that do not exist are
+  /// skipped, as long as one of the queues exists.
   std::vector<QueueName> queues;
 
-  // At most one of these three is set. Without any, the result is a listing, newest first.
-  std::vector<std::string> task_ids;   // the latest entry of each task in each queue
-  std::vector<HistoryNumber> numbers;  // these entries, in this order
-  std::string key;                     // a listing of this key
+  // At most one of the next three fields is set. If none is, the query lists all entries, newest
+  // first.
+  std::vector<std::string> task_ids;   // finds the latest entry of each task in each queue
+  std::vector<HistoryNumber> numbers;  // finds exactly these entries, in this order
+  std::string key;                     // lists the entries of this key
 
   std::optional<core::TaskEnd> end;
   Time from = absl::InfinitePast();
   Time before = absl::InfiniteFuture();
 
-  // The page of a listing.
+  // These two fields select one page of a listing, which begins at the entry `first`.
   HistoryNumber first = kHistoryNumberMax;
   std::size_t count_max = std::numeric_limits<std::size_t>::max();
 
-  bool finds_copies = false;  // of `task_ids`
-  bool erases = false;        // removes the entries that it returns, with their requests
-  bool notes_copies = false;  // passes them to core::TaskMachine::NoteEarlierCopy
+  /// Whether to also find the copies that replays and redrives made of the tasks in `task_ids`.
+  bool finds_copies = false;
+  /// Whether to erase the returned entries, together with their requests.
+  bool erases = false;
+  /// Whether to pass the returned entries to core::TaskMachine::NoteEarlierCopy.
+  bool notes_copies = false;
 };
 
 struct HistoryRow {
@@ -52,11 +57,12 @@ inline constexpr std::size_t kCopiesFoundMax = 100;
 struct HistoryPage {
   std::vector<HistoryRow> rows;
   std::vector<TaskName> copies;  // the latest first, and at most kCopiesFoundMax
-  /// The first entry that was not read, or zero. The work for a page is bounded, so a page may be
-  /// empty without being the last one.
+  /// The entry at which the next page begins, or zero after the last page. The work for one page is
+  /// bounded, so a page may be empty without being the last one.
   HistoryNumber next = 0;
   bool is_enabled = false;
-  std::optional<Time> kept_since;  // no queue has older entries; unset if there are none
+  /// No queue has entries older than this time. It is unset if the history is empty.
+  std::optional<Time> kept_since;
 };
 
 }  // namespace sluice::engine

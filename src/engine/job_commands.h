@@ -2,7 +2,7 @@
 #pragma once
 
 // The commands for recurring jobs; see core::JobMachine. ListJobs and SetDeclaredJobs return a
-// vector of jobs, and the others the job.
+// vector of jobs. Every other command returns the job that it acts on.
 
 #include <functional>
 #include <limits>
@@ -19,7 +19,9 @@ struct CreateJob {
   std::string name;
   core::JobDefinitionPtr definition;
   bool is_paused = false;
-  bool is_declared = false;  // SetDeclaredJobs follows, so its warnings are not logged here
+  /// Whether the job comes from the configuration file. Its warnings are then not logged, because
+  /// the SetDeclaredJobs that follows returns them.
+  bool is_declared = false;
 };
 struct UpdateJob {
   std::string name;
@@ -43,20 +45,22 @@ struct RunJob {
   std::string name;
   bool ignores_pause = false;
 };
-/// Names all jobs of the configuration file. Returns the jobs that have warnings, declared or not.
+/// Tells the engine which jobs the configuration file declares. Returns all jobs that have
+/// warnings, whether they are declared or not.
 struct SetDeclaredJobs {
   std::set<std::string> names;
 };
-/// The jobs whose names begin with `prefix` and follow `after`.
+/// Lists the jobs whose names begin with `prefix` and sort after `after`.
 struct ListJobs {
   std::string prefix = {};
   std::string after = {};
   std::size_t count_max = std::numeric_limits<std::size_t>::max();
-  /// Runs on the lane, with its time. Empty: all jobs.
+  /// Selects the jobs to list. It runs on the lane's thread and gets the lane's current time. If it
+  /// is empty, all jobs are listed.
   std::function<bool(const core::Job&, core::JobTime)> filter = {};
 };
 
-/// Lists the first job of each location.
+/// Returns a command that lists the first job of each location.
 [[nodiscard]] inline ListJobs OneJobPerLocation(std::string prefix) {
   return {.prefix = std::move(prefix),
           .filter = [last = std::string()](const core::Job& job, core::JobTime) mutable {
@@ -71,11 +75,12 @@ using JobCommand = std::variant<CreateJob, UpdateJob, GetJob, DeleteJob, SetJobP
 
 struct JobOptions {
   core::JobMachine::Limits limits = {};
-  /// Converts a job's message on the lane, and validates it unless the schema is null. Jobs with a
-  /// topic need it.
+  /// Converts a job's message into a Publish command, and validates the message against the schema
+  /// unless that is null. It runs on the lane's thread. Jobs that publish to a topic require it.
   std::function<StatusOr<Publish>(const core::JobMessage&, const core::SchemaCheckNeeded*)>
       make_publish = {};
-  /// Returns why the dispatcher is sure to send nothing for a request. It may be empty.
+  /// Returns an error if the dispatcher is certain to refuse the request. The function may be
+  /// empty.
   std::function<Status(const core::HttpRequest&)> check_request = {};
 };
 

@@ -2,8 +2,8 @@
 #pragma once
 
 // The commands of the messaging service and their results: topics, subscriptions, snapshots and
-// schemas. As in commands.h, plain values that the front has validated. Errors are those of the
-// methods of core::MessageMachine.
+// schemas. As in commands.h, they are plain values that the front has validated. Each command fails
+// with the errors of the core::MessageMachine method that it calls.
 
 #include <cstddef>
 #include <limits>
@@ -24,8 +24,8 @@ struct CreateTopic {
   TopicName name;
   core::TopicConfig config;
 };
-/// `change` returns the new settings for the present ones, or an error. It must be a pure function:
-/// it runs on the lane's thread, possibly more than once.
+/// `change` takes the current settings and returns the new settings or an error. It must be a pure
+/// function, because it runs on the lane's thread, possibly more than once.
 struct UpdateTopic {
   TopicName name;
   core::TopicChange change;
@@ -33,7 +33,8 @@ struct UpdateTopic {
 struct GetTopic {
   TopicName name;
 };
-/// In order of names, at most `count_max` after `after_id` (exclusive; empty: from the start).
+/// Lists at most `count_max` topics after `after_id`, in name order. If `after_id` is empty, the
+/// list begins with the first topic.
 struct ListTopics {
   std::string project;
   std::string after_id;
@@ -42,7 +43,8 @@ struct ListTopics {
 struct DeleteTopic {
   TopicName name;
 };
-/// Names of attached subscriptions after `after`, which is a full resource name.
+/// Lists the names of a topic's attached subscriptions after `after`, which is a full resource
+/// name.
 struct ListTopicSubscriptions {
   TopicName topic;
   std::string after;
@@ -55,8 +57,8 @@ struct ListTopicSnapshots {
 };
 
 /// Returns Published if `checked` is the schema that the topic requires at this moment. Otherwise
-/// returns SchemaCheckNeeded and stores nothing: check the messages against that schema and publish
-/// again.
+/// it stores nothing and returns SchemaCheckNeeded. The caller must then check the messages against
+/// the schema in that result and publish again.
 struct Publish {
   TopicName topic;
   std::shared_ptr<const core::MessagePayload> messages;
@@ -87,13 +89,13 @@ struct DeleteSubscription {
 struct DetachSubscription {
   SubscriptionName name;
 };
-/// As core::MessageMachine::ExemptFromExpiration. Returns nothing.
+/// See core::MessageMachine::ExemptFromExpiration. Returns nothing.
 struct ExemptFromExpiration {
   std::vector<SubscriptionName> names;
 };
 
 // --- Deliveries ---
-/// Waits up to `wait` for the first message; zero: does not wait.
+/// Waits up to `wait` for the first message. If `wait` is zero, it does not wait.
 struct Pull {
   SubscriptionName name;
   std::size_t messages_max = 0;
@@ -102,18 +104,19 @@ struct Pull {
 struct Acknowledge {
   SubscriptionName name;
   std::vector<core::AckId> ids;
-  /// False if no client waits for the reply. It still follows the sync, but that may be delayed.
+  /// False if no client waits for the reply. The reply still comes after the sync, but the engine
+  /// may delay that sync.
   bool is_awaited = true;
 };
 /// An extension of zero makes the message available again at once (nack).
 struct ModifyAckDeadlines {
   SubscriptionName name;
   std::vector<core::AckId> ids;
-  std::vector<Duration> extensions;  // one for all, or one for each
+  std::vector<Duration> extensions;  // one extension for all ids, or one for each id
 };
 
 /// Makes messages available again that were delivered to the front but never sent to the client.
-/// This does not count as a failed delivery. Returns the same as ModifyAckDeadlines.
+/// This does not count as a failed delivery. The result is an AckReport, as for ModifyAckDeadlines.
 struct ReturnMessages {
   SubscriptionName name;
   std::vector<core::AckId> ids;
@@ -121,15 +124,17 @@ struct ReturnMessages {
   static ReturnMessages Of(const SubscriptionName& name, const core::PulledMessages& messages);
 };
 
-/// The receiving end of a stream. Called on the lane's thread, in order, after the reply to
-/// OpenStream, and never after OnEnd or the reply to CloseStream. Must not block.
+/// The receiving end of a stream. Its methods are called in order on the lane's thread, and must
+/// not block. The calls begin after the reply to OpenStream. No call follows OnEnd or the reply to
+/// CloseStream.
 class StreamSink {
  public:
   virtual ~StreamSink() = default;
   virtual void OnMessages(core::PulledMessages messages) = 0;
   virtual void OnProperties(core::DeliveryProperties properties) = 0;
-  /// NOT_FOUND: the subscription was deleted. FAILED_PRECONDITION: it was detached. UNAVAILABLE:
-  /// the stream reached its maximum age; messages delivered before remain valid.
+  /// Ends the stream. The status is NOT_FOUND if the subscription was deleted, and
+  /// FAILED_PRECONDITION if it was detached. It is UNAVAILABLE if the stream has reached its
+  /// maximum age, in which case the messages delivered so far remain valid.
   virtual void OnEnd(Status status) = 0;
 };
 /// Returns StreamOpened.
@@ -142,9 +147,9 @@ struct SetStreamLease {
   core::ReceiverId stream = 0;
   Duration lease;
 };
-/// Returns flow-control credit: `bytes` of the messages given to the sink, as counted by
-/// MessagePayload::SizeOf, were written to the client. Without it a stream stalls after a few
-/// megabytes.
+/// Gives flow-control credit back to a stream, by reporting that `bytes` of the messages given to
+/// the sink were written to the client. MessagePayload::SizeOf defines how bytes are counted.
+/// Without this command, a stream stalls after a few megabytes.
 struct StreamWritten {
   core::ReceiverId stream = 0;
   std::size_t bytes = 0;
@@ -179,7 +184,7 @@ struct CreateSnapshot {
 };
 struct UpdateSnapshot {
   SnapshotName name;
-  core::SnapshotChange change;  // of shown and expire_time
+  core::SnapshotChange change;  // changes `shown` and `expire_time`
 };
 struct GetSnapshot {
   SnapshotName name;
@@ -226,7 +231,8 @@ struct DeleteSchema {
 struct GetMessagePolicy {
   core::MessageResource resource;
 };
-/// Replaces the policy if it has this revision; unset: whichever it has.
+/// Replaces the policy. If `revision` is set and is not the current revision, it fails with
+/// ABORTED.
 struct SetMessagePolicy {
   core::MessageResource resource;
   std::string bytes;
@@ -234,18 +240,18 @@ struct SetMessagePolicy {
 };
 
 // --- Statistics and explanations ---
-/// Of at most `count_max` subscriptions behind `after`, in name order.
+/// Returns the statistics of at most `count_max` subscriptions after `after`, in name order.
 struct CollectMessageStats {
   std::optional<SubscriptionName> after = std::nullopt;
   std::size_t count_max = std::numeric_limits<std::size_t>::max();
 };
-/// As core::MessageMachine::Peek.
+/// Reads messages of a backlog without leasing them. See core::MessageMachine::Peek.
 struct PeekMessages {
   SubscriptionName name;
   core::MessageId after = 0;
   std::size_t count_max = 0;
 };
-/// As core::MessageMachine::Tail.
+/// Reads the latest messages of a topic, or those after `after`. See core::MessageMachine::Tail.
 struct TailMessages {
   TopicName name;
   std::optional<core::MessageId> after;
@@ -253,12 +259,12 @@ struct TailMessages {
 };
 struct ExplainSubscription {
   SubscriptionName name;
-  std::optional<core::MessageId> message;  // also about this one
+  std::optional<core::MessageId> message;  // if set, this message is explained too
 };
 struct ExplainTopic {
   TopicName name;
 };
-/// As core::MessageMachine::ResourceNames.
+/// Lists the names of all messaging resources. See core::MessageMachine::ResourceNames.
 struct ListResourceNames {};
 
 using AnyMessageCommand =
@@ -280,9 +286,10 @@ struct MessageCommand : AnyMessageCommand {
   ~MessageCommand();
 };
 
-/// Deletions, DetachSubscription, Seek and the three commands for an open stream return nothing.
-/// Lists return a vector (ListTopicSubscriptions and ListTopicSnapshots: of names), all others the
-/// resource or what is named above.
+/// The result of a message command. Unless its comment says otherwise, a command returns the
+/// resource that it acts on, and a listing returns a vector. ListTopicSubscriptions and
+/// ListTopicSnapshots return a vector of names. Commands that delete a whole resource return
+/// nothing, and so do DetachSubscription, Seek, SetStreamLease, StreamWritten and CloseStream.
 using AnyMessageResult = std::variant<
     std::monostate, core::Topic, std::vector<core::Topic>, core::Published, core::SchemaCheckNeeded,
     core::Subscription, std::vector<core::Subscription>, std::vector<std::string>,

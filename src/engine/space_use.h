@@ -14,8 +14,8 @@ struct SpaceHolder {
   Kind kind = Kind::kHistory;
   std::string resource;  // empty for the history
   std::uint64_t bytes = 0;
-  /// The subscription or snapshot that needs most of a topic's messages. It is empty if the topic's
-  /// own retention does.
+  /// For a topic, the subscription or snapshot that needs the most of its messages. It is empty if
+  /// the messages are mainly kept for the topic's own retention.
   std::string held_by;
 };
 

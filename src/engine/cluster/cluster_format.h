@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What each format of a cluster adds (docs/format/journal.md). An owner writes nothing that a node
-// of the cluster's format could not read, so a new version of any record needs a new format, and a
-// line here that drops or refuses what it stores.
+// Lists the cluster format with which each feature begins (docs/format/journal.md). The format is a
+// version number that says what every node of the cluster can read, and the owner never writes
+// anything newer. So a new version of any record needs a new format. It also needs a line here, so
+// that its new content is dropped or refused under earlier formats.
 
 #include <cstdint>
 #include <variant>
@@ -17,19 +18,22 @@ inline constexpr std::uint32_t kFormatWithTraces = 2;
 inline constexpr std::uint32_t kFormatWithResponses = 4;
 inline constexpr std::uint32_t kFormatWithIdBlocks = 5;  // see Lane::BeginIdsIfAllowed
 inline constexpr std::uint32_t kFormatWithFlows = 5;     // see core::TaskMachine::AllowFlowRecords
-inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;  // and with signatures
-/// Releases without jobs refuse the frames of this format, so they cannot overlook a job.
+/// The task history and signed tasks both begin with this format.
+inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;
+/// Releases without jobs refuse frames of this format, so such a release cannot overlook a job.
 inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
-// Released ranges, moved messages and gaps in the log (docs/adr/0032) begin with the id blocks.
+// Released ranges of messages, messages that were moved into the store, and gaps in the log
+// (docs/adr/0032) all begin with kFormatWithIdBlocks.
 inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
 inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
 inline constexpr std::uint32_t kFormatWithKeyRecords = 6;  // see core::TaskMachine::AllowKeyRecords
-/// Before it, skipped runs and the position of a schedule last only until the next failover.
+/// Before this format, a job's skipped runs and its position in its schedule are not stored, so
+/// they last only until the next failover.
 inline constexpr std::uint32_t kFormatWithJobSkips = 6;
 inline constexpr std::uint32_t kFormatWithJitter = 7;  // see core::TaskMachine::AllowJitter
 static_assert(kFormatWithJitter == journal::kFormatNewest);
 
-/// Removes from `command` what only a later format than `format` stores.
+/// Removes the parts of `command` that a cluster of this `format` cannot store.
 inline void FitToFormat(std::uint32_t format, Command* command) {
   if (format >= kFormatWithTraces) return;
   if (auto* one = std::get_if<CreateTask>(command)) {

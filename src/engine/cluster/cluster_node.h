@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One node of a cluster, as the server sees it. A standby is a start that has not finished: it
-// copies frames from the journal to its log and store until its claim is accepted. Then TakeOver
-// gives an ordinary engine, whose frames go through the journal. There is no way back: a node that
-// was the owner restarts.
+// One node of a cluster, as the server sees it. A node begins as a standby, which is like a server
+// that has not finished starting: it copies frames from the journal to its own log and store. Once
+// its claim to be the owner is accepted, TakeOver returns an ordinary engine whose frames go
+// through the journal. An owner cannot turn back into a standby; it has to restart.
 //
-// Threading: any thread, but not from within ClusterListener::OnChanged, except `view` and
-// `repair_state`. Ownership: the node outlives the engine that it gave. Listener, random and what
+// Threading: any thread may call the node. Within ClusterListener::OnChanged, only `view` and
+// `repair_state` may be called.
+// Ownership: the node must outlive the engine that TakeOver returned. The listener, the random
+// source, and everything that Options and Engine::Dependencies point to must outlive the node.
 // Options and Engine::Dependencies point to outlive the node.
 
 #include <cstdint>
@@ -32,39 +34,49 @@ class ClusterNode {
   struct Dependencies {
     std::unique_ptr<journal::PolledJournal> journal;
     ClusterListener* listener = nullptr;
-    env::Random* random = nullptr;  // for the node alone
-    Engine::Dependencies engine;    // with the system's clock
-    /// The cluster to which the data is known to belong, or 0. Without it, damage is an error.
+    env::Random* random = nullptr;  // must not be shared with other users
+    Engine::Dependencies engine;    // its clock must be the system's clock
+    /// The cluster to which the data is known to belong, or 0 if that is unknown. With 0, damaged
+    /// data makes Open fail. Otherwise the node starts and reports the damage to the cluster.
     std::uint64_t cluster_id = 0;
-    /// The shared values that a server without a cluster does not keep up to date.
+    /// The names of the shared values (see ReadShared) that a server does not update while it runs
+    /// without a cluster. They are deleted when such a server's data joins a cluster.
     std::vector<std::string> outdated_when_alone = {};
-    Status damage = {};  // what the caller has found; the store may then be null
+    /// Damage that the caller has already found in the data. If it is set, the store may be null.
+    Status damage = {};
   };
 
-  /// Recovers the local data, checks that the journal continues them, and follows it. If not, but
-  /// the journal is that of its cluster, the node is stranded (see ClusterView::standing). The
-  /// listener may be called before it returns. Errors, which say what to do: DATA_LOSS,
-  /// FAILED_PRECONDITION; UNAVAILABLE if the journal cannot be read.
+  /// Recovers the local data, checks that the journal continues that data, and starts to follow the
+  /// journal. If the journal belongs to the node's cluster but does not continue its data, the node
+  /// opens as stranded, which means that it cannot follow (see ClusterView::standing). The listener
+  /// may be called before Open returns.
+  /// Errors: DATA_LOSS or FAILED_PRECONDITION, with a message that says what to do. UNAVAILABLE if
+  /// the journal cannot be read.
   static StatusOr<std::unique_ptr<ClusterNode>> Open(const journal::MemberOptions& member,
                                                      const Options& options,
                                                      Dependencies dependencies,
                                                      log::RecoveryReport* report);
-  /// Stops following, and flushes the data of a standby.
+  /// Stops following the journal. If the node is a standby, flushes its data.
   virtual ~ClusterNode() = default;
 
   [[nodiscard]] virtual ClusterView view() const = 0;
 
-  /// From now on the node claims a cluster whose owner is gone. Call it once the port is bound.
+  /// Lets the node claim the cluster whenever the owner is gone. Call it once the port is bound.
   virtual void AllowClaims() = 0;
 
-  /// As Engine::Backup, on a standby. Errors: also UNAVAILABLE when the node takes over.
+  /// Writes a backup of a standby, like Engine::Backup.
+  /// Errors: those of Engine::Backup, and UNAVAILABLE if the node takes over. FAILED_PRECONDITION
+  /// if the node has no current data.
   virtual Status Backup(const std::string& dir, bool is_staged) = 0;
 
-  /// Finishes the start. The engine's Stop leaves the cluster, so that a standby claims at once.
-  /// Requires: view().is_owner; called once. Errors: those of Engine::Open.
+  /// Finishes the start and returns the engine. When that engine is stopped, the node leaves the
+  /// cluster, so that a standby can claim it at once.
+  /// Requires: view().is_owner is true, and this is the first call.
+  /// Errors: those of Engine::Open.
   virtual StatusOr<std::unique_ptr<Engine>> TakeOver() = 0;
 
-  // --- As in journal::Member. All but the first may wait for a standby's disk. ---
+  // These methods give access to journal::Member, which documents them. All except `repair_state`
+  // may block while a standby writes to its disk.
 
   [[nodiscard]] virtual journal::RepairState repair_state() const = 0;
   [[nodiscard]] virtual journal::LocalData data() const = 0;
@@ -72,26 +84,32 @@ class ClusterNode {
   virtual bool TakeGrant(const std::string& grant) = 0;
   virtual StatusOr<std::uint64_t> Recover(std::string_view from) = 0;
 
-  // --- Between TakeOver and the end of its engine ---
+  // --- These methods are for the time from TakeOver until its engine stops ---
 
-  /// Waits up to `grace` for open attempts and pushes, and meanwhile starts only quick ones. Then
-  /// it starts none, and waits up to a second for those. Commands still complete. `successor`: the
-  /// address of the node that may claim first, or empty.
+  /// Lets the attempts and pushes in flight finish before another node takes over. It first waits
+  /// up to `grace` for them, and meanwhile starts only requests that are likely to be quick. Then
+  /// it starts no more requests, and waits a few seconds at most for those that began recently.
+  /// Commands still complete throughout. `successor` is the address of the node that may claim the
+  /// cluster first, or empty.
   virtual void PrepareHandOver(std::string successor, Duration grace) = 0;
 
-  /// Blocks until the journal has the new format. Errors: INVALID_ARGUMENT for one below the
-  /// current or above MemberOptions::format_max; UNAVAILABLE.
+  /// Raises the cluster's format, and blocks until the journal has recorded it.
+  /// Errors: INVALID_ARGUMENT if `format` is below the current format or above
+  /// MemberOptions::format_max. UNAVAILABLE if the journal does not respond in time.
   virtual Status RaiseFormat(std::uint32_t format) = 0;
 
-  /// Small values that later owners need, such as signing keys. Both block.
-  /// Errors: NOT_FOUND for a value that was never written; UNAVAILABLE, after which a write may
+  /// Read and write shared values: small values that later owners need, such as signing keys. Both
+  /// methods block.
+  /// Errors: NOT_FOUND for a value that was never written. UNAVAILABLE, after which a write may
   /// still take effect.
   virtual StatusOr<std::string> ReadShared(std::string_view name) = 0;
   virtual Status WriteShared(std::string_view name, std::string value) = 0;
 };
 
-/// Engine::Open for data that may be those of a node, which Engine::Open refuses. They do not
-/// belong to their cluster afterwards. If they still do, `on_detach` first gets the store.
+/// Opens an engine like Engine::Open, but also accepts the data of a cluster's node, which
+/// Engine::Open refuses. Afterwards the data no longer belongs to its cluster. If the data belongs
+/// to a cluster at the time of the call, `on_detach` is called with the store before the engine
+/// starts.
 StatusOr<std::unique_ptr<Engine>> OpenDetached(
     const Options& options, Engine::Dependencies dependencies, log::RecoveryReport* report,
     const std::function<Status(const store::Store&)>& on_detach);

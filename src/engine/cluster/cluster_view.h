@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the node of a cluster tells its server.
+// The state of the cluster as a node reports it to its server, and the listener for these reports.
 
 #include <cstdint>
 #include <string>
@@ -14,35 +14,44 @@ namespace sluice::engine {
 
 /// What a node knows of its cluster.
 struct ClusterView {
-  /// 32 random bytes that only readers of the journal know. Empty before the first claim is read.
-  /// It changes only together with `epoch`.
+  /// A secret of 32 random bytes that only readers of the journal know. It is empty until the node
+  /// has read the first claim, and it changes only together with `epoch`.
   std::string secret;
   std::uint32_t format = 0;
-  std::uint64_t epoch = 0;  // counts the owners
-  /// The address in the last claim; empty after its writer has left. On a standby it may be the
-  /// node's own, from an earlier process.
+  std::uint64_t epoch = 0;  // increases with each new owner
+  /// The address of the node that made the last claim, or empty if that node has left. A standby
+  /// may see its own address here, left by an earlier process.
   std::string owner;
   bool is_owner = false;
-  bool has_lease = false;             // it is the owner, and may serve requests
-  journal::Offset offset = -1;        // of the last accepted record that this node has
-  std::uint64_t foreign_records = 0;  // in the journal, and skipped by this process
-  std::uint64_t cluster_id = 0;       // of this node's data; 0 while it has none
+  /// Whether this node is the owner and may serve requests at the moment.
+  bool has_lease = false;
+  /// The journal offset of the last accepted record that this node has.
+  journal::Offset offset = -1;
+  /// The number of journal records that this process skipped because another program wrote them.
+  std::uint64_t foreign_records = 0;
+  /// The cluster to which this node's data belongs, or 0 if it belongs to none yet.
+  std::uint64_t cluster_id = 0;
   journal::Standing standing = journal::Standing::kStandby;
-  bool has_caught_up = false;   // with the records that the journal had when this process started
-  bool needs_recovery = false;  // an operator has to choose between histories
+  /// Whether the node has read all records that the journal had when this process started.
+  bool has_caught_up = false;
+  /// Whether an operator has to choose which node's history the cluster continues.
+  bool needs_recovery = false;
   friend bool operator==(const ClusterView&, const ClusterView&) = default;
 };
 
-/// Called on the node's thread. Must not block.
+/// Receives the reports of a node. Its methods are called on the node's thread and must not block.
 class ClusterListener {
  public:
   virtual ~ClusterListener() = default;
-  /// Something other than `offset` has changed. Once `is_owner`, call TakeOver from another thread.
+  /// Called when any field other than `offset` has changed. Once `is_owner` is true, call
+  /// ClusterNode::TakeOver from another thread.
   virtual void OnChanged(const ClusterView& view) = 0;
-  /// The node cannot go on, and its engine can neither serve nor stop any more: end the process
-  /// without destructors, which loses nothing. ABORTED: another node has taken over; start again.
-  /// So for a missing record (journal::refusal::IsMissingRecord). UNAVAILABLE: the journal was away
-  /// during a stop. DATA_LOSS, FAILED_PRECONDITION: journal and data do not fit. Called once.
+  /// Called once if the node cannot continue. Its engine can then neither serve nor stop, so end
+  /// the process without running destructors, which loses no data. The status gives the cause:
+  /// - ABORTED: another node has taken over. Start the server again.
+  /// - A record is missing (journal::refusal::IsMissingRecord). Start the server again.
+  /// - UNAVAILABLE: the journal was unreachable during a stop.
+  /// - DATA_LOSS or FAILED_PRECONDITION: the journal does not match the local data.
   virtual void OnFailed(const Status& status) = 0;
 };
 

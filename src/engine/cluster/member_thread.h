@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The thread that runs a node's journal::Member, and the calls by which other threads wait for it.
-// Until the node is elected, frames go from here to the standby; then from the engine to here.
+// The thread that runs a node's journal::Member, and the methods through which other threads use
+// that member. Until the node is elected, this thread passes frames from the journal to the
+// standby. After the election, it passes frames from the engine to the journal.
 //
-// Threading: any thread, but not from within ClusterListener::OnChanged, except `view` and
-// `repair_state`. Ownership: the dependencies outlive it.
+// Threading: any thread may call it. Within ClusterListener::OnChanged, only `view` and
+// `repair_state` may be called.
+// Ownership: the dependencies must outlive this object.
 
 #include <atomic>
 #include <cstdint>
@@ -24,7 +26,7 @@
 
 namespace sluice::engine {
 
-/// How long an operator's call, or a stop, waits for a journal that is away.
+/// How long an operator's call, or a stop, waits for an unreachable journal.
 inline constexpr Duration kJournalWaitMax = absl::Seconds(10);
 
 class MemberThread final : public Replication,
@@ -43,21 +45,23 @@ class MemberThread final : public Replication,
                std::unique_ptr<Standby> standby);
   ~MemberThread() { Stop(); }
 
-  /// Returns when it is known whether the journal continues `data`. Errors: as ClusterNode::Open.
+  /// Starts the thread, and blocks until it is known whether the journal continues `data`.
+  /// Errors: those of ClusterNode::Open.
   Status Start(const journal::LocalData& data);
   void Stop();
-  /// Null the second time. Requires: the node is elected, or the thread is stopped.
+  /// Hands the standby over to the caller. A second call returns null.
+  /// Requires: the node is elected, or the thread is stopped.
   std::unique_ptr<Standby> TakeStandby();
 
   [[nodiscard]] ClusterView view() const;
   void AllowClaims();
   void SetSuccessor(std::string address);
   Status RaiseFormat(std::uint32_t format);
-  /// False if no lane runs.
+  /// Queues `call` for the lane's thread. Returns false if no lane is running.
   bool CallLane(LaneCall call);
 
   [[nodiscard]] journal::RepairState repair_state() const;
-  /// Runs `call` with the member, and lets it send what that makes due.
+  /// Runs `call` with the locked member, and wakes the thread to send any records that result.
   template <typename Call>
   auto WithMember(Call call) {
     const env::MutexLock lock(mutex_);
@@ -101,20 +105,22 @@ class MemberThread final : public Replication,
   std::atomic<std::uint32_t> format_ = 0;
   std::atomic<bool> is_stopping_ = false;
 
-  env::Mutex mutex_;  // a standby holds it while it writes
+  env::Mutex mutex_;  // held while a standby writes to its disk
   env::CondVar changed_;
   journal::Member member_ ABSL_GUARDED_BY(mutex_);
   std::unique_ptr<Standby> standby_ ABSL_GUARDED_BY(mutex_);
   Status failure_ ABSL_GUARDED_BY(mutex_);
   bool has_joined_ ABSL_GUARDED_BY(mutex_) = false;  // Start has returned OK
   Inbox* inbox_ ABSL_GUARDED_BY(mutex_) = nullptr;
-  std::optional<journal::Position> accepted_ ABSL_GUARDED_BY(mutex_);  // of the frame that was sent
+  /// The position of the frame that was sent, from its acceptance until AwaitAccepted returns it.
+  std::optional<journal::Position> accepted_ ABSL_GUARDED_BY(mutex_);
   bool has_unsealed_frames_ ABSL_GUARDED_BY(mutex_) = false;
   int heartbeats_since_frame_ ABSL_GUARDED_BY(mutex_) = 0;
   std::string successor_ ABSL_GUARDED_BY(mutex_);
   bool is_engine_stopping_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_left_ ABSL_GUARDED_BY(mutex_) = false;
-  /// Only the thread that polls the journal may move its reader.
+  /// Whether the thread should call Member::Watch. Leave cannot make that call itself, because only
+  /// the thread that polls the journal may move the journal's reader.
   bool is_watch_due_ ABSL_GUARDED_BY(mutex_) = false;
 
   mutable env::Mutex view_mutex_;

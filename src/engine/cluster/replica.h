@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The data of a standby: recovery that goes on with the frames of the journal. Server and simulator
-// use the same steps. Frames reach the store only after a sync of the log (ARCHITECTURE.md, rule
-// 1), so after a power cut the node has an earlier position, and reads the journal from there.
+// The local log and store of a standby. A replica continues where recovery ended, using frames from
+// the journal. The server and the simulator both use this class.
 //
-// Threading: one thread. Ownership: the store outlives it.
-// Failure: errors are final (rule 5).
+// A frame reaches the store only after the log is synced (ARCHITECTURE.md, rule 1). After a power
+// cut the node may therefore be at an earlier position, from which it reads the journal again.
+//
+// Threading: one thread.
+// Ownership: the store must outlive the replica.
+// Failure: every error is permanent and must not be retried (rule 5).
 
 #include <cstdint>
 #include <string_view>
@@ -21,17 +24,18 @@ namespace sluice::engine {
 
 class Replica {
  public:
-  /// Requires: a log with Durability::kOs.
+  /// Requires: the log was opened with Durability::kOs.
   Replica(Recovered recovered, store::Store& store)
       : recovered_(std::move(recovered)), store_(store) {}
 
   /// Appends an accepted frame to the log.
   Status Keep(const journal::Position& position, std::string_view frame);
-  /// Syncs the log, and applies to the store what was kept.
+  /// Syncs the log, and then applies the frames that were appended by Keep to the store.
   Status Sync();
   [[nodiscard]] bool is_synced() const { return unapplied_.empty(); }
 
-  /// What a start on these data would find. Requires: is_synced.
+  /// Returns what recovery would find if the server started on this data now.
+  /// Requires: is_synced().
   [[nodiscard]] const Recovered& recovered() const { return recovered_; }
 
  private:

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the engine of a cluster's owner needs from its node. On one machine there is none.
+// The interface through which the engine of a cluster's owner replicates its frames and checks its
+// lease. An engine on a single machine has no Replication.
 //
-// Threading: Send, AwaitAccepted and OnSealed from the committer; the rest from any thread.
-// Failure: calls that wait do not succeed once the node has failed; its listener ends the process.
+// Threading: the committer calls Send, AwaitAccepted and OnSealed. Any thread may call the rest.
+// Failure: once the node has failed, calls that wait never succeed. The node's listener then ends
+// the process.
 
 #include <cstdint>
 #include <optional>
@@ -16,32 +18,36 @@
 
 namespace sluice::engine {
 
-/// The log of a node is synced this often. No reply waits for it, since the journal has the frames;
-/// the store does (ARCHITECTURE.md, rule 1).
+/// How often a node syncs its local log. Replies do not wait for this sync, because the journal
+/// already has the frames. Changes to the store do wait for it (ARCHITECTURE.md, rule 1).
 inline constexpr Duration kReplicaSyncInterval = absl::Milliseconds(50);
 
 class Replication {
  public:
-  /// The lane runs. The node may put events into `inbox` until Leave.
+  /// Called when the lane starts. The node may put events into `inbox` until Leave is called.
   virtual void OnStarted(Inbox& inbox) = 0;
 
-  /// Sends a frame, which must stay valid until AwaitAccepted returns its position.
+  /// Sends a frame to the journal. `frame` must stay valid until AwaitAccepted returns its
+  /// position.
   virtual void Send(std::string_view frame) = 0;
-  /// Returns nothing if the frame is not accepted within `timeout`.
+  /// Returns the position of the frame that was sent, or nothing if the journal has not accepted
+  /// the frame within `timeout`.
   virtual std::optional<journal::Position> AwaitAccepted(Duration timeout) = 0;
-  /// The frames that AwaitAccepted has returned are on this node's disk.
+  /// Reports that all frames whose positions AwaitAccepted has returned are on this node's disk.
   virtual void OnSealed() = 0;
 
-  /// Whether no other node can be the owner at `passed` (env::ClockReading).
+  /// Whether it is certain that no other node is the owner at the monotonic time `passed` (see
+  /// env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration passed) const = 0;
-  /// That of the cluster: nothing newer may be written.
+  /// Returns the cluster's format. The engine must not write records of a newer format.
   [[nodiscard]] virtual std::uint32_t format() const = 0;
-  /// As journal::MemberOptions::linger.
+  /// Returns how long a frame may gather commands under load (journal::MemberOptions::linger).
   [[nodiscard]] virtual Duration linger() const = 0;
 
-  /// A stop has begun, which cannot end while the journal is away.
+  /// Called when the engine begins to stop. A stop cannot finish while the journal is unreachable.
   virtual void OnStopping() = 0;
-  /// Nothing leaves the lane any more. Returns when the other nodes can know it.
+  /// Gives up ownership, and blocks until the journal has recorded this for the other nodes. Call
+  /// it once the lane has stopped sending replies and attempts.
   virtual void Leave() = 0;
 
  protected:

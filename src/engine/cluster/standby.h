@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// When the replica of a real standby is synced and flushed, and its log is compacted.
-// Flushes have a thread of their own, so that the standby keeps up meanwhile.
+// Decides when a standby syncs its replica, flushes its store and compacts its log. The simulator
+// uses Replica without this class. Flushes run on their own thread, so that the standby can keep up
+// with the journal meanwhile.
 //
-// Threading: one thread at a time. Ownership: the store outlives it.
-// Failure: a failed flush ends the process; other errors are returned, and final.
+// Threading: one thread at a time.
+// Ownership: the store must outlive the standby.
+// Failure: a failed flush ends the process. Other errors are returned, and are permanent.
 
 #include <atomic>
 #include <cstdint>
@@ -21,11 +23,11 @@ namespace sluice::engine {
 
 class Standby {
  public:
-  /// Times are env::ClockReading::passed.
+  /// `now` is a monotonic time (env::ClockReading::passed).
   Standby(const Options& options, Recovered recovered, store::Store& store, Duration now);
 
   Status Keep(const journal::Position& position, std::string_view frame);
-  /// Does what is due. Call it at least every kReplicaSyncInterval.
+  /// Syncs, flushes and compacts if that is due. Call it at least every kReplicaSyncInterval.
   Status Tick(const env::Clock& clock);
   /// Brings the store up to date.
   StatusOr<Recovered> Finish();
@@ -34,7 +36,7 @@ class Standby {
   const std::uint64_t flush_log_bytes_;
   const Duration flush_interval_;
   Replica replica_;
-  Compactor compactor_;  // belongs to the flusher while `is_flushing_`
+  Compactor compactor_;  // only the flusher may use it while `is_flushing_` is set
   Duration synced_at_;
   Duration flushed_at_;
   std::uint64_t bytes_since_flush_ = 0;

@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The engine's time: what the state machines use as `now`, derived from a wall clock that may be
-// wrong (docs/adr/0017).
+// Derives the engine's time, which the state machines use as `now`, from a wall clock that may be
+// wrong (docs/adr/0017). The engine's time follows these rules:
 //
-//   It never goes back, not even over restarts: schedules, leases and names depend on its order.
-//   It equals the wall clock as long as the clock advances as fast as time passes.
-//   If the clock jumps ahead, the engine's time follows only after the jump has lasted kJumpHold.
-//   If the clock was set back, the engine's time runs a little slower until the clock catches up.
-//   A start follows the clock at once, because the server may have been off.
+// - It never goes back, not even across restarts, because schedules, leases and names rely on that.
+// - It equals the wall clock as long as the clock advances as fast as time passes.
+// - If the clock jumps ahead, it follows only after the jump has lasted for kJumpHold.
+// - If the clock was set back, it runs a little slower until the clock catches up.
+// - At a start it follows the clock at once, because the server may have been off.
 //
-// Jobs need the wall clock itself. For them, clock() follows a clock that was set back at once.
+// Jobs need the wall clock itself, so they use clock(), which follows a step backwards at once.
 //
-// After it followed a jump, the time stays in doubt until the clock has been steady for
-// kDoubtHold: see core::ClockDoubt.
+// After the engine's time has followed a jump, it is "in doubt" until the clock has been steady for
+// kDoubtHold. Meanwhile, the skipped time does not count towards expiry that cannot be undone (see
+// core::ClockDoubt).
 //
-// Threading: one thread. Reads no clock itself.
+// Threading: one thread. The class reads no clock itself.
 
 #include <optional>
 
@@ -24,51 +25,56 @@
 
 namespace sluice::engine {
 
-/// Differences up to this are normal between clocks and ignored.
+/// The largest difference between two clocks that counts as normal and is ignored.
 inline constexpr Duration kClockSlack = absl::Seconds(10);
 /// How long a jump ahead must last before it is followed.
 inline constexpr Duration kJumpHold = absl::Minutes(1);
-/// How long the clock must agree with the engine's time before that is no longer in doubt.
+/// How long the clock must agree with the engine's time before that time is no longer in doubt.
 inline constexpr Duration kDoubtHold = absl::Minutes(10);
 
 class EngineTime {
  public:
-  /// A virtual clock is set on purpose: it is followed at once and never in doubt.
+  /// A virtual clock is only moved on purpose, so it is followed at once and is never in doubt.
   explicit EngineTime(bool is_virtual = false) : is_virtual_(is_virtual) {}
 
-  /// What the log has from before this start.
+  /// The times that the log recorded before this start.
   struct Past {
-    Time last = absl::UnixEpoch();      // the last engine time; the epoch: the data is new
-    Time ended_by = absl::UnixEpoch();  // reserved names that expired by then are deleted
+    /// The last engine time that was recorded. The Unix epoch means that the data is new.
+    Time last = absl::UnixEpoch();
+    /// The reserved task names that had expired by this time have been deleted.
+    Time ended_by = absl::UnixEpoch();
   };
   void Start(const Past& past, const env::ClockReading& reading);
-  /// True when doubt() has changed or there is downtime or a setback to take.
+  /// Advances the time to a new reading of the clock. Returns true if doubt() has changed, or if
+  /// TakeDowntime or TakeSetBack has something to return.
   bool Observe(const env::ClockReading& reading);
 
   [[nodiscard]] Time now() const { return now_; }
-  /// The wall clock, without a jump ahead that has not lasted kJumpHold.
+  /// Returns the wall clock, but ignores a jump ahead until it has lasted for kJumpHold.
   [[nodiscard]] Time clock() const { return clock_; }
-  /// By how much clock() went back. Resets it to zero.
+  /// Returns how far clock() has gone back since the last call.
   [[nodiscard]] Duration TakeSetBack();
   [[nodiscard]] const core::ClockDoubt& doubt() const { return doubt_; }
-  /// Time that passed, or was skipped, while the server did not run. Resets it to zero.
+  /// Returns the time that passed, or was skipped, while the server was not running. Each call
+  /// resets the total to zero.
   [[nodiscard]] Duration TakeDowntime();
 
-  /// Negative when the clock is behind this time.
+  /// Returns how far the wall clock is ahead of now(). It is negative if the clock is behind.
   [[nodiscard]] Duration clock_ahead() const { return wall_ - now_; }
-  /// The clock and the engine's time differ by more than kClockSlack, or did within kJumpHold.
+  /// Whether the clock and the engine's time differ by more than kClockSlack, or did so within the
+  /// last kJumpHold.
   [[nodiscard]] bool is_clock_skewed() const { return is_skewed_; }
 
-  /// What the clock is expected to say when the engine's time is `time`.
+  /// Returns what the wall clock is expected to show when the engine's time is `time`.
   [[nodiscard]] Time ClockAt(Time time) const { return time - (now_ - wall_); }
-  /// The engine's time at the moment when the clock says `wall`, or said so a few seconds ago. The
-  /// same as `wall` unless the clock was set back.
+  /// Converts a wall clock time, in the future or up to a few seconds ago, into the engine's time.
+  /// The result equals `wall` unless the clock was set back.
   [[nodiscard]] Time WhenClockSays(Time wall) const;
 
  private:
   struct Jump {
-    Duration offset;  // of the wall clock from the monotonic one
-    Duration since;   // when it was first seen, in terms of watched_
+    Duration offset;  // the wall clock minus the monotonic clock
+    Duration since;   // the value of `watched_` when the jump was first seen
   };
 
   bool HasHeld(Duration offset);
@@ -78,12 +84,13 @@ class EngineTime {
   Time now_ = absl::UnixEpoch();
   Time clock_ = absl::UnixEpoch();
   Duration set_back_;
-  Time wall_ = absl::UnixEpoch();  // what the clock said last
+  Time wall_ = absl::UnixEpoch();  // the last reading of the wall clock
   Duration read_passed_;           // the monotonic clock at that reading
   Duration watched_;               // total time during which the clock was observed
-  std::optional<Jump> jump_;       // not followed yet
+  std::optional<Jump> jump_;       // a jump ahead that has not been followed yet
   core::ClockDoubt doubt_;
-  Duration agreed_since_;  // when clock and engine time last differed, in terms of watched_
+  /// The value of `watched_` when the clock and the engine's time last differed.
+  Duration agreed_since_;
   bool is_skewed_ = false;
   Duration downtime_;
 };

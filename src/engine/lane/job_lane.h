@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The part of a lane that runs the job machine: its records go into the open frame, its requests
-// into the outbox, and its messages to the message machine.
+// The part of a lane that runs the state machine of jobs. It puts the machine's records into the
+// open frame and its HTTP requests into the outbox, and publishes its messages through the message
+// machine.
 //
-// Threading: the lane's thread. Ownership: the arguments outlive it.
+// Threading: only the lane's thread uses it.
+// Ownership: the constructor's arguments must outlive it.
 
 #include "core/jobs/machine.h"
 #include "engine/commands.h"
@@ -23,11 +25,13 @@ class JobLane final : private core::JobHost {
         context_(context),
         machine_(options.limits, *this) {}
 
-  /// Also loads the time zones. Errors: those of the records.
+  /// Loads the jobs from the store, along with their time zones.
+  /// Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store);
   Reply Run(const JobCommand& command);
   void Step(core::JobMachine::Room room);
-  /// Publishes in the open frame. The events of queues use this too.
+  /// Publishes a message as part of the open frame. The events of queues are published this way
+  /// too.
   Status Publish(const core::JobMessage& message) override;
 
   [[nodiscard]] core::JobTime now() const {
@@ -46,7 +50,7 @@ class JobLane final : private core::JobHost {
   void OnRunFailed(const core::Job& job) override;
   void OnSkipped(const core::Job& job, const core::JobSkip& skip) override;
   void LogWhenDurable(core::JobWarning warning);
-  /// Why no run of the job can succeed, if that is known in advance.
+  /// Returns an error if it is known in advance that no run of the job can succeed.
   [[nodiscard]] Status CheckTarget(const core::Job& job) const;
   [[nodiscard]] std::vector<core::JobWarning> WarningsOf(const core::Job& job) const;
 
@@ -55,8 +59,10 @@ class JobLane final : private core::JobHost {
   MessageLane& messages_;
   const LaneContext context_;
   core::JobMachine machine_;
-  /// Releases that wrote job progress 1 scheduled by the engine's time. If that is far ahead of the
-  /// clock, their jobs keep the stored times until one of them runs or is changed.
+  /// Whether jobs are scheduled by the engine's time instead of the wall clock, as they were by the
+  /// releases that wrote version 1 of the job progress record. This is set if such jobs are found
+  /// while the engine's time is far ahead of the clock. The jobs then keep their stored times until
+  /// one of them runs or is changed.
   bool uses_engine_time_ = false;
   bool has_progressed_ = false;
 };

@@ -2,21 +2,24 @@
 #pragma once
 
 // A lane runs the state machines of tasks (task_lane.h), messages (message_lane.h) and jobs
-// (job_lane.h). This class has what they share: the open frame, the time, the replies and
-// attempts that wait for a frame, the reads, and the refusal of new work when space is low.
+// (job_lane.h). This class holds what they share: the open frame, which collects changes for the
+// next write to the log, the time, the outbox and the pending reads. It also refuses new work when
+// space is low.
 //
 // Nothing leaves before it is durable (ARCHITECTURE.md, rule 2): replies, attempts and deliveries
-// wait in the outbox for the frame that they depend on. Reads of cold data change nothing outside
-// and go at once.
+// wait in the outbox for the frame that they depend on. Reads of cold data, which is not in memory,
+// have no outside effect and therefore start at once.
 //
-// At most one frame is being committed. What is computed meanwhile goes into the next one, which
-// is group commit.
+// At most one frame is being committed at a time. Changes that are computed meanwhile go into the
+// next frame and share its sync (group commit).
 //
-// A lane owns no thread and never waits: the engine drives it from one thread, the simulator from
-// its event loop, by the same calls. Each call brings a reading of the clock, from which the lane
-// derives the engine's time (engine_time.h).
+// A lane owns no thread and never waits. The engine drives it from one thread, and the simulator
+// makes the same calls from its event loop. The caller works in rounds: it passes in events and
+// commands, and then calls FinishRound. Each call brings a reading of the clock, from which the
+// lane derives the engine's time (engine_time.h).
 //
-// Threading: one thread. Ownership: store and host outlive the lane.
+// Threading: one thread.
+// Ownership: the store and the host must outlive the lane.
 
 #include <cstdint>
 #include <optional>
@@ -45,13 +48,13 @@ struct LaneOptions {
   core::MessageLimits message_limits;
   std::size_t task_cache_bytes = 16u << 20;
   std::size_t message_cache_bytes = 64u << 20;
-  /// A frame of this size takes no more commands until it is closed.
+  /// Once the open frame has this size, the lane takes no more commands until it has closed it.
   std::size_t frame_bytes_soft_max = 8u << 20;
-  /// Pending reads; above it no more commands are taken.
+  /// The lane takes no more commands while this many reads are pending.
   std::size_t reads_max = 10'000;
-  /// Changes not yet in the store; above it new work is refused.
+  /// New work is refused while the changes that the store does not have yet exceed this size.
   std::size_t overlay_bytes_max = 256u << 20;
-  /// The clock is moved by hand, and never wrong.
+  /// Whether the clock is virtual, that is, moved by hand and never wrong.
   bool is_time_virtual = false;
   std::uint64_t random_seed = 0;
   bool names_space_holders = false;  // as in engine::Options
@@ -64,29 +67,33 @@ class Lane {
   Lane(const Lane&) = delete;
   Lane& operator=(const Lane&) = delete;
 
-  /// Loads the state that is kept in memory from the store, which must hold everything that the
-  /// log holds, and starts the machines. Errors: those of the records.
+  /// Loads the in-memory state from the store, and starts the state machines.
+  /// Requires: the store has everything that the log has.
+  /// Errors: those of reading and decoding the records.
   Status Recover(const Checkpoint& checkpoint, const env::ClockReading& clock);
 
   /// Runs one command; `done` is called when its reply may leave. Requires: WantsCommands().
   /// May move from `command` and `done`.
   void Handle(Command&& command, Done&& done, const env::ClockReading& clock);
-  /// False while the open frame or the pending reads are full: leave commands in the inbox.
+  /// Returns false while the open frame is full or too many reads are pending. The caller should
+  /// then leave commands in the inbox.
   [[nodiscard]] bool WantsCommands() const;
-  /// The size of the records and messages in the open frame, and what it may still take.
+  /// Returns the size of the records and messages in the open frame.
   [[nodiscard]] std::size_t open_frame_bytes() const {
     return overlay_.open_frame_bytes() + messages_.open_frame_bytes();
   }
+  /// Returns how many more bytes the open frame can take before it counts as full.
   [[nodiscard]] std::size_t frame_bytes_left() const;
 
   /// Makes sure that there is another frame, even if nothing changes.
   void RequestFrame();
-  /// Writes a record of neither machine, and calls `done` when it is durable.
+  /// Writes a record that belongs to none of the state machines, and calls `done` when it is
+  /// durable.
   void PutRecord(std::string key, std::string value, Outbox::Action done);
 
-  /// The frame is durable. What waited for it leaves in the next FinishRound.
+  /// Reports that the frame is durable. The next FinishRound sends what has waited for it.
   void OnCommitted(FrameNumber frame);
-  /// The store has the frame and all before it.
+  /// Reports that the store has the frame and all earlier frames.
   void OnApplied(FrameNumber frame);
   void OnRead(ReadResult result, const env::ClockReading& clock);
   void OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome,
@@ -94,22 +101,22 @@ class Lane {
   void OnPushFinished(core::PushId id, const core::PushOutcome& outcome,
                       const env::ClockReading& clock);
 
-  /// Ends a round: does what is due, requests reads, and sends the replies and attempts that are
-  /// durable. With `may_close`, it then closes the frame if there is one to close. (Closing it
-  /// before the replies go would keep the disk busier with smaller frames; on two cores that cost
-  /// more than it gained.)
+  /// Ends a round: does the work that is due, requests reads, and sends the replies and attempts
+  /// that are durable. If `may_close` is set, it then closes the open frame if possible. Closing
+  /// the frame before sending the replies would keep the disk busier with smaller frames, which on
+  /// two cores costs more than it gains.
   void FinishRound(const env::ClockReading& clock, bool may_close = true);
   /// Hands the open frame to the host. Requires: has_frame_to_close().
   void CloseFrame();
-  /// False while no client, target or receiver waits for the open frame.
+  /// Whether a client, target or receiver is waiting for the open frame.
   [[nodiscard]] bool is_open_frame_awaited() const { return outbox_.is_open_frame_awaited(); }
   /// True while a closed frame is not committed yet.
   [[nodiscard]] bool is_committing() const { return committed_ != closed_; }
-  /// True when a frame could be closed.
+  /// Whether the open frame has changes and the previous frame is committed.
   [[nodiscard]] bool has_frame_to_close() const {
     return !is_committing() && !overlay_.is_open_frame_empty();
   }
-  /// When FinishRound must be called next if nothing else happens, by the clock.
+  /// Returns the wall clock time at which FinishRound must be called if nothing else happens.
   [[nodiscard]] Time NextDeadline() const;
 
   /// While set, new work is refused with RESOURCE_EXHAUSTED (rule 5: full disk).
@@ -117,15 +124,17 @@ class Lane {
   void set_space_holders(std::string holders) { space_holders_ = std::move(holders); }
   [[nodiscard]] TaskHistory& history() { return tasks_.history(); }
 
-  /// Nothing is sent before StartDispatch, other than attempts that a command asks for.
+  /// Holds back attempts and pushes until StartDispatch is called. Attempts that a command
+  /// explicitly asks for are still sent.
   void HoldDispatch();
   void StartDispatch(const env::ClockReading& clock);
-  /// Before a hand-over. From now on, the lane starts only requests that will most likely end
-  /// within a second, or without `sends_quick` none at all.
+  /// Prepares the hand-over to another node. If `sends_quick` is true, the lane from now on starts
+  /// only requests that will most likely end within a second. If it is false, the lane starts none.
   void WindDown(bool sends_quick);
-  /// Whether an attempt or push is still open that was so at the last WindDown.
+  /// Whether an attempt or push that began before the last WindDown is still in flight. Any attempt
+  /// of a job counts too.
   [[nodiscard]] bool HasAwaitedRequests() const;
-  /// Whether an open attempt or push began less than `age` ago.
+  /// Whether an attempt or push in flight began less than `age` ago.
   [[nodiscard]] bool HasRequestsYoungerThan(Duration age) const;
   /// Whether any attempt or push waits for its outcome.
   [[nodiscard]] bool has_open_requests() const {
@@ -133,21 +142,23 @@ class Lane {
   }
   /// Holds dispatch permanently and ends background work, for a graceful stop.
   void StopDispatch();
-  /// Fails the pulls that wait for messages with UNAVAILABLE, or after WindDown replies without
-  /// messages. Requires: no round follows.
+  /// Ends the pulls that are waiting for messages. They fail with UNAVAILABLE, except after
+  /// WindDown, when they get an empty reply.
+  /// Requires: no further round follows.
   void EndWaitingPulls() { messages_.EndWaitingPulls(wound_down_at_.has_value()); }
   void set_end_observer(EndObserver observer) { tasks_.set_end_observer(std::move(observer)); }
 
-  /// Checks the invariants of the three machines. Slow; for tests and the simulator.
+  /// Checks the invariants of the three state machines. It is slow, and meant for tests and the
+  /// simulator.
   [[nodiscard]] Status Verify() const {
     SLUICE_RETURN_IF_ERROR(tasks_.machine().Verify());
     SLUICE_RETURN_IF_ERROR(messages_.machine().Verify());
     return jobs_.machine().Verify();
   }
 
-  /// True when everything computed is durable and applied and nothing waits.
+  /// Whether all changes are durable and in the store, the outbox is empty, and no read is pending.
   [[nodiscard]] bool is_idle() const;
-  /// Commands handled since the start of the process.
+  /// Returns the number of commands handled since the process started.
   [[nodiscard]] std::uint64_t command_count() const { return command_count_; }
   [[nodiscard]] const TaskStats& task_stats() const { return tasks_.stats(); }
   [[nodiscard]] const MessageStats& message_stats() const { return messages_.stats(); }
@@ -158,7 +169,8 @@ class Lane {
   [[nodiscard]] const core::DeadLetterStats& dead_letter_stats() const {
     return tasks_.machine().dead_letter_stats();
   }
-  /// Requires: `kind` is not kTopicMessage, since such messages wait in no backlog.
+  /// Returns how much work of this kind was accepted, is waiting and was completed.
+  /// Requires: `kind` is not kTopicMessage, because such messages do not wait in a backlog.
   [[nodiscard]] core::WorkBalance Balance(core::WorkKind kind) const;
   /// The engine's time.
   [[nodiscard]] Time now() const { return time_.now(); }
@@ -166,12 +178,13 @@ class Lane {
 
  private:
   [[nodiscard]] core::StartRange OpenRequestStarts() const;
-  /// Brings the engine's time up to date and notices a stall; the first step of every call that
-  /// gets a clock.
+  /// Brings the engine's time up to date and checks for a stall. This is the first step of every
+  /// call that gets a clock reading.
   void Observe(const env::ClockReading& clock);
-  /// Whether nothing can leave the lane, because its node has no lease or a commit does not end.
+  /// Whether nothing can leave the lane, because its node has no lease or a commit takes too long.
   [[nodiscard]] bool IsStalled(const env::ClockReading& clock) const;
-  /// Begins the id blocks of this process, as soon as the cluster's format has them.
+  /// Starts this process's range of ids (records/id_blocks.h), unless that has already happened or
+  /// the cluster's format does not support id blocks yet.
   void BeginIdsIfAllowed(const env::ClockReading& clock);
   void BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock);
   [[nodiscard]] bool has_id_blocks() const { return messages_.machine().next_id() != 0; }
@@ -183,7 +196,7 @@ class Lane {
   const store::Store& store_;
   LaneHost& host_;
   StoreLedger ledger_;
-  Overlay& overlay_;  // the ledger's, which both halves write to
+  Overlay& overlay_;  // owned by `ledger_`; all three state machines write to it
   EngineTime time_;
   PendingReads reads_;
   Outbox outbox_;
@@ -192,7 +205,7 @@ class Lane {
   JobLane jobs_;
   bool are_jobs_held_ = false;
   std::optional<Time> wound_down_at_;
-  bool was_held_ = false;  // before the first WindDown
+  bool was_held_ = false;  // whether dispatch was held before the first WindDown
   bool is_stopping_ = false;
 
   std::uint64_t generated_id_key_ = 0;

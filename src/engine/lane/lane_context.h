@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the task half and the message half of a lane share. The lane owns all of it.
+// The objects that the task, message and job parts of a lane share. The lane provides all of them.
 
 #include "engine/lane/engine_time.h"
 #include "engine/lane/lane_host.h"
@@ -18,7 +18,7 @@ struct LaneContext {
   Outbox& outbox;
   LaneHost& host;
 
-  /// Takes the removals, and reports them to the host once they are durable.
+  /// Empties `removals`, and reports each removal to the host once it is durable.
   void Report(core::Removals* removals) const {
     for (core::Removal& removal : removals->Take()) {
       outbox.AddAction([&to = host, removal = std::move(removal)] { to.OnWorkRemoved(removal); });

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a lane needs from its host: the engine's threads, the simulator or a test.
+// The interface through which a lane does I/O. The engine's threads implement it, and so do the
+// simulator and tests.
 
 #include "core/jobs/job.h"
 #include "core/messages/effects.h"
@@ -14,29 +15,33 @@
 
 namespace sluice::engine {
 
-/// Calls return at once. Results come back later as calls of the lane, on its thread.
+/// All methods except Commit return at once. The host reports each result later by calling a method
+/// of the lane, on the lane's thread.
 class LaneHost {
  public:
   virtual ~LaneHost() = default;
-  /// Append, sync, then apply to the store. Results: OnCommitted, then OnApplied. This call alone
-  /// may wait for the disk.
+  /// Appends the frame to the log, syncs it, and applies it to the store. The host then calls
+  /// Lane::OnCommitted, and later Lane::OnApplied. This is the only method that may wait for the
+  /// disk.
   virtual void Commit(Frame frame) = 0;
-  /// Result: OnRead.
+  /// Starts a read from disk. The host passes the result to Lane::OnRead.
   virtual void Read(ReadRequest request) = 0;
-  /// The start of the attempt is durable. Result: OnAttemptFinished.
+  /// Sends an attempt whose start is durable. The host passes the outcome to
+  /// Lane::OnAttemptFinished.
   virtual void StartAttempt(core::StartAttempt attempt) = 0;
-  /// Ends the open attempts of the queue early. Each still has its result.
+  /// Aborts the queue's attempts in flight. The host still reports an outcome for each of them.
   virtual void CancelAttempts(const QueueName& /*queue*/) {}
-  /// The lease of the message is durable as far as it is recorded. Result: OnPushFinished.
+  /// Sends a push. Whatever was recorded about the message's lease is durable by now. The host
+  /// passes the outcome to Lane::OnPushFinished.
   virtual void StartPush(core::StartPush push) = 0;
-  /// False while another node may have taken over: nothing leaves the lane, not even the reply to a
-  /// read, and the time does not count against the leases of messages. The host starts a round when
-  /// it becomes true again. `passed`: as in env::ClockReading.
+  /// Returns false while another node may have taken over. Nothing leaves the lane meanwhile, not
+  /// even the reply to a read, and the time does not count against the leases of messages. The host
+  /// starts a round when the lease returns. `passed` is a monotonic time (see env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
   /// The newest cluster format that the lane may write. It can rise while the lane runs.
   [[nodiscard]] virtual std::uint32_t format() const { return journal::kFormatNewest; }
 
-  // Notifications for the operator; nothing depends on them.
+  // The remaining methods notify the operator. The engine's behavior does not depend on them.
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& /*letters*/) {}
   virtual void OnUnreadableMessages(const UnreadableMessages& /*messages*/) {}
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& /*expired*/) {}

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The message half of a lane: runs the commands of the messaging service, remembers which pull,
-// stream or seek waits for what, and turns the effects of the state machine into reads and
+// The part of a lane that runs the commands of the messaging service. It keeps track of the pulls,
+// streams and seeks that are waiting, and turns the effects of the state machine into reads and
 // deliveries.
 //
-// Threading: the lane's thread. Ownership: the context outlives it.
+// Threading: only the lane's thread uses it.
+// Ownership: the objects in the context must outlive it.
 
 #include <cstdint>
 #include <deque>
@@ -32,14 +33,15 @@ class MessageLane {
   MessageLane(const core::MessageLimits& limits, std::size_t cache_bytes,
               const LaneContext& context);
 
-  /// Loads the state from the store and starts the machine. Errors: those of the records.
+  /// Loads the state from the store and starts the machine.
+  /// Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store, const Checkpoint& checkpoint);
   void Handle(MessageCommand command, Done done);
-  /// Publishes into the open frame. The reply is not durable yet.
+  /// Publishes as part of the open frame, and returns the reply before the messages are durable.
   Reply PublishNow(const Publish& command);
   void OnRead(const MessageRead& read, MessagesFound& found);
   void OnPushFinished(core::PushId id, const core::PushOutcome& outcome);
-  /// Does what is due and passes on what the machine computed.
+  /// Does the work that is due, and passes the machine's effects on to the outbox and the readers.
   void FinishRound();
 
   /// Ends the open frame and returns its messages.
@@ -93,12 +95,16 @@ class MessageLane {
 
   absl::flat_hash_map<core::ReceiverId, Done> pulls_;
   absl::flat_hash_map<core::ReceiverId, std::shared_ptr<StreamSink>> streams_;
-  absl::flat_hash_map<std::uint64_t, Done> seeks_;  // by query
-  std::vector<WaitingCommand> cold_;                // run again after the next load
-  // Loads that failed, with the time at which they count as finished and may be repeated.
+  /// The seeks that wait for a search by time, by the id of that query.
+  absl::flat_hash_map<std::uint64_t, Done> seeks_;
+  /// The commands that need messages from disk. They run again after the next load.
+  std::vector<WaitingCommand> cold_;
+  // The loads that failed, each with the time at which it counts as finished and may be retried.
   std::deque<std::pair<Time, core::LoadMessages>> unreadable_;
-  std::pair<core::Incarnation, core::MessageSequence> lost_through_;  // end of the last report
-  // By query: the first message that the store did not have when the query was requested.
+  /// The topic and last message of the latest lost range, so that a long range is reported once.
+  std::pair<core::Incarnation, core::MessageSequence> lost_through_;
+  // For each search by time, the first matching message that the store did not have yet when the
+  // search began. It is the result if the store has no match. The key is the id of the query.
   absl::flat_hash_map<std::uint64_t, std::optional<core::MessageSequence>> first_unstored_;
 
   MessageStats stats_;

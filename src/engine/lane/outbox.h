@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Holds everything that leaves a lane until it is durable (ARCHITECTURE.md, rule 2): replies,
-// attempts, deliveries. Each entry waits for the last frame that had a change when the entry was
-// added, because the entry may depend on that change. The entries of a frame leave together.
+// Holds the replies, attempts and deliveries of a lane until the changes behind them are durable
+// (ARCHITECTURE.md, rule 2). Each entry waits for the last frame that had a change when the entry
+// was added, because the entry may depend on that change. The entries of a frame leave together.
 //
-// Threading: the lane's thread. Ownership: overlay and host outlive it.
+// Threading: only the lane's thread uses it.
+// Ownership: the overlay and the host must outlive it.
 
 #include <deque>
 #include <variant>
@@ -30,12 +31,12 @@ class Outbox {
   void AddAttempt(core::StartAttempt attempt);
   void AddAction(Action action);
 
-  /// Sends every entry that waits for `committed`, the last durable frame, or an earlier one.
-  /// Sending an entry may add others.
+  /// Sends every entry that waits for the frame `committed` or an earlier frame. `committed` is the
+  /// last durable frame. Sending an entry may add more entries.
   void SendThrough(FrameNumber committed);
 
   [[nodiscard]] bool is_empty() const { return groups_.empty(); }
-  /// Whether an entry waits for the open frame, other than replies that are not awaited.
+  /// Whether an entry waits for the open frame. Replies added with `is_awaited` false do not count.
   [[nodiscard]] bool is_open_frame_awaited() const {
     return awaited_frame_ == overlay_.open_frame();
   }
@@ -51,14 +52,14 @@ class Outbox {
     std::vector<Entry> entries;
   };
 
-  /// The entries that wait for the same frame as one that is added now.
+  /// Returns the group to which an entry that is added now belongs.
   std::vector<Entry>& OpenGroup(bool is_awaited = true);
   void Send(Entry& entry);
 
   const Overlay& overlay_;
   LaneHost& host_;
   std::deque<Group> groups_;       // in order of `frame`
-  FrameNumber awaited_frame_ = 0;  // the last one
+  FrameNumber awaited_frame_ = 0;  // the last frame that an awaited entry depends on
   std::vector<Entry> spare_;       // empty; its memory is used for the next group
 };
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The reads that a lane has requested and what continues when each completes.
+// Tracks the reads that a lane has requested, and the work that continues when each read completes.
 //
-// Threading: the lane's thread. Ownership: overlay and host outlive it.
+// Threading: only the lane's thread uses it.
+// Ownership: the overlay and the host must outlive it.
 
 #include <cstdint>
 #include <utility>
@@ -51,12 +52,13 @@ class PendingReads {
   PendingReads(const Overlay& overlay, LaneHost& host) : overlay_(overlay), host_(host) {}
 
   void Request(decltype(ReadRequest::what) what, PendingRead pending);
-  /// For a read that is itself all that its continuation needs.
+  /// Requests a read whose continuation needs nothing but the read itself.
   template <typename Read>
   void Request(const Read& read) {
     Request(read, read);
   }
-  /// What waited for the result with this id. Each read completes once.
+  /// Removes and returns the work that waited for the read with this id. Call it once for each
+  /// read.
   PendingRead Take(std::uint64_t id);
 
   [[nodiscard]] std::size_t size() const { return pending_.size(); }

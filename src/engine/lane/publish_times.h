@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Completes statistics of subscriptions before they are sent: how old the oldest message is, when
-// that message is no longer in memory and only the store knows its publish time.
+// Adds the publish time of the oldest unacknowledged message to the statistics of subscriptions
+// before they are sent. This needs a read if that message is no longer in memory, because only the
+// store then knows its publish time.
 //
-// Threading: the lane's thread. Ownership: reads and outbox outlive it.
+// Threading: only the lane's thread uses it.
+// Ownership: `reads` and `outbox` must outlive it.
 
 #include <cstdint>
 #include <optional>
@@ -22,7 +24,7 @@ class PublishTimes {
  public:
   PublishTimes(PendingReads& reads, Outbox& outbox) : reads_(reads), outbox_(outbox) {}
 
-  /// Replies with `result`, at once if no publish time is missing in it.
+  /// Reads any publish times that `result` lacks, and then puts the reply into the outbox.
   void Reply(MessageResult result, Done done);
   void OnRead(const FindPublishTimes& read, const std::vector<std::optional<Time>>& times);
 

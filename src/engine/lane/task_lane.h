@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The task half of a lane: runs the commands of the task service, repeats those that met a cold
-// record, and turns the effects of the state machine into reads and attempts.
+// The part of a lane that runs the commands of the task service. If a command needs a cold record,
+// one that is not in memory, it has the record read and runs the command again. It also turns the
+// effects of the state machine into reads and attempts.
 //
-// Threading: the lane's thread. Ownership: ledger and context outlive it.
+// Threading: only the lane's thread uses it.
+// Ownership: the ledger and the objects in the context must outlive it.
 
 #include <functional>
 #include <vector>
@@ -18,7 +20,7 @@
 
 namespace sluice::engine {
 
-/// Gets every end of a task as it is computed; for the simulator.
+/// Lets the simulator see the end of every task as soon as it is computed, before it is durable.
 using EndObserver = std::function<void(const core::TaskEnded&)>;
 
 using EventPublisher = std::function<Status(const core::JobMessage&)>;
@@ -27,16 +29,17 @@ class TaskLane {
  public:
   TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const LaneContext& context);
 
-  /// Loads the state from the store and starts the machine. Errors: those of the records.
+  /// Loads the state from the store and starts the machine.
+  /// Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store, const Checkpoint& checkpoint);
-  /// As Lane::Handle. Requires: not a MessageCommand.
+  /// See Lane::Handle. Requires: `command` is neither a MessageCommand nor a JobCommand.
   void Handle(Command&& command, Done&& done);
   void OnRead(PendingTaskRead& pending, ReadResult& result);
   void OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome);
-  /// Does what is due and passes on what the machine computed.
+  /// Does the work that is due, and passes the machine's effects on to the outbox and the readers.
   void FinishRound();
 
-  /// While held, no attempt starts except those that RunTask asks for.
+  /// Holds back attempts until StartDispatch is called, except for attempts that RunTask asks for.
   void HoldDispatch() { is_dispatching_ = false; }
   void WindDown() { machine_.WindDown(); }
   void StartDispatch() { is_dispatching_ = true; }
@@ -65,7 +68,7 @@ class TaskLane {
 
   [[nodiscard]] Time now() const { return context_.time.now(); }
   [[nodiscard]] Time sure_now() const { return context_.time.doubt().Sure(now()); }
-  /// `tries`: how often the command has met a cold record.
+  /// `tries` is the number of times that the command has already had to wait for a cold record.
   void Run(Command& command, Done& done, int tries);
   void BeginList(const ListTasks& list, Done done);
   void BeginList(const ListKeys& list, Done done);
@@ -73,19 +76,21 @@ class TaskLane {
   void BeginHistoryRead(HistoryQuery query, Done done);
   void ReplyWithPage(PendingList& list, ReadResult& result);
   void ReplyWithKeys(PendingKeyList& list, ReadResult& result);
-  /// Takes the task over unless there is an error.
+  /// Moves the task out of `create`, unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);
   /// Whether the schedule time means the same on the client's clock and in the engine's time.
   [[nodiscard]] bool IsScheduleKept(const core::NewTask& task) const;
-  /// Runs `work`, whose reads wait for the disk if they must. For records that a reader has just
-  /// brought into memory, so that a small cache cannot make the machine request them forever.
+  /// Runs `work` with reads that wait for the disk if necessary. Use it for records that a reader
+  /// has just brought into memory. Otherwise a small cache could evict them first, and the machine
+  /// would request them forever.
   template <typename Work>
   void WithBlockingReads(const Work& work);
-  /// Begins to write the records that a raised format of the cluster allows.
+  /// Enables the kinds of records that the cluster's current format allows.
   void ObserveFormat();
   void DrainEffects();
-  /// Writes the effects that belong in the frame of their cause.
+  /// Writes the history and publishes the events of queues. These effects must go into the same
+  /// frame as the change that caused them.
   void WriteHistory();
   void HandleEvent(core::QueueEvent event);
   [[nodiscard]] bool is_held() const { return !is_dispatching_ && !is_stopping_; }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Searches the history. The lane plans a read, and a thread of the reader pool runs it (reads.h).
+// Searches the history of finished tasks. The lane plans a read, and a thread of the reader pool
+// runs it (reads.h).
 //
 // Failure: a store that cannot be read ends the process.
 
@@ -18,12 +19,14 @@ namespace sluice::engine {
 struct HistoryRead {
   HistoryQuery query;
   std::map<core::Incarnation, QueueName> queues;
-  std::vector<store::KeyRange> ranges;  // of entries or an index, in the order of the result
+  /// The ranges of entries, or of an index, to scan. They are in the order of the result.
+  std::vector<store::KeyRange> ranges;
   std::vector<store::KeyRange> copy_ranges;
   std::vector<HistoryBucket> request_buckets;
 };
 
-/// Sets the ranges and buckets for the query. Requires: `read` has a queue.
+/// Fills in the ranges and buckets that the query in `read` has to search.
+/// Requires: `read` has at least one queue.
 void PlanHistoryRead(std::span<const HistoryBucket> all, HistoryRead* read);
 
 void CaptureHistory(const Overlay& overlay, const HistoryRead& read, Capture* out);

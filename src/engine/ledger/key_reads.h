@@ -20,7 +20,7 @@ struct FlowRead {
 
 void CaptureKeys(const Overlay& overlay, const FlowRead& read, Capture* out);
 
-/// Returns whether no further keys follow.
+/// Adds one page of keys to `keys`. Returns true if no further keys follow.
 bool RunFlowRead(const store::Store& store, const Capture& overlay, const FlowRead& read,
                  std::vector<core::StoredKey>* keys);
 

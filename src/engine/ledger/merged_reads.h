@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the store together with captured changes that it does not have yet. Waits for the disk.
+// Reads the store as if it already had the changes that were captured from the overlay. These reads
+// wait for the disk.
 //
-// Threading: any thread. Failure: a store that cannot be read ends the process.
+// Threading: any thread.
+// Failure: a store that cannot be read ends the process.
 
 #include <optional>
 #include <string>

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Messages in memory: recently published ones and those read back from the log.
+// Keeps messages in memory: recently published messages, and messages read back from the log.
 //
-// Messages whose location is not in the store yet are never evicted. Of the others, the first to
-// arrive is evicted first, but only in Trim, so that messages stay after a load until a
-// subscription had the chance to use them.
+// Messages are evicted in the order of their arrival. Only Trim evicts, so that a subscription has
+// a chance to use loaded messages first. A message is never evicted before the store has its
+// location in the log.
 //
-// Threading: the lane's thread.
+// Threading: only the lane's thread uses it.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +26,8 @@ class MessageCache {
  public:
   explicit MessageCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Adds messages of an open frame. They cannot be evicted before OnApplied of that frame.
+  /// Adds messages of the open frame. They cannot be evicted until OnApplied is called for that
+  /// frame.
   void Add(core::Incarnation topic, const core::MessageBatch& batch, FrameNumber frame);
   /// Adds messages that were read from the log, unless they are cached already.
   void AddStored(core::Incarnation topic, const core::MessageBatch& batch);
@@ -34,10 +35,11 @@ class MessageCache {
   /// Evicts messages until the cache is within its limit.
   void Trim();
 
-  /// Null when not cached. Valid until the next call that is not const.
+  /// Returns the batch that contains the message, or null if it is not cached. The pointer is valid
+  /// until the next call of a non-const method.
   [[nodiscard]] const core::MessageBatch* Find(core::Incarnation topic,
                                                core::MessageSequence sequence) const;
-  /// The first message not in the store yet that was published at or after `time`.
+  /// Returns the first message published at or after `time` whose location is not in the store yet.
   [[nodiscard]] std::optional<core::MessageSequence> FirstUnstored(core::Incarnation topic,
                                                                    Time time) const;
 
@@ -45,13 +47,14 @@ class MessageCache {
   void EraseTopic(core::Incarnation topic) { EraseBefore(topic, UINT64_MAX); }
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// Entries of the eviction queues, some of which may be of erased messages.
+  /// Returns the length of the eviction queues, which may include keys of erased messages.
   [[nodiscard]] std::size_t keys() const { return stored_.size() + unstored_.size(); }
 
  private:
   struct Entry {
     core::MessageBatch batch;
-    FrameNumber frame = 0;  // with the messages; zero: the store has their location
+    /// The frame that contains the messages, or zero once the store has their location.
+    FrameNumber frame = 0;
   };
   using Topic = absl::btree_map<core::MessageSequence, Entry>;  // by last sequence
   struct Key {
@@ -66,7 +69,7 @@ class MessageCache {
   std::size_t bytes_ = 0;
   std::size_t entries_ = 0;
   absl::flat_hash_map<core::Incarnation, Topic> topics_;
-  // Both may have keys of messages that were erased.
+  // Both eviction queues may still contain the keys of erased messages.
   std::deque<std::pair<FrameNumber, Key>> unstored_;  // by frame
   std::deque<Key> stored_;                            // in order of arrival
 };

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The ledger of the messaging core: records go into the overlay, messages into the open frame and
-// the cache.
+// The ledger through which the message state machine reads and writes its data. Records go into the
+// overlay. Messages go into the open frame and into the cache.
 //
-// Threading: the lane's thread. Ownership: the overlay outlives it.
+// Threading: only the lane's thread uses it.
+// Ownership: the overlay must outlive it.
 
 #include <cstddef>
 #include <vector>
@@ -51,7 +52,8 @@ class StoreMessageLedger final : public core::MessageLedger {
   void RestoreExtent(core::Incarnation topic, const core::TopicExtent& extent) {
     extents_[topic] = extent;
   }
-  /// Null: the topic was deleted.
+  /// Returns the range of the topic's stored messages, or null if the topic and its messages are
+  /// gone.
   [[nodiscard]] const core::TopicExtent* FindExtent(core::Incarnation topic) const;
   [[nodiscard]] MessageCache& cache() { return cache_; }
   [[nodiscard]] std::size_t open_frame_bytes() const { return open_bytes_; }
@@ -61,7 +63,8 @@ class StoreMessageLedger final : public core::MessageLedger {
  private:
   Overlay& overlay_;
   MessageCache cache_;
-  std::vector<TopicMessages> open_;  // of the open frame, in the order of each topic's first
+  /// The messages of the open frame. Topics are in the order of their first publish in the frame.
+  std::vector<TopicMessages> open_;
   absl::flat_hash_map<core::Incarnation, std::size_t> open_index_;
   std::size_t open_bytes_ = 0;
   absl::flat_hash_map<core::Incarnation, core::TopicExtent> extents_;

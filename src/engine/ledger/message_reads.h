@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads of messages from the log, for the reader pool. The store has their locations. Messages
-// whose location is not in the store yet are in the message cache, and the lane combines both.
+// Reads messages from the log, at the locations that the store has recorded. Messages whose
+// location is not in the store yet are in the message cache instead, and the lane combines both
+// sources.
 //
-// Threading: runs on a thread of the reader pool and uses only store and log.
+// Threading: the reads run on a thread of the reader pool, and use only the store and the log.
 // Failure: a store that cannot be read ends the process. An error of the log is returned.
 
 #include <cstdint>
@@ -31,13 +32,15 @@ struct FindPublishTimes {
 
 using MessageRead = std::variant<core::LoadMessages, core::FindByTime, FindPublishTimes>;
 
-/// Messages that cannot be read from the log, because it is damaged or a file cannot be opened.
-/// Subscriptions that need them wait, and after damage their calls fail. `is_lost`: they were in a
-/// part of the log whose loss the operator accepted, and subscriptions continue after them.
+/// Reports messages that cannot be read, because the log is damaged or a file cannot be opened.
+/// Subscriptions that need these messages wait for them. If the cause is damage, the calls of these
+/// subscriptions fail.
 struct UnreadableMessages {
   core::Incarnation topic = 0;
   core::MessageId first = 0;
   Status reason;
+  /// Whether the messages were in a part of the log whose loss the operator has accepted. In that
+  /// case, subscriptions skip the messages and continue.
   bool is_lost = false;
 };
 
@@ -47,15 +50,19 @@ struct UnreadableMessages {
 }
 
 struct MessagesFound {
-  Status failure;  // LoadMessages, FindByTime: why the first message cannot be read
-  /// LoadMessages: without messages that were deleted in the meantime.
+  /// For LoadMessages and FindByTime, the reason why the first message cannot be read.
+  Status failure;
+  /// For LoadMessages, the messages that were read. Messages that were deleted meanwhile are
+  /// missing.
   std::vector<core::MessageBatch> batches;
-  /// LoadMessages, FindByTime: the first matching message that the store has a location of.
+  /// For LoadMessages and FindByTime, the first matching message whose location is in the store.
   std::optional<core::MessageSequence> first;
-  std::vector<std::optional<Time>> times;  // FindPublishTimes; nothing: deleted
+  /// For FindPublishTimes, the publish time of each message, or nothing if it was deleted.
+  std::vector<std::optional<Time>> times;
 };
 
-/// Errors: NOT_FOUND when the log segment was deleted; DATA_LOSS.
+/// Reads and decodes the messages at `location`.
+/// Errors: NOT_FOUND if the log segment was deleted, and DATA_LOSS if the bytes are damaged.
 StatusOr<std::vector<core::MessageBatch>> ReadBatches(const log::Log& log,
                                                       const LogLocation& location);
 

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Chooses how much a load of messages reads. The size doubles while a backlog uses up its loads,
-// and falls to what was used when the cache evicts the rest first. The loads of all backlogs
-// together therefore settle at what the cache holds, whatever else passes through it.
+// Chooses how many bytes a load of messages reads from the log. The size doubles as long as a
+// backlog consumes everything that was loaded for it. If the cache evicts messages before they are
+// used, the size falls to the amount that was used. The loads of all backlogs together therefore
+// settle at what the cache can hold, whatever else passes through the cache.
 //
-// A backlog is recognized by its position: a load continues one that it begins in or shortly after.
+// A backlog is recognized by its position: a load continues an earlier load if it begins within
+// that load or shortly after it.
 //
-// Threading: the lane's thread.
+// Threading: only the lane's thread uses it.
 
 #include <cstdint>
 #include <span>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads from disk: the requests of a lane to the reader pool and their results.
+// The reads from disk that a lane hands to the reader pool, and their results.
 //
-// A scan sees the store as it is when it runs, with the changes that the overlay had when the scan
-// was requested. The core merges later changes (core/tasks/effects.h).
+// A scan sees the store as it is when the scan runs, plus the changes that the overlay had when the
+// scan was requested. The core merges later changes itself (core/tasks/effects.h).
 //
-// Threading: RunRead runs on a thread of the reader pool and uses only store and log.
+// Threading: RunRead runs on a thread of the reader pool, and uses only the store and the log.
 // Failure: a store that cannot be read ends the process.
 
 #include <cstdint>
@@ -34,7 +34,7 @@ struct ListRead {
   std::size_t count_max = 0;
 };
 
-/// Reads records that a command found cold, which brings them into the cache of the store.
+/// Reads records that a command did not find in memory, which brings them into the store's cache.
 struct WarmRead {
   std::vector<std::string> keys;
 };
@@ -54,7 +54,8 @@ struct ReadResult {
   std::vector<core::ScheduleKey> schedule;  // LoadWindow
   std::vector<core::Turn> turns;            // LoadTurns
   std::vector<core::StoredKey> keys;        // FlowRead
-  std::vector<core::Task> tasks;            // ListRead; for LoadTasks, some or all of its tasks
+  /// The tasks that a ListRead or LoadTasks has read. LoadTasks may return only some of its tasks.
+  std::vector<core::Task> tasks;
   std::optional<core::TaskMachine::Oldest> oldest;
   std::vector<core::Sequence> sequences;  // FindPurged
   std::vector<core::TaskMachine::Tombstone> tombstones;
@@ -65,7 +66,7 @@ struct ReadResult {
 /// A page ends after this many bytes, so that pages of large tasks stay bounded.
 inline constexpr std::size_t kListBytesMax = 8u << 20;
 
-/// Copies the changes in the ranges that the request will read from the overlay to the request.
+/// Copies the overlay's changes into the request, for the ranges that the request will read.
 void CaptureFor(const Overlay& overlay, ReadRequest* request);
 
 ReadResult RunRead(const store::Store& store, const log::Log& log, const ReadRequest& request);

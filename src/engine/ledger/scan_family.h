@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads records at start. Waits for the disk.
+// Helpers that read whole ranges or single records of the store. They wait for the disk, so they
+// are meant for startup and for background threads.
 
 #include <functional>
 #include <string>
@@ -15,8 +16,8 @@ namespace sluice::engine {
 
 inline constexpr std::size_t kScanFamilyRows = 1024;
 
-/// Calls `visit` with key and value of every record of the range, in key order. Errors: those of
-/// the store and of `visit`, which end the scan.
+/// Calls `visit` with the key and value of every record in the range, in key order.
+/// Errors: those of the store and of `visit`. The first error ends the scan.
 inline Status ScanAll(const store::Store& store, store::KeyRange range,
                       const std::function<Status(std::string_view, std::string_view)>& visit) {
   for (bool is_complete = false; !is_complete;) {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The ledger of the task service: reads and writes its records in the store, in the overlay of
-// changes that the store does not have yet, and in a cache of decoded tasks. By default it never
-// waits for the disk: a read that would returns kCold, and its key goes to TakeColdKeys.
+// The ledger through which the task state machine reads and writes its records. Writes go to the
+// overlay, which holds the changes that the store does not have yet. Reads use a cache of decoded
+// tasks, the overlay and the store. By default the ledger never waits for the disk. A read that
+// would have to wait returns kCold, and TakeColdKeys then returns its key.
 //
-// Threading: the lane's thread.
+// Threading: only the lane's thread uses it.
 // Failure: a record that cannot be decoded or a failing store ends the process, since the lane
-// cannot decide without its state.
+// cannot make decisions without its state.
 
 #include <string>
 #include <string_view>
@@ -75,13 +76,14 @@ class StoreLedger final : public core::Ledger {
   [[nodiscard]] const Overlay& overlay() const { return overlay_; }
 
   /// Call these before and after a reader loads tasks from the store. The loaded tasks go into the
-  /// cache, except those of which the reader may have seen an outdated version.
+  /// cache. A task is left out if the reader may have seen an outdated version of it.
   void BeginLoad(const core::LoadTasks& load);
   void FinishLoad(const core::LoadTasks& load, const std::vector<core::Task>& tasks);
 
-  /// The keys of cold reads since the last call.
+  /// Returns the keys of the reads that have returned kCold since the last call.
   std::vector<std::string> TakeColdKeys();
-  /// kBlocking is for a command whose keys are cold again each time they have been read.
+  /// Sets whether reads wait for the disk. Use kBlocking for a command whose records keep being
+  /// evicted before the command can run again.
   void set_read_mode(store::ReadMode mode) { mode_ = mode; }
 
  private:

@@ -4,7 +4,7 @@
 // A cache of decoded tasks, bounded by bytes; the least recently used task is evicted first. The
 // ledger updates it at every write, so it never has a stale task.
 //
-// Threading: the lane's thread.
+// Threading: only the lane's thread uses it.
 
 #include <cstdint>
 #include <list>
@@ -18,11 +18,12 @@ class TaskCache {
  public:
   explicit TaskCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Null when not cached. Valid until the next call that is not const.
+  /// Returns null if the task is not cached. The pointer is valid until the next call of a
+  /// non-const method.
   const core::Task* Find(core::Incarnation queue, core::Sequence sequence);
   void Put(core::Incarnation queue, const core::Task& task);
-  /// Whether a new task would push out an older one of its queue that has not been attempted yet,
-  /// and that will be needed first.
+  /// Whether caching a new task would evict an older task of the same queue that has not been
+  /// attempted yet. That older task will be needed first.
   [[nodiscard]] bool IsFullOfBacklog(core::Incarnation queue) const;
   void Erase(core::Incarnation queue, core::Sequence sequence);
 

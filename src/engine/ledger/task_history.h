@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes the history of finished tasks, and keeps it within its age and size. Only the list of
-// buckets is in memory, and a bucket is removed as a whole (docs/adr/0031). Requests have buckets
-// of their own. When space is short, entries and requests can each claim half of it. A request
-// never outlives its entry, through which alone it can be read or erased.
+// Writes the history of finished tasks, and keeps it within its limits of age and size. Consecutive
+// entries are grouped into buckets. Only the list of buckets is in memory, and a bucket is removed
+// as a whole (docs/adr/0031).
 //
-// Threading: the lane's thread. Ownership: the overlay outlives it.
+// The HTTP requests of the tasks are stored in separate buckets. When space is short, entries and
+// requests are each entitled to half of it. A request never outlives its entry, because it can only
+// be read or erased through that entry.
+//
+// Threading: only the lane's thread uses it.
+// Ownership: the overlay must outlive it.
 
 #include <span>
 #include <string>
@@ -27,27 +31,30 @@ class TaskHistory {
         bytes_max_(limits.has_history() ? limits.history_bytes_max : 0),
         overlay_(overlay) {}
 
-  /// Errors: those of the store and the records.
+  /// Loads the list of buckets. Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store);
 
-  /// Until this is set, as in a cluster of an earlier format, entries contain their requests.
+  /// Sets whether requests go into separate buckets. While this is false, as in a cluster of an
+  /// earlier format, each entry contains its request.
   void set_separates_requests(bool separates) { separates_requests_ = separates; }
 
   void Append(std::span<const core::HistoryEntry> entries);
   void Append(std::span<const core::TaskCopy> copies);
-  /// Erases an entry with its request. It too counts towards the size until its buckets end.
+  /// Erases an entry and its request. Both count towards the size until their buckets are removed.
   void Erase(const HistoryRow& row);
-  /// Erases the history of a deleted queue. It counts towards the size until its buckets end.
+  /// Erases the history of a deleted queue. It counts towards the size until its buckets are
+  /// removed.
   void EraseQueue(core::Incarnation queue);
-  /// Removes the buckets that exceed the age or the size.
+  /// Removes buckets until the history is within its limits of age and size.
   void Trim(Time now);
-  /// Removes about `bytes`, in the same order as for the size, and returns how many it removed.
+  /// Removes about `bytes`, choosing buckets as for the size limit. Returns the bytes removed.
   std::uint64_t FreeSpace(std::uint64_t bytes);
 
   [[nodiscard]] Time NextExpiry() const;
-  /// Readers must not return older entries. Unset if the history is empty.
+  /// Returns the time before which readers must not return entries, or nothing if the history is
+  /// empty.
   [[nodiscard]] std::optional<Time> KeptSince(Time now) const;
-  /// Of all kinds, by their first number.
+  /// Returns the buckets of all kinds, sorted by their first number.
   [[nodiscard]] std::span<const HistoryBucket> buckets() const { return buckets_; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] bool is_enabled() const { return bytes_max_ > 0; }
@@ -57,10 +64,10 @@ class TaskHistory {
   using Buckets = std::vector<HistoryBucket>;
 
   void AppendEntry(const core::HistoryEntry& entry, Kind kind, std::string_view request);
-  /// Extends a bucket of this kind to `last_number_`.
+  /// Returns the current bucket of this kind, or a new bucket, extended to `last_number_`.
   HistoryBucket& BucketFor(Kind kind, Time end_time);
   void Put(HistoryBucket& bucket, std::string prefix, core::Incarnation queue, std::string value);
-  /// The bucket to give up when space is short. Requires: there is one.
+  /// Returns the bucket to remove first when space is short. Requires: there is a bucket.
   Buckets::iterator LeastNeeded();
   void Remove(Buckets::iterator bucket);
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The counters and times that each frame contains besides its changes, and the store's meta record:
-// which frame it has applied.
+// Defines the checkpoint, which holds the counters and times that each frame contains besides its
+// changes. Also defines the store's meta record, which says up to which frame the store is current.
 //
-// Pure functions; any thread.
-// Failure: as in task_records.h.
+// Threading: any thread may call these pure functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <cstdint>
 #include <string>
@@ -21,17 +21,18 @@
 namespace sluice::engine {
 
 struct Checkpoint {
-  Time time = absl::UnixEpoch();  // the core's clock; never goes backwards
+  Time time = absl::UnixEpoch();  // the engine's time, which never goes backwards
   core::Incarnation next_incarnation = 1;
   core::Sequence next_sequence = 1;
   Time tombstone_floor = absl::UnixEpoch();
   std::uint64_t generated_id_key = 0;
   /// Counts the starts of the server on this data.
   std::uint64_t epoch = 0;
-  /// Of topics, subscriptions and their deliveries; apart from those of queues.
+  /// The next incarnation (unique number) for a topic, a subscription or a subscription's delivery
+  /// state. Queues are numbered separately, by `next_incarnation`.
   core::Incarnation next_message_incarnation = 1;
-  /// No id block has used this number or a greater one. Zero means that there are no id blocks, and
-  /// that the checkpoint is written in the format of earlier releases.
+  /// No id block (id_blocks.h) has used this number or a greater one. Zero means that there are no
+  /// id blocks, and that the checkpoint is written in the format of earlier releases.
   std::uint64_t next_id = 0;
 };
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the store of a cluster's node has besides the state machines (docs/format/records.md): its
-// position in the journal, and the values that owners share.
+// The additional records in the store of a cluster's node (docs/format/records.md): the node's
+// position in the journal, and the values that an owner shares with later owners.
 //
-// Threading: as the store. Failure: as in task_records.h.
+// Threading: any thread that may use the store may call these functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <cstdint>
 #include <string>
@@ -17,12 +18,14 @@
 
 namespace sluice::engine {
 
-/// `position`: encoded. `epoch`: that of the checkpoint of the same frame.
+/// Adds the record of the journal position to `batch`. `position` is already encoded. `epoch` comes
+/// from the checkpoint of the same frame.
 void PutJournalPosition(std::string_view position, std::uint64_t epoch, store::Batch* batch);
-/// Data on which a server has run without its cluster have no position any more.
+/// Reads how far the store has followed the journal. Once a server has run on the data without its
+/// cluster, the data no longer has a position.
 StatusOr<journal::LocalData> ReadLocalData(const store::Store& store);
 
-/// Requires: a name that is not empty.
+/// Requires: `name` is not empty.
 [[nodiscard]] std::string SharedValueKey(std::string_view name);
 /// Errors: NOT_FOUND for a value that was never written.
 StatusOr<std::string> ReadSharedValue(const store::Store& store, std::string_view name);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The keys and records of the history, byte for byte as docs/format/history.md describes them.
+// The keys and records of the task history, byte for byte as docs/format/history.md describes them.
 //
-// Pure functions; any thread. Failure: as in task_records.h.
+// Threading: any thread may call these pure functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <string>
 #include <string_view>
@@ -14,8 +15,8 @@
 
 namespace sluice::engine {
 
-/// Consecutive entries of all queues with their indexes, or the requests of such entries. One range
-/// deletion removes them.
+/// A bucket holds either consecutive entries of all queues, with their indexes, or the requests of
+/// such entries. A single range deletion removes its content.
 struct HistoryBucket {
   enum class Kind : std::uint8_t {
     kCombined,  // entries that contain their requests
@@ -23,7 +24,7 @@ struct HistoryBucket {
     kRequests,
     kRequestsOfCopies,
   };
-  HistoryNumber first = 0;  // with the kind, it identifies the bucket
+  HistoryNumber first = 0;  // identifies the bucket, together with `kind`
   HistoryNumber last = 0;
   Time first_time;
   Time last_time;
@@ -35,22 +36,22 @@ struct HistoryBucket {
   }
 };
 
-/// No entry that ends at `time` or later has a lower number.
+/// Returns a lower bound for the numbers of all entries whose tasks end at `time` or later.
 [[nodiscard]] HistoryNumber HistoryNumberAt(Time time);
 
 [[nodiscard]] std::string BucketKey(const HistoryBucket& bucket);
 [[nodiscard]] store::KeyRange AllBucketKeys();
 [[nodiscard]] store::KeyRange BucketContent(const HistoryBucket& bucket);
 
-// Each key of a bucket's content is one of these prefixes, followed by the address of an entry.
-// The indexes contain hashes, so a reader has to compare the entry's own text.
+// Each key of a bucket's content is one of these prefixes, followed by the address of an entry. The
+// indexes contain only hashes, so a reader must compare the key or id in the entry itself.
 [[nodiscard]] std::string EntryPrefix(HistoryNumber bucket);
 [[nodiscard]] std::string RequestPrefix(HistoryNumber bucket);
 [[nodiscard]] std::string KeyIndexPrefix(HistoryNumber bucket, std::string_view key);
 [[nodiscard]] std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id);
 [[nodiscard]] std::string CopyIndexPrefix(HistoryNumber bucket, std::string_view original_id);
 
-/// Within a queue, the newest entry sorts first.
+/// The part of a store key that identifies an entry. Within a queue, the newest entry sorts first.
 struct HistoryAddress {
   core::Incarnation queue = 0;
   HistoryNumber number = 0;
@@ -58,18 +59,19 @@ struct HistoryAddress {
 [[nodiscard]] std::string HistoryKey(std::string prefix, HistoryAddress address);
 [[nodiscard]] store::KeyRange HistoryRange(const std::string& prefix, core::Incarnation queue,
                                            HistoryNumber newest, HistoryNumber oldest);
-// These two take any key of a bucket with entries.
+// The next two functions accept any key in the content of a bucket of entries, including index
+// keys.
 [[nodiscard]] HistoryAddress AddressInHistoryKey(std::string_view key);
 [[nodiscard]] std::string EntryKeyFor(std::string_view key);
 
 [[nodiscard]] std::string EncodeBucket(const HistoryBucket& bucket);
 [[nodiscard]] StatusOr<HistoryBucket> DecodeBucket(std::string_view value);
 
-/// Only the two ids are stored.
+/// Encodes only `original_id` and `copy_id`.
 [[nodiscard]] std::string EncodeTaskCopy(const core::TaskCopy& copy);
 [[nodiscard]] StatusOr<core::TaskCopy> DecodeTaskCopy(std::string_view value);
 
-/// `request` is the task's record (EncodeBody) in a combined bucket, and otherwise empty.
+/// For a combined bucket, `request` is the task's record from EncodeBody. Otherwise it is empty.
 [[nodiscard]] std::string EncodeHistoryEntry(const core::HistoryEntry& entry,
                                              HistoryBucket::Kind kind, std::string_view request);
 [[nodiscard]] StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue,

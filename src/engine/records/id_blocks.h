@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Stores the id blocks of core/id_map.h, and chooses where the ids of a process begin
-// (docs/adr/0029).
+// Stores id blocks, which map sequence numbers to the ids that clients see (core/id_map.h). Also
+// chooses the number at which the ids of a process begin (docs/adr/0029).
 //
-// Threading: the lane's thread. Failure: as in task_records.h.
+// Threading: only the lane's thread calls these functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <cstdint>
 
@@ -18,7 +19,8 @@
 
 namespace sluice::engine {
 
-/// Stands for the tasks of all queues in the key of a block. No topic has this incarnation.
+/// The owner in the key of a block of task ids, which all queues share. Other blocks are owned by
+/// topics, and no topic has this incarnation.
 inline constexpr core::Incarnation kTaskIdOwner = 0;
 
 struct IdSources {
@@ -29,12 +31,13 @@ struct IdSources {
   std::uint64_t random = 0;
 };
 
-/// Returns a number of 19 digits that is not less than `stored_next_id`. It also avoids the ids
-/// that were issued after the data were backed up, of which the data know nothing.
+/// Returns a number of 19 digits that is not less than `stored_next_id`. If the data was restored
+/// from a backup, the number also avoids the ids that were issued after that backup, although the
+/// data has no record of them.
 [[nodiscard]] std::uint64_t FirstIdOfProcess(const IdSources& sources);
 
-/// Every frame that uses a block writes it again, so that the accepted loss of an earlier frame
-/// changes no id.
+/// Writes the record of a block. Every frame that uses a block writes it again, so that no id
+/// changes if an operator accepts the loss of an earlier frame.
 void WriteIdBlock(core::Incarnation owner, const core::IdBlock& block, Overlay* overlay);
 
 /// Visits the blocks of each owner in ascending order.

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The two records of a job (docs/format/records.md). A run rewrites only the progress.
+// Encodes and decodes the two records of a job, its settings and its progress
+// (docs/format/records.md). A run rewrites only the progress.
 //
-// Pure functions; any thread. Failure: as in task_records.h.
+// Threading: any thread may call these pure functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <string>
 #include <string_view>

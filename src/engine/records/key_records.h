@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The record of a key, byte for byte as docs/format/store.md describes it.
+// The record with the settings and health of a queue's key, byte for byte as docs/format/store.md
+// describes it.
 //
-// Pure functions; any thread. Failure: as in task_records.h.
+// Threading: any thread may call these pure functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <string>
 #include <string_view>

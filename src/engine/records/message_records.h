@@ -2,7 +2,10 @@
 #pragma once
 
 // The stored records of the messaging service, byte for byte as docs/format/records.md describes
-// them. Threading and failures as in task_records.h.
+// them.
+//
+// Threading: any thread may call these pure functions.
+// Failure: decoders return the errors that task_records.h describes.
 
 #include <string>
 #include <string_view>
@@ -30,7 +33,7 @@ namespace sluice::engine {
 [[nodiscard]] std::string EncodeSchema(const core::Schema& schema);
 [[nodiscard]] StatusOr<core::Schema> DecodeSchema(std::string_view value);
 
-/// The range's first sequence comes from the key.
+/// Encodes the end of a range of finished messages. The range's first sequence is in the key.
 [[nodiscard]] std::string EncodeDoneThrough(core::MessageSequence last);
 [[nodiscard]] StatusOr<core::MessageSequence> DecodeDoneThrough(std::string_view value);
 

@@ -10,14 +10,15 @@
 //     c.Time(thing.create_time);
 //   }
 //
-// which a RecordEncoder and a RecordDecoder both run. A field that came with a later version of the
-// record follows `if (c.version() >= 2)`. It is found by argument-dependent lookup, so
-// it must be in this namespace and not in an unnamed one; `static` lets the compiler inline it.
-// Only for the .cc files of records.
+// which a RecordEncoder and a RecordDecoder both run. A field that was added in a later version of
+// the record goes behind a test such as `if (c.version() >= 2)`. Fields is found by
+// argument-dependent lookup, so it must be in this namespace and not in an unnamed one. Declare it
+// `static`, which lets the compiler inline it. Only .cc files that define records should include
+// this header.
 //
-// Threading: as ByteWriter and ByteReader.
-// Failure: a decoder reads on with zeros after the end of its input and after a value that no
-// encoder writes; DecodeRecord returns DATA_LOSS for both.
+// Threading: the same rules apply as for ByteWriter and ByteReader.
+// Failure: a decoder does not stop at the end of its input, where it reads zeros, nor at a value
+// that no encoder writes. DecodeRecord returns DATA_LOSS afterwards in both cases.
 
 #include <algorithm>
 #include <cstddef>
@@ -36,7 +37,7 @@
 
 namespace sluice::engine {
 
-/// Of all kinds of records that name no other.
+/// The version of every record that does not specify another version.
 inline constexpr std::uint8_t kRecordVersion = 1;
 
 // The core uses infinite times for "nothing known"; ToMicros saturates them to the ends of the
@@ -48,7 +49,7 @@ inline std::string BeginRecord(std::uint8_t version = kRecordVersion) {
   return std::string(1, static_cast<char>(version));
 }
 
-/// Consumes the version byte, which is 1 to `last`.
+/// Consumes and returns the version byte, which must be between 1 and `last`.
 inline StatusOr<std::uint8_t> ReadRecordVersion(ByteReader& r, std::string_view kind,
                                                 std::uint8_t last = kRecordVersion) {
   const std::uint8_t version = r.U8();
@@ -81,28 +82,28 @@ class RecordEncoder {
   void Bool(bool v) { w_.U8(v ? 1 : 0); }
   void Time(sluice::Time t) { PutTime(w_, t); }
   void Duration(sluice::Duration d) { w_.SignedVarint(ToMicros(d)); }
-  /// `t` as the duration since `start`.
+  /// Writes `t` as the duration since `start`.
   void TimeSince(sluice::Time start, sluice::Time t) { Duration(t - start); }
 
-  /// One byte. The decoder takes any value.
+  /// Writes an enum as one byte. The decoder accepts any value.
   template <typename E>
   void AnyEnum(E v) {
     w_.U8(static_cast<std::uint8_t>(v));
   }
-  /// One byte. The decoder refuses values outside [first, last].
+  /// Writes an enum as one byte. The decoder refuses values outside [first, last].
   template <typename E>
   void Enum(E v, E /*first*/, E /*last*/, std::string_view /*field*/) {
     AnyEnum(v);
   }
-  /// As Enum with the values from 1 to `last`; 0 if unset.
+  /// Writes an optional enum whose values run from 1 to `last`. An unset value is written as 0.
   template <typename E>
   void OptionalEnum(const std::optional<E>& v, E /*last*/, std::string_view /*field*/) {
     w_.U8(v ? static_cast<std::uint8_t>(*v) : 0);
   }
 
-  /// One byte with a bit for each of `flags`, the lowest first: a bool, or whether an optional is
-  /// set. The fields of an optional follow where the caller lists them. The decoder ignores other
-  /// bits.
+  /// Writes one byte with a bit for each of `flags`, starting at the lowest bit. A flag is a bool,
+  /// or an optional whose bit says whether it is set. The caller lists the fields of an optional
+  /// separately. The decoder ignores any other bits.
   template <typename... Ts>
   void Flags(const Ts&... flags) {
     std::uint8_t bits = 0;
@@ -112,25 +113,25 @@ class RecordEncoder {
      ...);
     w_.U8(bits);
   }
-  /// As Flags, but the decoder refuses other bits.
+  /// Writes the same byte as Flags, but the decoder refuses any other bits.
   template <typename... Ts>
   void KnownFlags(std::string_view /*field*/, const Ts&... flags) {
     Flags(flags...);
   }
 
-  /// A byte that says whether it is set; if so, its fields.
+  /// Writes a byte that says whether `v` is set, followed by its fields if it is.
   template <typename T>
   void Optional(const std::optional<T>& v) {
     Bool(v.has_value());
     if (v) Fields(*this, *v);
   }
-  /// Their number, then the fields of each.
+  /// Writes the number of elements, followed by the fields of each element.
   template <typename T>
   void List(const std::vector<T>& elements) {
     w_.Varint(elements.size());
     for (const T& element : elements) Fields(*this, element);
   }
-  /// The index of the alternative in one byte. Its fields follow where the caller lists them.
+  /// Writes the index of the alternative as one byte. The caller lists its fields separately.
   template <typename... Ts>
   void Alternative(const std::variant<Ts...>& v, std::string_view /*field*/) {
     w_.U8(static_cast<std::uint8_t>(v.index()));
@@ -163,7 +164,7 @@ class RecordDecoder {
     v = static_cast<T>(r_.SignedVarint());
   }
   void Double(double& v) { v = r_.Double(); }
-  /// A std::string, or a std::string_view into the record.
+  /// Reads into a std::string, or into a std::string_view that then points into the record.
   template <typename T>
   void Bytes(T& v) {
     v = r_.Bytes();
@@ -231,7 +232,7 @@ class RecordDecoder {
     ((i++ == index ? static_cast<void>(v.template emplace<Ts>()) : void()), ...);
   }
 
-  /// DATA_LOSS unless all bytes were read and every value is one that an encoder writes.
+  /// Returns DATA_LOSS unless all bytes were read and every value is one that an encoder writes.
   [[nodiscard]] Status Finish(std::string_view kind) const {
     if (refused_field_.empty()) return CheckDone(r_, kind);
     return DataLoss("{} record has {} {}", kind, refused_field_, refused_value_);
@@ -247,7 +248,8 @@ class RecordDecoder {
       v.reset();
     }
   }
-  /// `field` is a literal. After the end of the input, `value` is not the record's.
+  /// Remembers the first invalid value for Finish. `field` must be a string literal. A value that
+  /// was read past the end of the input is ignored, because it does not come from the record.
   void Refuse(std::string_view field, std::uint8_t value) {
     if (!r_.ok() || !refused_field_.empty()) return;
     refused_field_ = field;
@@ -256,11 +258,11 @@ class RecordDecoder {
 
   ByteReader& r_;
   std::uint8_t version_;
-  std::string_view refused_field_;  // the first one
+  std::string_view refused_field_;  // the first field that had an invalid value
   std::uint8_t refused_value_ = 0;
 };
 
-/// How Fields takes what it lists: an encoder reads it, a decoder fills it in.
+/// The parameter type of a Fields function: const for an encoder, and mutable for a decoder.
 template <typename Codec, typename T>
 using FieldRef = std::conditional_t<Codec::kIsDecoder, T&, const T&>;
 
@@ -273,7 +275,8 @@ void Fields(Codec& c, FieldRef<Codec, Duration> duration) {
   c.Duration(duration);
 }
 
-/// The version, then the fields. `bytes_expected` saves a long record the growth of its string.
+/// Encodes the version, followed by the fields. For a long record, pass `bytes_expected` to reserve
+/// the memory in advance.
 template <typename Record>
 [[nodiscard]] std::string EncodeRecord(const Record& record, std::size_t bytes_expected = 0,
                                        std::uint8_t version = kRecordVersion) {
@@ -284,8 +287,8 @@ template <typename Record>
   return out;
 }
 
-/// Errors name the record's `kind`: DATA_LOSS for bytes that no encoder wrote, FAILED_PRECONDITION
-/// for a version above `last`.
+/// Errors: DATA_LOSS for bytes that no encoder wrote, and FAILED_PRECONDITION for a version above
+/// `last`. The message names the record's `kind`.
 template <typename Record>
 [[nodiscard]] StatusOr<Record> DecodeRecord(std::string_view kind, std::string_view value,
                                             std::uint8_t last = kRecordVersion) {

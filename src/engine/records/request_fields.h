@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The fields that the records of tasks and jobs share. Pure functions; any thread.
+// The fields that the records of tasks and jobs share. Any thread may call these pure functions.
 
 #include "core/tasks/model.h"
 #include "engine/records/record_codec.h"

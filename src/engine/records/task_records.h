@@ -4,7 +4,7 @@
 // The stored records of queues, tasks and operations, byte for byte as docs/format/records.md
 // describes them.
 //
-// Pure functions; any thread.
+// Threading: any thread may call these pure functions.
 // Failure: decoders return DATA_LOSS for bytes that no encoder wrote and FAILED_PRECONDITION for a
 // version that this build does not know.
 
@@ -23,7 +23,7 @@ namespace sluice::engine {
 [[nodiscard]] StatusOr<core::Queue> DecodeQueue(std::string_view value);
 
 [[nodiscard]] std::string EncodeBody(const core::TaskBody& body);
-/// `sequence` comes from the key.
+/// The record does not contain `sequence`, so the caller passes it from the store key.
 [[nodiscard]] StatusOr<core::TaskBody> DecodeBody(core::Sequence sequence, std::string_view value);
 
 [[nodiscard]] std::string EncodeProgress(const core::TaskProgress& progress);
@@ -38,12 +38,12 @@ namespace sluice::engine {
 [[nodiscard]] std::string EncodeFlow(const core::FlowRecord& flow);
 [[nodiscard]] StatusOr<core::FlowRecord> DecodeFlow(std::string_view value);
 
-/// The keys in the store of a task's schedule entry and of a turn.
+/// These two functions return the store keys of a task's schedule entry and of a flow's turn.
 [[nodiscard]] std::string ScheduleKeyOf(core::Incarnation queue, const core::TaskBody& body,
                                         Time schedule_time);
 [[nodiscard]] std::string TurnKeyOf(core::Incarnation queue, const core::ScheduleKey& turn);
 
-/// The task's sequence comes from the key.
+/// The record does not contain the task's sequence, which is in the store key.
 [[nodiscard]] std::string EncodeDeadLetter(const core::DeadLetter& letter);
 [[nodiscard]] StatusOr<core::DeadLetter> DecodeDeadLetter(core::Sequence sequence,
                                                           std::string_view value);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Shows the log of a backup to the recovery, which would repair it. Files have the lengths that
-// belong to the backup, and all writes are discarded, because the files may be hard links to those
-// of a running server.
+// A file system through which the log of a backup can be opened without changing it. Opening a log
+// may repair it, but a backup's files may be hard links to the files of a running server. So this
+// view discards all writes, and shows each file only up to the length that belongs to the backup.
 //
-// Threading: one thread. Ownership: `disk` outlives it.
+// Threading: one thread.
+// Ownership: `disk` must outlive the view.
 
 #include <algorithm>
 #include <map>

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Rebuilds the records and turns of flows from their schedule entries, after the loss of log
-// frames.
+// Repairs the flows of a queue after the loss of log frames. A flow is the set of tasks with the
+// same key. Its record and its turn are rebuilt from the schedule entries of its tasks.
 //
-// Threading: one thread, before the lane runs. Failure: the errors of the store.
+// Threading: one thread, before the lane runs.
+// Failure: errors of the store are returned.
 
 #include "core/tasks/model.h"
 #include "sluice/status.h"
@@ -12,8 +13,8 @@
 
 namespace sluice::engine {
 
-/// A flow that disagrees with its schedule gets an exact count and a turn that is due. Requires:
-/// each schedule entry has its task.
+/// Gives each flow that disagrees with its schedule an exact task count and a turn that is due.
+/// Requires: the task of every schedule entry exists.
 Status RepairFlows(store::Store& store, const core::Queue& queue);
 
 }  // namespace sluice::engine

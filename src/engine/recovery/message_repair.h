@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The part of repair.h for topics and subscriptions: removes the locations of lost messages and
-// the deliveries of what does not exist, and corrects the topics' extents.
+// The part of repair.h for topics and subscriptions. It removes the locations of lost messages and
+// the delivery records of missing subscriptions or messages. It also corrects each topic's extent,
+// which is the range of its stored messages.
 
 #include <string>
 #include <vector>
@@ -13,7 +14,7 @@
 
 namespace sluice::engine {
 
-/// As RepairAfterLoss.
+/// See RepairAfterLoss for the parameters.
 Status RepairMessages(store::Store& store, const std::vector<log::RecoveryReport::Lost>& lost,
                       std::vector<std::string>* warnings);
 

@@ -26,7 +26,8 @@ namespace sluice::engine {
 
 struct Recovered {
   std::shared_ptr<log::Log> log;
-  Checkpoint checkpoint;  // of the last frame, with the epoch of this start
+  /// The checkpoint of the last frame, with its epoch increased for this start.
+  Checkpoint checkpoint;
   log::RecoveryReport report;
 };
 

@@ -4,14 +4,16 @@
 // Makes the store's records consistent again after the loss of log frames.
 //
 // Changes are absolute values, so the remaining frames are still valid by themselves. But some of
-// their records depend on records in the lost frames: a schedule entry of a task that was never
-// created, a task count that misses an end, a subscription's acknowledgements of messages that no
-// longer exist. The core trusts its records and would end the process for any of these.
+// their records depend on records in the lost frames. For example, a schedule entry may belong to a
+// task that was never created, a task count may include a task that has ended, or a subscription
+// may have acknowledged messages that no longer exist. The core trusts its records, and would end
+// the process for any of these.
 //
-// Dependent records are removed and counts are computed again. A second run changes nothing.
+// The repair removes such records and recomputes the counts. It reads all tasks. A second run
+// changes nothing.
 //
-// Threading: one thread, before the lane exists. Reads all tasks.
-// Failure: the store's errors, and DATA_LOSS for records that cannot be read.
+// Threading: one thread, before the lane exists.
+// Failure: errors of the store are returned, and DATA_LOSS for records that cannot be read.
 
 #include <string>
 #include <vector>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the repairs of tasks and messages share: changes to the store in batches, and warnings.
+// Helpers that the repairs of tasks and messages share, to batch their changes and add warnings.
 
 #include <cstddef>
 #include <cstdint>
@@ -16,8 +16,8 @@
 
 namespace sluice::engine {
 
-/// Applies changes to the store in batches of about a mebibyte. Changes since the last full batch
-/// need a call of Apply.
+/// Applies changes to the store in batches of about a mebibyte. Call Apply at the end to write the
+/// last, partial batch.
 class RepairChanges {
  public:
   explicit RepairChanges(store::Store& store) : store_(store) {}

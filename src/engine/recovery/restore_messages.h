@@ -14,14 +14,17 @@
 
 namespace sluice::engine {
 
-/// Requires: `machine` is not started. Errors: those of the records.
+/// Requires: `machine` is not started. Errors: those of reading and decoding the records.
 Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
                        StoreMessageLedger* ledger, core::MessageMachine* machine);
 
-/// Returns the extents of all topics, including deleted ones whose messages are still needed.
+/// Returns the extent (the range of stored messages) of every topic. This includes deleted topics
+/// whose messages are still needed.
 StatusOr<std::map<core::Incarnation, core::TopicExtent>> ReadExtents(const store::Store& store);
 
-/// Adds the messages that a delivery is done with, or that a topic has released, to `done`.
+/// Adds the ranges that are stored for `owner` to `done`. If `owner` is a subscription's delivery
+/// state, these are the messages that it is done with. If it is a topic, these are the messages
+/// that it has released, because nothing needs them any more.
 Status ReadDoneRanges(const store::Store& store, core::Incarnation owner, core::SequenceSet* done);
 
 }  // namespace sluice::engine

@@ -11,7 +11,7 @@
 
 namespace sluice::engine {
 
-/// Requires: `machine` is not started. Errors: those of the records.
+/// Requires: `machine` is not started. Errors: those of reading and decoding the records.
 Status RestoreTasks(const store::Store& store, const Checkpoint& checkpoint, Time now,
                     core::TaskMachine* machine);
 

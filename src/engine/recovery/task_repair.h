@@ -12,7 +12,7 @@
 
 namespace sluice::engine {
 
-/// As RepairAfterLoss.
+/// See RepairAfterLoss for the parameters.
 Status RepairTasks(store::Store& store, std::vector<std::string>* warnings);
 
 }  // namespace sluice::engine

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps the log within twice the size of the live messages in it (docs/adr/0032). Owners, standbys
-// and the simulator take the same three steps: Compact, a flush of the store, and DeleteSegments.
-// A crash may come at any point, because DeleteSegments acts only on what the store has flushed.
+// Keeps the log within twice the size of its live messages, which are the messages that are still
+// needed (docs/adr/0032). Owners, standbys and the simulator take the same three steps: Compact, a
+// flush of the store, and DeleteSegments. A crash is safe at any point, because DeleteSegments acts
+// only on what the store has flushed.
 //
-// Threading: one thread, while others append frames and apply them.
-// Ownership: store and log outlive it. Failure: errors are final (ARCHITECTURE.md, rule 5).
+// Threading: one thread uses it, while other threads append and apply frames.
+// Ownership: the store and the log must outlive it.
+// Failure: every error is permanent and must not be retried (ARCHITECTURE.md, rule 5).
 
 #include <cstdint>
 #include <map>
@@ -19,12 +21,12 @@
 namespace sluice::engine {
 
 struct CompactorOptions {
-  /// The waste that is tolerated in any case, so that messages are rarely copied just before their
-  /// acknowledgement.
+  /// The number of wasted bytes that are tolerated on top of the usual limit, so that messages are
+  /// rarely copied just before they are acknowledged.
   std::uint64_t slack_bytes = 0;
-  /// With less free space than this, there is no such tolerance.
+  /// If the disk has fewer free bytes than this, `slack_bytes` does not apply.
   std::uint64_t tight_free_bytes = 0;
-  /// Copies leave this much free for the flush of the store.
+  /// Compaction leaves this many bytes free on the disk, for the flush of the store.
   std::uint64_t free_bytes_min = 0;
   /// Limits how much one call of Compact reads, because a flush or a stop may be waiting.
   std::int64_t work_bytes = 128 << 20;
@@ -41,13 +43,15 @@ class Compactor {
   Compactor(const CompactorOptions& options, store::Store& store, log::Log& log)
       : options_(options), store_(store), log_(log), census_(store, log) {}
 
-  /// Takes all three steps. The flush is skipped unless it is required or frees segments.
+  /// Takes all three steps. It flushes only if `must_flush` is set or the flush frees segments.
   Status Run(bool must_flush);
 
-  /// Updates `live`, as Compact does first. Returns false if more calls are needed for that.
+  /// Updates live(), which is also the first step of Compact. Returns false if more calls are
+  /// needed to finish the count.
   StatusOr<bool> Count();
   /// Moves the live messages of the sparsest segments into the store. If a segment can then be
-  /// deleted, it records which ones are still needed. Returns whether that record has changed.
+  /// deleted, it records in the store which segments are still needed. Returns whether that record
+  /// has changed.
   StatusOr<bool> Compact();
   /// Deletes the segments that the flushed store does not need, unless a backup has pinned them.
   Status DeleteSegments();
@@ -55,7 +59,7 @@ class Compactor {
   /// Whether Compact should be called again without waiting for more frames.
   [[nodiscard]] bool has_work() const { return has_work_; }
   [[nodiscard]] const MessageCensus::LiveBytes& live() const { return live_; }
-  /// The bytes of completed segments that are not live messages.
+  /// Returns the bytes in completed segments that do not belong to live messages.
   [[nodiscard]] std::uint64_t ReclaimableBytes() const;
   [[nodiscard]] std::uint64_t evacuated_count() const { return evacuated_count_; }
 
@@ -76,13 +80,14 @@ class Compactor {
   MessageCensus census_;
   log::Position counted_ = log::kBeginning;  // `live_` covers the frames up to here
   MessageCensus::LiveBytes live_;
-  std::map<std::uint32_t, int> unreadable_;  // the calls of Compact until a segment is tried again
+  /// For each segment that could not be read, the number of calls of Compact until the next try.
+  std::map<std::uint32_t, int> unreadable_;
   bool allows_gaps_ = false;
   bool has_work_ = true;
   std::uint64_t evacuated_count_ = 0;
 };
 
-/// Returns the record that Compact has written, for opening the log.
+/// Returns the needed segments as Compact has recorded them. Opening the log requires this list.
 StatusOr<log::NeededSegments> ReadNeededSegments(const store::Store& store);
 
 }  // namespace sluice::engine

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Knows how many bytes of live messages each segment of the log has, and moves those of chosen
-// segments into the store (docs/adr/0032). A message is live until its topic releases it.
+// Counts the bytes of live messages in each segment of the log, and moves the live messages of
+// chosen segments into the store (docs/adr/0032). A message is live until its topic releases it,
+// which happens when nothing needs the message any more.
 //
-// The census is derived from the store alone, so it works on a standby, and after a restart it is
-// taken again. It may overestimate, but it never misses a live message.
+// The count is derived from the store alone, so it also works on a standby, and it is repeated
+// after a restart. It may overestimate, but it never misses a live message.
 //
-// Threading: one thread, while another one applies frames to the store.
-// Ownership: store and log outlive it.
+// Threading: one thread uses it, while another thread applies frames to the store.
+// Ownership: the store and the log must outlive it.
 // Failure: errors of the store are returned. Messages that cannot be read stay where they are.
 
 #include <cstdint>
@@ -31,8 +32,8 @@ class MessageCensus {
     kUpperBound,  // some released messages still count as live
     kCurrent,
   };
-  /// Counts new messages, and deletes the records of released ones. Returns after about
-  /// `work_bytes` of reading for each of the two; the next call continues.
+  /// Counts new messages, and deletes the records of released messages. Each of these two steps
+  /// stops after reading about `work_bytes`, and the next call continues from there.
   StatusOr<Progress> Update(std::int64_t work_bytes);
 
   /// Copies the live messages of the segments into the store.
@@ -45,20 +46,20 @@ class MessageCensus {
   [[nodiscard]] LiveBytes Totals() const;
 
  private:
-  /// Consecutive records of one topic whose messages are in the same place.
+  /// Consecutive records of one topic whose messages are all in one segment, or all in the store.
   struct Run {
     core::SequenceRange range;
     std::uint32_t segment = 0;  // zero if the messages are in the store
     std::uint32_t records = 1;
-    // As of the last time that the records were read:
+    // The next three fields date from the last time that the records were read.
     std::uint64_t live_count = 0;
     std::uint64_t live_bytes = 0;
-    std::uint64_t message_bytes_max = 0;  // an upper bound
+    std::uint64_t message_bytes_max = 0;  // an upper bound for the size of one message
   };
   struct Topic {
     core::Incarnation incarnation = 0;
     core::TopicExtent extent;
-    core::SequenceSet released;  // including all before extent.first_kept
+    core::SequenceSet released;  // includes all messages before extent.first_kept
     core::MessageSequence counted_through = 0;
     std::vector<Run> runs;
   };

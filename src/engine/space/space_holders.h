@@ -14,12 +14,13 @@
 
 namespace sluice::engine {
 
-/// Returns up to ten holders of at least a mebibyte, the largest first. Errors: those of the store.
+/// Returns up to ten holders of at least a mebibyte each, the largest first. A holder is a queue, a
+/// topic or the task history. Errors: those of the store.
 StatusOr<std::vector<SpaceHolder>> FindSpaceHolders(const store::Store& store,
                                                     const MessageCensus::LiveBytes& live);
 
-/// Names the first three with their sizes, for a message. Returns an empty string if there are
-/// none.
+/// Returns text for a message that names the first three holders with their sizes. The text is
+/// empty if there are no holders.
 [[nodiscard]] std::string DescribeSpaceHolders(const std::vector<SpaceHolder>& holders);
 
 }  // namespace sluice::engine

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes frames to disk. One thread appends and syncs them, a second one applies them to the store,
-// a third flushes the store, compacts the log, and watches free space and CPU time. The
-// lane gets an event after the sync and one after the store has the frame.
+// Writes frames to disk, using three threads. The log thread appends and syncs frames. The store
+// thread applies them to the store. The flush thread flushes the store, compacts the log, and
+// watches free space and CPU time. The lane gets one event after the sync of a frame, and another
+// once the store has the frame.
+//
+// The store thread gets a frame only after its sync has returned. This is the write-ahead rule
+// (ARCHITECTURE.md, rule 1).
 //
 // At light load, waking a thread costs more than its work. So the lane's thread writes a small
-// frame itself, and the second thread applies the frames of a short interval together.
+// frame itself, and the store thread applies the frames of a short interval together.
 //
-// This order is the write-ahead rule (ARCHITECTURE.md, rule 1): the second thread gets a frame only
-// after its sync returned.
+// In a cluster, a frame is committed when the journal has accepted it, and only then is it appended
+// to the log. The log is synced for many frames at once, and the store waits for that sync.
 //
-// In a cluster a frame is committed when the journal has accepted it. The log gets it only then,
-// and is synced for many frames at once, for which the store waits.
-//
-// Threading: the lane's thread calls Commit; see each method for the others.
+// Threading: the lane's thread calls Commit. The other methods say which threads may call them.
 // Failure: any failed write, sync or store error ends the process (rule 5). No later frame could be
 // trusted, and a second sync that succeeds proves nothing.
 
@@ -48,16 +49,16 @@ namespace sluice::engine {
 struct CommitterOptions {
   /// The store is flushed when the log has grown by this much since the last flush.
   std::uint64_t flush_log_bytes = 64u << 20;
-  /// It is also flushed after this time, if the log has grown at all.
+  /// The store is also flushed after this time, if the log has grown at all.
   Duration flush_interval = absl::Seconds(30);
   Duration seal_after_idle = absl::Milliseconds(100);
-  /// Below this many free bytes the disk counts as full. The rest is reserved for deletes, outcomes
-  /// and compactions of the store.
+  /// Below this many free bytes the disk counts as full. The remaining space is reserved for
+  /// deletes, outcomes of attempts and compactions of the store.
   std::uint64_t free_bytes_reserve = 128u << 20;
   CompactorOptions compactor = {};
 };
 
-/// Since the start of the process.
+/// The committer's counters since the start of the process.
 struct CommitterStats {
   std::uint64_t frames = 0;
   std::uint64_t frame_bytes = 0;
@@ -65,36 +66,38 @@ struct CommitterStats {
 
 class Committer {
  public:
-  /// `files` may be null: then only the log reports low space. `replication`: null on one machine.
+  /// `files` may be null, in which case only the log reports low space. `replication` is null
+  /// outside a cluster.
   Committer(const CommitterOptions& options, log::Log& log, store::Store& store, Inbox& inbox,
             env::FileSystem* files, std::string log_dir, Replication* replication = nullptr);
   ~Committer();
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
 
-  /// Returns at once, or after the sync if the frame is small. Requires: the previous frame is
-  /// committed.
+  /// Hands the frame to the log thread and returns at once. Outside a cluster, a small frame is
+  /// usually written on the calling thread instead, and the call then returns after the sync.
+  /// Requires: the previous frame is committed.
   void Commit(Frame frame);
 
-  /// Returns when every frame committed before the call is on disk, also with
-  /// log::Durability::kOs. May be called from any thread except the lane's.
+  /// Blocks until every frame that was committed before the call is on disk, even with
+  /// log::Durability::kOs. Any thread except the lane's may call this.
   void SyncLog();
 
-  /// From now on, frames go to the store without delay. Any thread.
+  /// Makes frames go to the store without delay from now on. Any thread may call this.
   void BeginStop();
   void FlushSoon() { is_flush_wanted_ = true; }
-  /// Waits until every frame is applied, then seals the log, flushes the store
-  /// and ends the threads. No Commit after it.
+  /// Seals the log, waits until every frame is applied, ends the threads and flushes the store. Do
+  /// not call Commit afterwards.
   void Stop();
 
-  /// Any thread.
+  /// Any thread may call these two methods.
   [[nodiscard]] SpaceUse space_use() const;
   [[nodiscard]] CommitterStats stats() const { return {frames_, frame_bytes_}; }
 
  private:
   struct ToApply {
     log::Position position = log::kBeginning;
-    std::size_t bytes = 0;  // in the log
+    std::size_t bytes = 0;  // the size of the frame's payload in the log
     std::vector<LogLocation> locations;
     Frame frame;
   };
@@ -120,7 +123,7 @@ class Committer {
   const std::string log_dir_;
   Replication* const replication_;
 
-  // Of the thread that has set `is_log_in_use_`.
+  // Only the thread that has set `is_log_in_use_` may use these fields.
   std::vector<ToApply> unsynced_;
   std::uint64_t unsynced_bytes_ = 0;
   std::chrono::steady_clock::time_point sync_at_;
@@ -133,12 +136,12 @@ class Committer {
   mutable env::Mutex space_mutex_;
   SpaceUse space_use_ ABSL_GUARDED_BY(space_mutex_);
 
-  // Of the thread that flushes.
+  // Only the flush thread uses these fields.
   Compactor compactor_{options_.compactor, store_, log_};
   bool is_space_low_ = false;
-  std::uint64_t tight_space_checks_ = 0;  // consecutive ones
+  std::uint64_t tight_space_checks_ = 0;  // consecutive checks that found little free space
   std::optional<env::CpuTimes> cpu_times_;
-  bool is_cpu_scarce_ = true;  // as the lane assumes at its start
+  bool is_cpu_scarce_ = true;  // matches what the lane assumes at its start
 
   env::Mutex commit_mutex_;
   env::CondVar commit_changed_;
@@ -147,16 +150,20 @@ class Committer {
   bool is_seal_wanted_ ABSL_GUARDED_BY(commit_mutex_) = false;
   env::CondVar sealed_;
   bool is_log_in_use_ ABSL_GUARDED_BY(commit_mutex_) = false;
-  bool is_log_awaited_ ABSL_GUARDED_BY(commit_mutex_) = false;  // by the log's thread
-  // When the log is sealed unless another frame comes; the maximum if it is sealed.
+  /// Whether the log thread is waiting for the lane's thread to finish with the log.
+  bool is_log_awaited_ ABSL_GUARDED_BY(commit_mutex_) = false;
+  // The time at which to seal the log unless another frame comes first. It is MonotonicTime::max()
+  // if the log is already sealed.
   env::MonotonicTime seal_at_ ABSL_GUARDED_BY(commit_mutex_);
 
   env::Mutex apply_mutex_;
   env::CondVar apply_changed_;
   std::deque<ToApply> to_apply_ ABSL_GUARDED_BY(apply_mutex_);
   std::size_t to_apply_bytes_ ABSL_GUARDED_BY(apply_mutex_) = 0;
-  bool is_apply_idle_ ABSL_GUARDED_BY(apply_mutex_) = false;  // the next frame must wake the thread
-  std::size_t apply_bytes_min_ ABSL_GUARDED_BY(apply_mutex_);  // with less, frames may gather
+  /// Whether the store thread sleeps without a timeout, so that the next frame must wake it.
+  bool is_apply_idle_ ABSL_GUARDED_BY(apply_mutex_) = false;
+  /// The number of waiting bytes that wakes the store thread. Below it, frames may accumulate.
+  std::size_t apply_bytes_min_ ABSL_GUARDED_BY(apply_mutex_);
   bool is_apply_stopping_ ABSL_GUARDED_BY(apply_mutex_) = false;
 
   env::Mutex flush_mutex_;

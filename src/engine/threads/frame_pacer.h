@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides when the open frame is closed (docs/adr/0003). Each frame costs a write and a sync,
-// whatever is in it, and in a cluster a request to each broker. So a frame that nobody waits for
-// stays open for a while, and where CPU time is scarce, commands wait for each other under load.
-// The size of a frame tells how much load there is for the next one.
+// Decides when the open frame is closed (docs/adr/0003). Each frame costs a write and a sync
+// regardless of its content, and in a cluster also a request to each broker. So a frame that nobody
+// waits for stays open for a while. Under load, if CPU time is scarce, a frame also stays open to
+// collect more commands.
 //
-// Threading: one thread. It reads no clock.
+// The number of commands in a frame predicts the load for the next frame. A frame is "busy" with
+// kBusyCommands and "full" with kFullCommands. In a cluster, the frame after a full frame
+// "lingers": it stays open longer, as long as commands keep coming.
+//
+// Threading: one thread. The pacer reads no clock itself.
 
 #include <chrono>
 #include <cstddef>
@@ -18,62 +22,70 @@ class FramePacer {
  public:
   using TimePoint = std::chrono::steady_clock::time_point;
 
-  /// After a frame with fewer commands the next one does not wait.
+  /// After a frame with fewer commands than this, the next frame does not wait.
   static constexpr std::size_t kBusyCommands = 6;
-  /// A frame with so many is worth a sync, and the next one lingers.
+  /// A frame with this many commands is worth a sync. It also makes the next frame linger, if
+  /// Delays::linger is set.
   static constexpr std::size_t kFullCommands = 32;
   /// A frame of this size never waits.
   static constexpr std::size_t kFullBytes = 512u << 10;
-  /// When no command comes for so long, the clients may be waiting for replies, and lingering ends.
-  /// If they go on before they have the replies, the next pause may be twice as long.
+  /// Lingering ends when no command comes for this long, because the clients may be waiting for
+  /// their replies. If they send more commands before they have the replies, the next pause may be
+  /// twice as long.
   static constexpr std::chrono::milliseconds kPause{2};
-  /// If they did wait so often, and no lingering frame in between ended without a pause, they have
-  /// few calls outstanding and would only be slowed down. Then no frame lingers for kBackoff.
+  /// A stall is a pause during which the clients really were waiting for replies. This many stalls
+  /// show that the clients have few calls outstanding, so that lingering would only slow them down.
+  /// No frame then lingers for kBackoff. A lingering frame that ends without a pause resets the
+  /// count.
   static constexpr int kStallsMax = 4;
   static constexpr std::chrono::seconds kBackoff{2};
 
   /// The longest times that a frame stays open.
   struct Delays {
-    /// Since the previous frame, if that was busy.
+    /// The limit after a busy frame, measured from the closing of that frame.
     std::chrono::nanoseconds busy_interval;
-    /// The same after a full frame, while commands keep coming. Zero: it counts as a busy one.
+    /// The limit after a full frame, measured from the closing of that frame. It applies only while
+    /// commands keep coming. If it is zero, a full frame counts as a busy frame.
     std::chrono::nanoseconds linger;
-    /// Since its first change, while nobody waits for it.
+    /// The limit for a frame that nobody waits for, measured from its first change.
     std::chrono::nanoseconds unawaited;
-    /// The first two apply whatever the CPU time of this machine, since a frame costs the
-    /// journal's.
+    /// Whether frames go to a journal. If so, `busy_interval` and `linger` apply even when this
+    /// machine has CPU time to spare, because each frame also costs the journal CPU time.
     bool is_replicated = false;
   };
 
   explicit FramePacer(const Delays& delays) : delays_(delays) {}
 
-  /// While the machine has CPU time to spare, an awaited frame on the local log never waits.
+  /// While the machine has CPU time to spare, a frame that somebody waits for is closed without
+  /// delay. This does not apply in a cluster.
   void set_is_cpu_scarce(bool is_scarce) { is_cpu_scarce_ = is_scarce; }
 
   void OnCommands(std::size_t count, TimePoint now);
-  /// The open frame has changes. `is_awaited`: a client, target or receiver waits for it.
+  /// Reports that the open frame has changes. `is_awaited` says whether a client, target or
+  /// receiver waits for the frame.
   void OnChanged(bool is_awaited, TimePoint now);
   void OnClosed(TimePoint now);
-  /// No closed frame is left to commit. Follows OnCommands for those that came meanwhile.
+  /// Reports that no closed frame is left to commit. First call OnCommands for the commands that
+  /// arrived during the commit.
   void OnCommitted(TimePoint now);
 
   [[nodiscard]] bool MayClose(std::size_t frame_bytes, TimePoint now) const;
 
-  // While the frame may not be closed: ask again when one of these is reached.
+  // While MayClose returns false, call it again when any of these three thresholds is reached.
   [[nodiscard]] TimePoint Deadline() const;
   [[nodiscard]] std::size_t CommandsToWaitFor() const;
   [[nodiscard]] static std::size_t BytesToWaitFor(std::size_t frame_bytes);
 
  private:
   const Delays delays_;
-  bool is_cpu_scarce_ = true;  // until it has been measured
+  bool is_cpu_scarce_ = true;  // assumed until it has been measured
 
   std::chrono::nanoseconds pause_max_ = kPause;
-  bool was_closed_in_pause_ = false;  // the frame that is being committed
+  bool was_closed_in_pause_ = false;  // refers to the frame that is being committed
   int stalls_ = 0;
   TimePoint backoff_end_;
 
-  // Of the open frame.
+  // These fields describe the open frame.
   std::size_t commands_ = 0;
   bool is_lingering_ = false;
   bool is_awaited_ = true;

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The queue from other threads to the lane: commands of clients, and events such as the results of
-// the lane's own requests. Commands are bounded in count and bytes and refused beyond that. Events
-// always fit, because the lane bounds its requests. One lock and at most one wake-up for a batch.
+// The queue from other threads to the lane. It carries the commands of clients, and events such as
+// the results of the lane's own requests. Commands are limited in number and bytes, and are refused
+// beyond these limits, except for the commands that keep an open stream going. Events always fit,
+// because the lane limits its requests. The lane takes a whole batch with one lock and at most one
+// wake-up.
 //
-// Threading: any thread puts, the lane's thread takes.
+// Threading: any thread may put commands and events. Only the lane's thread takes them.
 
 #include <cstdint>
 #include <functional>
@@ -49,7 +51,7 @@ struct PushFinished {
   core::PushOutcome outcome;
 };
 class Lane;
-/// Rare work for the lane's thread.
+/// A function to run on the lane's thread, for rare work that has no event type of its own.
 struct LaneCall {
   std::function<void(Lane&)> run;
 };
@@ -72,9 +74,9 @@ class Inbox {
   enum class Refusal : std::uint8_t { kNone, kFull, kClosed };
   /// Moves from `command` and `done` only if it returns kNone.
   Refusal PutCommand(Command& command, Done& done);
-  /// Wakes the lane, with two exceptions while the inbox is open. `Applied` only frees memory,
-  /// which can wait until the lane runs for another reason. Outcomes of attempts and pushes may
-  /// gather as commands do.
+  /// Adds an event and wakes the lane. While the inbox is open, there are two exceptions. `Applied`
+  /// does not wake the lane, because it only frees memory, which can wait. Outcomes of attempts and
+  /// pushes may accumulate before they wake the lane, just as commands do.
   void PutEvent(LaneEvent event);
   /// Makes the current or next Take return at once.
   void Wake();
@@ -87,10 +89,12 @@ class Inbox {
   };
   static constexpr std::size_t kNoCommands = 0;
   static constexpr std::size_t kAnyBytes = SIZE_MAX;
-  /// Waits for an event, for `commands_min` commands, for commands of `bytes_min` bytes, for a
-  /// command that does not fit, for Wake, or until `timeout` has passed. Then takes everything,
-  /// but leaves the commands if `commands_min` is kNoCommands. The next commands may use the memory
-  /// of `spare`, which is empty: a vector that grows moves them several times.
+  /// Waits for an event, for `commands_min` commands, for commands that total `bytes_min` bytes,
+  /// for a command that does not fit, for Wake, or until `timeout` has passed. Then takes all
+  /// events and commands. If `commands_min` is kNoCommands, the commands stay in the inbox.
+  ///
+  /// `spare` is an empty vector whose memory the inbox may reuse for the next commands. This avoids
+  /// growing a new vector, which would move the commands several times.
   Taken Take(std::size_t commands_min, Duration timeout, std::size_t bytes_min = kAnyBytes,
              std::vector<InboundCommand> spare = {});
 
@@ -108,8 +112,8 @@ class Inbox {
   std::vector<LaneEvent> events_ ABSL_GUARDED_BY(mutex_);
   std::vector<InboundCommand> commands_ ABSL_GUARDED_BY(mutex_);
   std::size_t command_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::size_t outcome_count_ ABSL_GUARDED_BY(mutex_) =
-      0;  // of attempts and pushes, among the events
+  /// The number of outcomes of attempts and pushes in `events_`.
+  std::size_t outcome_count_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_waiting_ ABSL_GUARDED_BY(mutex_) = false;
   std::size_t commands_min_ ABSL_GUARDED_BY(mutex_) = 1;
   std::size_t bytes_min_ ABSL_GUARDED_BY(mutex_) = kAnyBytes;

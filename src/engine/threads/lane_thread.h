@@ -2,10 +2,12 @@
 #pragma once
 
 // The thread that runs the lane. It takes commands and events from the inbox, closes frames when
-// the pacer says so, sleeps in between, and publishes what the lane counts.
+// the pacer says so, and sleeps in between. It also makes the lane's counters available to other
+// threads.
 //
-// Threading: Start and Stop from one thread, the rest from any. Ownership: inbox, lane, clock and
-// listener outlive it. Once started, only this thread uses the lane.
+// Threading: one thread calls Start and Stop. Any thread may call the other methods. After Start,
+// no other thread may use the lane.
+// Ownership: the inbox, the lane, the clock and the listener must outlive this object.
 
 #include <atomic>
 #include <thread>
@@ -29,14 +31,16 @@ class LaneThread {
              FramePacer pacer);
 
   void Start();
-  /// Call after Inbox::Close. Lets started attempts finish for at most `grace`, and returns when
-  /// everything accepted is durable and in the store. No effect before Start or a second time.
+  /// Waits at most `grace` for the attempts in flight, and returns when all accepted work is
+  /// durable and in the store. Call it after Inbox::Close. It does nothing if the thread is not
+  /// running.
   void Stop(Duration grace);
   [[nodiscard]] bool is_running() const { return thread_.joinable(); }
 
-  /// The engine's time, at least as late as in any reply so far.
+  /// Returns the engine's time, which is never earlier than the time of any reply so far.
   [[nodiscard]] Time now() const { return FromMicros(now_us_); }
-  /// As of the end of the last round, without what only the engine knows.
+  /// Returns the lane's metrics as of the end of its last round. The engine fills in the fields for
+  /// the inbox, the committer, the log and the store.
   [[nodiscard]] EngineMetrics Metrics() const;
 
  private:
@@ -56,7 +60,7 @@ class LaneThread {
   env::Clock& clock_;
   EngineListener* const listener_;
 
-  // Of the thread alone.
+  // Only the lane's thread uses these fields.
   FramePacer pacer_;
   bool is_space_low_ = false;
   bool is_clock_skewed_ = false;

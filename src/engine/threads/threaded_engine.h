@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The two steps of Engine::Open. Between them, the node of a cluster is a standby.
+// The two steps of Engine::Open, as separate functions. A cluster's node needs them separately,
+// because it runs as a standby between the two.
 
 #include <memory>
 
@@ -14,7 +15,8 @@ namespace sluice::engine {
 StatusOr<Recovered> RecoverData(const Options& options, const Engine::Dependencies& dependencies,
                                 log::RecoveryReport* report);
 
-/// `store`: taken from `dependencies`. `replication`: null on one machine; outlives the engine.
+/// `store` is the store that the caller has moved out of `dependencies`. `replication` is null
+/// outside a cluster, and otherwise must outlive the engine.
 StatusOr<std::unique_ptr<Engine>> StartEngine(const Options& options,
                                               const Engine::Dependencies& dependencies,
                                               std::shared_ptr<store::Store> store,
