@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A recurring job: what its owner has set, and what its runs have done. A run is one occurrence
-// with its retries.
+// The data of a recurring job: the settings that its owner chose, and the progress of its runs. An
+// occurrence is a time at which the schedule is due. A run is the first attempt for one occurrence,
+// or for one manual request, together with its retries.
 //
 // Plain values; any thread.
 
@@ -20,14 +21,16 @@
 
 namespace sluice::core {
 
-/// `max_attempts` is the API's retry_count plus one.
+/// The retry settings of a job that sets none. `max_attempts` is the API's retry_count plus one.
 inline constexpr RetryConfig kJobRetryDefaults{
     .max_attempts = 1, .min_backoff = absl::Seconds(5), .max_doublings = 5};
 
-/// One moment on the two time scales of jobs.
+/// The same moment on both clocks that jobs use.
 struct JobTime {
-  Time steady;  // the engine's time, which never goes back: for backoffs and deadlines
-  Time clock;   // the system clock: for occurrences, and for all times that are shown
+  /// The engine's time, which never goes back. Backoffs and deadlines use it.
+  Time steady;
+  /// The time of the system clock. Occurrences use it, and so do all times that users see.
+  Time clock;
 
   [[nodiscard]] Time OnClock(Time steady_time) const { return steady_time - (steady - clock); }
 };
@@ -43,18 +46,23 @@ struct JobSettings {
   std::string description;
   std::string schedule;
   std::string time_zone;
-  Duration attempt_deadline;  // zero for a message, and for App Engine's default
+  /// The timeout of one attempt. It is zero for a job that publishes a message, and for an App
+  /// Engine job that uses the default.
+  Duration attempt_deadline;
   std::optional<RetryConfig> retry;
   std::variant<HttpRequest, JobMessage> target;
-  bool is_from_cron_file = false;  // it is deleted when that file no longer lists it
+  /// Whether the job comes from a cron file. Such a job is deleted when the file no longer
+  /// lists it.
+  bool is_from_cron_file = false;
   friend bool operator==(const JobSettings&, const JobSettings&) = default;
 };
 
-/// Settings with their parsed schedule and zone.
+/// The settings of a job, together with its parsed schedule and loaded time zone.
 struct JobDefinition {
   JobSettings settings;
   Schedule schedule;
-  /// An error if a stored zone cannot be loaded on this machine. The schedule then starts no run.
+  /// The time zone, or an error if the zone of a stored job cannot be loaded on this machine.
+  /// Without a zone, the schedule starts no runs.
   StatusOr<absl::TimeZone> zone = absl::UTCTimeZone();
 
   [[nodiscard]] const JobMessage* message() const {
@@ -70,26 +78,32 @@ using JobDefinitionPtr = std::shared_ptr<const JobDefinition>;
 
 struct JobRun {
   std::uint64_t number = 0;
-  Time schedule_time;  // which each attempt reports; the other times are steady ones
+  /// The occurrence that each attempt reports to the receiver. It is on the system clock, while the
+  /// other times of a run are steady times (see JobTime).
+  Time schedule_time;
   Time begin_time;
-  Time attempt_time;  // the start of the open attempt, or when the next one is due
+  /// The start of the attempt in flight, or else the time at which the next attempt is due.
+  Time attempt_time;
   std::int32_t failures = 0;
   std::int32_t counted_failures = 0;
   bool is_manual = false;
-  /// Until when the receiver may work on an attempt that has no outcome yet.
+  /// The time until which the receiver may still be working on an attempt that has no outcome yet.
   std::optional<Time> open_until = {};
-  bool predates_pause = false;  // it gets no further attempt unless the job is resumed
+  /// Whether the job was paused after this run began. Such a run gets no further attempt unless the
+  /// job is resumed.
+  bool predates_pause = false;
 
   // The following members are not stored.
-  std::uint64_t attempt = 0;  // the id of the open attempt, or 0
-  /// Until then, an attempt that does not reach the receiver is repeated without being counted.
+  std::uint64_t attempt = 0;  // the id of the attempt in flight, or 0 if there is none
+  /// Until this time, an attempt that cannot reach the receiver is retried without being counted,
+  /// because after downtime the receiver may start later than the server.
   Time waits_until = absl::InfinitePast();
 
-  /// A restart or failover has lost the outcome of its last attempt.
+  /// Returns whether a restart or failover has lost the outcome of the run's last attempt.
   [[nodiscard]] bool is_interrupted() const { return attempt == 0 && open_until.has_value(); }
 };
 
-/// The values are stored.
+/// Why an occurrence got no run. The numeric values are stored, so they must not change.
 enum class SkipReason : std::uint8_t { kMissed, kOverlap, kPaused, kClockChange };
 inline constexpr std::array<std::string_view, 4> kSkipReasonNames = {"missed", "overlap", "paused",
                                                                      "clock_change"};
@@ -104,15 +118,20 @@ struct JobSkip {
   friend bool operator==(const JobSkip&, const JobSkip&) = default;
 };
 
-/// A sentence with the number, the range and the reason.
+/// Returns a sentence that says how many runs were skipped, when, and why.
 [[nodiscard]] std::string DescribeSkip(const JobSkip& skip, const absl::TimeZone& zone);
 
-/// What the next occurrence was computed from.
+/// How far a job has advanced along its schedule. The next occurrence is computed from this.
 struct SchedulePosition {
-  Time after;               // all occurrences up to this time are dealt with
-  std::int32_t offset = 0;  // of the zone at `after`, in seconds, by the rules at that time
-  Time after_max;           // the highest `after` so far; they differ after the clock was set back
-  std::optional<Time> last_occurrence;  // that was run or skipped, and must not be repeated
+  /// All occurrences up to this time have been handled.
+  Time after;
+  /// The zone's UTC offset at `after`, in seconds, by the zone rules that were loaded when the
+  /// position was set.
+  std::int32_t offset = 0;
+  /// The highest value that `after` has had. The two differ after the clock was set back.
+  Time after_max;
+  /// The last occurrence that was run or skipped. It must not be repeated.
+  std::optional<Time> last_occurrence;
 };
 
 /// The result of an attempt.
@@ -132,36 +151,38 @@ struct JobProgress {
   std::uint64_t runs_begun = 0;
   std::uint64_t runs_succeeded = 0;
   std::uint64_t runs_failed = 0;
-  std::uint64_t consecutive_failures = 0;  // of runs
-  std::vector<JobRun> runs;                // that have not ended
-  std::vector<JobOutcome> outcomes;        // the last few, oldest first
+  std::uint64_t consecutive_failures = 0;  // counts failed runs, not attempts
+  std::vector<JobRun> runs;                // the runs that have not ended
+  std::vector<JobOutcome> outcomes;        // the last few outcomes, oldest first
   std::optional<KeptResponse> last_response;
   std::optional<SchedulePosition> position;  // only records of version 1 lack it
-  std::array<std::uint64_t, kSkipReasonNames.size()> skipped = {};  // occurrences, by SkipReason
-  std::vector<JobSkip> skips;                                       // the last few, oldest first
-  bool was_declared = false;                                        // by a configuration file
+  /// The number of skipped occurrences for each SkipReason.
+  std::array<std::uint64_t, kSkipReasonNames.size()> skipped = {};
+  std::vector<JobSkip> skips;  // the last few skips, oldest first
+  bool was_declared = false;   // whether a configuration file has declared the job
 };
 
-/// A mistake in a job, or an event for the log.
+/// A warning about a mistake in a job, or about an event that belongs in the log.
 struct JobWarning {
-  std::string_view event;  // a constant
+  std::string_view event;  // the name of the log event; a string constant
   std::string job;
   std::string reason;
-  std::string_view code = {};  // a constant for `explain`
+  std::string_view code = {};  // the code that `explain` shows; a string constant
   std::optional<JobSkip> skip = {};
 };
 
 [[nodiscard]] JobWarning UndeclaredJobWarning(const std::string& job);
 
 struct Job {
-  /// When the machine acts next, or the infinite future while that depends on an open attempt. It
-  /// is a steady time if the job has runs.
+  /// Returns when the machine must next act on this job, or the infinite future while it has to
+  /// wait for an attempt in flight. The result is a steady time if the job has runs, and otherwise
+  /// a time on the system clock.
   [[nodiscard]] Time DueTime() const;
   [[nodiscard]] Time DueTimeOnClock(JobTime now) const;
-  /// The API's schedule_time: the next retry or occurrence, as of `copied_at`.
+  /// Returns the API's schedule_time: the time of the next retry or occurrence, as of `copied_at`.
   [[nodiscard]] std::optional<Time> ScheduleTime() const;
   [[nodiscard]] bool has_open_attempt() const;
-  /// It is enabled, and either its last attempt failed or its zone is unknown.
+  /// Returns whether the job is enabled and either its last attempt failed or its zone is unknown.
   [[nodiscard]] bool is_failing() const;
 
   std::string name;
@@ -169,11 +190,14 @@ struct Job {
   JobProgress progress;
 
   // The following members are not stored.
-  std::optional<Occurrences> omitted = {};  // by a clock change before the next occurrence
-  /// Occurrences up to this time were missed in a downtime: until the first attempt after a start.
+  /// The occurrences before the next one that a clock change omits, as when daylight saving
+  /// time begins.
+  std::optional<Occurrences> omitted = {};
+  /// Occurrences up to this time count as missed during downtime. The downtime lasts until the
+  /// job's first attempt after the server has started.
   Time down_until = absl::InfinitePast();
-  bool is_undeclared = false;  // the configuration file has it no longer
-  // Only the copies that commands return have these two.
+  bool is_undeclared = false;  // whether the job has been removed from the configuration file
+  // The next two members are only set in the copies of a job that commands return.
   JobTime copied_at = {};
   std::vector<JobWarning> warnings = {};
 };

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The state machine of recurring jobs (README.md). All jobs are in memory. It has no clock and does
-// no I/O: the time is an argument, and everything else goes through its host.
+// The state machine of recurring jobs, which decides when each job runs (see README.md). It keeps
+// all jobs in memory. It has no clock and does no I/O: callers pass in the time, and everything
+// else goes through a JobHost.
 //
-// Threading: one thread. Ownership: the host outlives it.
-// Failure: commands return NOT_FOUND for a missing job, and change nothing after an error.
+// Threading: one thread. Ownership: the host must outlive the machine.
+// Failure: commands return NOT_FOUND for a missing job. A command that fails changes nothing.
 
 #include <absl/container/flat_hash_map.h>
 
@@ -21,22 +22,24 @@
 
 namespace sluice::core {
 
-/// The attempts of jobs have ids from here on, and those of tasks below it.
+/// The lowest id of a job's attempt. The attempts of tasks have lower ids, so the two
+/// never collide.
 inline constexpr AttemptId kFirstJobAttempt = AttemptId{1} << 63;
 
-/// Jobs may use a fifth of the server's slots.
+/// Returns how many attempts of jobs may be in flight: 20% of the server's limit, rounded up.
 [[nodiscard]] constexpr std::int32_t JobAttemptsMax(std::int32_t in_flight_max) {
   return (in_flight_max + 4) / 5;
 }
 
-/// What one call of the machine passes to its host becomes durable together.
+/// The interface through which the machine stores jobs and acts on the outside world. Everything
+/// that the machine passes to the host during one call becomes durable together.
 class JobHost {
  public:
   virtual void PutSettings(const Job& job) = 0;
   virtual void PutProgress(const Job& job) = 0;
   virtual void Delete(const std::string& name) = 0;
-  /// The request leaves once what was put before it is durable.
-  /// Result: JobMachine::AttemptFinished.
+  /// Sends the request once all earlier changes are durable. The host reports the outcome
+  /// to JobMachine::AttemptFinished.
   virtual void Send(StartAttempt attempt) = 0;
   virtual Status Publish(const JobMessage& message) = 0;
   virtual void OnRunFailed(const Job& job) = 0;
@@ -48,7 +51,7 @@ class JobHost {
 
 class JobMachine {
  public:
-  /// What may start now.
+  /// How much work the machine may start now: HTTP requests, and bytes of messages to publish.
   struct Room {
     std::int32_t requests = 0;
     std::size_t message_bytes = 0;
@@ -56,42 +59,48 @@ class JobMachine {
 
   struct Limits {
     std::size_t jobs_max = 10'000;
-    Duration default_deadline = absl::Minutes(10);  // of App Engine jobs that have none
+    Duration default_deadline = absl::Minutes(10);  // for App Engine jobs that set no deadline
   };
 
   JobMachine(const Limits& limits, JobHost& host) : limits_(limits), host_(host) {}
 
   void Restore(Job job, JobTime now);
-  /// The system clock has been set back by so much.
+  /// Tells the machine that the system clock has been set back by the duration `by`.
   void ClockSetBack(Duration by, JobTime now);
 
-  /// The limit on the size of all jobs does not refuse a declared one, because that would stop a
-  /// server whose jobs were accepted when fewer fields counted.
-  /// Errors: ALREADY_EXISTS; RESOURCE_EXHAUSTED.
+  /// Creates a job. `is_declared` means that it comes from the configuration file. A declared job
+  /// is exempt from the limit on the total size of all jobs. Otherwise, a server could fail to
+  /// start with jobs that it accepted when fewer fields counted towards that limit.
+  /// Errors: ALREADY_EXISTS; RESOURCE_EXHAUSTED at the limit on the number or total size of jobs.
   StatusOr<Job> Create(const std::string& name, JobDefinitionPtr definition, bool is_paused,
                        JobTime now, bool is_declared = false);
-  /// Errors: ABORTED unless the job still has the definition `expected`; RESOURCE_EXHAUSTED.
+  /// Replaces the definition of a job.
+  /// Errors: ABORTED if the job no longer has the definition `expected`; RESOURCE_EXHAUSTED at the
+  /// limit on the total size of jobs.
   StatusOr<Job> Update(const std::string& name, const JobDefinitionPtr& expected,
                        JobDefinitionPtr definition, JobTime now, bool is_declared = false);
   StatusOr<Job> Get(const std::string& name);
-  /// A run that the job has missed passes to the job `successor`, or is reported as skipped.
+  /// Deletes a job. If the job has missed a run, the job named `successor` takes that run over. If
+  /// the successor is missing, paused or running, the missed run is reported as skipped.
   StatusOr<Job> Delete(const std::string& name, JobTime now, const std::string& successor = "");
   StatusOr<Job> SetPaused(const std::string& name, bool is_paused, JobTime now);
-  /// Errors: FAILED_PRECONDITION for a paused job, unless `ignores_pause`; RESOURCE_EXHAUSTED.
+  /// Begins a manual run.
+  /// Errors: FAILED_PRECONDITION for a paused job, unless `ignores_pause` is set;
+  /// RESOURCE_EXHAUSTED if the job has too many unfinished runs.
   StatusOr<Job> Run(const std::string& name, JobTime now, bool ignores_pause = false);
-  /// `names` are all jobs that the configuration file declares.
+  /// Tells the machine which jobs the configuration file declares. `names` must list all of them.
   void SetDeclared(const std::set<std::string>& names);
   [[nodiscard]] const std::map<std::string, Job>& jobs() const { return jobs_; }
 
   /// Starts a bounded number of the attempts that are due.
   void Step(JobTime now, Room room);
-  /// How long until Step has work; negative if that is overdue.
+  /// Returns how long it is until Step has work to do. The result is negative if work is overdue.
   [[nodiscard]] Duration UntilDue(JobTime now, Room room) const;
   void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, JobTime now);
   [[nodiscard]] std::int32_t in_flight() const { return static_cast<std::int32_t>(open_.size()); }
 
-  /// Checks the invariants of all jobs, for tests and the simulator. Errors: INTERNAL, with the
-  /// first one that does not hold.
+  /// Checks the invariants of all jobs, for tests and the simulator.
+  /// Errors: INTERNAL, naming the first invariant that does not hold.
   [[nodiscard]] Status Verify() const;
 
  private:
@@ -107,17 +116,18 @@ class JobMachine {
   [[nodiscard]] Due FirstDue(JobTime now, Room room) const;
   void Index(const Job& job);
   void Unindex(const Job& job);
-  /// Runs `change`, stores the progress, and keeps the job's place among the due ones right.
+  /// Calls `change`, updates the job's entry in `due_`, and stores the job's progress.
   template <typename Function>
   void Change(Job& job, Function change);
   void Skip(Job& job, const JobSkip& skip);
-  /// Reports the occurrences that have passed, and schedules the job from now.
+  /// Reports the occurrences up to `now` as skipped, and schedules the job from `now` on.
   void SkipPassed(Job& job, SkipReason reason, Time now);
-  /// Begins one run for the occurrences that have passed, and skips the others.
+  /// Begins a run for the earliest occurrence that has passed, and skips the later ones.
   void RunPassed(Job& job, JobTime now);
-  /// Drops the runs that predate a pause, unless their receiver may still be working.
+  /// Drops the runs that began before a pause, except where the receiver may still be working.
   void CancelRuns(Job& job, JobTime now);
-  /// Returns the request to send, if there is one.
+  /// Starts the job's next attempt if one is due. Returns the HTTP request to send, if there
+  /// is one.
   std::optional<StartAttempt> StartDueAttempt(Job& job, JobTime now);
   void EndAttempt(Job& job, JobRun& run, AttemptStatus status, const AttemptOutcome& outcome,
                   JobTime now);
@@ -127,8 +137,9 @@ class JobMachine {
   std::map<std::string, Job> jobs_;
   std::size_t bytes_ = 0;
   JobTime restored_at_;
-  /// By target, so that neither hanging receivers nor a full disk hold up the other kind, and by
-  /// time scale; see DueSetOf in machine.cc.
+  /// The jobs in the order of their due times, in four sets (see DueSetOf in machine.cc). HTTP jobs
+  /// and message jobs are kept apart, so that hanging receivers do not hold up messages and a full
+  /// disk does not hold up requests. Each kind has a set for steady times and one for clock times.
   std::array<DueSet, 4> due_;
   absl::flat_hash_map<AttemptId, std::string> open_;
   AttemptId next_attempt_ = kFirstJobAttempt;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// When a job is due: a cron expression, or a schedule in App Engine's English format ("groc").
-// docs/reference/jobs.md has both grammars.
+// Computes when a job is due. A schedule is either a cron expression or a phrase in App Engine's
+// English format ("groc"). docs/reference/jobs.md describes both grammars.
 //
 // Plain values and pure functions; any thread.
 
@@ -23,30 +23,33 @@ namespace sluice::core {
 
 using NumberSet = std::bitset<64>;
 
-/// Due at every instant whose local time matches.
+/// A schedule that is due at every instant whose local time matches its fields.
 struct CalendarSchedule {
   NumberSet minutes;
   NumberSet hours;
-  NumberSet days = NumberSet().set();      // of the month
+  NumberSet days = NumberSet().set();      // 1 is the first day of the month
   NumberSet months = NumberSet().set();    // 1 is January
   NumberSet weekdays = NumberSet().set();  // 0 is Sunday
-  NumberSet ordinals = NumberSet().set();  // which occurrences of a weekday in its month
-  bool matches_either_day = false;  // a date needs to be in `days` or in `weekdays`, not in both
-  /// A time that a clock change omits is due right after the change, and one that it repeats is due
-  /// only the first time.
+  NumberSet ordinals = NumberSet().set();  // 2 is, for example, the month's second Monday
+  /// Whether it is enough for a date to be in either `days` or `weekdays`, instead of in both.
+  bool matches_either_day = false;
+  /// Whether the job runs exactly once despite a clock change. A local time that the change
+  /// omits is then due right after the change, and a local time that it repeats is due only the
+  /// first time.
   bool runs_once = false;
 };
 
-/// Due a fixed time after the previous run has ended.
+/// A schedule that is due a fixed time after the previous run has ended.
 struct IntervalSchedule {
   Duration interval;
 };
 
-/// Due in steps of elapsed time between two local times of each day, given in minutes.
+/// A schedule that is due at a fixed interval of elapsed time, between two local times of each day.
+/// `from` and `to` are in minutes since midnight.
 struct RangeSchedule {
   Duration interval;
   int from = 0;
-  int to = 0;  // included; before `from`, it is on the next day
+  int to = 0;  // inclusive; if it is less than `from`, the range ends on the next day
 };
 
 /// Consecutive occurrences of a schedule.
@@ -57,36 +60,40 @@ struct Occurrences {
   friend bool operator==(const Occurrences&, const Occurrences&) = default;
 };
 
-/// The last word of a schedule that sets CalendarSchedule::runs_once.
+/// The word at the end of a schedule that turns on CalendarSchedule::runs_once.
 inline constexpr std::string_view kRunOnceOption = "dst=once";
 
 struct Schedule {
   /// Errors: INVALID_ARGUMENT with the reason.
   static StatusOr<Schedule> Parse(std::string_view text);
 
-  /// The first due time strictly after `after`, unless there is none within 40 years.
+  /// Returns the first due time strictly after `after`, or nothing if there is none within
+  /// 40 years.
   [[nodiscard]] std::optional<Time> Next(Time after, const absl::TimeZone& zone) const;
-  /// The occurrence `first` and those that follow it up to `through`, if runs took no time. The
-  /// cost grows with the number of days, not with that of the occurrences.
+  /// Returns the occurrences from `first` up to and including `through`, assuming that runs take no
+  /// time. The cost grows with the number of days, not with the number of occurrences.
   [[nodiscard]] Occurrences From(Time first, Time through, const absl::TimeZone& zone) const;
-  /// The runs at fixed hours that the first clock change in (after, through] omits, if any. Their
-  /// time is that of the change.
+  /// Returns the occurrences that a clock change in (after, through] omits, for the first change
+  /// that omits any. Their `first` and `last` are the time of that change. Only a calendar schedule
+  /// with fixed hours can have omitted occurrences.
   [[nodiscard]] std::optional<Occurrences> OmittedIn(Time after, Time through,
                                                      const absl::TimeZone& zone) const;
-  /// Whether it names certain hours of the day, so that other zone rules move its runs.
+  /// Returns whether the schedule names certain hours of the day, so that a change of the zone
+  /// rules moves its runs.
   [[nodiscard]] bool has_fixed_hours() const;
   [[nodiscard]] bool is_interval() const { return std::holds_alternative<IntervalSchedule>(rule); }
-  /// Describes a run at a fixed hour that a clock change skips or repeats within a year, or is
-  /// empty.
+  /// Returns a warning if a clock change within the next year skips or repeats a run at a fixed
+  /// hour. Otherwise returns an empty string.
   [[nodiscard]] std::string ClockChangeWarning(Time now, const absl::TimeZone& zone) const;
 
   std::variant<CalendarSchedule, IntervalSchedule, RangeSchedule> rule;
   bool is_cron = false;
-  /// It has the option above or a shortcut such as `@daily`, which Google refuses.
+  /// Whether the schedule uses kRunOnceOption or a shortcut such as `@daily`. Google refuses both.
   bool is_extended = false;
-  /// Nodes before cluster format 6 cannot parse it.
+  /// Whether the schedule needs cluster format 6, because older nodes cannot parse it.
   bool is_of_format_6 = false;
-  /// Describes a step such as `*/90` that does not mean what it seems to, or is empty.
+  /// A warning about a step such as `*/90` that does not mean what it seems to. It is empty if the
+  /// schedule has no such step.
   std::string step_warning = {};
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The two parsers behind Schedule::Parse. Their input is in lower case, with single spaces.
+// The two parsers behind Schedule::Parse. They expect text in lower case, with single spaces.
 //
-// Pure functions; any thread. Failure: INVALID_ARGUMENT.
+// Pure functions; any thread. Failure: INVALID_ARGUMENT for text that is not a valid schedule.
 
 #include <array>
 #include <optional>
@@ -21,7 +21,8 @@ inline constexpr std::array<std::string_view, 12> kMonthNames = {
     "january", "february", "march",     "april",   "may",      "june",
     "july",    "august",   "september", "october", "november", "december"};
 
-/// The number of a name, which may be cut to three letters. The first name has the number `first`.
+/// Returns the position of `word` in `names`, counting from `first`. The word may be a full name or
+/// its first three letters.
 [[nodiscard]] inline std::optional<unsigned> NumberOfName(std::string_view word,
                                                           std::span<const std::string_view> names,
                                                           unsigned first) {

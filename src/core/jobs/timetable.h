@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Moves a job along its schedule as the system clock advances, is corrected, or gets other zone
-// rules. All times are those of the system clock.
+// Moves a job along its schedule when the system clock advances or is corrected, and when the rules
+// of its time zone change. All times here are on the system clock. A job whose zone cannot be
+// loaded does not move.
 //
-// Pure functions; any thread. While its zone is missing, a job stays where it is.
+// Pure functions; any thread.
 
 #include <optional>
 
@@ -12,27 +13,31 @@
 
 namespace sluice::core {
 
-/// After a smaller correction of the clock, no occurrence is repeated. Debian's cron has this
-/// limit.
+/// If the clock is set back by less than this, no occurrence is repeated. Debian's cron uses the
+/// same limit.
 inline constexpr Duration kLargeCorrection = absl::Hours(3);
-/// A run that begins later than this after its occurrence is late.
+/// A run counts as late if it begins more than this long after its occurrence.
 inline constexpr Duration kOnTimeWithin = absl::Seconds(10);
 
-/// Makes the first occurrence after `now` the next one. The caller has dealt with earlier ones.
+/// Schedules the job for its first occurrence after `now`.
+/// Requires: the caller has run or skipped the earlier occurrences.
 void ScheduleFrom(Time now, Job* job);
 
 /// Recomputes the next occurrence of a stored job with the present zone rules. An occurrence that
 /// was missed remains the next one.
 void FollowZoneRules(Job* job);
 
-/// Returns whether it has changed the job. `set_back` is zero if it is unknown, as at a start.
+/// Reschedules the job from `now` if the clock has been set back to before the job's position.
+/// `set_back` is the size of the correction, or zero if that is unknown, as it is at startup.
+/// Returns whether the job has changed.
 bool FollowCorrectedClock(Time now, Duration set_back, Job* job);
 
-/// If the clock was wrong when it went back, and has now returned, the occurrences in between have
-/// already had their runs. This passes over them.
+/// Handles a clock that was set back by mistake and has now jumped forward again. The occurrences
+/// in between have already had their runs, so this moves the job past them.
 void FollowReturnedClock(Time now, Job* job);
 
-/// The occurrences up to `now` that have neither run nor been skipped, also of a paused job.
+/// Returns the occurrences up to `now` that have been neither run nor skipped. This also works for
+/// a paused job.
 [[nodiscard]] std::optional<Occurrences> PassedOccurrences(const Job& job, Time now);
 
 }  // namespace sluice::core
