@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the state machine asks the engine to do. The engine answers each effect exactly once, by
-// calling the machine.
+// The effects: work that the state machine asks the engine to do, and events that it reports. The
+// engine answers each request for work exactly once, by calling the method of the machine that the
+// effect's comment names.
 //
-// Attempts leave only when the log is durable up to the frame that records their start. Loads may
-// run at once. The answer to a load includes all changes from before the request, and may or may
-// not include later ones; the machine merges those.
+// The engine sends an attempt only after the log frame that records its start is durable. It may
+// run a load at once. The answer to a load reflects every change from before the request, but may
+// miss later changes. The machine merges those later changes into the answer itself.
 //
 // Plain values; any thread.
 
@@ -23,47 +24,51 @@
 
 namespace sluice::core {
 
-/// Identifies an attempt; unique in the process.
+/// The id of an attempt, which is unique within the process.
 using AttemptId = std::uint64_t;
 
-/// Send the task to its target. The same frame records the start of the attempt.
+/// Asks the engine to send a task to its target. The current frame records the attempt's start.
 /// Answer: TaskMachine::AttemptFinished.
 struct StartAttempt {
   AttemptId id = 0;
   QueueName queue;
   Task task;                      // its dispatch_count includes this attempt
-  double log_sampling_ratio = 0;  // of the queue: the ratio of attempts to be logged
-  QueueTargets targets;           // of the queue at the start of the attempt
-  // Sluice has acted on these headers, so they are not sent (base/sluice_headers.h).
+  double log_sampling_ratio = 0;  // the fraction of the queue's attempts to log
+  QueueTargets targets;           // the queue's overrides when the attempt started
+  // Whether to leave out the key headers and the option headers (see base/sluice_headers.h). They
+  // are not sent to the target if Sluice has acted on them.
   bool omits_key_headers = false;
   bool omits_option_headers = false;
-  /// Not empty: the attempt belongs to this job, has no queue, and has only the body of a task.
+  /// The name of the job that this attempt belongs to, or empty for the attempt of a task. The
+  /// attempt of a job has no queue, and only the body of `task` is set.
   std::string job = {};
   bool is_manual_run = false;
-  std::string user_agent = {};  // empty: that of the service
-  bool may_be_last = false;     // the task has reached its max_attempts
+  std::string user_agent = {};  // if empty, the service's default User-Agent is sent
+  bool may_be_last = false;     // whether this attempt reaches the task's max_attempts
 };
 
-/// Read the next entries of a flow's schedule, in order, from `after`
-/// (exclusive). Answer: TaskMachine::WindowLoaded.
+/// Asks for the entries of a flow's schedule that follow `after`, in order.
+/// Answer: TaskMachine::WindowLoaded.
 struct LoadWindow {
   Incarnation queue = 0;
   ScheduleKey after;
   std::size_t rows_max = 0;
-  std::string flow_key = {};  // empty: the first flow
+  std::string flow_key = {};  // empty for the queue's first flow (see flows/queue_flows.h)
 };
 
-/// Read the next stored turns of a queue, in order, from `after` (exclusive).
+/// Asks for the stored turns of a queue that follow `after`, in order. A turn is the time at which
+/// the queue next looks at one of its flows.
 /// Answer: TaskMachine::TurnsLoaded.
 struct LoadTurns {
   Incarnation queue = 0;
   Turn after;
   std::size_t rows_max = 0;
-  /// Not zero: identifies the TurnReview that needs them. Their flows are then read into memory.
+  /// Identifies the TurnReview (a rescan of the stored turns) that needs these turns, or is zero
+  /// for an ordinary load. For a review, the engine also reads the flows of the turns into memory.
   std::uint64_t review = 0;
 };
 
-/// Read these tasks and flows, with the records of their keys, into memory.
+/// Asks the engine to read these tasks and flows into memory, with the records of their keys.
 /// Answer: TaskMachine::TasksLoaded.
 struct LoadTasks {
   Incarnation queue = 0;
@@ -71,14 +76,16 @@ struct LoadTasks {
   std::vector<std::string> flow_keys = {};
 };
 
-/// Find the stored task with the lowest sequence >= `from`. Answer: TaskMachine::OldestFound.
+/// Asks for the stored task with the lowest sequence that is at least `from`.
+/// Answer: TaskMachine::OldestFound.
 struct FindOldest {
   Incarnation queue = 0;
   Sequence from = 0;
 };
 
-/// Find tasks with `from` <= sequence <= `through`, lowest first, and read them
-/// into memory. Answer: TaskMachine::PurgedFound.
+/// Asks the engine to find the tasks with `from` <= sequence <= `through`, lowest first, and to
+/// read them into memory.
+/// Answer: TaskMachine::PurgedFound.
 struct FindPurged {
   Incarnation queue = 0;
   Sequence from = 0;
@@ -86,16 +93,17 @@ struct FindPurged {
   std::size_t rows_max = 0;
 };
 
-/// Find tombstones of all queues that expire by `until`, which may be in the future, earliest
-/// first. Answer: TaskMachine::TombstonesFound.
+/// Asks for the tombstones of all queues that expire by `until`, earliest first. `until` may be in
+/// the future.
+/// Answer: TaskMachine::TombstonesFound.
 struct FindTombstones {
-  Time from;  // none expires earlier
+  Time from;  // no tombstone expires before this time
   Time until;
   std::size_t rows_max = 0;
 };
 
-/// For metrics, logs and the simulator's checks; needs no answer. A deleted queue reports one with
-/// sequence zero for all of its tasks.
+/// Reports that a task has ended, for metrics, logs and the simulator's checks. It needs no answer.
+/// When a queue is deleted, a single report with sequence zero covers all of its tasks.
 struct TaskEnded {
   Incarnation queue = 0;
   Sequence sequence = 0;
@@ -103,49 +111,53 @@ struct TaskEnded {
   std::uint64_t count = 1;
 };
 
-/// The attempts of a task are exhausted, or the task has expired. For logs; needs no answer.
+/// Reports for the log that a task has exhausted its attempts or has expired. It needs no answer.
 struct TaskGaveUp {
   QueueName queue;
   std::shared_ptr<const TaskBody> body;
   std::int32_t dispatch_count = 0;
-  AttemptStatus last;                 // of the last attempt whose outcome is known
-  SharedResponse response = nullptr;  // to that attempt
+  AttemptStatus last;                 // the status of the last attempt whose outcome is known
+  SharedResponse response = nullptr;  // the response to that attempt
   TaskEnd end = TaskEnd::kExhausted;
-  bool is_kept = false;            // as a dead letter
-  std::string path_override = {};  // the queue's, as `/PATH?QUERY`, which the log must not show
+  bool is_kept = false;  // whether the task was kept as a dead letter
+  /// The path and query of the queue's URI override, as `/PATH?QUERY`. The log must not show them,
+  /// even if the response quotes them.
+  std::string path_override = {};
 };
 
-/// Something that a client has probably not intended. For logs; needs no answer.
+/// Reports for the log something that a client probably did not intend. It needs no answer.
 struct QueueWarning {
-  std::string_view event;  // a string literal
+  std::string_view event;  // the name of the log event; a string literal
   QueueName queue;
   std::string message;
 };
 
-/// The warning that the engine gives for an event which it cannot publish.
+/// The name of the warning that the engine logs when it cannot publish a QueueEvent.
 inline constexpr std::string_view kEventDropped = "event_dropped";
 
-/// What an application may want to react to. The engine logs changes of health, and publishes the
-/// event in the frame of its cause.
+/// An event that an application may want to react to. The engine publishes it in the same frame as
+/// the change that caused it. The engine also logs the events about a key's health.
 struct QueueEvent {
   enum class Type : std::uint8_t { kKeyFailing, kKeyRecovered, kKeyForgotten, kDeadLetter };
   Type type = Type::kKeyFailing;
   QueueName queue;
-  std::string topic;  // as in QueueOptions
+  std::string topic;  // the queue's QueueOptions::events_topic
   std::string key;
   Time time;
-  Time failing_since = {};  // of a key
-  // The last failure. Its message may name a host, so it is not published.
+  Time failing_since = {};  // only set in events about a key
+  // The next two members describe the last failure. Its message is not published, because it may
+  // name a host.
   std::int32_t http_status = 0;
   AttemptStatus last;
-  // Of a dead letter.
+  // The remaining members are only set in an event of type kDeadLetter.
   std::string task_id = {};
-  Sequence sequence = 0;  // zero: it was not kept
+  Sequence sequence = 0;  // zero if the dead letter was not kept
   std::int32_t dispatch_count = 0;
   TaskEnd end = TaskEnd::kExhausted;
 };
 
-/// The machine adds effects; the engine takes them after every call.
+/// The effects that are waiting for the engine. The machine appends to these lists, and the engine
+/// takes their contents after every call.
 struct Effects {
   std::vector<StartAttempt> attempts;
   std::vector<LoadWindow> window_loads;
@@ -157,7 +169,7 @@ struct Effects {
   std::vector<TaskEnded> ended;
   std::vector<TaskGaveUp> gave_up;
   std::vector<QueueWarning> warnings;
-  /// The engine writes these four to the frame that has the changes which caused them.
+  /// The engine writes the next four lists to the same frame as the changes that caused them.
   std::vector<HistoryEntry> history;
   std::vector<TaskCopy> copies;
   std::vector<Incarnation> erased_queues;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The stored state of the task service, as the state machine reads and changes it. The engine
-// implements it over the store, with an overlay of changes that are not in the store yet; tests use
-// maps.
+// The ledger is the interface through which the state machine reads and changes the stored state of
+// the task service. The engine implements it on top of the store, with an overlay of the changes
+// that have not reached the store yet. Tests implement it with maps.
 //
-// Reads see all earlier writes, durable or not. A read returns kCold if the record is on disk: the
-// state machine never waits for a disk. It then returns `ColdRead()` with nothing changed; the
-// engine reads the record in the background and runs the command again. Therefore all reads of a
-// command come before its first write.
+// Reads see all earlier writes, whether or not these are durable yet. The state machine never waits
+// for a disk, so a read returns kCold if the record would have to come from there. The command then
+// returns `ColdRead()` without changing anything, and the engine loads the record in the background
+// and runs the command again. A command must therefore do all of its reads before its first write.
 //
-// Threading: one thread, that of the lane.
+// Threading: only the lane, which is the engine's single thread.
 
 #include <cstdint>
 #include <memory>
@@ -35,19 +35,20 @@ class Ledger {
   virtual void PutQueue(const Queue& queue) = 0;
   /// Removes the queue and every record of its incarnation.
   virtual void EraseQueue(const Queue& queue) = 0;
-  /// A queue of this name was deleted and cannot be created again before `until`.
+  /// Records that the name of a deleted queue cannot be used again before `until`.
   virtual void PutQueueReservation(const QueueName& name, Time until) = 0;
   virtual void EraseQueueReservation(const QueueName& name) = 0;
 
-  /// A new task: its body and its ScheduleEntry in the schedule of its flow.
+  /// Stores the body of a new task, and adds its ScheduleEntry to the schedule of its flow.
   virtual void PutTask(Incarnation queue, std::shared_ptr<const TaskBody> body) = 0;
-  /// Replaces the progress of a live task, whose schedule entry moves from
-  /// `before.progress.schedule_time` to `after.schedule_time` when they differ.
+  /// Replaces the progress of a live task. If the schedule time changes, the task's schedule entry
+  /// moves from `before.progress.schedule_time` to `after.schedule_time`.
   virtual void PutProgress(Incarnation queue, const Task& before, const TaskProgress& after) = 0;
-  /// Removes body, progress and schedule entry, not the name.
+  /// Removes the task's body, progress and schedule entry. Its entry in the name index stays.
   virtual void EraseTask(Incarnation queue, const Task& task) = 0;
 
-  /// Sets an entry of the name index. A tombstone also enters the index by expiry.
+  /// Sets an entry of the name index. A tombstone, which reserves the name of an ended task, is
+  /// also added to the index by expiry time.
   virtual void PutName(Incarnation queue, std::string_view task_id, const NameEntry& entry) = 0;
   /// Removes `entry` from the name index and, if it is a tombstone, from the index by expiry.
   virtual void EraseName(Incarnation queue, std::string_view task_id, const NameEntry& entry) = 0;
@@ -60,7 +61,7 @@ class Ledger {
   virtual void EraseTurn(Incarnation queue, ScheduleKey turn) = 0;
 
   virtual Lookup FindKey(Incarnation queue, std::string_view key, KeyRecord* record) = 0;
-  /// These two also maintain the index of failing keys.
+  /// PutKey and EraseKey also maintain the index of failing keys.
   virtual void PutKey(Incarnation queue, const KeyRecord& record, bool was_failing) = 0;
   virtual void EraseKey(Incarnation queue, const KeyRecord& record) = 0;
 

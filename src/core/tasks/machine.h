@@ -6,11 +6,13 @@
 // clock, thread, file, socket or random source, so the server, the simulator and the tests run the
 // same code.
 //
-// All queues are in memory. Of their tasks there is only a window of the next schedule entries of
-// each queue, and the tasks in flight.
+// All queues are in memory, but most tasks are not. The machine holds only the tasks in flight and,
+// for each flow in memory, a window with the next entries of its schedule. A flow consists of the
+// tasks of a queue that have the same key. A command that needs a record from disk returns
+// ColdRead(), and the engine runs it again later (see ledger.h).
 //
-// Threading: one thread. Ownership: ledger and effects outlive the machine.
-// Failure: client errors are statuses; broken invariants end the process.
+// Threading: one thread. Ownership: the ledger and the effects must outlive the machine.
+// Failure: a client's mistake is returned as a status. A broken invariant ends the process.
 
 #include <cstddef>
 #include <cstdint>
@@ -41,70 +43,77 @@ class TaskMachine {
   TaskMachine(const TaskMachine&) = delete;
   TaskMachine& operator=(const TaskMachine&) = delete;
 
-  // --- Recovery: before any command, in any order. Buckets start empty. ---
+  // --- Recovery. Call these before any command, in any order unless a comment says otherwise. The
+  // token buckets of restored queues start empty. ---
   void RestoreCounters(Incarnation next_incarnation, Sequence next_sequence);
   void RestoreGeneratedIdKey(std::uint64_t key);
-  /// Adds a stored block of id numbers, in ascending order. The engine also calls this later, to
-  /// begin the block of this process at next_sequence().
+  /// Adds a stored block of id numbers (see core/id_map.h). Blocks must be added in
+  /// ascending order. The engine also calls this after recovery, to begin this process's
+  /// block at next_sequence().
   void AddIdBlock(const IdBlock& block);
   void RestoreQueue(const Queue& queue, const QueueCounters& counters, const FlowRecord& first_flow,
                     Time now);
-  /// After its queue: for the key of its first flow, and for up to kFailingKeysShown failing keys.
+  /// Restores the record of a key. Call it after RestoreQueue, for the key of the queue's first
+  /// flow and for up to kFailingKeysShown failing keys.
   void RestoreKey(Incarnation queue, const KeyRecord& record);
   void RestoreQueueReservation(const QueueName& name, Time until);
-  /// After its queue.
+  /// Call this after RestoreQueue for the dead letter's queue.
   void RestoreDeadLetter(Incarnation queue, Sequence sequence, const DeadLetterHead& head);
   void RestoreOperation(const Operation& operation);
-  /// No tombstone expires before this.
+  /// Restores the time before which no stored tombstone expires.
   void RestoreTombstoneFloor(Time floor);
-  /// After the last Restore call. Requests the first loads.
+  /// Ends the recovery and requests the first loads. Call it after the last Restore call.
   void Start(Time now);
 
-  /// The engine stores them in every frame. They never decrease.
+  /// The engine stores these two counters in every frame. They never decrease.
   [[nodiscard]] Incarnation next_incarnation() const;
   [[nodiscard]] Sequence next_sequence() const;
   [[nodiscard]] const IdMap& id_numbers() const;
-  /// The totals of all queues.
+  /// These two functions return totals over all queues.
   [[nodiscard]] std::uint64_t CountTasks() const;
   [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
 
-  /// Whether the records of flow control may be written, which is the default. Otherwise that
-  /// feature, the history and signatures are off. It can be allowed at any time, but forbidden only
-  /// before Start.
+  /// Sets whether the machine may write the records of flow control, which it may by default. While
+  /// it may not, flow control, the history and signatures are off. The records can be allowed at
+  /// any time, but can only be forbidden before Start.
   void AllowFlowRecords(bool is_allowed);
-  /// The same for the records of keys, and for what else cluster format 6 adds.
+  /// Sets whether the machine may write the records of keys, and the other additions of cluster
+  /// format 6. It can be called at the same times as AllowFlowRecords.
   void AllowKeyRecords(bool is_allowed);
-  /// The same for the queue option `jitter`.
+  /// Sets whether queues may use the option `jitter`. It can be called at the same times
+  /// as AllowFlowRecords.
   void AllowJitter(bool is_allowed);
 
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;
   /// INVALID_ARGUMENT for a setting out of bounds; RESOURCE_EXHAUSTED at queues_max.
   StatusOr<Queue> CreateQueue(const QueueName& name, const QueuePatch& settings, Time now);
-  /// Creates the queue when it does not exist. Errors: as CreateQueue.
+  /// Updates a queue, or creates it if it does not exist. Errors: the same as for CreateQueue.
   StatusOr<Queue> UpdateQueue(const QueueName& name, const QueuePatch& patch, Time now);
   /// Errors: NOT_FOUND.
   StatusOr<Queue> GetQueue(const QueueName& name) const;
-  /// Queues of a location in name order, from behind `after_id`.
+  /// Returns the queues of a location in name order, starting after the queue `after_id`.
   [[nodiscard]] std::vector<Queue> ListQueues(const LocationName& parent, std::string_view after_id,
                                               std::size_t count_max) const;
   Status DeleteQueue(const QueueName& name, Time now);
   StatusOr<Queue> PauseQueue(const QueueName& name, Time now);
   StatusOr<Queue> ResumeQueue(const QueueName& name, Time now);
-  /// The state that the real service gives to queues that were removed from queue.yaml: tasks can
-  /// be created, but none is sent until ResumeQueue. No API method asks for it.
+  /// Puts a queue into the state that Google's service gives to queues that were removed from
+  /// queue.yaml. Tasks can still be created, but none is sent until ResumeQueue. No API method
+  /// calls this.
   StatusOr<Queue> DisableQueue(const QueueName& name, Time now);
   StatusOr<Queue> PurgeQueue(const QueueName& name, Time now);
   /// Errors: NOT_FOUND; ABORTED when `etag` is not the PolicyEtag of the stored policy.
   StatusOr<Queue> SetAccessPolicy(const QueueName& name, std::string_view policy,
                                   std::string_view etag);
 
-  // --- Tasks. Any of them may return ColdRead(). ---
-  /// Errors: NOT_FOUND for the queue; ALREADY_EXISTS for a live or reserved
-  /// name; INVALID_ARGUMENT for a schedule time too far ahead.
+  // --- Tasks. Each of these commands may return ColdRead(). ---
+  /// Errors: NOT_FOUND if the queue does not exist; ALREADY_EXISTS if the name is in use or
+  /// reserved; INVALID_ARGUMENT for a schedule time too far ahead, or for invalid retry settings or
+  /// Sluice headers; FAILED_PRECONDITION if the server cannot sign the task as it asks.
   StatusOr<Task> CreateTask(const QueueName& queue, const NewTask& task, Time now);
-  /// The same; `task` is moved from on success and left as it was otherwise.
+  /// This overload moves from `task` on success, and leaves it unchanged after an error.
   StatusOr<Task> CreateTask(const QueueName& queue, NewTask&& task, Time now);
   /// Errors: NOT_FOUND, with a message that tells whether the task ever existed.
   StatusOr<Task> GetTask(const TaskName& name, Time now);
@@ -115,35 +124,41 @@ class TaskMachine {
   Status ExpediteTask(const TaskName& name, Time now);
   StatusOr<Explanation> ExplainTask(const TaskName& name, Time now);
 
-  // --- Batches. Any of them may return ColdRead(). ---
-  /// Creates the tasks that can be created and their operation in one step. `call` has the queue,
-  /// id, kind, version and start time of the call. If an operation of this name exists, it is the
-  /// result, and nothing changes.
-  /// Errors: if the queue exists and no task could be created, the first error of a task other than
-  /// INVALID_ARGUMENT; no operation is stored then. In strict mode, ALREADY_EXISTS is not an error
-  /// of this call, but only a failure in the stored operation.
+  // --- Batches. Each of these commands may return ColdRead(). ---
+  /// Creates all tasks that can be created, and stores an operation with the results, in one atomic
+  /// step. `call` holds the queue, id, kind, API version and start time of the call. If an
+  /// operation of this name already exists, the command returns that operation and changes nothing.
+  /// Errors: if the queue exists but no task could be created, the command fails with the
+  /// first task error other than INVALID_ARGUMENT, and stores no operation. In strict
+  /// mode, ALREADY_EXISTS does not fail the command, and only appears as a failure in the
+  /// stored operation.
   StatusOr<BatchResult> CreateTasks(const Operation& call, const std::vector<BatchTask>& tasks,
                                     Time now);
-  /// For a replay: creates tasks in their order, without an operation, and returns the outcome of
-  /// each. They do not change the limits of a key that has tasks.
+  /// Creates the tasks of a replay in the given order, and returns the status of each. It stores no
+  /// operation. The limits in these tasks' headers may be out of date, so they do not change the
+  /// limits of a key that already has tasks.
   StatusOr<std::vector<Status>> AddTasks(const QueueName& queue,
                                          const std::vector<BatchTask>& tasks, Time now,
                                          bool is_dry_run = false);
-  /// Stores the operation of a batch whose tasks had a command each; repeated calls are as above.
+  /// Stores the operation of a batch call whose tasks were each handled by a separate command. If
+  /// an operation of this name already exists, returns that operation and changes nothing.
   StatusOr<Operation> RecordOperation(const Operation& operation, Time now);
   /// Errors: NOT_FOUND.
   StatusOr<Operation> GetOperation(const OperationName& name) const;
 
-  // --- Dead letters. Errors: NOT_FOUND for the queue. May return ColdRead(). ---
+  // --- Dead letters. These commands return NOT_FOUND if the queue does not exist, and may return
+  // ColdRead(). ---
   StatusOr<DeadLetterStep> ListDeadLetters(const QueueName& queue,
                                            const DeadLetterSelection& selection, Time now);
-  /// Replaces each dead letter by a new task that is due now and has no attempts. The task keeps a
-  /// name that a user chose; a letter whose name a live task has is skipped.
+  /// Replaces each selected dead letter with a new task that is due now and has had no attempts. If
+  /// the user chose the name, the new task keeps it. A dead letter is skipped if a live task has
+  /// its name.
   StatusOr<DeadLetterStep> RedriveDeadLetters(const QueueName& queue,
                                               const DeadLetterSelection& selection, Time now);
   StatusOr<DeadLetterStep> DeleteDeadLetters(const QueueName& queue,
                                              const DeadLetterSelection& selection, Time now);
-  /// Tells a dead letter with CopyState::kUnknown how a copy of it has ended.
+  /// Records in a dead letter how a copy of it ended, given the copy's history entry. This is for
+  /// dead letters whose copy state is CopyState::kUnknown.
   void NoteEarlierCopy(const HistoryEntry& entry);
   [[nodiscard]] const DeadLetterStats& dead_letter_stats() const;
 
@@ -151,27 +166,33 @@ class TaskMachine {
   /// Errors: NOT_FOUND.
   StatusOr<Listing> BeginListing(const QueueName& queue, Time now) const;
 
-  /// The state of the selected keys. `records` are what is stored of them, in order and at most
-  /// `selection.count_max`; `is_complete` tells that no more follow. Errors: NOT_FOUND.
+  /// Returns the state of the selected keys. `records` holds their stored records, in order and at
+  /// most `selection.count_max` of them. `is_complete` is true if no more records follow.
+  /// Errors: NOT_FOUND if the queue has been deleted.
   StatusOr<KeyPage> DescribeKeys(Incarnation queue, const KeySelection& selection,
                                  std::vector<StoredKey> records, bool is_complete, Time now);
 
-  // --- Actions on one key. Errors: NOT_FOUND; FAILED_PRECONDITION if the queue ignores keys. ---
-  /// The caller has validated the URL and the limits. Errors also: those of a secret that the queue
-  /// may not use; RESOURCE_EXHAUSTED at configured_keys_max; ColdRead().
+  // --- Actions on one key. These commands return NOT_FOUND if the queue does not exist, and
+  // FAILED_PRECONDITION if the queue ignores keys or the cluster format is below 6. ---
+  /// Changes the settings of a key. Requires: the caller has validated the URL and the limits.
+  /// Further errors: the errors of signing.h for a secret that the queue cannot use;
+  /// RESOURCE_EXHAUSTED at configured_keys_max; ColdRead().
   StatusOr<KeyUpdate> UpdateKey(const KeyName& name, const KeyPatch& patch, Time now);
-  /// Erases its settings, its health, and its part of the queue's activity. May return ColdRead().
+  /// Erases the key's settings and health, and removes the key's tasks from the queue's recent
+  /// activity. May return ColdRead().
   Status ForgetKey(const KeyName& name, Time now);
-  /// Which schedule lists the tasks of the key, or those of the queue whose key is not known. Unset
-  /// if there is none.
+  /// Returns the load that reads the schedule with the key's tasks. With `of_unattributed`, the
+  /// load instead reads the schedule of the queue's tasks whose key is not known, and the result is
+  /// unset if the queue has no such tasks.
   StatusOr<std::optional<LoadWindow>> PlanKeyScan(const KeyName& name, bool of_unattributed) const;
-  /// May return ColdRead().
+  /// Deletes the listed tasks of a key, or ends their backoff. May return ColdRead().
   StatusOr<KeyTasksChanged> ChangeKeyTasks(const KeyName& name, const KeyTaskChange& change,
                                            Time now);
 
-  // --- Answers to effects. Those for unknown queues and attempts are ignored. ---
+  // --- Answers to effects. An answer for an unknown queue or attempt is ignored. ---
   void AttemptFinished(AttemptId id, const AttemptOutcome& outcome, Time now);
-  /// `entries` follow `request.after` without a gap; `is_complete`: nothing follows them.
+  /// `entries` must follow `request.after` without a gap. `is_complete` is true if the schedule has
+  /// no further entries.
   void WindowLoaded(const LoadWindow& request, std::span<const ScheduleKey> entries,
                     bool is_complete, Time now);
   void TurnsLoaded(const LoadTurns& request, std::span<const Turn> turns, bool is_complete,
@@ -185,32 +206,35 @@ class TaskMachine {
   void TombstonesFound(const FindTombstones& request, std::span<const Tombstone> tombstones,
                        bool is_complete, Time now);
 
-  /// Does what is due at `now`: starts attempts, ends expired tasks, requests loads. To be called
-  /// after each batch of commands, and at NextDeadline().
+  /// Does the work that is due at `now`: it starts attempts, ends expired tasks, and requests
+  /// loads. Call it after each batch of commands, and at NextDeadline().
   void Advance(Time now);
-  /// The part of Advance that bounds the memory of flows. Call it instead while nothing may be
-  /// sent.
+  /// Evicts flows from memory until they fit into their cache. Advance does this too, so call it in
+  /// place of Advance while nothing may be sent.
   void EvictFlows();
-  /// Sets the time that does not count for expiry, until the next call. Also before Start.
+  /// Sets how much of the current time is in doubt after a jump of the clock, and therefore
+  /// does not count towards expiry. The value holds until the next call. It may also be set
+  /// before Start.
   void SetClockDoubt(const ClockDoubt& doubt);
-  /// When Advance must be called next if there is no other call.
+  /// Returns when Advance must be called next, unless another call comes first.
   [[nodiscard]] Time NextDeadline() const;
 
-  /// Checks the invariants of everything in memory, for tests and the simulator. Requires: Start
-  /// was called. Errors: INTERNAL, with the first one that does not hold.
+  /// Checks the invariants of everything in memory, for tests and the simulator.
+  /// Requires: Start was called. Errors: INTERNAL, naming the first invariant that does not hold.
   [[nodiscard]] Status Verify() const;
 
   [[nodiscard]] StatusOr<QueueStats> Stats(const QueueName& name, Time now) const;
-  /// The tasks that last succeeded in this process, the latest first. Errors: NOT_FOUND.
+  /// Returns the tasks that most recently succeeded in this process, newest first.
+  /// Errors: NOT_FOUND.
   [[nodiscard]] StatusOr<std::vector<CompletedTask>> CompletedTasks(const QueueName& name) const;
-  /// At most `count_max` names behind `after`, in order.
+  /// Returns up to `count_max` queue names in order, starting after `after`.
   [[nodiscard]] std::vector<QueueName> QueueNames(
       const std::optional<QueueName>& after = std::nullopt,
       std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
   [[nodiscard]] std::int32_t in_flight() const;
   [[nodiscard]] StartRange OpenAttemptStarts() const;
-  /// Before a hand-over. From now on, only attempts start that will most likely end within a
-  /// second, and that the next owner could repeat.
+  /// Prepares for handing the cluster over to another node. From now on, the machine only starts
+  /// attempts that will most likely end within a second, and that the next owner could repeat.
   void WindDown();
 
  private:

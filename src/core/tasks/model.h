@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Queues, tasks and dead letters as they are stored: one model for all versions of the public API.
-// The front converts requests and fills in the service's defaults.
+// The stored form of queues, tasks and dead letters. All versions of the public API share this one
+// model. The API layer (src/front) converts requests to it and fills in the service's defaults.
 //
 // Plain values; any thread.
 
@@ -24,7 +24,8 @@
 
 namespace sluice::core {
 
-/// The number of a task in the creation order of the whole server; never reused.
+/// The position of a task in the creation order of the whole server. A sequence is never reused,
+/// except after a backup is restored (see core/id_map.h).
 using Sequence = std::uint64_t;
 
 enum class QueueState : std::uint8_t { kRunning = 1, kPaused = 2, kDisabled = 3 };
@@ -38,7 +39,7 @@ struct RateLimits {
 
 /// A zero max_retry_duration means no limit by time.
 struct RetryConfig {
-  std::int32_t max_attempts = 100;  // with the first one; -1: no limit by count
+  std::int32_t max_attempts = 100;  // includes the first attempt; -1 means no limit
   Duration max_retry_duration = absl::ZeroDuration();
   Duration min_backoff = absl::Milliseconds(100);
   Duration max_backoff = absl::Hours(1);
@@ -53,7 +54,7 @@ struct QueueConfig {
   RateLimits rate;
   RetryConfig retry;
   double log_sampling_ratio = 0;
-  Duration task_ttl = kTaskTtlDefault;            // from creation to expiry
+  Duration task_ttl = kTaskTtlDefault;            // how long after creation a task expires
   Duration tombstone_ttl = kTombstoneTtlDefault;  // how long a used name stays reserved
   QueueTargets targets;                           // shared with the attempts in flight
   friend bool operator==(const QueueConfig&, const QueueConfig&) = default;
@@ -61,7 +62,7 @@ struct QueueConfig {
 
 /// The IAM policy of a queue, encoded by the front. It is stored and returned, not enforced.
 struct AccessPolicy {
-  std::string bytes;           // empty: none was set
+  std::string bytes;           // empty if no policy was set
   std::uint64_t revision = 0;  // counts the changes
   friend bool operator==(const AccessPolicy&, const AccessPolicy&) = default;
 };
@@ -75,35 +76,37 @@ struct Queue {
   /// Tasks with a sequence at or below this were purged; zero before the first purge.
   Sequence purged_through = 0;
   AccessPolicy policy;
-  /// The options in the header overrides are active (queue_options.h). They are not if an earlier
-  /// release has stored them, for which they were ordinary headers.
+  /// Whether the queue options in the header overrides are active (see queue_options.h). They are
+  /// inactive if they were stored by an earlier release, which treated them as ordinary headers.
   bool has_options = false;
-  /// The queue has used flow control at some time, so it may have several flows (flow.h).
+  /// Whether the queue has ever used flow control, and so may have several flows (see flow.h).
   bool takes_turns = false;
 };
 
-/// Changes with each SetAccessPolicy, and when a queue is deleted and created again.
+/// Returns the etag of the queue's IAM policy. It changes with each SetAccessPolicy, and when the
+/// queue is deleted and created again.
 [[nodiscard]] std::string PolicyEtag(const Queue& queue);
 
-/// The request of a task as stored: with a User-Agent, without the headers that the service sets.
+/// The request of a task as it is stored. It includes a User-Agent, but not the headers that the
+/// service adds to each attempt.
 struct HttpRequest {
   HttpMethod method = HttpMethod::kPost;
-  std::string url;              // of an App Engine task: the relative URI
+  std::string url;              // for an App Engine task, this is the relative URI
   std::vector<Header> headers;  // in name order
   std::string body;
-  /// Set: the target is an App Engine application.
+  /// The routing of an App Engine task. It is unset for an HTTP task.
   std::optional<AppEngineRouting> app_engine = std::nullopt;
-  Token token = {};  // not for App Engine
-  /// The header `traceparent` of the call that created the task. Attempts send it unless `headers`
-  /// has one. Empty: the call had none.
+  Token token = {};  // App Engine tasks have no token
+  /// The `traceparent` header of the call that created the task, or empty if the call had none.
+  /// Attempts send it unless `headers` has its own `traceparent`.
   std::string trace_parent = {};
   friend bool operator==(const HttpRequest&, const HttpRequest&) = default;
 };
 
-/// The size of a request in memory and in a dead letter.
+/// Returns the size that a request counts for, both in memory and in a dead letter.
 [[nodiscard]] std::size_t BytesOf(const HttpRequest& request);
 
-/// What identifies a task for its receiver, which computes the default `webhook-id` from it.
+/// The identity of a task as its receiver sees it. The default `webhook-id` is computed from it.
 struct TaskOrigin {
   std::string task_id;
   Time create_time;
@@ -112,18 +115,23 @@ struct TaskOrigin {
 /// The part of a task that never changes.
 struct TaskBody {
   Sequence sequence = 0;
-  std::string task_id;  // last segment of the name
+  std::string task_id;  // the last segment of the task's name
   Time create_time;     // exact; the API truncates it to seconds
-  Time schedule_time;   // of the first attempt
-  /// Zero: the service's default for App Engine.
+  Time schedule_time;   // when the first attempt is due
+  /// The timeout of each attempt. Zero selects the service's default for App Engine tasks.
   Duration dispatch_deadline = absl::Minutes(10);
   HttpRequest request;
-  std::optional<RetryConfig> retry;  // replaces the queue's
-  /// A generated id encodes the sequence and has no entry in the name index (task_id.h).
+  std::optional<RetryConfig> retry;  // if set, replaces the queue's retry settings
+  /// Whether the server generated `task_id`. A generated id encodes the sequence, and has no entry
+  /// in the name index (see task_id.h).
   bool is_generated_id = false;
-  bool is_ordered = false;    // its flow sends in the order of creation
-  std::string flow_key = {};  // empty: the task belongs to the queue's first flow
-  std::optional<TaskOrigin> origin = std::nullopt;  // of a redriven task: as it was first created
+  /// Whether the task's flow sends its tasks in the order of their creation.
+  bool is_ordered = false;
+  /// The key of the task's flow. It is empty if the task belongs to the queue's first flow, which
+  /// is always in memory and uses the queue's own schedule (see flows/queue_flows.h).
+  std::string flow_key = {};
+  /// The id and creation time that a redriven task had when it was first created.
+  std::optional<TaskOrigin> origin = std::nullopt;
 };
 
 struct AttemptStatus {
@@ -144,7 +152,7 @@ struct Attempt {
 struct PastAttempt {
   Time dispatch_time;
   Time end_time;
-  std::int32_t http_status = 0;  // zero: no response
+  std::int32_t http_status = 0;  // zero if there was no response
   std::int32_t code = 0;         // google.rpc.Code, as in AttemptStatus
   SharedResponse response = nullptr;
   friend bool operator==(const PastAttempt& a, const PastAttempt& b) {
@@ -152,35 +160,42 @@ struct PastAttempt {
            a.http_status == b.http_status && a.code == b.code && AreEqual(a.response, b.response);
   }
 };
-/// Older ones are dropped from the history; dispatch_count still includes them.
+/// The most attempts that TaskProgress::past keeps. Older attempts are dropped from it, but
+/// dispatch_count still includes them.
 inline constexpr std::size_t kPastAttemptsMax = 100;
-/// Every attempt rewrites the history, so it has at most this many responses: the first, and the
-/// latest. Consecutive equal responses are one.
+/// The most responses that TaskProgress::past keeps, because every attempt rewrites that list. It
+/// keeps the first response and the latest ones. Consecutive equal responses count as one.
 inline constexpr std::size_t kKeptResponsesMax = 10;
 
-/// The part of a task that attempts change. Before the first attempt it is the default value with
-/// the `schedule_time` of the body, and is not stored.
+/// The part of a task that attempts change. It is not stored until it first changes. Until then, it
+/// has the default values and the `schedule_time` of the body.
 struct TaskProgress {
-  Time schedule_time;                // of the next attempt; key of the schedule index
-  std::int32_t dispatch_count = 0;   // attempts sent, answered or not
-  std::int32_t response_count = 0;   // responses; 5xx only from App Engine or earlier releases
-  std::int32_t execution_count = 0;  // responses other than 5xx
+  /// The time at which the next attempt is due. The schedule index is sorted by it.
+  Time schedule_time;
+  /// The number of attempts that were sent, whether or not they got a response.
+  std::int32_t dispatch_count = 0;
+  /// The number of responses. A 5xx response only counts if it came from App Engine, or if an
+  /// earlier release counted it.
+  std::int32_t response_count = 0;
+  /// The number of responses other than 5xx.
+  std::int32_t execution_count = 0;
   std::optional<Time> first_dispatch_time;
   std::optional<Attempt> last_attempt;
-  /// The HTTP status that the next attempt reports as the previous response: 504 after a time-out,
-  /// 503 after a failed connection. Zero when an App Engine target did not answer.
+  /// The HTTP status that the next attempt reports as the previous response. For an HTTP target, it
+  /// is 504 after a timeout and 503 after a failed connection. For an App Engine target, it is zero
+  /// in both cases.
   std::int32_t previous_response = 0;
-  /// Failed attempts whose outcome is known, oldest first. If dead letters are off, only those
-  /// with a response.
+  /// The failed attempts whose outcome is known, oldest first. If dead letters are turned off, the
+  /// list only has the attempts whose response was kept.
   std::vector<PastAttempt> past;
   friend bool operator==(const TaskProgress&, const TaskProgress&) = default;
 };
 
-/// The size of the responses in the history, in memory and as stored.
+/// Returns the size of the responses in `progress.past`, both in memory and as stored.
 [[nodiscard]] std::size_t ResponseBytesOf(const TaskProgress& progress);
 
-/// The schedule time that clients see. RunTask makes a task due, but they see the earlier time
-/// until the attempt has ended.
+/// Returns the schedule time that clients see. RunTask makes a task due at once, but clients keep
+/// seeing the previous schedule time until the attempt has ended.
 [[nodiscard]] inline Time VisibleScheduleTime(const TaskProgress& progress) {
   const std::optional<Attempt>& last = progress.last_attempt;
   return last && !last->response_time ? last->schedule_time : progress.schedule_time;
@@ -190,11 +205,11 @@ struct TaskProgress {
 struct Task {
   std::shared_ptr<const TaskBody> body;
   TaskProgress progress;
-  QueueTargets queue_targets = {};  // only in the results of commands
+  QueueTargets queue_targets = {};  // only set in the results of commands
 };
 
-/// A task whose attempts are exhausted, kept for inspection and redrive. The task's sequence
-/// identifies it.
+/// A task that has exhausted its attempts or has expired, and is kept for inspection and redrive.
+/// The task's sequence identifies the dead letter.
 struct DeadLetter {
   Time end_time;
   Task task;
@@ -203,19 +218,19 @@ struct DeadLetter {
 /// What has become of the latest copy that a replay or an edit has made of a dead letter.
 enum class CopyState : std::uint8_t {
   kNone,
-  kUnknown,  // an earlier release has stored the letter; only the history can tell
-  kWaiting,  // unless it has been purged
-  kEnded,    // without a success; it may be a dead letter itself
+  kUnknown,  // an earlier release stored the dead letter, so only the history can tell
+  kWaiting,  // the copy is in the queue, unless it has been purged
+  kEnded,    // the copy ended without success, and may be a dead letter itself
   kDelivered,
 };
 
-/// The part of a dead letter that is in memory.
+/// The summary of a dead letter that stays in memory.
 struct DeadLetterHead {
   Time end_time;
-  std::uint64_t bytes = 0;       // of request, id and attempts
-  std::int32_t last_status = 0;  // HTTP status of the last response; zero: none
-  std::string key;               // Sluice-Key, or else the destination; empty: unknown
-  // HashOfTaskId of its id and of its OriginalId; zero: unknown.
+  std::uint64_t bytes = 0;       // the size of the request, the id and the past attempts
+  std::int32_t last_status = 0;  // the HTTP status of the last attempt, or zero without a response
+  std::string key;               // the task's Sluice-Key, or else its destination; empty if unknown
+  // The HashOfTaskId of the task's id and of its OriginalId. Zero means that the hash is unknown.
   std::uint32_t id_hash = 0;
   std::uint32_t original_id_hash = 0;
   CopyState copy = CopyState::kNone;
@@ -225,12 +240,12 @@ struct DeadLetterHead {
 
 /// An entry of a queue's name index. It exists as long as the name cannot be reused.
 struct NameEntry {
-  Sequence sequence = 0;               // zero: a tombstone
-  std::optional<Time> reserved_until;  // set for a tombstone
+  Sequence sequence = 0;               // the task that has the name, or zero for a tombstone
+  std::optional<Time> reserved_until;  // only set for a tombstone
   friend bool operator==(const NameEntry&, const NameEntry&) = default;
 };
 
-/// A position in a queue's schedule: by time, then by creation.
+/// A position in a queue's schedule, which is sorted by time and then by creation.
 struct ScheduleKey {
   Time time;
   Sequence sequence = 0;
@@ -242,28 +257,32 @@ struct ScheduleKey {
   }
 };
 
-/// The entry of a task in the schedule of its flow. All entries of an ordered flow have the same
-/// time, so that they are sorted by creation.
+/// Returns the entry of a task in the schedule of its flow. All entries of an ordered flow get the
+/// same time, so that they are sorted by creation.
 [[nodiscard]] inline ScheduleKey ScheduleEntry(const TaskBody& body, Time schedule_time) {
   return {body.is_ordered ? absl::UnixEpoch() : schedule_time, body.sequence};
 }
 
-/// Stored for each queue in every frame that changes it.
+/// The counters of a queue. They are stored in every frame in which they change.
 struct QueueCounters {
-  std::uint64_t task_count = 0;                // live tasks, without purged ones
-  Sequence body_floor = 0;                     // no stored body is below, purged ones included
-  Time schedule_floor = absl::InfinitePast();  // of the live tasks in the first flow
-  /// The lowest sequence whose generated id a user gave to a task before the sequence was reached;
-  /// zero: none. From it on, generated ids are checked against the name index (task_lookup.h).
+  /// The number of live tasks, which excludes purged tasks.
+  std::uint64_t task_count = 0;
+  /// A lower bound for the sequences of all stored task bodies, including those of purged tasks.
+  Sequence body_floor = 0;
+  /// A lower bound for the schedule times of the live tasks in the first flow.
+  Time schedule_floor = absl::InfinitePast();
+  /// The lowest id number whose generated id a user chose as a task name before the server reached
+  /// that number, or zero if there is none. From this number on, generated ids are checked against
+  /// the name index (see task_lookup.h).
   Sequence lookalike_floor = 0;
 
-  // The stored flows, which exclude the first one.
+  // The next counters describe the stored flows, which exclude the first flow.
   std::uint64_t flow_count = 0;
   std::uint64_t flow_task_count = 0;
   std::uint64_t delayed_flow_count = 0;  // see FlowRecord::is_delayed
   std::uint64_t last_ticket = 0;         // see Turn
 
-  // The keys that have a KeyRecord.
+  // The next counters describe the keys that have a KeyRecord.
   std::uint64_t key_record_count = 0;
   std::uint64_t configured_key_count = 0;
   std::uint64_t failing_key_count = 0;

@@ -15,35 +15,37 @@
 
 namespace sluice::core {
 
-/// How long an operation is stored. A repeated call with its id changes nothing in that time.
+/// How long an operation is stored. During this time, a repeated call with the same operation id
+/// changes nothing.
 inline constexpr Duration kOperationTtl = absl::Hours(24);
 
 struct Operation {
   enum class Kind : std::uint8_t { kCreateTasks = 1, kDeleteTasks = 2 };
-  enum class Api : std::uint8_t { kV2 = 1, kV2Beta3 = 2 };  // the version of the call
+  enum class Api : std::uint8_t { kV2 = 1, kV2Beta3 = 2 };  // the API version that the call used
   struct Created {
     std::string task_id;
     Time create_time;
-    Time schedule_time;  // of the first attempt
+    Time schedule_time;  // when the first attempt is due
     friend bool operator==(const Created&, const Created&) = default;
   };
   struct Failure {
-    std::uint32_t index = 0;  // of the request in the batch
+    std::uint32_t index = 0;  // the position of the request in the batch
     std::int32_t code = 0;    // google.rpc.Code
     std::string message;
     friend bool operator==(const Failure&, const Failure&) = default;
   };
 
-  QueueName queue;           // its location is the operation's
-  std::string operation_id;  // empty in a command: one is generated
+  QueueName queue;           // the operation belongs to this queue's location
+  std::string operation_id;  // if a command leaves it empty, an id is generated
   Kind kind = Kind::kCreateTasks;
   Api api = Api::kV2;
   Time start_time;
   Time end_time;
   std::uint32_t request_count = 0;
-  std::vector<Created> created;   // in the order of the requests; kCreateTasks
-  std::vector<Failure> failures;  // by index
-  /// Not stored: a key of its queue has been erased since, so no cached response may be returned.
+  std::vector<Created> created;   // in the order of the requests; only for kCreateTasks
+  std::vector<Failure> failures;  // sorted by index
+  /// Whether a key of the queue has been erased since the operation ended. If so, no cached
+  /// response may be returned for the operation. This member is not stored.
   bool precedes_erasure = false;
   friend bool operator==(const Operation&, const Operation&) = default;
 

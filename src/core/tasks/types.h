@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The arguments and results of the state machine's functions (machine.h) and its limits. What is
-// stored is in model.h and operation.h.
+// The arguments, results and limits of the state machine in machine.h. The types that are stored
+// are in model.h and operation.h.
 //
 // Plain values; any thread.
 
@@ -26,7 +26,7 @@
 
 namespace sluice::core {
 
-/// A schedule time may exceed its limit by this much: client clocks differ.
+/// A schedule time may exceed its limit by this much, because a client's clock may be ahead.
 inline constexpr Duration kScheduleAheadSlack = absl::Seconds(10);
 
 /// How long Google reserves the name of a deleted queue.
@@ -36,36 +36,44 @@ class SecretDirectory;
 
 /// Server-wide settings of the task service.
 struct TaskLimits {
-  double dispatches_per_second_max = 500;          // highest rate a queue may ask for
-  std::int32_t concurrent_dispatches_max = 5000;   // highest concurrency a queue may ask for
-  Duration schedule_ahead_max = absl::Hours(720);  // with kScheduleAheadSlack on top
-  Duration queue_name_reservation = absl::ZeroDuration();  // after DeleteQueue
-  Duration tombstone_ttl_default = kTombstoneTtlDefault;   // of a queue that sets none
-  /// A derived burst is what accrues at the rate in this time, at least 10.
+  double dispatches_per_second_max = 500;         // highest rate a queue may ask for
+  std::int32_t concurrent_dispatches_max = 5000;  // highest concurrency a queue may ask for
+  /// How far ahead a task may be scheduled, not counting kScheduleAheadSlack.
+  Duration schedule_ahead_max = absl::Hours(720);
+  /// How long the name of a deleted queue stays reserved.
+  Duration queue_name_reservation = absl::ZeroDuration();
+  /// The tombstone_ttl of a queue that does not set one.
+  Duration tombstone_ttl_default = kTombstoneTtlDefault;
+  /// If a queue sets no burst size, it gets the number of tokens that accrue at its rate in this
+  /// time, but at least 10.
   Duration derived_burst_span = absl::Milliseconds(200);
   std::size_t queues_max = 10'000;
   std::size_t configured_keys_max = 10'000'000;  // keys with settings, per queue
   std::size_t window_rows_max = 1024;            // schedule entries in memory, per queue
   std::size_t window_rows_low = 256;             // below this, more entries are loaded
   std::size_t prefetch_rows_max = 32;            // bodies loaded ahead, per queue
-  std::int32_t in_flight_max = 5000;             // attempts of all queues
-  // Bodies of those attempts; from here on no attempt starts.
+  std::int32_t in_flight_max = 5000;             // attempts in flight, over all queues
+  // No further attempt starts once the requests in flight have this many bytes in total.
   std::size_t in_flight_bytes_max = 256u << 20;
-  std::size_t flow_cache_bytes = 32u << 20;  // for flows without open attempts
+  std::size_t flow_cache_bytes = 32u << 20;  // memory for flows that have no attempts in flight
   std::size_t purge_rows_max = 256;          // purged tasks erased in one step
-  // Dead letters of each queue; the key that uses most of a limit loses its oldest.
-  std::size_t dead_letters_max = 10'000;  // zero: dead letters are off
+  // The limits on the dead letters of each queue. When a queue exceeds the number or the bytes, the
+  // key that uses the most loses its oldest dead letter.
+  std::size_t dead_letters_max = 10'000;  // zero turns dead letters off
   std::size_t dead_letter_bytes_max = 256u << 20;
   Duration dead_letter_ttl = absl::Hours(24 * 14);
-  // Operations of batch calls, stored for kOperationTtl; the oldest are evicted.
+  // The limits on the operations of batch calls, which are stored for kOperationTtl. At a limit,
+  // the oldest operations are evicted.
   std::size_t operations_max = 10'000;
   std::size_t operation_bytes_max = 64u << 20;
-  // The history of all queues together. Zero in either of them turns it off.
+  // The limits on the history of all queues together. Setting either to zero turns the history off.
   Duration history_retention = absl::Hours(24 * 7);
   std::size_t history_bytes_max = 128u << 20;
-  const SecretDirectory* signing_secrets = nullptr;  // null: there are none
-  bool throttles = true;                             // an overloaded target slows its queue down
-  /// A purge replaces the queue with an empty one, without reserved names and dead letters.
+  const SecretDirectory* signing_secrets = nullptr;  // null if the server has no secrets
+  bool throttles = true;  // whether an overloaded target slows its queue down
+  /// Whether a purge also removes the queue's dead letters and reserved names, by replacing
+  /// the queue with an empty one. A queue that has key settings is not replaced, so its names
+  /// stay reserved.
   bool is_purge_complete = false;
   Compatibility compatibility;
 
@@ -74,16 +82,16 @@ struct TaskLimits {
   }
 };
 
-/// Attempts beyond `in_flight_max` that RunTask may start.
+/// The number of attempts that RunTask may start beyond `in_flight_max`.
 inline constexpr std::int32_t kForcedAttemptsMax = 5000;
 
-/// Changes to a queue's settings. Unset members stay as they are; for fields that a client cleared,
-/// the front sets the service's default. A zero rate, concurrency, number of attempts or
-/// tombstone_ttl means the default.
+/// A set of changes to a queue's settings. An unset member leaves its setting as it is. If a client
+/// clears a field, the API layer sets the member to the service's default. A value of zero also
+/// selects the default for the rate, the concurrency, max_attempts and tombstone_ttl.
 struct QueuePatch {
   std::optional<double> max_dispatches_per_second;
-  /// Unset: derived from the rate when the queue is new or the patch sets the
-  /// rate, else kept. Zero: derived, whatever the patch sets.
+  /// If this is zero, the burst size is derived from the rate. If it is unset, the burst size is
+  /// derived when the queue is new or the patch sets the rate, and otherwise stays as it is.
   std::optional<std::int32_t> max_burst_size;
   std::optional<std::int32_t> max_concurrent_dispatches;
   std::optional<std::int32_t> max_attempts;
@@ -94,14 +102,14 @@ struct QueuePatch {
   std::optional<double> log_sampling_ratio;
   std::optional<Duration> task_ttl;
   std::optional<Duration> tombstone_ttl;
-  std::shared_ptr<const TargetPatch> targets;  // null: unchanged
+  std::shared_ptr<const TargetPatch> targets;  // null leaves the targets unchanged
 };
 
 /// A task's own retry settings. Unset members are taken from its queue when the task is created. A
 /// zero number of attempts means the default.
 struct RetryPatch {
   RetryPatch() = default;
-  /// Every member is set.
+  /// Creates a patch that sets every member.
   RetryPatch(const RetryConfig& config)  // NOLINT(google-explicit-constructor): it is a patch
       : max_attempts(config.max_attempts),
         max_retry_duration(config.max_retry_duration),
@@ -116,46 +124,49 @@ struct RetryPatch {
   std::optional<std::int32_t> max_doublings;
 };
 
-/// A task to be created; the front has validated the request.
+/// A task to be created. The API layer has already validated the request.
 struct NewTask {
-  std::string task_id;                             // empty: generate one
-  std::optional<Time> schedule_time;               // unset or past: now
-  Duration dispatch_deadline = absl::Minutes(10);  // zero: as in TaskBody
+  std::string task_id;                             // if empty, the server generates an id
+  std::optional<Time> schedule_time;               // if unset or in the past, the task is due now
+  Duration dispatch_deadline = absl::Minutes(10);  // zero selects the default for App Engine
   HttpRequest request;
-  std::optional<RetryPatch> retry;  // unset: the queue's, also after it changes
-  /// The client has set no dispatch_deadline, so that of the queue applies if it has one.
+  /// The task's own retry settings. If unset, the task follows its queue's settings, even when
+  /// these change later.
+  std::optional<RetryPatch> retry;
+  /// Whether the client left dispatch_deadline unset. The queue's deadline then applies, if the
+  /// queue has one.
   bool has_default_deadline = false;
 };
 
 /// One request of a batch call.
 struct BatchTask {
-  Status refusal;  // not OK: the task is not created, and this is its error
+  Status refusal;  // if this is an error, the task is not created and fails with it
   NewTask task;
 };
 struct BatchResult {
   Operation operation;
-  std::vector<Task> tasks;   // those of operation.created; empty for a repeated call
-  bool is_repeated = false;  // the operation is that of an earlier call with the same id
+  std::vector<Task> tasks;   // the tasks in operation.created; empty for a repeated call
+  bool is_repeated = false;  // whether the operation comes from an earlier call with the same id
 };
 
 /// How an attempt ended.
 struct AttemptOutcome {
   enum class Kind : std::uint8_t {
-    kResponse,          // an HTTP status arrived
-    kTimedOut,          // nothing by the deadline
-    kConnectionFailed,  // refused, reset, DNS, TLS, a URL that cannot be called
+    kResponse,          // a response with an HTTP status arrived
+    kTimedOut,          // no response arrived by the deadline
+    kConnectionFailed,  // refused or reset, a DNS or TLS error, or a URL that cannot be called
   };
   Kind kind = Kind::kResponse;
-  std::int32_t http_status = 0;  // for kResponse
-  std::string message;           // for people; bounded by the caller
-  /// The Retry-After of the response; zero: it had none.
+  std::int32_t http_status = 0;  // only set for kResponse
+  std::string message;           // a description for people; the caller limits its length
+  /// The Retry-After of the response, or zero if it had none.
   Duration retry_after = absl::ZeroDuration();
-  SharedResponse response = nullptr;  // of a failure
+  SharedResponse response = nullptr;  // only set for a failed attempt
   bool is_unreachable = false;        // no connection was made, so nothing was sent
   /// Nothing was sent, and the cause is on this server's side, such as a proxy that is down. The
   /// outcome then says nothing about the receiver.
   bool is_local = false;
-  /// Unless this is zero, the attempt does not count, and is repeated after this delay.
+  /// If this is not zero, the attempt does not count, and is repeated after this delay.
   Duration repeat_after = absl::ZeroDuration();
 
   [[nodiscard]] bool counts() const { return repeat_after == absl::ZeroDuration(); }
@@ -164,27 +175,29 @@ struct AttemptOutcome {
 struct Explanation {
   Task task;
   std::vector<Wait> waits;
-  std::optional<KeyStatus> key = std::nullopt;  // with flow control
+  std::optional<KeyStatus> key = std::nullopt;  // only set if the queue uses flow control
 };
 
 struct QueueStats {
   std::uint64_t task_count = 0;
   std::int32_t in_flight = 0;
   double tokens = 0;
-  std::optional<Time> next_schedule_time;  // of the schedule entries in memory
-  std::uint64_t executed_last_minute = 0;  // responses, of any status
-  double effective_rate = 0;               // dispatches a second, at most the configured rate
+  std::optional<Time> next_schedule_time;  // the earliest of the schedule entries in memory
+  std::uint64_t executed_last_minute = 0;  // counts responses of any status
+  double effective_rate = 0;               // dispatches per second, at most the configured rate
   std::uint64_t dead_letter_count = 0;
   std::uint64_t dead_letter_bytes = 0;
-  double configured_rate = 0;  // above effective_rate: the queue is throttled
+  double configured_rate = 0;  // if this is above effective_rate, the queue is throttled
   Incarnation incarnation = 0;
   ActivityStats activity = {};
-  std::int32_t in_flight_of_ended_tasks = 0;      // deleted, purged or expired during the attempt
-  Duration in_flight_age = absl::ZeroDuration();  // on average
+  /// The attempts in flight whose task has already ended, for example because it was deleted, was
+  /// purged or expired.
+  std::int32_t in_flight_of_ended_tasks = 0;
+  Duration in_flight_age = absl::ZeroDuration();  // the mean age of the attempts in flight
   bool lacks_server_capacity = false;
-  bool is_stalled = false;  // due tasks wait for slots whose attempts are overdue
+  bool is_stalled = false;  // whether due tasks wait for slots that overdue attempts occupy
   KeyStats keys = {};
-  bool is_held = false;  // as Wait::Reason::kHeld
+  bool is_held = false;  // whether the queue waits for the reason Wait::Reason::kHeld
 };
 
 /// A position in a queue's dead letters, which are ordered by end time.
@@ -196,51 +209,56 @@ struct DeadLetterCursor {
 
 /// Selects dead letters of a queue. All members that are set must match.
 struct DeadLetterSelection {
-  std::vector<Sequence> sequences;  // not empty: these, in this order; the rest is ignored
+  /// If this is not empty, it selects exactly these dead letters in this order, and the filters and
+  /// `count_max` below are ignored.
+  std::vector<Sequence> sequences;
   std::optional<Time> ended_from;
   std::optional<Time> ended_before;
   std::optional<std::int32_t> last_status;
-  std::optional<DeadLetterCursor> after;  // exclusive
-  Sequence sequence_before = 0;           // zero: no bound
-  std::size_t count_max = 1;              // of one step, which also ends at 4 MiB
-  std::string key = {};                   // empty: any
-  /// Not empty: the task and its copies. Only hashes are compared, so there may be others.
+  std::optional<DeadLetterCursor> after;  // selects the dead letters after this position
+  Sequence sequence_before = 0;           // selects lower sequences only; zero means no bound
+  std::size_t count_max = 1;              // the limit for one step, which also ends at 4 MiB
+  std::string key = {};                   // if empty, any key matches
+  /// If this is not empty, it selects the task with this id and its copies. Only hashes of the ids
+  /// are compared, so the result may include other tasks.
   std::string task_id = {};
   bool skips_copied = false;
-  /// For a redrive: only ends the reservation of their names, so that edited tasks can take them.
+  /// If this is set, a redrive creates no tasks. It only ends the reservation of the dead letters'
+  /// names, so that edited tasks can take these names.
   bool only_frees_names = false;
 };
 
 /// The result of one command on a selection of dead letters.
 struct DeadLetterStep {
   struct Sent {
-    Sequence sequence = 0;  // of the dead letter
+    Sequence sequence = 0;  // the sequence of the dead letter
     std::string old_id;
-    std::string new_id;  // differs if the old one was generated
+    std::string new_id;  // differs from old_id if that id was generated
   };
-  std::vector<DeadLetter> letters;       // by ListDeadLetters
-  std::vector<Sent> sent;                // by RedriveDeadLetters
-  std::vector<Sequence> deleted;         // by DeleteDeadLetters
-  std::vector<Sequence> not_found;       // selected by sequence, but absent
-  std::vector<Sequence> taken;           // not redriven: a live task has the name
-  std::optional<DeadLetterCursor> next;  // where to continue; unset: at the end
+  std::vector<DeadLetter> letters;       // set by ListDeadLetters
+  std::vector<Sent> sent;                // set by RedriveDeadLetters
+  std::vector<Sequence> deleted;         // set by DeleteDeadLetters
+  std::vector<Sequence> not_found;       // sequences that were selected but do not exist
+  std::vector<Sequence> taken;           // not redriven, because a live task has the name
+  std::optional<DeadLetterCursor> next;  // where the next step continues; unset at the end
   std::uint64_t skipped_copied = 0;
-  Sequence sequence_end = 0;  // later tasks have this sequence or a higher one
+  Sequence sequence_end = 0;  // tasks that are created later have at least this sequence
 };
 
-/// Dead letters of all queues since the start of the process.
+/// Counts what has happened to the dead letters of all queues since the process started.
 struct DeadLetterStats {
   std::uint64_t kept = 0;
-  std::uint64_t evicted = 0;  // dropped because of a bound, the oldest first
+  std::uint64_t evicted = 0;  // dropped because a queue exceeded a limit
   std::uint64_t expired = 0;
   std::uint64_t redriven = 0;
   std::uint64_t deleted = 0;
 };
 
-/// Which task records of a queue are live, for reads of the store that list them.
+/// Tells which stored tasks of a queue are live. The engine needs this to list tasks directly from
+/// the store.
 struct TaskListing {
   Incarnation queue = 0;
-  Sequence first = 0;  // no live task has a lower one
+  Sequence first = 0;  // no live task has a lower sequence
   Sequence purged_through = 0;
   Time created_after;  // tasks created at this time or earlier are expired
   QueueTargets targets = {};

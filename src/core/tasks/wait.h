@@ -12,30 +12,32 @@
 
 namespace sluice::core {
 
-/// What a task is waiting for. It may be several things at once.
+/// One thing that a task is waiting for. A task may wait for several things at once.
 struct Wait {
   enum class Reason : std::uint8_t {
-    kScheduled,  // for its schedule time; `until`
-    kBackoff,    // for its next attempt after a failure; `until`
+    kScheduled,  // its schedule time has not come yet
+    kBackoff,    // it is in backoff after a failed attempt
     kQueuePaused,
     kQueueDisabled,
-    kRate,             // for a token; `until` is when the next one accrues
-    kThrottled,        // the target is overloaded (throttle.h); `until`
+    kRate,             // the queue's rate limit has no token for it yet
+    kThrottled,        // the target is overloaded (see throttle.h)
     kConcurrency,      // max_concurrent_dispatches is reached
     kServerCapacity,   // in_flight_max or in_flight_bytes_max is reached
     kInFlight,         // an attempt is in flight
     kBehind,           // earlier tasks of the queue are sent first
     kLoading,          // its record is being read from disk
-    kKeyRate,          // for a token of its key; `until`
-    kKeyThrottled,     // the receiver of its key is overloaded; `until`
-    kKeyConcurrency,   // its key has reached its limit of open attempts
+    kKeyRate,          // the rate limit of its key has no token for it yet
+    kKeyThrottled,     // the receiver of its key is overloaded
+    kKeyConcurrency,   // its key has reached its limit of attempts in flight
     kKeyUnresponsive,  // its key may not use the reserve of slots (core/sharing.h)
     kKeyOrder,         // an earlier task of its ordered key has not ended
-    kTurn,             // for the turn of its key
+    kTurn,             // it waits for the turn of its key
     kKeyPaused,
-    kHeld,  // the server sends nothing, or leaves the task to the next owner
+    kHeld,  // the server is holding back all attempts, or leaves the task to the next owner
   };
   Reason reason;
+  /// The time at which the wait ends. It is only set for a reason that ends at a known time, such
+  /// as a schedule time, a backoff, a rate limit or a throttle.
   std::optional<Time> until;
 };
 

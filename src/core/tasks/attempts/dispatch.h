@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides which task is sent next: a round robin of the queues, one task at a time; within a queue
-// a round robin of its flows (flow_turns.h); within a flow by schedule time, then by creation. Each
-// dispatch takes a token and counts against the queue's concurrency and the server's capacity.
-// Advance also runs everything else that is due by time.
+// Decides which task is sent next. Queues are served round robin, one task at a time. Within a
+// queue, the flows (the tasks that share a key) take turns; see flows/flow_turns.h. Within a flow,
+// tasks go by schedule time, then by creation.
+//
+// Each dispatch takes a token from the queue's bucket, and counts against the queue's concurrency
+// limit and the server's capacity. Besides dispatching, Advance does all other work that is
+// triggered by time.
 //
 // Threading: one thread.
 
@@ -14,8 +17,9 @@
 
 namespace sluice::core {
 
-/// Makes queues ready again that were blocked by the server's capacity. To be called after the end
-/// of each attempt. `allowed_probes`: the server did so before that end.
+/// Wakes the queues that were waiting for server capacity and can now send. Call it after each
+/// attempt ends. `allowed_probes` is what the server's Capacity::AllowsProbe returned before the
+/// attempt ended.
 void UnblockQueues(MachineState& state, bool allowed_probes);
 
 /// See TaskMachine::EvictFlows.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// All attempts without an outcome, also of tasks and queues that no longer exist: their requests
-// still run. Enforces the server's limits; each queue enforces its own.
+// Tracks the open attempts of all queues, which are the attempts that have no outcome yet. This
+// includes attempts whose task or queue no longer exists, because their requests are still in
+// flight. Open attempts count here against the server's limits; each queue enforces its own limits.
 //
 // Threading: one thread.
 
@@ -19,22 +20,27 @@
 
 namespace sluice::core {
 
-/// The terms on which an attempt starts (flows/admission.h).
+/// The conditions under which an attempt was allowed to start (see flows/admission.h).
 struct Admission {
   Claim claim = Claim::kOrdinary;
   std::shared_ptr<Destination> destination = nullptr;  // null if the key is the destination
-  bool is_probe_of_key = false;                        // so that it counts for the destination
+  /// Whether the attempt is a probe, which tests a key that is not known to respond (see
+  /// core/sharing.h). It then also counts among the probes of the destination.
+  bool is_probe_of_key = false;
 };
 
 struct OpenAttempt {
   Incarnation queue = 0;
   Sequence sequence = 0;
-  Attempt attempt;         // its schedule time and dispatch time
-  bool is_forced = false;  // by RunTask
+  Attempt attempt;         // only the schedule time and dispatch time are set
+  bool is_forced = false;  // whether RunTask started the attempt
   SentRequest request;
   Admission admission;
-  Flow* flow = nullptr;  // pinned in memory; valid as long as the queue exists
-  // The counters of the flow when the attempt began.
+  /// The task's flow. The attempt pins it in memory, so the pointer is valid while the
+  /// queue exists.
+  Flow* flow = nullptr;
+  // The flow's counters of the same names when the attempt began. If they differ at its end, the
+  // key's URL or secret has changed or its state was reset, and the outcome is out of date.
   std::uint32_t redirections = 0;
   std::uint32_t resets = 0;
 };
@@ -45,10 +51,10 @@ class OpenAttempts {
       : capacity_({count_max, static_cast<std::int64_t>(bytes_max)}) {}
 
   AttemptId Open(OpenAttempt attempt);
-  /// Nothing for an id that is not open.
+  /// Removes an attempt and returns it. Returns nothing if no open attempt has this id.
   std::optional<OpenAttempt> Close(AttemptId id);
 
-  /// RunTask ignores it.
+  /// Returns the server's limits and how much of them is in use. RunTask ignores these limits.
   [[nodiscard]] const Capacity& capacity() const { return capacity_; }
   [[nodiscard]] std::int32_t count() const { return static_cast<std::int32_t>(open_.size()); }
   [[nodiscard]] StartRange Starts() const;

@@ -11,7 +11,7 @@ namespace sluice::core {
 
 [[nodiscard]] bool IsSuccess(const AttemptOutcome& outcome);
 
-/// The response_status of a failed attempt.
+/// Returns the status that the API shows as the response_status of a failed attempt.
 [[nodiscard]] AttemptStatus StatusOf(const AttemptOutcome& outcome);
 
 void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Requests the records that a queue needs for its next attempts: flows and tasks. Each request
-// covers several attempts, so that a backlog on disk does not cost one round trip to the readers
-// for each.
+// Asks the engine to load the flows and tasks that a queue needs for its next attempts. Each
+// request covers several attempts, so that a backlog on disk does not cost a round trip to the
+// reader threads for every attempt. A record is "cold" if it must first be read from disk.
 //
 // Threading: one thread.
 
@@ -11,12 +11,12 @@
 
 namespace sluice::core {
 
-/// Loads the flows of the next stored turns, and requests those that are cold. If the earliest
-/// of them is cold, the queue waits for it.
+/// Brings the flows whose stored turns come next into memory. If the first of these flows is cold,
+/// this requests them all from the engine, and the queue waits for that load.
 void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now);
 
-/// Requests the first task of `flow`, which is cold, and the tasks that will follow it. The queue
-/// waits for them.
+/// Requests the first task of `flow`, which is cold, together with the tasks that are likely to be
+/// sent after it. The queue waits for that load.
 void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, Time now);
 
 }  // namespace sluice::core

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The backoff of a task after a failed attempt, and when its attempts are exhausted.
+// Computes a task's backoff after a failed attempt, and decides when its attempts are exhausted.
 //
 // Pure functions; any thread. Times saturate instead of overflowing.
 
@@ -11,25 +11,26 @@
 
 namespace sluice::core {
 
-/// The backoff after `failed_attempts` failures. Requires: failed_attempts >= 1.
+/// Returns the backoff after `failed_attempts` failures. Requires: failed_attempts >= 1.
 [[nodiscard]] Duration RetryBackoff(const RetryConfig& config, std::int32_t failed_attempts);
 
-/// Shortens a backoff by up to a fifth, so that tasks which fail together are retried apart. The
+/// Shortens a backoff by up to 20%, so that tasks which fail together are not retried together. The
 /// amount depends only on the task and the attempt, which keeps the state machine deterministic.
 [[nodiscard]] Duration WithJitter(Duration backoff, Sequence task, std::int32_t failed_attempts);
 
-/// `from + backoff`, at most the latest time that the API can represent.
+/// Returns `from + backoff`, capped at the latest time that the API can represent.
 [[nodiscard]] Time RetryTime(Time from, Duration backoff);
 
-/// Whether max_attempts and max_retry_duration are both reached. A limit that is not set counts as
-/// reached; without any limit a task is never exhausted.
+/// Returns whether the task has reached both max_attempts and max_retry_duration. If only one of
+/// these limits is set, that limit alone decides. If neither is set, a task is never exhausted.
 [[nodiscard]] bool IsExhausted(const RetryConfig& config, const TaskProgress& progress, Time now);
 
-/// If the task is exhausted, takes back its last attempt, or restarts its max_retry_duration if it
-/// has one.
+/// Gives an exhausted task one more attempt. If the task has a max_retry_duration, that period
+/// starts again. Otherwise its dispatch_count is lowered to one below max_attempts. A task that is
+/// not exhausted stays unchanged.
 void AllowAnotherAttempt(const RetryConfig& config, Time now, TaskProgress* progress);
 
-/// The task's own settings if it has some, else the queue's.
+/// Returns the task's own retry settings if it has any, and otherwise the queue's settings.
 [[nodiscard]] const RetryConfig& RetryConfigOf(const TaskBody& body, const QueueConfig& queue);
 
 }  // namespace sluice::core

@@ -3,16 +3,17 @@
 
 // Lowers the dispatch rate of a queue or key whose target is overloaded or fails most attempts.
 //
-// The rate is halved when more than a fifth of the recent attempts got an overload response, or
-// when more than half of a sample of attempts failed. It is halved at most once in
-// kHalvingInterval, since many attempts may be in flight when a target becomes overloaded. A
-// success adds a twentieth of the configured rate, also at most once in kHalvingInterval: otherwise
-// a target that handles a part of its requests would get the full rate back at once. A Retry-After
-// always pauses the queue and halves its rate. The stored rate never changes, and a restart resets
-// the throttle.
+// The rate is halved when more than 20% of the recent attempts got an overload response, when more
+// than half of the attempts in a sample failed, or when an overload response has a Retry-After. A
+// Retry-After also pauses sending. The rate is halved at most once per kHalvingInterval, because
+// many attempts may be in flight when a target becomes overloaded.
 //
-// A sample is many attempts in a short time. So a few tasks that always fail do not slow the queue
-// down, and a queue whose target is down sends about one attempt a second.
+// A success raises the rate by 5% of the configured rate. This also happens at most once per
+// kHalvingInterval. Otherwise, a target that handles only some of its requests would get the full
+// rate back at once. The throttle never changes the stored rate, and a restart resets it.
+//
+// A sample consists of many attempts in a short time. A few tasks that always fail therefore do not
+// slow the queue down, while a queue whose target is down sends about one attempt per second.
 //
 // Threading: one thread. Failure: none.
 
@@ -25,29 +26,32 @@
 
 namespace sluice::core {
 
-/// A longer Retry-After is cut to this.
+/// The longest Retry-After that we honor. A longer value is reduced to this.
 inline constexpr Duration kRetryAfterMax = absl::Hours(1);
 /// The lowest rate of a throttled queue, unless its configured rate is lower.
 inline constexpr double kThrottledRateMin = 0.1;
 inline constexpr Duration kHalvingInterval = absl::Seconds(1);
-/// The attempts of a sample, which must end within kSampleSpan.
+/// The number of attempts in a sample. They must all end within kSampleSpan.
 inline constexpr std::int32_t kSampleAttempts = 100;
 inline constexpr Duration kSampleSpan = absl::Minutes(1);
 
 /// Whether the target reports overload: 429 or 503 from an HTTP target, 503 from App Engine.
 [[nodiscard]] bool IsOverloaded(const AttemptOutcome& outcome, bool is_app_engine);
 
-/// The Retry-After of an overload response; zero: none.
+/// Returns the Retry-After of an overload response, capped at kRetryAfterMax. Returns zero if the
+/// outcome is not an overload response or has no such header.
 [[nodiscard]] Duration RetryAfterOf(const AttemptOutcome& outcome, bool is_app_engine);
 
 class Throttle {
  public:
   Throttle() = default;
-  /// Continues a throttle without its samples.
+  /// Restores a throttle from its saved rate and pause. The counts of recent attempts start
+  /// at zero.
   Throttle(double rate_share, Time paused_until)
       : share_(rate_share), paused_until_(paused_until) {}
 
-  /// In dispatches a second; above zero and at most `configured`.
+  /// Returns the throttled rate in dispatches per second. It is above zero and at
+  /// most `configured`.
   [[nodiscard]] double RateFor(double configured) const {
     return std::max(configured * share_, std::min(configured, kThrottledRateMin));
   }
@@ -57,27 +61,33 @@ class Throttle {
   /// No attempt starts before this time, which may be in the past.
   [[nodiscard]] Time paused_until() const { return paused_until_; }
 
-  /// Counts any attempt. True if it got an overload response, and these are frequent.
+  /// Counts an attempt, whatever its outcome. Returns true if this attempt got an overload response
+  /// and more than 20% of the recent attempts did.
   bool ConfirmsOverload(bool is_overloaded, Time now);
-  /// Counts an attempt that did not lower the rate. True if it completes a sample in which most
-  /// attempts failed.
+  /// Adds an attempt that has not already lowered the rate to the current sample. Returns true if
+  /// the attempt completes the sample and most attempts in the sample failed.
   bool CompletesBadSample(bool is_success, Time now);
   void Overloaded(double configured, Duration retry_after, Time now);
-  /// Returns whether it has raised the rate. Unless `is_full`, it at most doubles the rate.
+  /// Raises the rate after a success, and returns true. Returns false instead if the rate has
+  /// changed within the last kHalvingInterval. If `is_full` is false, the step is limited to
+  /// doubling the rate. A success after 45 seconds of recovery restores the full rate in
+  /// either case.
   bool Succeeded(Time now, bool is_full = true);
-  /// Ends the pause of a Retry-After. True if there was one.
+  /// Ends the pause that a Retry-After asked for. Returns true if such a pause was in effect.
   bool Release(Time now) { return std::exchange(paused_until_, absl::InfinitePast()) > now; }
 
  private:
-  double share_ = 1;  // of the configured rate
+  double share_ = 1;  // the fraction of the configured rate that is allowed
   Time halved_at_ = absl::InfinitePast();
-  Time recovered_at_ = absl::InfiniteFuture();  // the first increase since the last halving
+  /// The time of the first increase since the last halving.
+  Time recovered_at_ = absl::InfiniteFuture();
   Time raised_at_ = absl::InfinitePast();
   Time paused_until_ = absl::InfinitePast();
   Time sample_began_ = absl::InfinitePast();
   std::int32_t sampled_ = 0;
   std::int32_t sampled_failures_ = 0;
-  // The recent attempts: earlier ones count for less and less.
+  // The numbers of recent attempts and overload responses. Both are halved from time to time, so
+  // that older attempts count for less.
   double attempts_ = 0;
   double overloads_ = 0;
   Time decayed_at_ = absl::InfinitePast();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The rate limit of a queue or key: a bucket of at most `burst` tokens that fills continuously at
-// `rate` tokens a second. Each dispatch takes a token. It has no timer, but tells when the next
-// token will be available.
+// Enforces the rate limit of a queue or key. The bucket holds at most `burst` tokens and fills
+// continuously at `rate` tokens per second. Each dispatch takes one token. The bucket has no timer;
+// instead, it tells the caller when the next token will be available.
 //
 // Threading: one thread. Failure: none.
 
@@ -15,7 +15,7 @@ namespace sluice::core {
 
 class TokenBucket {
  public:
-  /// The content of a bucket at one time, in the units of `credit_`.
+  /// How full a bucket was at a given time. `credit` is in millionths of a token.
   struct Level {
     double credit = 0;
     Time time;
@@ -33,16 +33,19 @@ class TokenBucket {
   /// Takes a token if one is available.
   bool TryTake(Time now);
 
-  /// The first microsecond at which TryTake succeeds, perhaps in the past. InfiniteFuture if that
-  /// is more than a century away.
+  /// Returns the first microsecond at which TryTake succeeds, which may be in the past. Returns
+  /// InfiniteFuture if that time is more than a century away.
   [[nodiscard]] Time NextTokenTime() const;
-  /// The same for a full bucket.
+  /// Returns the first microsecond at which the bucket is full, with the same rules
+  /// as NextTokenTime.
   [[nodiscard]] Time FullTime() const { return TimeOfCredit(credit_max_); }
 
-  /// For statistics. Between 0 and burst.
+  /// Returns the number of tokens at `now`, between 0 and the burst size. It is used
+  /// for statistics.
   [[nodiscard]] double TokensAt(Time now) const;
 
-  /// Tokens accrue at the old rate until `now`, and at the new one from then on.
+  /// Changes the limits. Tokens accrue at the old rate until `now`, and at the new rate from
+  /// then on.
   void Configure(double rate, std::int32_t burst, Time now);
 
  private:
@@ -50,11 +53,11 @@ class TokenBucket {
   [[nodiscard]] Time TimeOfCredit(double credit) const;
   [[nodiscard]] double CreditAt(std::int64_t us) const;
 
-  // In millionths of a token, so that a microsecond adds `rate_`. Exact in a double for every rate
-  // that is a multiple of 2^-20. It changes only when a token is taken, so that frequent reads do
-  // not cost precision.
+  // The content of the bucket in millionths of a token, so that each microsecond adds `rate_`. A
+  // double holds this exactly for every rate that is a multiple of 2^-20. Reads do not update the
+  // value, so frequent reads cost no precision.
   double credit_;
-  std::int64_t credit_us_;  // the time of `credit_`
+  std::int64_t credit_us_;  // the time at which `credit_` was computed, in microseconds
   double rate_;
   double credit_max_;
 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Creates the tasks of a batch call in one step: after a crash, all of them and their operation
-// exist, or none. Contract: machine.h.
+// Creates the tasks of a batch call in one atomic step. After a crash, either all of the tasks and
+// their operation exist, or none of them do. machine.h documents these commands.
 //
 // Threading: one thread.
 

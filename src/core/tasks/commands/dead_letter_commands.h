@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Commands on dead letters: list, redrive, delete. Contracts: machine.h.
+// The commands that list, redrive and delete dead letters. machine.h documents them.
 //
-// Threading: one thread. Failure: ColdRead(), with the state unchanged.
+// Threading: one thread. Failure: a command that needs a record from disk returns ColdRead() and
+// changes nothing.
 
 #include "core/tasks/state/state.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Explains why a task has not been sent yet. Only reads.
+// Explains why a task has not been sent yet. It changes nothing that is stored.
 //
 // Threading: one thread.
 

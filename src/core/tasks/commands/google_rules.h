@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Rules for the targets of tasks and queues that only Google's service enforces. Whether a
-// violation is refused is decided by base/compatibility.h.
+// Checks the targets of tasks and queues against rules that only Google's service needs.
+// base/compatibility.h decides whether Sluice also refuses a violation.
 //
-// Any thread. Failure: INVALID_ARGUMENT naming the field, in strict mode only.
+// Threading: any thread. Failure: in strict mode, a violation is an INVALID_ARGUMENT error that
+// names the field. Otherwise the checks do not fail.
 
 #include <string_view>
 
@@ -21,8 +22,8 @@ namespace sluice::core {
 /// Checks the token of a new task against its URL.
 Status CheckTokenAsGoogle(const HttpRequest& request, const Compatibility& compatibility);
 
-/// Checks what `patch` sets, so that a stored target does not prevent other changes. `owner`: how
-/// messages name the queue.
+/// Checks only the fields that `patch` sets, so that a stored target which breaks a rule does not
+/// block other changes. `owner` is the text that names the queue in error messages.
 Status CheckTargetsAsGoogle(std::string_view owner, const TargetPatch& patch,
                             const Compatibility& compatibility);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Commands on queues, and their recovery after a restart. Contracts: machine.h.
+// The commands on queues, and the recovery of a queue after a restart. machine.h documents them.
 //
 // Threading: one thread.
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The settings of queues, and the retry settings of tasks: defaults, patches and bounds.
+// Computes the settings of a queue and the retry settings of a task: it fills in defaults, applies
+// patches, and checks bounds.
 //
-// Pure functions; any thread. Failure: INVALID_ARGUMENT naming the queue or task, the field as the
-// API spells it, the bound and the value.
+// Pure functions; any thread. Failure: INVALID_ARGUMENT. The message names the queue or task, the
+// field as the API spells it, the bound, and the rejected value.
 
 #include <cstdint>
 #include <string_view>
@@ -16,24 +17,25 @@
 
 namespace sluice::core {
 
-/// The max_burst_size of a queue that sets none.
+/// Returns the max_burst_size for a queue that does not set one.
 [[nodiscard]] std::int32_t DerivedBurst(double dispatches_per_second, const TaskLimits& limits);
 
-/// The settings of a queue that sets none: the service's defaults, lowered to the operator's
-/// limits.
+/// Returns the settings of a queue that sets nothing itself. They are the service's defaults,
+/// lowered where necessary to the operator's limits.
 [[nodiscard]] QueueConfig DefaultQueueConfig(const TaskLimits& limits);
 
-/// `base` with `patch` applied, checked. `is_new`: an unset burst is derived from the rate.
+/// Applies `patch` to `base`, and returns the result if it is valid. Set `is_new` for a new queue,
+/// whose burst size is derived from its rate unless the patch sets one.
 [[nodiscard]] StatusOr<QueueConfig> MergeQueueConfig(const QueueName& queue,
                                                      const QueueConfig& base,
                                                      const QueuePatch& patch,
                                                      const TaskLimits& limits, bool is_new);
 
-/// `base` with the members that `patch` sets.
+/// Returns `base` with the members that `patch` sets replaced. It does not check the result.
 [[nodiscard]] RetryConfig MergeRetryConfig(const RetryConfig& base, const RetryPatch& patch);
 
-/// The retry settings of a new task: its own, completed by its queue's, and checked. `owner`: how
-/// messages name the task.
+/// Returns the retry settings of a new task if they are valid. Members that `own` does not set come
+/// from `queue`. `owner` is the text that names the task in error messages.
 [[nodiscard]] StatusOr<RetryConfig> CompleteRetryConfig(std::string_view owner,
                                                         const RetryPatch& own,
                                                         const RetryConfig& queue);

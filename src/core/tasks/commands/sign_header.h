@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The header Sluice-Sign, with which a task or a queue asks for signatures. The core only checks
-// it; the dispatcher has the secrets and signs each attempt.
+// Parses the Sluice-Sign header, with which a task or a queue asks for its requests to be signed.
+// The core only validates the header. The dispatcher holds the secrets and signs each attempt.
 //
 // Pure functions; any thread.
 
@@ -14,13 +14,14 @@
 
 namespace sluice::core {
 
-/// `NAME` or `NAME/LABEL`.
+/// A reference to a signing secret, written in the header as `NAME` or `NAME/LABEL`.
 struct SecretReference {
   std::string_view name;
   std::string_view label;
 };
 
-/// Tells which secrets a queue or job may use. It is thread-safe, and can change at any time.
+/// Tells which secrets a queue or job may use. It is thread-safe. The set of secrets can change at
+/// any time.
 class SecretDirectory {
  public:
   virtual ~SecretDirectory() = default;
@@ -29,14 +30,17 @@ class SecretDirectory {
 
 [[nodiscard]] bool IsSecretName(std::string_view text);
 
-/// The result points into `value`. Errors: INVALID_ARGUMENT, which does not quote the value, since
-/// it may be a secret that was pasted by mistake.
+/// Returns the one or two secrets that the header names. The result points into `value`.
+/// Errors: INVALID_ARGUMENT. The message does not quote the value, which may be a secret that was
+/// pasted by mistake.
 StatusOr<std::vector<SecretReference>> ParseSignHeader(std::string_view value);
 
-/// Errors: INVALID_ARGUMENT.
+/// Checks the `webhook-id` header of a signed task.
+/// Errors: INVALID_ARGUMENT if the id is blank or contains a dot.
 Status CheckWebhookId(std::string_view id);
 
-/// FAILED_PRECONDITION. The message does not reveal whether other queues have such a secret.
+/// Returns the FAILED_PRECONDITION error for a secret that `resource` cannot use. The message does
+/// not reveal whether other queues have a secret of this name.
 [[nodiscard]] Status UnknownSecret(std::string_view name, std::string_view resource);
 
 }  // namespace sluice::core

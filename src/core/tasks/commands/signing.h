@@ -3,8 +3,9 @@
 
 // Refuses tasks, queues and jobs that ask for a signature which the server could not compute.
 //
-// Threading: one thread. Failure: INVALID_ARGUMENT for a malformed header; FAILED_PRECONDITION for
-// an unknown secret, and while a cluster may have nodes that would send the task unsigned.
+// Threading: one thread.
+// Failure: INVALID_ARGUMENT for a malformed header. FAILED_PRECONDITION for an unknown secret, and
+// also while the cluster may have older nodes that would send the task unsigned.
 
 #include "core/tasks/state/state.h"
 
@@ -12,14 +13,17 @@ namespace sluice::core {
 
 Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value);
 
-/// The task's own secret need not exist if that of its key or queue replaces it, so that a leaked
-/// one can be removed. Requires: the flow of `key` is loaded.
+/// Checks the signing headers of a new task. The secret that the task names need not exist if its
+/// key or queue overrides it with another secret. This lets an operator remove a leaked secret that
+/// producers still name.
+/// Requires: the flow of `key` is loaded.
 Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::string_view key,
                         const HttpRequest& request);
 
 Status CheckJobSigning(const TaskLimits& limits, std::string_view job, const HttpRequest& request);
 
-/// `before` has the queue's header overrides before the update.
+/// Checks the signing headers among a queue's header overrides, but only if the overrides have
+/// changed. `before` holds the overrides from before the update.
 Status CheckQueueSigning(const MachineState& state, const Queue& queue, const QueueTargets& before);
 
 }  // namespace sluice::core

@@ -3,8 +3,8 @@
 
 // Applies patches to a queue's overrides of its tasks' targets, and validates the result.
 //
-// Pure functions; any thread. Failure: INVALID_ARGUMENT naming the owner, the field as the API
-// spells it, and the value.
+// Pure functions; any thread. Failure: INVALID_ARGUMENT. The message names the queue, the field as
+// the API spells it, and the rejected value.
 
 #include <string_view>
 
@@ -17,14 +17,15 @@ namespace sluice::core {
 /// The names and values of all header overrides together must be smaller than this.
 inline constexpr std::size_t kHeaderOverrideBytesMax = 80 * 1024;
 
-/// `base` with `patch` applied, validated, with the App Engine host set. `owner`: how messages name
-/// the queue.
+/// Applies `patch` to `base`, fills in the App Engine host, and returns the result if it is valid.
+/// `owner` is the text that names the queue in error messages.
 [[nodiscard]] StatusOr<QueueTargets> MergeTargets(std::string_view owner,
                                                   const LocationName& location,
                                                   const QueueTargets& base,
                                                   const TargetPatch& patch);
 
-/// Errors: INVALID_ARGUMENT naming `field` for a part that is not valid in a host name.
+/// Checks that the service, version and instance can each be part of a host name.
+/// Errors: INVALID_ARGUMENT, with a message that names `field`.
 [[nodiscard]] Status CheckRouting(std::string_view field, const AppEngineRouting& routing);
 
 }  // namespace sluice::core

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Commands on tasks. Each one reads before it changes anything, so that it can be repeated after a
-// cold read. Contracts: machine.h.
+// The commands on tasks, which machine.h documents. Each command does all of its reads before it
+// changes anything, so that the engine can run it again after a cold read (see ledger.h).
 //
 // Threading: one thread.
 
@@ -14,7 +14,7 @@
 
 namespace sluice::core {
 
-/// What is decided about a new task before anything is changed.
+/// Everything that is decided about a new task before any state changes.
 struct TaskPlan {
   Time schedule_time;
   std::optional<RetryConfig> retry;
@@ -22,14 +22,15 @@ struct TaskPlan {
   FreeName name;
   TaskKey key;
 };
-/// Errors: as CreateTask.
+/// Does the reads and checks for a new task, without creating it.
+/// Errors: the same as for TaskMachine::CreateTask.
 StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewTask& task,
                             Time now);
-/// Adds a planned task. Cannot fail.
+/// Creates the task that PlanTask has planned. This cannot fail.
 Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpRequest request,
                 Time now);
 
-/// `task` is moved from on success only.
+/// Moves from `task` only on success, so that the caller can try again after a cold read.
 StatusOr<Task> CreateTask(MachineState& state, const QueueName& name, NewTask& task, Time now);
 StatusOr<Task> GetTask(const MachineState& state, const TaskName& name, Time now);
 Status DeleteTask(MachineState& state, const TaskName& name, Time now);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Changes the record of a key, and keeps its health up to date. The record is in memory together
-// with the key's flow, so an attempt needs no read of its own.
+// Maintains the stored record of a key, which holds the key's settings and health. The record is
+// loaded together with the key's flow, so an attempt needs no extra read for it.
 //
 // Threading: one thread. Failure: none.
 
@@ -10,20 +10,22 @@
 
 namespace sluice::core {
 
-/// Replaces or, without `record`, erases the record of a flow's key.
+/// Stores `record` as the record of the flow's key. If `record` is unset, erases the key's record.
 void StoreKey(MachineState& state, QueueRuntime& queue, Flow& flow,
               std::optional<KeyRecord> record);
 
-/// After a restart, for the key of the first flow and for some of the failing ones.
+/// Restores what a queue keeps in memory about a key after a restart. It is called for the key of
+/// the first flow, and for a sample of the failing keys.
 void RestoreKey(QueueRuntime& queue, const KeyRecord& record);
 
-// These two take the outcome of an attempt of a live task, before that task ends.
+// These two functions update a key's health with the outcome of an attempt. Call them only for a
+// live task, and before ending that task.
 void NoteKeySuccess(MachineState& state, QueueRuntime& queue, Flow& flow);
 void NoteKeyFailure(MachineState& state, QueueRuntime& queue, Flow& flow, Time dispatch_time,
                     KeyError error);
 
-/// Erases the record of a key that has no settings, tasks or dead letters. Returns true if the key
-/// keeps it only because of dead letters.
+/// Erases the record of a key that has no settings, tasks or dead letters. Returns true if the
+/// record was kept, and only dead letters prevented its erasure. Returns false in all other cases.
 bool ForgetUnusedKey(MachineState& state, QueueRuntime& queue, Flow& flow);
 
 }  // namespace sluice::core

@@ -14,14 +14,16 @@
 
 namespace sluice::core {
 
-/// As DestinationKey, for the URL to which the task is sent now.
+/// Returns the destination (see DestinationKey) of the URL to which the task would be sent now.
 [[nodiscard]] std::string CurrentDestination(const HttpRequest& request, const KeySettings& key,
                                              const QueueTargets& targets);
 
-/// The URL of the key if it applies to the task, and otherwise the task's.
+/// Returns the key's URL if it applies to the task, and otherwise the task's own URL. The key's URL
+/// applies only to HTTP tasks that have a Sluice-Key header.
 [[nodiscard]] const std::string& CurrentUrl(const HttpRequest& request, const KeySettings& key);
 
-/// Returns `task` itself if the settings change nothing, and otherwise a copy.
+/// Returns a copy of `task` with the key's URL and signing secret applied. If neither applies,
+/// returns `task` itself.
 [[nodiscard]] std::shared_ptr<const TaskBody> WithKeySettings(std::shared_ptr<const TaskBody> task,
                                                               const KeySettings& key,
                                                               const QueueTargets& targets);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A replay or an edit creates a copy of a task, whose id says which task that was:
-// ORIGINAL_ID, one of the marks, anything, a hyphen, and the sequence of the original.
+// Links the copy of a task back to its original. A replay or an edit creates such a copy. The
+// copy's id consists of the original's id, one of the marks below, any text, a hyphen, and the
+// original's sequence.
 //
 // Pure functions; any thread.
 
@@ -19,22 +20,25 @@ namespace sluice::core {
 inline constexpr std::string_view kReplayMark = "-sluice-replay-";
 inline constexpr std::string_view kEditMark = "-sluice-edit-";
 
-/// The id of the task with which a series of copies began; `task_id` itself if it is not a copy.
+/// Returns the id of the task with which a series of copies began. If `task_id` is not the id of a
+/// copy, returns it unchanged.
 [[nodiscard]] inline std::string_view IdBeforeMark(std::string_view task_id) {
   return task_id.substr(0, std::min(task_id.find(kReplayMark), task_id.find(kEditMark)));
 }
 
-/// The same, also across redrives that have generated a new id.
+/// Returns the id of the original task like IdBeforeMark, even if a redrive has since given the
+/// task a new generated id.
 [[nodiscard]] inline std::string_view OriginalId(const TaskBody& task) {
   return IdBeforeMark(task.origin ? task.origin->task_id : task.task_id);
 }
 
-/// The sequence of the task from which a copy was made, or zero.
+/// Returns the sequence of the task from which a copy was made, or zero if `copy_id` does not end
+/// in a number.
 [[nodiscard]] inline Sequence SequenceInCopyId(std::string_view copy_id) {
   return ParseNumber<Sequence>(copy_id.substr(copy_id.rfind('-') + 1)).value_or(0);
 }
 
-/// Never zero.
+/// Returns a hash that is never zero, so that zero can mean "unknown" in a DeadLetterHead.
 [[nodiscard]] inline std::uint32_t HashOfTaskId(std::string_view id) { return Crc32c(id) | 1U; }
 
 }  // namespace sluice::core

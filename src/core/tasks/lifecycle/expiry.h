@@ -2,9 +2,11 @@
 #pragma once
 
 // Ends tasks that are older than their queue's task_ttl. Tasks are created in the order of their
-// sequence, so only the oldest task of a queue is watched. The ledger is asked which one that is
-// when the earliest possible expiry has come, and also after many tasks have ended: scans that
-// begin at the oldest task then skip few erased records.
+// sequences, so it is enough to watch the oldest task of each queue.
+//
+// The machine queries for the oldest task when the earliest possible expiry has come. It also does
+// so after many tasks have ended, so that scans which begin at the oldest known task have few
+// erased records to skip.
 //
 // Threading: one thread.
 
@@ -14,8 +16,10 @@
 
 namespace sluice::core {
 
-/// When ExpireOldest must be called; InfiniteFuture while a query is open.
+/// Returns when ExpireOldest must be called next. Returns InfiniteFuture if the queue is empty, or
+/// while a query or load for its oldest task is in progress.
 [[nodiscard]] Time NextTaskExpiry(const MachineState& state, const QueueRuntime& queue);
+/// Starts the query for the oldest task. OldestFound then ends that task if it has expired.
 /// Requires: NextTaskExpiry(state, queue) <= now.
 void ExpireOldest(MachineState& state, QueueRuntime& queue, Time now);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reports finished tasks to the history, unless it is turned off.
+// Adds finished tasks to the history. Nothing is recorded while the history is turned off.
 //
 // Threading: one thread. Failure: none.
 
@@ -9,7 +9,8 @@
 
 namespace sluice::core {
 
-/// The last attempt whose outcome is known, without its response.
+/// Returns the last failed attempt whose outcome is known, or a default value if there is none. The
+/// result may lack the attempt's response.
 [[nodiscard]] PastAttempt LastKnownFailure(const TaskProgress& progress);
 
 void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& task,
@@ -18,10 +19,11 @@ void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& t
 /// Records a task that ends without a successful attempt.
 void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& task, TaskEnd end);
 
-/// Does nothing if the ids are equal.
+/// Records that a task was copied under a new id. Does nothing if the two ids are equal.
 void RecordCopy(MachineState& state, const QueueRuntime& queue, std::string_view original_id,
                 const std::string& copy_id);
-/// Requires: the queue still counts the purged tasks.
+/// Records a purge as a single entry.
+/// Requires: the queue's task_count still includes the purged tasks.
 void RecordPurge(MachineState& state, const QueueRuntime& queue);
 
 }  // namespace sluice::core

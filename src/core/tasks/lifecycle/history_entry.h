@@ -20,8 +20,8 @@ namespace sluice::core {
 /// Why a task ended. The history stores these values.
 enum class TaskEnd : std::uint8_t { kDone, kDeleted, kPurged, kExpired, kExhausted, kQueueDeleted };
 
-/// A task was replayed or redriven under another id. The history keeps this, so that a search finds
-/// the copy.
+/// Records that a task was replayed or redriven under another id. The history keeps this link, so
+/// that a search for the original also finds the copy.
 struct TaskCopy {
   Incarnation queue = 0;
   Time time;
@@ -33,21 +33,25 @@ struct HistoryEntry {
   Incarnation queue = 0;
   TaskEnd end = TaskEnd::kDone;
   Time end_time;
-  /// A purge is one entry for all of its tasks, and has none of the fields that follow.
+  /// The number of tasks that a purge removed. A purge has a single entry for all of its tasks, in
+  /// which the members below are not set.
   std::uint64_t purged_count = 0;
 
   Sequence sequence = 0;
   std::string task_id;
   std::string destination;
-  std::string custom_key;  // empty: the key is the destination
+  std::string custom_key;  // empty if the task's key is its destination
   Time create_time;
   std::int32_t dispatch_count = 0;
-  // The last attempt whose outcome is known. Without one, all three are zero.
+  // The next three members describe the last attempt whose outcome is known. They are zero if the
+  // task has no such attempt.
   std::int32_t http_status = 0;
   std::int32_t code = 0;  // google.rpc.Code
   Duration latency;
-  std::shared_ptr<const TaskBody> body;  // null unless the request is kept
-  // What its `webhook-id` was: its own value or, if it was signed, that of its origin.
+  std::shared_ptr<const TaskBody> body;  // null unless the queue keeps requests
+  // The next three members determine the `webhook-id` with which the task was sent. A value that
+  // the task or its queue sets comes first. Otherwise, a signed task has an id that is computed
+  // from its origin.
   std::string own_webhook_id = {};
   bool is_signed = false;
   std::optional<TaskOrigin> origin = std::nullopt;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The transitions of a task: created, in flight, rescheduled, ended. Each one updates the ledger,
-// the window, the tasks in flight and the counters together. Other files decide when it happens.
-// The task's flow must be in memory (QueueFlows::Load).
+// Carries out the transitions of a task: it is created, sent, rescheduled, and ended. Each function
+// updates the ledger, the flow's window, the tasks in flight and the counters together. Other files
+// decide when a transition happens. The task's flow must be in memory (see QueueFlows::Load).
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
@@ -14,13 +14,13 @@
 
 namespace sluice::core {
 
-/// Adds a new task to the queue, without its name.
+/// Adds a new task to the queue. The caller adds the task's name to the name index if necessary.
 void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
              std::shared_ptr<TaskBody> body);
 
-/// Starts an attempt of a live task. `task` is as stored. Without an admission, the attempt is
-/// forced (RunTask), which also sets the schedule time to `now`. Returns the task as of the start
-/// of this attempt.
+/// Starts an attempt of a live task, and returns the task with its updated progress. `task` must be
+/// the task as it is stored. If `admission` is unset, the attempt is forced by RunTask, which also
+/// sets the schedule time to `now`.
 Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                   std::optional<Admission> admission, Time now);
 
@@ -31,17 +31,17 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
 /// Changes the schedule time of a task that is not in flight.
 void Reschedule(MachineState& state, QueueRuntime& queue, const Task& task, Time schedule_time);
 
-/// Ends a live task. A name that the user chose stays reserved for the queue's tombstone_ttl from
-/// `now`. Outcomes of open attempts will be ignored.
+/// Ends a live task. If the user chose its name, the name stays reserved for the queue's
+/// tombstone_ttl from `now`. The outcomes of the task's attempts in flight will be ignored.
 void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd end, Time now);
 
-/// The key of a task in the schedule of its flow.
+/// Returns the position of a task in the schedule of its flow.
 [[nodiscard]] inline ScheduleKey KeyOf(const Task& task) {
   return ScheduleEntry(*task.body, task.progress.schedule_time);
 }
 
-/// If the task is the copy of a dead letter, records its state there. A retry of the key then does
-/// not send both.
+/// If the task is a copy of a dead letter, records the state of the copy in that dead letter. A
+/// later retry of the key then does not send both the copy and the dead letter.
 void NoteCopyState(MachineState& state, Incarnation queue, std::string_view task_id,
                    Sequence sequence, CopyState copy);
 

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Purges a queue. The purge is a watermark: tasks up to that sequence no longer exist for clients.
-// Their records and names are erased afterwards in bounded steps, also after a restart.
+// Purges a queue. A purge only sets a watermark: tasks up to that sequence no longer exist for
+// clients. A cleanup then erases their records and names in bounded steps, and continues after
+// a restart.
 //
-// The name of a purged task stays reserved for tombstone_ttl from the purge, and at least until it
-// is erased. After another purge, names that are not erased yet are reserved from that purge on.
+// The name of a purged task stays reserved for tombstone_ttl from the time of the purge, and at
+// least until the cleanup has erased the task. If the queue is purged again, the names of the tasks
+// that are not erased yet count from the later purge.
 //
 // Threading: one thread.
 
@@ -15,10 +17,10 @@
 
 namespace sluice::core {
 
-/// Purges all tasks that exist.
+/// Purges all tasks that the queue has now.
 void Purge(MachineState& state, QueueRuntime& queue, Time now);
 
-/// After a restart, finds out whether the erasure is unfinished. ResumeCleanup then continues it.
+/// Finds out after a restart whether the cleanup is unfinished. ResumeCleanup then continues it.
 void RestoreCleanup(const MachineState& state, QueueRuntime& queue);
 void ResumeCleanup(MachineState& state, QueueRuntime& queue);
 

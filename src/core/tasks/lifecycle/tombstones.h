@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Erases expired tombstones, the reserved names of ended tasks. Lookups do not depend on it: they
-// treat an expired tombstone as absent. There is one query at a time. It looks an hour ahead, so
-// that an idle server wakes up only when a tombstone expires.
+// Erases expired tombstones. A tombstone is the entry that keeps the name of an ended task
+// reserved. Lookups do not depend on this sweep, because they treat an expired tombstone as absent.
+//
+// The sweep runs one query at a time. Each query looks an hour ahead, so that an idle server can
+// sleep until the next tombstone expires.
 //
 // Threading: one thread.
 
@@ -27,19 +29,19 @@ class TombstoneSweep {
   /// Makes the first query due.
   void Start(Time now) { next_query_ = now; }
 
-  /// A tombstone was written.
+  /// Tells the sweep that a tombstone was written.
   void Added(Time reserved_until);
-  /// A new task replaced an expired tombstone.
+  /// Tells the sweep that a new task has replaced a tombstone, so that it does not erase the name.
   void Reused(Incarnation queue, std::string_view task_id);
 
-  /// When the next query is due; InfiniteFuture while one is open.
+  /// Returns when the next query is due, or InfiniteFuture while a query is in progress.
   [[nodiscard]] Time due() const { return is_query_open_ ? absl::InfiniteFuture() : next_query_; }
   /// Requires: due() <= now.
   FindTombstones BeginQuery(Time now);
   void Found(const FindTombstones& request, std::span<const Tombstone> tombstones, bool is_complete,
              Time now, Ledger& ledger);
 
-  /// No tombstone expires earlier.
+  /// Returns a time before which no stored tombstone expires.
   [[nodiscard]] Time floor() const { return floor_; }
 
  private:
@@ -49,9 +51,10 @@ class TombstoneSweep {
 
   bool is_query_open_ = false;
   Time query_time_ = absl::InfinitePast();
-  Time added_first_ = absl::InfiniteFuture();  // the earliest expiry added since the query
-  // Names reused since the query, for which its answer is out of date. Bounded by the number of
-  // expired tombstones.
+  /// The earliest expiry among the tombstones that were added since the query began.
+  Time added_first_ = absl::InfiniteFuture();
+  // The names that were reused since the query began. The query's answer is out of date for them.
+  // The number of expired tombstones bounds the size of this set.
   absl::btree_set<std::pair<Incarnation, std::string>> reused_;
 };
 

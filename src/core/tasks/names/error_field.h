@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Errors that are about one field of a request and can be found only by the state machine. The
-// front turns the field into an error detail.
+// Attaches the name of a request field to an error that only the state machine can detect. The API
+// layer (src/front) turns the field into an error detail for the client.
 //
-// Threading: pure functions.
+// Pure functions; any thread.
 
 #include <string>
 #include <string_view>
@@ -13,9 +13,9 @@
 
 namespace sluice::core {
 
-/// `status` with the path of the field that is at fault, as the API spells it.
+/// Returns `status` with the path of the invalid field attached, spelled as in the API.
 [[nodiscard]] Status WithField(Status status, std::string_view field);
-/// Removes that path from `status` and returns it; empty: there was none.
+/// Removes the field path from `status` and returns it. Returns an empty string if there is none.
 std::string TakeField(Status* status);
 
 }  // namespace sluice::core

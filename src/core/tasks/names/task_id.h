@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Generated ids for tasks without a name: 19 decimal digits that look random and never repeat. An
-// id is the number that core/id_map.h assigns to the task's sequence, permuted with a key of the
-// data directory, so it needs no entry in the name index (docs/format/store.md). Each queue has its
-// own permutation, so that an id can be used as a name in another queue.
+// Generates the ids of tasks that are created without a name. An id has 19 decimal digits, looks
+// random, and never repeats.
+//
+// core/id_map.h assigns a number to the task's sequence, and the id is that number permuted with a
+// key of the data directory. The permutation can be reversed, so the id needs no entry in the name
+// index (see docs/format/store.md). Each queue has its own permutation, so that an id from one
+// queue can be used as a name in another.
 //
 // Pure functions; any thread.
 
@@ -19,13 +22,14 @@ namespace sluice::core {
 
 inline constexpr std::size_t kGeneratedIdLength = 19;
 
-/// The key for the ids of a queue.
+/// Derives the permutation key for a queue's ids from the key of the data directory.
 [[nodiscard]] std::uint64_t QueueIdKey(std::uint64_t data_key, Incarnation queue);
 
 /// Requires: 0 < number < 9 * 10^18.
 [[nodiscard]] std::string GeneratedTaskId(std::uint64_t number, std::uint64_t key);
 
-/// The number that a generated id encodes; nothing if `task_id` does not have that form.
+/// Returns the number that a generated id encodes, or nothing if `task_id` does not have the form
+/// of a generated id.
 [[nodiscard]] std::optional<std::uint64_t> NumberOfGeneratedId(std::string_view task_id,
                                                                std::uint64_t key);
 

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds tasks by name, and free names for new tasks. Names that users choose are in the name index;
-// a generated id encodes its sequence and needs no index (task_id.h).
+// Finds tasks by name, and finds free names for new tasks. A name that a user chose is stored in
+// the name index. A generated id encodes the task's sequence, so it needs no index (see task_id.h).
 //
-// A user may choose a name that has the form of a generated id. If that id was issued already, the
-// name is taken permanently. Otherwise the name is indexed. The queue's lookalike_floor is the
-// lowest future id number that such a name encodes: from there on, generated ids are checked
-// against the index and skipped if taken.
+// A user may choose a "lookalike": a name that has the form of a generated id. If the server has
+// already issued that id, the name is permanently taken. Otherwise the name goes into the index.
+// The queue's lookalike_floor is the lowest future id number that such a name encodes. From that
+// number on, each generated id is checked against the index, and skipped if it is taken.
 //
-// Threading: one thread. Failure: ColdRead(), with the state unchanged.
+// Threading: one thread. Failure: a function that needs a record from disk returns ColdRead() and
+// changes nothing.
 
 #include <string>
 #include <string_view>
@@ -25,22 +26,23 @@ struct FoundTask {
   const QueueRuntime* queue = nullptr;
   Task task;
 };
-/// A task that is live at `now`. Errors: NOT_FOUND, with a message that tells whether it ever
-/// existed.
+/// Returns the task if it is live at `now`.
+/// Errors: NOT_FOUND, with a message that tells whether the task ever existed.
 StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Time now);
 
-/// As FindTask, and also brings the task's flow into memory.
+/// Works like FindTask, and also brings the task's flow into memory.
 StatusOr<FoundTask> FindTaskAndFlow(MachineState& state, const TaskName& name, Time now);
 
-/// A name for a new task.
+/// A name that is available for a new task.
 struct FreeName {
   std::string task_id;
   bool is_generated = false;
-  Sequence sequence = 0;                       // for the new task
-  std::optional<NameEntry> expired_tombstone;  // to be replaced
-  std::uint64_t lookalike = 0;  // the future id number that the name encodes; zero: none
+  Sequence sequence = 0;                       // the sequence that the new task gets
+  std::optional<NameEntry> expired_tombstone;  // the tombstone that the new task replaces, if any
+  std::uint64_t lookalike = 0;  // the future id number that the name encodes, or zero
 };
-/// `task_id`: empty to generate an id. Errors: ALREADY_EXISTS.
+/// Checks that the name `task_id` is available, or generates an id if `task_id` is empty.
+/// Errors: ALREADY_EXISTS if the name is in use or reserved.
 StatusOr<FreeName> FindFreeName(const MachineState& state, const QueueRuntime& queue,
                                 std::string_view task_id);
 

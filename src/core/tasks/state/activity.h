@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a queue has done since the process started: counts, its last failure, and its last completed
-// tasks. For operators; it is not stored, and no rule depends on it.
+// Tracks what a queue has done since the process started: some counts, its last failure, and its
+// last completed tasks. This information is only for operators. It is not stored, and none of the
+// machine's decisions depend on it.
 //
 // Threading: one thread. Failure: none.
 
@@ -20,7 +21,7 @@
 namespace sluice::core {
 
 inline constexpr std::size_t kCompletedTasksMax = 100;
-/// A completed task keeps this much of its URL.
+/// A CompletedTask keeps at most this many bytes of its URL.
 inline constexpr std::size_t kCompletedUrlBytesMax = 256;
 inline constexpr std::int32_t kRecentAttemptsMax = 20;
 
@@ -31,7 +32,7 @@ struct CompletedTask {
   std::string url;
   Time create_time;
   Time end_time;
-  Duration latency;  // of the last attempt
+  Duration latency;  // the latency of the last attempt
   std::int32_t dispatch_count = 0;
   std::int32_t http_status = 0;
   std::string key = {};
@@ -40,18 +41,18 @@ struct CompletedTask {
 struct QueueFailure {
   std::string task_id;
   PastAttempt attempt;
-  std::string message;   // as in AttemptStatus
-  std::string key = {};  // empty: the queue ignored it
+  std::string message;   // the message of the attempt's AttemptStatus
+  std::string key = {};  // the task's key, or empty if it is not known
 };
 
 struct ActivityStats {
-  std::uint64_t created = 0;         // tasks, including redriven ones
-  std::uint64_t succeeded = 0;       // attempts
-  std::uint64_t failed = 0;          // attempts
-  std::uint64_t exhausted = 0;       // tasks
-  Duration latency_total;            // of the attempts that succeeded or failed
+  std::uint64_t created = 0;         // counts tasks, including redriven tasks
+  std::uint64_t succeeded = 0;       // counts attempts
+  std::uint64_t failed = 0;          // counts attempts
+  std::uint64_t exhausted = 0;       // counts tasks
+  Duration latency_total;            // the sum over all attempts that succeeded or failed
   std::int32_t recent_attempts = 0;  // at most kRecentAttemptsMax
-  std::int32_t recent_failures = 0;  // of these
+  std::int32_t recent_failures = 0;  // how many of the recent attempts failed
   std::shared_ptr<const QueueFailure> last_failure;
 };
 
@@ -62,17 +63,17 @@ class QueueActivity {
   void Succeeded(const Task& task, std::string_view key, std::string_view url,
                  std::int32_t http_status, Time dispatch_time, Time now);
   void Failed(QueueFailure failure);
-  /// Removes what describes the tasks of a key.
+  /// Removes the completed tasks of a key, and the last failure if it belongs to that key.
   void Forget(std::string_view key);
 
   [[nodiscard]] ActivityStats stats() const;
-  /// The latest first.
+  /// Returns the last completed tasks, newest first.
   [[nodiscard]] std::vector<CompletedTask> Completed() const;
 
  private:
   ActivityStats stats_;
-  std::uint32_t failure_bits_ = 0;  // bit 0 is the last attempt
-  // A ring whose strings are reused, so that a success allocates nothing.
+  std::uint32_t failure_bits_ = 0;  // a set bit is a failure; bit 0 is the latest attempt
+  // A ring buffer. Its strings are reused, so that recording a success allocates no memory.
   std::vector<CompletedTask> completed_;
 };
 

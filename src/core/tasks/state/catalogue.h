@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// All queues by name and by incarnation, and the reserved names of deleted queues. It does not
-// write to the ledger; its callers do.
+// Holds all queues, and finds them by name or by incarnation (an id that changes when a queue is
+// deleted and created again). It also holds the reserved names of deleted queues. The catalogue
+// does not write to the ledger; its callers do.
 //
-// Threading: one thread. Ownership: owns the queues; pointers are valid until Remove.
+// Threading: one thread. Ownership: the catalogue owns the queues. A pointer to a queue is valid
+// until the queue is passed to Remove.
 
 #include <cstddef>
 #include <memory>
@@ -23,33 +25,35 @@ namespace sluice::core {
 
 class Catalogue {
  public:
-  /// Null when there is none.
+  /// Returns null if there is no such queue.
   [[nodiscard]] const QueueRuntime* Find(const QueueName& name) const;
   [[nodiscard]] const QueueRuntime* Find(Incarnation incarnation) const;
   [[nodiscard]] std::size_t size() const { return by_name_.size(); }
-  /// In name order. Loops over all queues use this, so that results are deterministic.
+  /// Returns all queues in name order. Loops over all queues use this, so that their results
+  /// are deterministic.
   [[nodiscard]] const absl::btree_map<QueueName, const QueueRuntime*>& by_name() const {
     return by_name_;
   }
   [[nodiscard]] std::vector<Queue> List(const LocationName& parent, std::string_view after_id,
                                         std::size_t count_max) const;
 
-  /// Requires: name and incarnation are new.
+  /// Requires: no other queue has the same name or incarnation.
   const QueueRuntime& Add(std::unique_ptr<QueueRuntime> queue);
   void Remove(const QueueRuntime& queue);
 
   [[nodiscard]] std::optional<Time> ReservedUntil(const QueueName& name) const;
   void Reserve(const QueueName& name, Time until);
   void Release(const QueueName& name);
-  /// When the next reservation ends; InfiniteFuture: there is none.
+  /// Returns when the next reservation ends, or InfiniteFuture if there are no reservations.
   [[nodiscard]] Time NextRelease() const;
-  /// A name whose reservation ended by `now`.
+  /// Returns the name whose reservation ends first, if it has ended by `now`. It does not release
+  /// the name.
   [[nodiscard]] std::optional<QueueName> FirstReleased(Time now) const;
 
  private:
   friend class QueueChange;
   static QueueRuntime& Mutable(const QueueRuntime& queue) {
-    return const_cast<QueueRuntime&>(queue);  // `queues_` owns it, and not as a constant
+    return const_cast<QueueRuntime&>(queue);  // safe, since `queues_` owns a non-const object
   }
 
   struct NameHash {
@@ -57,7 +61,7 @@ class Catalogue {
   };
 
   absl::flat_hash_map<Incarnation, std::unique_ptr<QueueRuntime>> queues_;
-  // The hash map is for lookups, the tree for the order.
+  // The hash map serves lookups by name, and the tree serves iteration in name order.
   absl::flat_hash_map<QueueName, const QueueRuntime*, NameHash> index_;
   absl::btree_map<QueueName, const QueueRuntime*> by_name_;
 

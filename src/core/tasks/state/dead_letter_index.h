@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The dead letters of all queues by sequence, by end time and by key. Only their heads are in
-// memory.
+// Indexes the dead letters of all queues by sequence, by end time and by task key. Only the summary
+// of each dead letter (its DeadLetterHead) is in memory.
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
@@ -22,13 +22,14 @@ namespace sluice::core {
 
 class DeadLetterIndex {
  public:
-  using Key = std::pair<Time, Sequence>;  // by end time
-  /// The letters of one task key.
+  using Key = std::pair<Time, Sequence>;  // sorts dead letters by end time
+  /// The dead letters that have the same task key.
   struct Share {
     absl::btree_set<Key> by_end;
     std::uint64_t bytes = 0;
   };
-  /// The negated use of each share, with its oldest letter: the letter to evict is first.
+  /// Orders the shares for eviction. Each element holds a share's negated count or size, and its
+  /// oldest dead letter. The first element therefore names the dead letter to evict.
   using Ranking = absl::btree_set<std::pair<std::int64_t, Key>>;
   struct Letters {
     absl::btree_map<Sequence, DeadLetterHead> heads;
@@ -46,19 +47,21 @@ class DeadLetterIndex {
   const DeadLetterHead& SetCopy(Incarnation queue, Sequence sequence, CopyState state,
                                 Sequence copy);
 
-  /// Null when the queue has none.
+  /// Returns null if the queue has no dead letters.
   [[nodiscard]] const Letters* Find(Incarnation queue) const;
   [[nodiscard]] std::uint64_t CountOfKey(Incarnation queue, const std::string& key) const;
-  /// The end time and the queue of the oldest letter.
+  /// Returns the end time and the queue of the oldest dead letter on the server.
   [[nodiscard]] std::optional<std::pair<Time, Incarnation>> Oldest() const;
-  /// If the queue exceeds a limit, the oldest letter of the keys that use most of it.
+  /// Returns the dead letter to evict if the queue exceeds a limit. That is the oldest dead letter
+  /// of the key that uses the most of this limit.
   [[nodiscard]] std::optional<Sequence> FindExcess(Incarnation queue,
                                                    const TaskLimits& limits) const;
 
   DeadLetterStats stats;
 
  private:
-  /// To be called after a change of `letters`, with the end of its oldest letter before.
+  /// Updates `oldest_` after a change to `letters`. `oldest_before` is the end time of the queue's
+  /// oldest dead letter before that change.
   void UpdateOldest(Incarnation queue, const Letters& letters, std::optional<Time> oldest_before);
 
   absl::flat_hash_map<Incarnation, Letters> queues_;

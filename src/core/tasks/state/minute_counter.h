@@ -20,7 +20,8 @@ class MinuteCounter {
  private:
   static constexpr std::int64_t kSlots = 60;
 
-  // slots_[s % kSlots] counts second s, for the kSlots seconds up to latest_.
+  // The count for second s is in slots_[s % kSlots]. The array covers the last kSlots seconds up
+  // to latest_.
   std::array<std::uint32_t, kSlots> slots_{};
   std::int64_t latest_ = 0;
 };

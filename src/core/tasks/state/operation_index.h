@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The operations of all locations by name and by end time. Only names, times and sizes are in
-// memory.
+// Indexes the operations of all locations by name and by end time. Only their names, end times and
+// sizes are in memory.
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
@@ -20,9 +20,9 @@ namespace sluice::core {
 
 class OperationIndex {
  public:
-  using Key = std::pair<Time, OperationName>;  // by end time
+  using Key = std::pair<Time, OperationName>;  // sorts operations by end time
 
-  /// What an operation counts for in bytes().
+  /// Returns how much an operation adds to bytes().
   [[nodiscard]] static std::uint64_t BytesOf(const Operation& operation);
 
   void Insert(const Operation& operation);
@@ -31,7 +31,7 @@ class OperationIndex {
   [[nodiscard]] bool Contains(const OperationName& name) const { return sizes_.contains(name); }
   [[nodiscard]] std::size_t size() const { return sizes_.size(); }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  /// Null when the index is empty.
+  /// Returns null if the index is empty.
   [[nodiscard]] const Key* Oldest() const { return by_end_.empty() ? nullptr : &*by_end_.begin(); }
 
  private:

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The only way to change a queue. The catalogue hands out queues as constants, and a QueueChange
-// makes one mutable for a scope. At the end of the scope, it stores the queue's counters if they
-// differ, and sets the queue's timer. A function that takes a `QueueRuntime&` therefore always runs
-// within a change, and does neither.
+// QueueChange is the only way to change a queue. The catalogue hands out const queues, and a
+// QueueChange makes one of them mutable for a scope. When the scope ends, it stores the queue's
+// counters if they have changed, and sets the queue's timer. A function that takes a
+// `QueueRuntime&` therefore always runs within a change, and need not store the counters or set the
+// timer itself.
 //
-// A change that has changed nothing writes nothing, so a command may begin one before its reads.
+// A QueueChange writes nothing if the queue has not changed, so a command may create one before it
+// has finished its reads.
 //
 // Threading: one thread. Ownership: the queue must outlive the change. Changes may nest.
 
@@ -30,18 +32,19 @@ class QueueChange {
   QueueRuntime& queue_;
 };
 
-/// Sets the timer of a queue again, after a change of something else that it depends on.
+/// Recomputes the timer of a queue. Call it after changing something outside the queue that the
+/// timer depends on.
 inline void Reconsider(MachineState& state, const QueueRuntime& queue) {
   const QueueChange nothing(state, queue);
 }
 
-/// The counters of a queue, with their lower bounds brought up to date.
+/// Returns the counters of a queue, with `body_floor` and `schedule_floor` brought up to date.
 [[nodiscard]] QueueCounters CurrentCounters(const QueueRuntime& queue);
 
-/// When the queue may send its next task if the server has capacity.
+/// Returns when the queue may send its next task, provided that the server has capacity.
 [[nodiscard]] Time NextDispatch(const MachineState& state, const QueueRuntime& queue);
 
-/// When the queue must be looked at next.
+/// Returns when the queue next needs attention, either to send a task or for maintenance.
 [[nodiscard]] Time NextTimer(const MachineState& state, const QueueRuntime& queue);
 
 }  // namespace sluice::core

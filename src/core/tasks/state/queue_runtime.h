@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A queue in memory: its stored settings and counters, and its runtime state. A plain record;
-// it changes only within a QueueChange (queue_change.h), and verify.cc has its invariants.
+// A queue in memory: its stored settings and counters, and its runtime state. This is a
+// plain record that changes only within a QueueChange (see queue_change.h). verify.cc checks
+// its invariants.
 
 #include <algorithm>
 #include <cstdint>
@@ -26,39 +27,40 @@
 
 namespace sluice::core {
 
-/// A live task with at least one open attempt. It is not in the window. Its schedule entry stays in
-/// the ledger, so that it is due again after a crash.
+/// A live task with at least one attempt in flight. The task is not in its flow's window. Its
+/// schedule entry stays in the ledger, so that the task is due again after a crash.
 struct InFlightTask {
   Task task;
   std::int32_t open_attempts = 0;
-  AttemptId latest = 0;  // the attempt of `task.progress.last_attempt`
+  AttemptId latest = 0;  // the attempt that `task.progress.last_attempt` describes
 };
 
-/// What is known of the oldest live task, for expiry (expiry.h). Both lower bounds always hold; a
-/// query raises them.
+/// What a queue knows about its oldest live task, for expiry (see expiry.h). `sequence_min` and
+/// `create_time_min` are always valid lower bounds for all live tasks. A query for the oldest task
+/// raises them.
 struct ExpiryState {
   Sequence sequence_min = 0;
   Time create_time_min = absl::InfinitePast();
 
   bool is_query_open = false;
-  Sequence query_sequence_next = 0;  // the answer may lack tasks from this sequence on
+  Sequence query_sequence_next = 0;  // the query's answer may lack tasks from this sequence on
   Time query_time;
   std::uint64_t ends_since_query = 0;
-  std::optional<Sequence> loading;  // expired, and being loaded to be ended
+  std::optional<Sequence> loading;  // an expired task that is being loaded so that it can be ended
 
-  /// No live task has a lower sequence or an earlier creation.
+  /// Records that no live task has a lower sequence or an earlier creation time.
   void RaiseBounds(Sequence sequence, Time create_time) {
     sequence_min = std::max(sequence_min, sequence);
     create_time_min = std::max(create_time_min, create_time);
   }
 };
 
-/// The erasure of purged tasks from the ledger (purge.h).
+/// The progress of erasing purged tasks from the ledger (see purge.h).
 struct PurgeCleanup {
   bool is_running = false;
-  Sequence next = 0;  // lower sequences are erased
-  // Of the next step. Shrinks when rows of a step were cold again after their load, since they may
-  // not fit into a small cache together.
+  Sequence next = 0;  // all tasks with lower sequences have been erased
+  // The most tasks to erase in the next step. It shrinks when tasks that were loaded for a step are
+  // cold again before they are erased, because they may not all fit into a small cache.
   std::size_t rows_max = 1;
   bool is_query_open = false;
 };
@@ -76,22 +78,25 @@ struct QueueRuntime {
   Queue queue;
   QueueOptions options;
   QueueCounters counters;
-  std::optional<QueueCounters> counters_saved;  // as stored
+  std::optional<QueueCounters> counters_saved;  // the counters as they were last stored
 
-  TokenBucket bucket;  // at the throttled rate; see ApplyRate
+  TokenBucket bucket;  // fills at the throttled rate; see ApplyRate
   Throttle throttle;   // unused while the queue throttles by key
   Capacity capacity;
   QueueFlows flows;
   QueueTurns turns;
   absl::flat_hash_map<Sequence, InFlightTask> in_flight_tasks;  // for lookup, never iterated
-  Responsiveness attempts;  // including those of tasks that have ended
+  Responsiveness attempts;  // includes the attempts of tasks that have ended
   std::int32_t attempts_of_live_tasks = 0;
 
-  // The next task to be sent, while its body is being loaded.
-  bool waits_for_next_owner = false;  // its only flow may not send during the hand-over
+  /// Whether the queue's only flow may not send until another node has taken over
+  /// (see TaskMachine::WindDown).
+  bool waits_for_next_owner = false;
+  /// The next task to be sent, while its body is being loaded.
   std::optional<Sequence> loading_front;
-  // The first task that was loaded last. If it is cold again, it is loaded alone: the others may
-  // have evicted it from a small cache.
+  // The previous `loading_front`, once its load has finished. If this task is cold again, it
+  // is loaded alone, because the tasks that were loaded with it may have evicted it from a
+  // small cache.
   std::optional<Sequence> loaded_front;
 
   ExpiryState expiry;
@@ -99,7 +104,8 @@ struct QueueRuntime {
   MinuteCounter executed;
   QueueActivity activity;
   SchedulerEntry scheduler_entry;
-  /// Up to kFailingKeysShown of them, so that an overview can name some without a read.
+  /// A sample of up to kFailingKeysShown failing keys, so that an overview can name some of them
+  /// without reading from disk.
   absl::btree_map<std::string, KeyHealth> failing_keys;
   Time key_erased_at = absl::InfinitePast();
   bool has_warned_of_headers = false;
@@ -113,15 +119,18 @@ struct QueueRuntime {
   }
 
   [[nodiscard]] bool takes_turns() const { return queue.takes_turns; }
-  /// Tasks must not escape from the settings of their key, so these keep flow control on.
+  /// Returns whether any key has settings. Such a key keeps flow control on, because its tasks must
+  /// not escape its settings.
   [[nodiscard]] bool has_key_settings() const { return counters.configured_key_count > 0; }
-  /// People rely on the order of a queue that sends one task at a time, so it must opt in.
+  /// Returns whether the queue's settings permit flow control. A queue that sends one task at a
+  /// time must opt in, because people rely on its order.
   [[nodiscard]] bool allows_flow_control() const {
     return has_key_settings() || options.flow_mode == FlowMode::kOn ||
            (options.flow_mode == FlowMode::kAutomatic &&
             queue.config.rate.max_concurrent_dispatches > 1);
   }
-  /// Otherwise, the flows that are left take turns in one lane, and share the queue's throttle.
+  /// Returns whether flow control is in effect. If it has been turned off, the remaining flows take
+  /// turns in a single priority class (see Lane in flow.h), and share the queue's throttle.
   [[nodiscard]] bool uses_flow_control() const { return takes_turns() && allows_flow_control(); }
   [[nodiscard]] bool applies_key_limits() const {
     return takes_turns() && (has_key_settings() || options.flow_mode != FlowMode::kOff);
@@ -133,11 +142,11 @@ struct QueueRuntime {
   std::uint64_t NewTicket() { return ++counters.last_ticket; }
   ScheduleKey NewTurn(Time time) { return {time, NewTicket()}; }
 
-  /// Sets the rate of the token bucket from the settings and the throttle. To be called after a
-  /// change of either.
+  /// Sets the rate of the token bucket from the queue's settings and its throttle. Call it after
+  /// either of them changes.
   void ApplyRate(Time now) {
     const RateLimits& rate = queue.config.rate;
-    // A throttled queue has no burst: it would send the saved tokens to an overloaded target.
+    // A throttled queue gets no burst, which would spend its saved tokens on an overloaded target.
     bucket.Configure(throttle.RateFor(rate.max_dispatches_per_second),
                      throttle.is_slow() ? 1 : rate.max_burst_size, now);
   }

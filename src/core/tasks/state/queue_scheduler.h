@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides which queue is looked at next: a timer for each queue, and a round robin of the queues
-// that have something to do now. Ten thousand idle queues cost nothing, and a busy one cannot
-// starve the others. It does not know what is done with a queue.
+// Decides which queue the machine looks at next. It keeps a timer for each queue, and a round robin
+// of the queues that have work now. Ten thousand idle queues therefore cost nothing, and a busy
+// queue cannot starve the others. The scheduler knows nothing about the work itself.
 //
 // Threading: one thread.
 
@@ -17,29 +17,31 @@
 
 namespace sluice::core {
 
-/// The scheduler's part of a queue.
+/// The scheduler's state for one queue, which is kept in the queue's QueueRuntime.
 struct SchedulerEntry {
   Time timer = absl::InfiniteFuture();
-  bool is_waiting = false;  // ready or blocked
+  bool is_waiting = false;  // whether the queue is in the ready list or the blocked list
 };
 
 class QueueScheduler {
  public:
-  /// Sets the only timer of a queue; InfiniteFuture: none.
+  /// Sets a queue's timer, replacing any earlier timer. InfiniteFuture cancels the timer.
   void SetTimer(Incarnation queue, SchedulerEntry* entry, Time at);
-  /// The queue with the earliest timer, if that is due by `now`. Equal times go by incarnation.
+  /// Returns the queue with the earliest timer, if that timer is due by `now`. Among equal timers,
+  /// the lowest incarnation comes first.
   [[nodiscard]] std::optional<Incarnation> FirstDueTimer(Time now) const;
   [[nodiscard]] Time next_timer() const;
 
-  /// Puts a queue behind all other ready ones, unless it is ready or blocked already.
+  /// Appends a queue to the ready list, unless it is already ready or blocked.
   void AddReady(Incarnation queue, SchedulerEntry* entry);
   [[nodiscard]] bool has_ready() const { return !ready_.empty(); }
-  /// Requires: has_ready(). The caller clears the queue's `is_waiting`.
+  /// Removes and returns the first ready queue. The caller must clear the queue's `is_waiting`.
+  /// Requires: has_ready().
   Incarnation TakeReady();
 
-  /// Sets a queue aside that has a due task, but no capacity for another attempt.
+  /// Adds a queue to the blocked list, because it has a due task but no capacity for an attempt.
   void AddBlocked(Incarnation queue, SchedulerEntry* entry);
-  /// Makes the blocked queues ready for which `has_capacity(queue)` holds.
+  /// Moves each blocked queue for which `has_capacity(queue)` is true to the ready list.
   template <typename HasCapacity>
   void Unblock(const HasCapacity& has_capacity) {
     std::erase_if(blocked_, [&](Incarnation queue) {
@@ -49,15 +51,16 @@ class QueueScheduler {
     });
   }
 
-  /// For a queue that is being deleted.
+  /// Removes a queue that is being deleted from the timers and from both lists.
   void Remove(Incarnation queue, const SchedulerEntry& entry);
 
-  /// Whether the queue has the timer and the place that `entry` states. Slow.
+  /// Returns whether the scheduler's timers and lists agree with `entry`. This is slow, and only
+  /// meant for checking invariants.
   [[nodiscard]] bool Matches(Incarnation queue, const SchedulerEntry& entry) const;
 
  private:
   absl::btree_set<std::pair<Time, Incarnation>> timers_;
-  // A queue is at most once in the two together.
+  // A queue appears at most once in these two lists together.
   std::deque<Incarnation> ready_;
   std::deque<Incarnation> blocked_;
 };

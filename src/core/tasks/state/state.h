@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The state machine's memory, with its ledger and effects: a plain record that the functions of
-// this folder work on. README.md lists the files.
+// Everything that the state machine keeps in memory, with references to its ledger and effects. It
+// is a plain record, which the functions throughout core/tasks work on. ../README.md describes
+// where they are.
 //
-// Threading: one thread, that of the machine.
+// Threading: only the machine's thread.
 
 #include <deque>
 #include <utility>
@@ -40,36 +41,43 @@ struct MachineState {
   Incarnation next_incarnation = 1;
   Sequence next_sequence = 1;
   std::uint64_t id_key = 0;
-  IdMap id_numbers;  // from the sequence of a task to the number that its generated id encodes
-  Time now = absl::InfinitePast();  // the latest of all calls
+  /// The map from the sequence of a task to the number that its generated id encodes.
+  IdMap id_numbers;
+  Time now = absl::InfinitePast();  // the latest time that any call has passed in
   ClockDoubt doubt;
-  Duration doubt_at_start;  // the part of `doubt` from before Start
-  /// The time for what cannot be undone: expiry of tasks, names, queue reservations.
+  Duration doubt_at_start;  // the part of `doubt` that arose before Start
+  /// Returns the time by which tasks, task names and queue reservations expire. Expiry cannot be
+  /// undone, so this time leaves out a recent jump of the clock (see core/clock_doubt.h).
   [[nodiscard]] Time sure_now() const { return doubt.Sure(now); }
-  /// The time for reusing names. Most starts follow a time in which the server was off, and a
-  /// client that waited for the end of a reservation must not be refused.
+  /// Returns the time that decides whether a reserved name can be used again. Unlike sure_now(), it
+  /// trusts a jump from before Start. Such a jump usually just means that the server was off, and a
+  /// client that has waited for the end of a reservation must not be refused.
   [[nodiscard]] Time names_now() const { return sure_now() + doubt_at_start; }
-  /// The time for max_retry_duration.
+  /// Returns the time against which a task's max_retry_duration is checked.
   [[nodiscard]] Time sure_now(const TaskProgress& progress) const {
     return doubt.SureSince(progress.first_dispatch_time.value_or(now), now);
   }
 
-  /// False while the cluster may have nodes without flow control, the history and signatures.
+  /// Whether the records of flow control may be stored. It is false while the cluster may have
+  /// nodes that do not support flow control, the history and signatures.
   bool can_store_flows = true;
   [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
     return can_store_flows || queue.takes_turns();
   }
-  /// The same for the records of keys, the origins of redriven tasks, and the options that came
-  /// with them.
+  /// Whether the records of keys may be stored. It is false while the cluster may have nodes
+  /// that do not support these records, the origins of redriven tasks, and the options of the
+  /// same format.
   bool can_store_keys = true;
-  /// False while the cluster may have nodes that would drop all options of a queue with jitter.
+  /// Whether queues may use the option `jitter`. It is false while the cluster may have nodes that
+  /// would drop all options of such a queue.
   bool can_store_jitter = true;
 
   bool is_winding_down = false;  // see TaskMachine::WindDown
 
   FlowCache flow_cache;
   Destinations destinations;
-  /// Queues whose flows may be waiting because the server's reserve is reached.
+  /// The queues whose flows may be waiting because the server has only its reserve of capacity left
+  /// (see core/sharing.h).
   absl::btree_set<Incarnation> queues_with_held_flows;
   Catalogue catalogue;
   QueueScheduler scheduler;
@@ -77,8 +85,8 @@ struct MachineState {
   TombstoneSweep tombstones;
   DeadLetterIndex dead_letters;
   OperationIndex operations;
-  /// The latest deleted queues whose names are not reserved, with the time of their deletion. Only
-  /// for the warning that Google would refuse to reuse them.
+  /// The most recently deleted queues whose names are not reserved, with the times of their
+  /// deletion. They are only kept to warn that Google would refuse to reuse these names.
   std::deque<std::pair<QueueName, Time>> deleted_queues;
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The invariants of the state in memory, which hold between any two calls of the machine. Those of
-// the stored records are checked by testing/map_ledger.h.
+// Checks the invariants of the state in memory, which hold between any two calls of the machine.
+// testing/map_ledger.h checks the invariants of the stored records.
 //
 // Threading: one thread.
 

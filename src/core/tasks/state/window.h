@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The part of a flow's schedule that is in memory: the next entries, up to a bound. More entries
-// are loaded from the ledger in the background, while the schedule changes.
+// A window is the part of a flow's schedule that is in memory: its earliest entries, up to a bound.
+// Further entries are loaded from the ledger in the background, and the schedule may change during
+// such a load.
 //
-// Invariant: every entry of the ledger's schedule with a key <= bound is in the window, unless its
-// task is in flight or purged. A complete window has no bound and has all entries.
+// Invariant: every entry of the ledger's schedule that is at or before the bound is in the
+// window, unless its task is in flight or purged. A "complete" window has no bound, and covers
+// the whole schedule.
 //
-// Threading: one thread. Failure: none; an outdated answer is dropped, and the load is repeated.
+// Threading: one thread. Failure: none. If the answer to a load is out of date, the window drops it
+// and asks for another load.
 
 #include <cstddef>
 #include <functional>
@@ -24,17 +27,19 @@ namespace sluice::core {
 template <typename Entry>
 class BasicWindow {
  public:
-  /// A complete window of a queue without tasks. Requires: rows_max >= 1.
+  /// Creates a complete, empty window. It holds up to `rows_max` entries, and wants a load when it
+  /// is incomplete and has fewer than `rows_low`. Requires: rows_max >= 1.
   BasicWindow(std::size_t rows_max, std::size_t rows_low);
 
-  /// Makes the window empty and incomplete behind `bound`. For a restored queue.
+  /// Empties the window and sets its bound, so that the entries after `bound` will be loaded. Use
+  /// it for a schedule that is already stored, as after a restart.
   void StartAt(const Entry& bound);
-  /// Removes all entries, after a purge.
+  /// Removes all entries and makes the window complete, as is needed after a purge.
   void Reset();
 
-  /// For an entry that was added to the ledger, or whose task is no longer in flight.
+  /// Call this when an entry was added to the ledger, or when its task is no longer in flight.
   void Insert(const Entry& key);
-  /// For an entry that was removed from the ledger, or whose task is in flight.
+  /// Call this when an entry was removed from the ledger, or when its task is now in flight.
   void Erase(const Entry& key);
 
   /// Doubles the capacity unless it would exceed `rows_limit`.
@@ -42,10 +47,11 @@ class BasicWindow {
   [[nodiscard]] std::size_t rows_max() const { return rows_max_; }
 
   [[nodiscard]] bool WantsLoad() const;
-  /// Requires: WantsLoad(). Sets `*after` and `*rows_max` for the request.
+  /// Begins a load, and sets `*after` and `*rows_max` for its request. Requires: WantsLoad().
   void BeginLoad(Entry* after, std::size_t* rows_max);
-  /// `entries` follow `after` without a gap. Those for which `is_absent` holds are skipped: their
-  /// tasks are in flight or purged.
+  /// Merges the answer to a load into the window. `entries` must follow `after` without a gap.
+  /// An entry is skipped if `is_absent` returns true, which means that its task is in flight
+  /// or purged.
   void Loaded(const Entry& after, std::span<const Entry> entries, bool is_complete,
               const std::function<bool(const Entry&)>& is_absent);
 
@@ -54,12 +60,12 @@ class BasicWindow {
   /// Requires: !empty().
   [[nodiscard]] const Entry& front() const { return *entries_.begin(); }
   [[nodiscard]] const absl::btree_set<Entry>& entries() const { return entries_; }
-  /// See the invariant; nothing: the window is complete.
+  /// Returns the bound of the invariant above, or nothing if the window is complete.
   [[nodiscard]] const std::optional<Entry>& bound() const { return bound_; }
   [[nodiscard]] bool is_loading() const { return load_ != Load::kNone; }
 
  private:
-  // kDiscarded: a load is open whose answer must be ignored.
+  // kDiscarded means that a load is in progress, but its answer must be ignored.
   enum class Load { kNone, kAsked, kDiscarded };
 
   void RecordChange(const Entry& key, bool is_present);
@@ -67,20 +73,21 @@ class BasicWindow {
 
   std::size_t rows_max_;
   std::size_t rows_low_;
-  absl::btree_set<Entry> entries_;  // at most rows_max_ between calls
+  absl::btree_set<Entry> entries_;  // has at most rows_max_ entries between calls
   std::optional<Entry> bound_;
 
   Load load_ = Load::kNone;
   Entry load_after_;
-  // Changes behind the bound since the load began. The answer may be older or newer than each of
-  // them, so the last change of a key decides.
-  absl::btree_map<Entry, bool> changes_;  // at most changes_max()
-  // Later changes were dropped to stay within that size.
+  // The entries beyond the bound that were inserted (true) or erased (false) since the load began.
+  // The answer may or may not reflect each change, so the last change of an entry overrides the
+  // answer. The map holds at most kChangesPerRow * rows_max_ entries.
+  absl::btree_map<Entry, bool> changes_;
+  // If set, changes to entries after this one were dropped to keep `changes_` within its limit.
   std::optional<Entry> changes_end_;
 };
 
 using Window = BasicWindow<ScheduleKey>;
-/// A window over stored turns. It leaves out those of the flows in memory.
+/// A window over the stored turns of a queue. It leaves out the turns of flows that are in memory.
 using TurnWindow = BasicWindow<Turn>;
 
 }  // namespace sluice::core
