@@ -43,7 +43,7 @@ class SimNode final : public SimServer,
   [[nodiscard]] const std::string& address() const { return member_options_.address; }
   [[nodiscard]] bool is_up() const { return member_.has_value(); }
   /// Requires: is_up().
-  [[nodiscard]] std::uint64_t epoch() const { return member_->end().terms.epoch; }
+  [[nodiscard]] std::uint64_t epoch() const { return member_->end().config.epoch; }
   /// Whether it is a standby that may delete all of its log.
   [[nodiscard]] bool IsLogUnneeded() {
     return replica_ && replica_->is_synced() && !HasLiveMessages();

@@ -19,7 +19,7 @@
 namespace sluice::sim {
 namespace {
 
-using journal::Standing;
+using journal::ReplicaState;
 using Frames = std::vector<std::string>;
 
 constexpr int kRounds = 8;
@@ -85,10 +85,10 @@ class RepairRun {
       while (loop_.RunOne(end)) {
       }
       for (RepairNode& node : nodes_) {
-        if (node.Is(Standing::kNeedsCopy) && random_.OneIn(3)) FetchCopy(node);
-        if (node.Is(Standing::kAhead) && !is_tail_lost_)
+        if (node.Is(ReplicaState::kNeedsCopy) && random_.OneIn(3)) FetchCopy(node);
+        if (node.Is(ReplicaState::kAhead) && !is_tail_lost_)
           Fail("a node needs an operator, although no confirmed record is lost");
-        if (node.Is(Standing::kAhead) && options_.sabotage == RepairSabotage::kResetNodesAhead)
+        if (node.Is(ReplicaState::kAhead) && options_.sabotage == RepairSabotage::kResetNodesAhead)
           Install(node, backups_.back());
       }
     }
@@ -198,11 +198,12 @@ class RepairRun {
     Wait(30);  // all nodes have started
     // Once a hold is the last word, it outlasts the nodes that wrote it.
     for (RepairNode& node : nodes_) {
-      if (node.Is(Standing::kOwner) && random_.OneIn(2)) node.Restart(absl::ZeroDuration());
+      if (node.Is(ReplicaState::kOwner) && random_.OneIn(2)) node.Restart(absl::ZeroDuration());
     }
     is_choice_due_ = true;
     Wait(3);
-    if (std::ranges::none_of(nodes_, [](RepairNode& node) { return node.Is(Standing::kOwner); }))
+    if (std::ranges::none_of(nodes_,
+                             [](RepairNode& node) { return node.Is(ReplicaState::kOwner); }))
       Disturb();
     Wait(30);
     is_choice_due_ = false;
@@ -233,7 +234,7 @@ class RepairRun {
   bool Settle() {
     const journal::Offset begin = journal_.end();
     const auto is_current = [&](RepairNode& node) {
-      const bool follows = node.Is(Standing::kStandby) || node.Is(Standing::kOwner);
+      const bool follows = node.Is(ReplicaState::kStandby) || node.Is(ReplicaState::kOwner);
       return follows && node.disk.data.position.link.offset > begin &&
              journal_.Contains(node.disk.data.position.link) &&
              node.disk.frames == nodes_.front().disk.frames;

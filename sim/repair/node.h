@@ -41,8 +41,8 @@ class RepairNode final : private journal::JournalListener,
   [[nodiscard]] const std::string& address() const { return address_; }
   /// Null unless the node has joined.
   [[nodiscard]] journal::Member* member();
-  [[nodiscard]] bool Is(journal::Standing standing) {
-    return member() != nullptr && member()->standing() == standing;
+  [[nodiscard]] bool Is(journal::ReplicaState replica_state) {
+    return member() != nullptr && member()->replica_state() == replica_state;
   }
 
   RepairDisk disk;

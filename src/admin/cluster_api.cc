@@ -80,16 +80,17 @@ Status ClusterApi::CheckTakesCalls() const {
 
 telemetry::ClusterStats ClusterApi::stats() const {
   const engine::ClusterView view = parts_.node->view();
-  telemetry::ClusterStats stats{.is_owner = view.is_owner,
-                                .has_lease = view.has_lease,
-                                .epoch = view.epoch,
-                                .format = view.format,
-                                .offset = view.offset,
-                                .foreign_records = view.foreign_records,
-                                .forwarded_calls = parts_.router->forwarded_count(),
-                                .needs_recovery = view.needs_recovery,
-                                .needs_copy = view.standing == journal::Standing::kNeedsCopy,
-                                .is_restorable = view.is_owner && parts_.backups().restorable};
+  telemetry::ClusterStats stats{
+      .is_owner = view.is_owner,
+      .has_lease = view.has_lease,
+      .epoch = view.epoch,
+      .format = view.format,
+      .offset = view.offset,
+      .foreign_records = view.foreign_records,
+      .forwarded_calls = parts_.router->forwarded_count(),
+      .needs_recovery = view.needs_recovery,
+      .needs_copy = view.replica_state == journal::ReplicaState::kNeedsCopy,
+      .is_restorable = view.is_owner && parts_.backups().restorable};
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
@@ -105,7 +106,7 @@ responses::Cluster ClusterApi::OwnView() const {
   const engine::ClusterView view = parts_.node->view();
   const NodeInfo& self = parts_.router->link().self();
   std::vector<responses::ClusterNode> nodes(
-      {ClusterNodeOf(self, NameOf(view.standing), view.offset)});
+      {ClusterNodeOf(self, NameOf(view.replica_state), view.offset)});
   const auto now = std::chrono::steady_clock::now();
   for (const Standby& standby : parts_.router->roster().List(now)) {
     const Standby::State state = standby.StateAt(now);
@@ -114,15 +115,15 @@ responses::Cluster ClusterApi::OwnView() const {
     nodes.back().behind = standby.behind_records;
     if (!standby.differences.empty()) nodes.back().differences = standby.differences;
   }
-  // Stranded nodes do not report to the owner.
-  for (const journal::Notice& notice : parts_.node->repair_state().Nodes()) {
-    if (journal::FollowsJournal(notice.standing)) continue;
-    auto node = std::ranges::find(nodes, notice.address, &responses::ClusterNode::address);
-    if (node == nodes.end()) node = nodes.insert(node, {.address = notice.address});
+  // Out-of-sync nodes do not report to the owner.
+  for (const journal::StatusRecord& status_record : parts_.node->repair_state().Nodes()) {
+    if (journal::FollowsJournal(status_record.replica_state)) continue;
+    auto node = std::ranges::find(nodes, status_record.address, &responses::ClusterNode::address);
+    if (node == nodes.end()) node = nodes.insert(node, {.address = status_record.address});
     if (node->behind) continue;  // it has joined since
-    node->state = NameOf(notice.standing);
-    node->offset = notice.data.link.offset;
-    node->activity = notice.activity;
+    node->state = NameOf(status_record.replica_state);
+    node->offset = status_record.data.link.offset;
+    node->activity = status_record.activity;
   }
   responses::Cluster result;
   if (view.is_owner) result.backups = parts_.backups();

@@ -43,27 +43,27 @@ std::vector<std::string> LossesOf(const journal::FrameMark& chosen,
 
 }  // namespace
 
-std::string_view NameOf(journal::Standing standing) {
-  switch (standing) {
-    case journal::Standing::kStandby:
+std::string_view NameOf(journal::ReplicaState replica_state) {
+  switch (replica_state) {
+    case journal::ReplicaState::kStandby:
       return "STANDBY";
-    case journal::Standing::kOwner:
+    case journal::ReplicaState::kOwner:
       return "OWNER";
-    case journal::Standing::kAhead:
+    case journal::ReplicaState::kAhead:
       return "AHEAD";
-    case journal::Standing::kNeedsCopy:
+    case journal::ReplicaState::kNeedsCopy:
       break;
   }
   return "NEEDS_COPY";
 }
 
 responses::ClusterRecovery DescribeRecovery(const journal::RepairState& state) {
-  const std::vector<journal::Notice> nodes = state.Nodes();
+  const std::vector<journal::StatusRecord> nodes = state.Nodes();
   std::vector<CandidateHistory> ahead;
-  for (const journal::Notice& node : nodes) {
+  for (const journal::StatusRecord& node : nodes) {
     const bool is_newer =
-        !journal::FollowsJournal(node.standing) && node.data.time > state.own.journal.time;
-    if (node.standing == journal::Standing::kAhead || is_newer)
+        !journal::FollowsJournal(node.replica_state) && node.data.time > state.own.journal.time;
+    if (node.replica_state == journal::ReplicaState::kAhead || is_newer)
       ahead.push_back({node.address, node.data});
   }
   responses::ClusterRecovery result;
@@ -85,15 +85,15 @@ responses::ClusterRecovery DescribeRecovery(const journal::RepairState& state) {
   };
   responses::RecoverySource& of_journal =
       add(journal::kFromJournal, state.own.journal, /*is_journal=*/true);
-  const auto has_data = [](const journal::Notice& node) { return node.data.is_known(); };
+  const auto has_data = [](const journal::StatusRecord& node) { return node.data.is_known(); };
   if (of_journal.loses && !state.HasFollower() && std::ranges::none_of(nodes, has_data)) {
     of_journal.loses->emplace_back(
         "everything, unless a backup or the journal has the beginning of the history; no reachable "
         "node has data");
   }
-  for (const journal::Notice& node : nodes) {
-    add(node.address, node.data, journal::FollowsJournal(node.standing)).state =
-        NameOf(node.standing);
+  for (const journal::StatusRecord& node : nodes) {
+    add(node.address, node.data, journal::FollowsJournal(node.replica_state)).state =
+        NameOf(node.replica_state);
   }
   return result;
 }

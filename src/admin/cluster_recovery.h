@@ -13,7 +13,7 @@
 
 namespace sluice::admin {
 
-[[nodiscard]] std::string_view NameOf(journal::Standing standing);
+[[nodiscard]] std::string_view NameOf(journal::ReplicaState replica_state);
 
 [[nodiscard]] responses::ClusterRecovery DescribeRecovery(const journal::RepairState& state);
 

@@ -2,8 +2,8 @@
 set(SLUICE_NO_THREADS ON)
 sluice_library(sluice_journal
   SOURCES
-    chain.cc inspection.cc member.cc member_repair.cc notice.cc notice_board.cc outgoing_link.cc record.cc refusals.cc
-    repair_state.cc survey.cc
+    chain.cc inspection.cc member.cc member_repair.cc outgoing_link.cc record.cc refusals.cc
+    repair_state.cc status_board.cc status_record.cc tail_scan.cc
   DEPS sluice_base sluice_env)
 
 sluice_test(journal_test

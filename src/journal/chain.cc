@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "journal/chain.h"
 
-#include "journal/notice.h"
 #include "journal/refusals.h"
+#include "journal/status_record.h"
 
 namespace sluice::journal {
 
@@ -27,10 +27,11 @@ StatusOr<Chain::Verdict> Chain::Read(Offset offset, const Record& record) {
 
 StatusOr<Chain::Verdict> Chain::ReadUnlinked(Offset offset, const Record& record) const {
   const Header& header = record.header;
-  if (IsNotice(record) && header.cluster_id == end_.cluster_id) {
-    SLUICE_ASSIGN_OR_RETURN(const Notice notice, DecodeNotice(record.body));
-    const bool is_overruled = notice.data.recoveries < end_.recoveries.count;
-    return notice.standing == Standing::kAhead && !is_overruled ? Verdict::kHold : Verdict::kVoid;
+  if (IsStatusRecord(record) && header.cluster_id == end_.cluster_id) {
+    SLUICE_ASSIGN_OR_RETURN(const StatusRecord status_record, DecodeStatusRecord(record.body));
+    const bool is_overruled = status_record.data.recoveries < end_.recoveries.count;
+    return status_record.replica_state == ReplicaState::kAhead && !is_overruled ? Verdict::kHold
+                                                                                : Verdict::kVoid;
   }
   // A late record names an earlier end. One that names anything else comes from a node that has
   // accepted what this one has not, which a journal that keeps its promise does not allow.
@@ -68,7 +69,7 @@ Chain::Verdict Chain::Gather(const Record& record) {
 Status Chain::Accept(Offset offset, const Header& header, std::string_view body) {
   SLUICE_CHECK(header.predecessor == end_.link, "a link follows the end");
   if (header.kind != Kind::kFrame) {
-    SLUICE_ASSIGN_OR_RETURN(end_.terms, DecodeTerms(body));
+    SLUICE_ASSIGN_OR_RETURN(end_.config, DecodeClusterConfig(body));
   }
   end_.cluster_id = header.cluster_id;
   end_.link = {header.id, offset};

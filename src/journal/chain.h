@@ -45,7 +45,8 @@ class Chain {
   [[nodiscard]] std::string_view body() const { return body_; }
 
   /// Accepts a link without reading it. Requires: it names the end, and its parts are the only
-  /// records from there up to `offset`. Errors: DATA_LOSS for terms that cannot be decoded.
+  /// records from there up to `offset`. Errors: DATA_LOSS for a configuration that cannot be
+  /// decoded.
   Status Accept(Offset offset, const Header& header, std::string_view body);
 
  private:

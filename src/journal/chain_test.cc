@@ -22,7 +22,7 @@ class ChainTest : public testing::Test {
     return *Read({Kind::kFrame, kCluster, 11, kEnd, number, 3}, body);
   }
   Chain::Verdict Claim(std::uint64_t id, const std::string& owner) {
-    return *Read({Kind::kClaim, kCluster, id, kEnd}, EncodeTerms({.owner = owner}));
+    return *Read({Kind::kClaim, kCluster, id, kEnd}, EncodeClusterConfig({.owner = owner}));
   }
 
   Chain chain_{{kCluster, kEnd}};
@@ -36,7 +36,7 @@ TEST_F(ChainTest, FirstLinkThatNamesTheEndWins) {
   EXPECT_EQ(Claim(21, "b"), kVoid);
   EXPECT_EQ(*Read({Kind::kFrame, kCluster, 11, kEnd}), kVoid);
   EXPECT_EQ(chain_.end().link, (LinkName{20, 102}));
-  EXPECT_EQ(chain_.end().terms.owner, "a");
+  EXPECT_EQ(chain_.end().config.owner, "a");
 }
 
 TEST_F(ChainTest, PartsComeInAnyOrderAndTwice) {

@@ -59,8 +59,8 @@ StatusOr<bool> HasWholeHistory(PolledJournal& journal, std::uint64_t cluster_id)
   if (!IsOurs(bytes)) return false;
   SLUICE_ASSIGN_OR_RETURN(const Record record, DecodeRecord(bytes));
   if (record.header.id != cluster_id) return false;
-  SLUICE_ASSIGN_OR_RETURN(const Terms terms, DecodeTerms(record.body));
-  return !terms.is_adopted;
+  SLUICE_ASSIGN_OR_RETURN(const ClusterConfig config, DecodeClusterConfig(record.body));
+  return !config.is_adopted;
 }
 
 Status HoldIfAhead(PolledJournal& journal, const MemberOptions& options, const LocalData& data,
@@ -74,7 +74,7 @@ Status HoldIfAhead(PolledJournal& journal, const MemberOptions& options, const L
   SLUICE_RETURN_IF_ERROR(member.Start(data));
   return PollUntil(journal, member, [&member] {
     if (member.role() == Member::Role::kJoining) return false;
-    if (member.role() != Member::Role::kStranded) return true;
+    if (member.role() != Member::Role::kOutOfSync) return true;
     member.Tick();
     return !member.is_posting();
   });

@@ -32,7 +32,7 @@ Status Member::Start(const LocalData& data) {
   data_ = data;
   if (!data.damage.ok()) {
     chain_ = Chain(data.position);
-    return Strand(Standing::kNeedsCopy, data.damage);
+    return MarkOutOfSync(ReplicaState::kNeedsCopy, data.damage);
   }
   if (bounds.end == 0 && (data.is_empty || options_.may_adopt)) {
     role_ = Role::kStandby;
@@ -40,13 +40,14 @@ Status Member::Start(const LocalData& data) {
   } else if (!data.is_empty) {
     if (data.position.is_beginning()) return refusal::DataOfNoCluster();
     chain_ = Chain(data.position);
-    SLUICE_RETURN_IF_ERROR(CheckTerms(end().terms));
+    SLUICE_RETURN_IF_ERROR(CheckConfig(end().config));
   }
   // The end is read again, which proves that this is the journal in which it was accepted.
   const Offset from = std::max<Offset>(end().link.offset, 0);
   if (from < bounds.first)
-    return Strand(Standing::kNeedsCopy, refusal::HeadDeleted(from, bounds.first));
-  if (end().link.offset >= bounds.end) return Strand(Standing::kAhead, refusal::TailLost(from));
+    return MarkOutOfSync(ReplicaState::kNeedsCopy, refusal::HeadDeleted(from, bounds.first));
+  if (end().link.offset >= bounds.end)
+    return MarkOutOfSync(ReplicaState::kAhead, refusal::TailLost(from));
   ReadFrom(from);
   return absl::OkStatus();
 }
@@ -56,7 +57,7 @@ Duration Member::lease_end() const {
 }
 
 Status Member::RaiseFormat(std::uint32_t format) {
-  const std::uint32_t current = std::max(end().terms.format, next_format_);
+  const std::uint32_t current = std::max(end().config.format, next_format_);
   if (format < current || format > options_.format_max) {
     return InvalidArgument(
         "format {}: the cluster writes format {}, which cannot be lowered, and its owner knows "
@@ -79,7 +80,7 @@ void Member::FailIfError(const Status& status) {
 
 Member::Plan Member::NextLink() const {
   if (role_ == Role::kOwner) {
-    if (next_format_ > end().terms.format) return {Kind::kHeartbeat, kAtOnce};
+    if (next_format_ > end().config.format) return {Kind::kHeartbeat, kAtOnce};
     if (next_frame_) return {Kind::kFrame, kAtOnce};
     if (successor_) return {Kind::kLeave, kAtOnce};
     return {Kind::kHeartbeat, lease_start_ + options_.lease * kHeartbeatInterval};
@@ -98,22 +99,22 @@ void Member::Tick() {
   PostIfDue();
 }
 
-Terms Member::TermsOf(Kind kind) {
-  Terms terms = end().terms;
+ClusterConfig Member::ConfigFor(Kind kind) {
+  ClusterConfig config = end().config;
   if (end().is_beginning()) {
-    terms = {
+    config = {
         .format = options_.format_max, .cluster = options_.cluster, .is_adopted = !data_.is_empty};
   }
   if (kind == Kind::kClaim) {
-    ++terms.epoch;
-    if (terms.format >= kFormatWithSecretPerOwner) terms.secret.clear();
-    while (terms.secret.size() < kSecretBytes) ByteWriter(&terms.secret).U64(deps_.random.Bits());
+    ++config.epoch;
+    if (config.format >= kFormatWithSecretPerOwner) config.secret.clear();
+    while (config.secret.size() < kSecretBytes) ByteWriter(&config.secret).U64(deps_.random.Bits());
   }
-  terms.format = std::max(terms.format, next_format_);
-  terms.lease = options_.lease;
-  terms.owner = kind == Kind::kLeave ? "" : options_.address;
-  terms.successor = kind == Kind::kLeave ? successor_.value_or("") : "";
-  return terms;
+  config.format = std::max(config.format, next_format_);
+  config.lease = options_.lease;
+  config.owner = kind == Kind::kLeave ? "" : options_.address;
+  config.successor = kind == Kind::kLeave ? successor_.value_or("") : "";
+  return config;
 }
 
 void Member::BeginLink(Kind kind) {
@@ -121,8 +122,8 @@ void Member::BeginLink(Kind kind) {
   if (kind == Kind::kFrame) {
     body = *std::exchange(next_frame_, std::nullopt);
   } else if (kind != Kind::kProbe) {
-    outgoing_terms_ = EncodeTerms(TermsOf(kind));
-    body = outgoing_terms_;
+    outgoing_config_ = EncodeClusterConfig(ConfigFor(kind));
+    body = outgoing_config_;
   }
   const std::uint64_t id = NewId();
   const Header header{.kind = kind,
@@ -204,7 +205,7 @@ void Member::OnRecord(Offset offset, std::string_view record) {
     if (decoded.ok()) IgnoreError(chain_.Read(offset, *decoded).status(), "the node has left");
   }
   if (role_ != Role::kEnded) FailIfError(Read(offset, record));
-  FailIfError(FinishSurveyIfDue());
+  FailIfError(FinishTailScanIfDue());
 }
 
 void Member::OnReadFailed(const Status& status) {
@@ -213,17 +214,19 @@ void Member::OnReadFailed(const Status& status) {
   const Offset last = deps_.journal.bounds().end - 1;
   if (role_ == Role::kOwner || wanted >= last) return FailIfError(refusal::OffsetMissing(wanted));
   // The retention has overtaken this node while it was catching up.
-  FailIfError(survey_ ? Strand(stranded_as_, stranding_cause_, {}, last)
-                      : Strand(Standing::kNeedsCopy, refusal::OffsetMissing(wanted), {}, last));
+  FailIfError(tail_scan_ ? MarkOutOfSync(out_of_sync_state_, out_of_sync_cause_, {}, last)
+                         : MarkOutOfSync(ReplicaState::kNeedsCopy, refusal::OffsetMissing(wanted),
+                                         {}, last));
 }
 
 Status Member::Read(Offset offset, std::string_view bytes) {
   next_to_read_ = offset + 1;
-  if (!survey_ && offset < end().link.offset) return absl::OkStatus();  // accepted without reading
+  if (!tail_scan_ && offset < end().link.offset)
+    return absl::OkStatus();  // accepted without reading
   const bool is_end =
       !end().is_beginning() && (offset == end().link.offset || role_ == Role::kJoining);
   if (!IsOurs(bytes)) {
-    if (!survey_ && (is_end || end().is_beginning())) return refusal::ForeignRecords();
+    if (!tail_scan_ && (is_end || end().is_beginning())) return refusal::ForeignRecords();
     ++foreign_records_;  // a slip with a console producer must not end a cluster
     return absl::OkStatus();
   }
@@ -232,24 +235,25 @@ Status Member::Read(Offset offset, std::string_view bytes) {
     return {record.status().code(), fmt::format("the record at offset {} of the journal: {}",
                                                 offset, Message(record.status()))};
   }
-  if (survey_) return SurveyRecord(offset, *record);
+  if (tail_scan_) return ScanRecord(offset, *record);
   return is_end ? CheckEnd(record->header) : Follow(offset, *record);
 }
 
 Status Member::Follow(Offset offset, const Record& record) {
   const bool was_held = chain_.is_held();
   SLUICE_ASSIGN_OR_RETURN(const Chain::Verdict verdict, chain_.Read(offset, record));
-  if (IsNotice(record) && record.header.cluster_id == cluster_id()) {
-    SLUICE_RETURN_IF_ERROR(ReadNotice(offset, record));
+  if (IsStatusRecord(record) && record.header.cluster_id == cluster_id()) {
+    SLUICE_RETURN_IF_ERROR(ReadStatusRecord(offset, record));
   }
   const bool is_own = outgoing_ && outgoing_->header().id == record.header.id;
   if (verdict == Chain::Verdict::kReplaced) {
     if (role_ == Role::kOwner) return Aborted("{}", Message(refusal::HistoryReplaced()));
-    return Strand(Standing::kNeedsCopy, refusal::HistoryReplaced(), end().recoveries, offset + 1);
+    return MarkOutOfSync(ReplicaState::kNeedsCopy, refusal::HistoryReplaced(), end().recoveries,
+                         offset + 1);
   }
   if (verdict == Chain::Verdict::kHold) {
     // The journal may have lost this node's end as well, and filled its offset again unnoticed.
-    const bool is_news = !IsNotice(record) || (!was_held && role_ == Role::kStandby);
+    const bool is_news = !IsStatusRecord(record) || (!was_held && role_ == Role::kStandby);
     if (is_news && offset > std::max(rechecked_at_, deps_.journal.bounds().end - 1)) {
       rechecked_at_ = offset;
       ReadFrom(end().link.offset);
@@ -264,7 +268,7 @@ Status Member::Follow(Offset offset, const Record& record) {
   } else if (record.header.kind == Kind::kProbe && is_own) {
     // The journal works, this node has read all of it, and the owner is silent nevertheless.
     outgoing_.reset();
-    after_silence_ = {Kind::kClaim, Now() + end().terms.lease * kClaimMargin};
+    after_silence_ = {Kind::kClaim, Now() + end().config.lease * kClaimMargin};
   }
   return absl::OkStatus();
 }
@@ -274,7 +278,7 @@ Status Member::CheckEnd(const Header& header) {
   const bool is_joining = role_ == Role::kJoining;
   if (header.id != end().link.id) {
     Status lost = refusal::TailLost(end().link.offset);
-    return is_joining ? Strand(Standing::kAhead, std::move(lost)) : lost;
+    return is_joining ? MarkOutOfSync(ReplicaState::kAhead, std::move(lost)) : lost;
   }
   if (is_joining) {
     last_frame_ = {end().link, data_.time};
@@ -283,20 +287,22 @@ Status Member::CheckEnd(const Header& header) {
   return absl::OkStatus();
 }
 
-Status Member::CheckTerms(const Terms& terms) const {
-  if (terms.cluster != options_.cluster) return refusal::OtherName(terms.cluster, options_.cluster);
-  if (terms.format > options_.format_max) {
-    return refusal::NewerFormat(terms.format, options_.format_max);
+Status Member::CheckConfig(const ClusterConfig& config) const {
+  if (config.cluster != options_.cluster)
+    return refusal::OtherName(config.cluster, options_.cluster);
+  if (config.format > options_.format_max) {
+    return refusal::NewerFormat(config.format, options_.format_max);
   }
   return absl::OkStatus();
 }
 
 Status Member::OnOtherLink(const Header& header) {
-  if (role_ == Role::kOwner) return Aborted("the node {} has taken over", end().terms.owner);
-  SLUICE_RETURN_IF_ERROR(CheckTerms(end().terms));
+  if (role_ == Role::kOwner) return Aborted("the node {} has taken over", end().config.owner);
+  SLUICE_RETURN_IF_ERROR(CheckConfig(end().config));
   if (header.id == header.cluster_id) {
     if (!data_.is_empty) return refusal::DataOfNoCluster();
-    if (end().terms.is_adopted) return Strand(Standing::kNeedsCopy, refusal::AdoptedDataMissing());
+    if (end().config.is_adopted)
+      return MarkOutOfSync(ReplicaState::kNeedsCopy, refusal::AdoptedDataMissing());
   }
   outgoing_.reset();  // it names an earlier end
   WaitForOwner();
@@ -320,13 +326,13 @@ Status Member::KeepConfirmedFrame() {
 // By the owner's lease, which need not be that of this node.
 void Member::WaitForOwner() {
   role_ = Role::kStandby;
-  const Terms& terms = end().terms;
-  if (!terms.owner.empty()) {
-    after_silence_ = {Kind::kProbe, Now() + terms.lease};
-  } else if (terms.successor.empty() || terms.successor == options_.address) {
+  const ClusterConfig& config = end().config;
+  if (!config.owner.empty()) {
+    after_silence_ = {Kind::kProbe, Now() + config.lease};
+  } else if (config.successor.empty() || config.successor == options_.address) {
     after_silence_ = {Kind::kClaim, kAtOnce};
   } else {
-    after_silence_ = {Kind::kClaim, Now() + terms.lease * kHeadStartOfSuccessor};
+    after_silence_ = {Kind::kClaim, Now() + config.lease * kHeadStartOfSuccessor};
   }
 }
 

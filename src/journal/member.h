@@ -18,10 +18,10 @@
 #include "journal/chain.h"
 #include "journal/journal.h"
 #include "journal/member_options.h"
-#include "journal/notice_board.h"
 #include "journal/outgoing_link.h"
 #include "journal/repair_state.h"
-#include "journal/survey.h"
+#include "journal/status_board.h"
+#include "journal/tail_scan.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/random.h"
 
@@ -59,8 +59,8 @@ class Member final : public JournalListener {
     kJoining,  // has not yet seen that the journal continues its data
     kStandby,
     kOwner,
-    kStranded,  // the journal does not continue its data; see `standing`
-    kEnded,     // has left or failed
+    kOutOfSync,  // the journal does not continue its data; see `replica_state`
+    kEnded,      // has left or failed
   };
   struct Dependencies {
     Journal& journal;
@@ -96,14 +96,14 @@ class Member final : public JournalListener {
   // --- Repair ---
 
   [[nodiscard]] RepairState repair_state() const;
-  [[nodiscard]] Standing standing() const;
-  /// Sets these fields in the notices of a stranded node.
+  [[nodiscard]] ReplicaState replica_state() const;
+  /// Sets these fields in the status records of an out-of-sync node.
   void Announce(std::string activity, std::string grant);
   bool TakeGrant(const std::string& grant) { return board_.TakeGrant(grant, Now()); }
   /// Begins to append an operator's choice. Returns the count of recoveries that includes it.
   /// Errors: those of RepairState::Choose; UNAVAILABLE.
   StatusOr<std::uint64_t> Recover(std::string_view from);
-  /// Whether the journal has yet to confirm a notice or recovery.
+  /// Whether the journal has yet to confirm a status record or recovery.
   [[nodiscard]] bool is_posting() const { return board_.outgoing().has_value(); }
 
   /// Includes the frames since the start.
@@ -135,11 +135,11 @@ class Member final : public JournalListener {
 
   [[nodiscard]] std::uint64_t NewId() { return deps_.random.Bits() | 1; }
   [[nodiscard]] std::uint64_t cluster_id() const {
-    return survey_ ? survey_->cluster_id() : end().cluster_id;
+    return tail_scan_ ? tail_scan_->cluster_id() : end().cluster_id;
   }
   [[nodiscard]] Duration Now() const { return deps_.clock.Read().passed; }
   [[nodiscard]] Plan NextLink() const;
-  [[nodiscard]] Terms TermsOf(Kind kind);
+  [[nodiscard]] ClusterConfig ConfigFor(Kind kind);
   void BeginLink(Kind kind);
   Status OnStored(Offset offset);
   /// Whether the outgoing link is the end of the chain already, and only lacks its confirmation.
@@ -150,7 +150,7 @@ class Member final : public JournalListener {
   Status Read(Offset offset, std::string_view bytes);
   Status Follow(Offset offset, const Record& record);
   Status CheckEnd(const Header& header);
-  [[nodiscard]] Status CheckTerms(const Terms& terms) const;
+  [[nodiscard]] Status CheckConfig(const ClusterConfig& config) const;
   Status OnOwnLink();
   Status OnOtherLink(const Header& header);
   Status KeepConfirmedFrame();
@@ -158,12 +158,13 @@ class Member final : public JournalListener {
   void FailIfError(const Status& status);
 
   // member_repair.cc
-  /// Stops following the chain, and surveys the last records, none of them before `from`.
-  Status Strand(Standing standing, Status cause, const Recoveries& known = {}, Offset from = 0);
-  Status SurveyRecord(Offset offset, const Record& record);
-  Status FinishSurveyIfDue();
-  Status ReadNotice(Offset offset, const Record& record);
-  [[nodiscard]] Notice OwnNotice() const;
+  /// Stops following the chain, and scans the last records, none of them before `from`.
+  Status MarkOutOfSync(ReplicaState replica_state, Status cause, const Recoveries& known = {},
+                       Offset from = 0);
+  Status ScanRecord(Offset offset, const Record& record);
+  Status FinishTailScanIfDue();
+  Status ReadStatusRecord(Offset offset, const Record& record);
+  [[nodiscard]] StatusRecord OwnStatusRecord() const;
   [[nodiscard]] Duration NextPost() const;
   void PostIfDue();
 
@@ -174,12 +175,12 @@ class Member final : public JournalListener {
   Chain chain_;
   LocalData data_;
   FrameMark last_frame_;  // of the journal
-  NoticeBoard board_;
+  StatusBoard board_;
   std::uint64_t foreign_records_ = 0;
 
   std::optional<Offset> next_to_read_;  // nothing: it does not read
   std::optional<OutgoingLink> outgoing_;
-  std::string outgoing_terms_;  // its body, unless it is a frame
+  std::string outgoing_config_;  // its body, unless it is a frame
   std::uint64_t next_tag_ = 0;
 
   // Of a standby.
@@ -188,10 +189,10 @@ class Member final : public JournalListener {
   std::optional<UnconfirmedFrame> unconfirmed_;
   Offset rechecked_at_ = -1;  // the last hold after which the end was read again
 
-  // Of a stranded node.
-  std::optional<Survey> survey_;
-  Standing stranded_as_ = Standing::kNeedsCopy;
-  Status stranding_cause_;
+  // Of an out-of-sync node.
+  std::optional<TailScan> tail_scan_;
+  ReplicaState out_of_sync_state_ = ReplicaState::kNeedsCopy;
+  Status out_of_sync_cause_;
   std::string activity_;
   std::string grant_;
 

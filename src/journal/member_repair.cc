@@ -10,17 +10,18 @@
 
 namespace sluice::journal {
 
-// --- While this node is stranded ---
+// --- While this node is out of sync ---
 
-Status Member::Strand(Standing standing, Status cause, const Recoveries& known, Offset from) {
+Status Member::MarkOutOfSync(ReplicaState replica_state, Status cause, const Recoveries& known,
+                             Offset from) {
   const Bounds bounds = deps_.journal.bounds();
   if (role_ == Role::kJoining && bounds.first == bounds.end) return refusal::NoCluster(cause);
-  from = std::max({from, bounds.first, bounds.end - Survey::kRecords});
-  survey_.emplace(cluster_id(), from, known);
-  stranded_as_ = standing;
+  from = std::max({from, bounds.first, bounds.end - TailScan::kRecords});
+  tail_scan_.emplace(cluster_id(), from, known);
+  out_of_sync_state_ = replica_state;
   activity_ = Message(cause);
-  stranding_cause_ = std::move(cause);
-  if (role_ != Role::kJoining) role_ = Role::kStranded;
+  out_of_sync_cause_ = std::move(cause);
+  if (role_ != Role::kJoining) role_ = Role::kOutOfSync;
   outgoing_.reset();
   unconfirmed_.reset();
   board_.Expedite();
@@ -28,24 +29,26 @@ Status Member::Strand(Standing standing, Status cause, const Recoveries& known, 
   return {};
 }
 
-Status Member::SurveyRecord(Offset offset, const Record& record) {
-  SLUICE_ASSIGN_OR_RETURN(const bool is_regular, survey_->Identify(offset, record.header));
+Status Member::ScanRecord(Offset offset, const Record& record) {
+  SLUICE_ASSIGN_OR_RETURN(const bool is_regular, tail_scan_->Identify(offset, record.header));
   if (!is_regular) return {};
   const Header& header = record.header;
-  if (IsNotice(record)) return ReadNotice(offset, record);
+  if (IsStatusRecord(record)) return ReadStatusRecord(offset, record);
   if (header.kind == Kind::kFrame && header.part == 0) {
     last_frame_ = {{header.id, offset}, deps_.host.TimeOf(record.body)};
   } else if (header.kind == Kind::kClaim || header.kind == Kind::kHeartbeat) {
-    SLUICE_ASSIGN_OR_RETURN(const Terms terms, DecodeTerms(record.body));
-    return CheckTerms(terms);
+    SLUICE_ASSIGN_OR_RETURN(const ClusterConfig config, DecodeClusterConfig(record.body));
+    return CheckConfig(config);
   } else if (header.kind == Kind::kRecovery) {
     SLUICE_ASSIGN_OR_RETURN(const Recovery recovery, DecodeRecovery(record.body));
     board_.Expedite();
-    if (survey_->Learn(offset, recovery) && recovery.base_id != 0 &&
+    if (tail_scan_->Learn(offset, recovery) && recovery.base_id != 0 &&
         recovery.base_id == data_.position.link.id) {
-      chain_ = Chain(
-          {header.cluster_id, {header.id, offset}, data_.position.terms, survey_->recoveries()});
-      survey_.reset();
+      chain_ = Chain({header.cluster_id,
+                      {header.id, offset},
+                      data_.position.config,
+                      tail_scan_->recoveries()});
+      tail_scan_.reset();
       activity_.clear();
       WaitForOwner();
     }
@@ -54,73 +57,73 @@ Status Member::SurveyRecord(Offset offset, const Record& record) {
 }
 
 // A node writes nothing until it knows that the journal belongs to its cluster.
-Status Member::FinishSurveyIfDue() {
-  if (!survey_ || role_ != Role::kJoining || !has_caught_up()) return {};
-  if (!survey_->is_identified()) return refusal::NoCluster(stranding_cause_);
-  role_ = Role::kStranded;
+Status Member::FinishTailScanIfDue() {
+  if (!tail_scan_ || role_ != Role::kJoining || !has_caught_up()) return {};
+  if (!tail_scan_->is_identified()) return refusal::NoCluster(out_of_sync_cause_);
+  role_ = Role::kOutOfSync;
   return {};
 }
 
-// --- Notices ---
+// --- Status records ---
 
-Status Member::ReadNotice(Offset offset, const Record& record) {
-  SLUICE_ASSIGN_OR_RETURN(Notice notice, DecodeNotice(record.body));
-  if (survey_) {
-    if (FollowsJournal(notice.standing) && notice.cluster != options_.cluster) {
-      return refusal::OtherName(notice.cluster, options_.cluster);
+Status Member::ReadStatusRecord(Offset offset, const Record& record) {
+  SLUICE_ASSIGN_OR_RETURN(StatusRecord status_record, DecodeStatusRecord(record.body));
+  if (tail_scan_) {
+    if (FollowsJournal(status_record.replica_state) && status_record.cluster != options_.cluster) {
+      return refusal::OtherName(status_record.cluster, options_.cluster);
     }
-    survey_->Learn(notice.recoveries);
-    if (notice.journal.time > last_frame_.time) last_frame_ = notice.journal;
+    tail_scan_->Learn(status_record.recoveries);
+    if (status_record.journal.time > last_frame_.time) last_frame_ = status_record.journal;
   }
-  if (offset >= deps_.journal.bounds().end && notice.address != options_.address) {
-    board_.Add(std::move(notice), Now());
+  if (offset >= deps_.journal.bounds().end && status_record.address != options_.address) {
+    board_.Add(std::move(status_record), Now());
   }
   return {};
 }
 
-Standing Member::standing() const {
-  if (!survey_) return role_ == Role::kOwner ? Standing::kOwner : Standing::kStandby;
-  const bool is_overruled = survey_->recoveries().count > data_.position.recoveries.count;
-  return is_overruled ? Standing::kNeedsCopy : stranded_as_;
+ReplicaState Member::replica_state() const {
+  if (!tail_scan_) return role_ == Role::kOwner ? ReplicaState::kOwner : ReplicaState::kStandby;
+  const bool is_overruled = tail_scan_->recoveries().count > data_.position.recoveries.count;
+  return is_overruled ? ReplicaState::kNeedsCopy : out_of_sync_state_;
 }
 
-Notice Member::OwnNotice() const {
-  return {.standing = standing(),
+StatusRecord Member::OwnStatusRecord() const {
+  return {.replica_state = replica_state(),
           .address = options_.address,
           .cluster = options_.cluster,
           .data = {data_.position.link, data_.time, data_.position.recoveries.count},
           .journal = last_frame_,
-          .recoveries = survey_ ? survey_->recoveries() : end().recoveries,
+          .recoveries = tail_scan_ ? tail_scan_->recoveries() : end().recoveries,
           .grant = grant_,
           .activity = activity_};
 }
 
 RepairState Member::repair_state() const {
-  return {cluster_id(), !survey_ && chain_.is_held() && has_caught_up(), OwnNotice(),
-          board_.Notices(Now())};
+  return {cluster_id(), !tail_scan_ && chain_.is_held() && has_caught_up(), OwnStatusRecord(),
+          board_.StatusRecords(Now())};
 }
 
 Duration Member::NextPost() const {
   if (role_ == Role::kJoining || role_ == Role::kEnded) return absl::InfiniteDuration();
   if (board_.outgoing()) return board_.outgoing()->NextDeadline();
-  const bool has_reason = survey_ || chain_.is_held() || board_.is_requested(Now());
-  return has_reason && has_caught_up() ? board_.next_notice() : absl::InfiniteDuration();
+  const bool has_reason = tail_scan_ || chain_.is_held() || board_.is_requested(Now());
+  return has_reason && has_caught_up() ? board_.next_post_at() : absl::InfiniteDuration();
 }
 
 void Member::PostIfDue() {
   if (NextPost() > Now()) return;
   if (!board_.outgoing()) {
     // Each link ends a hold, so it is renewed before a standby can claim after the last one.
-    const Duration interval = standing() == Standing::kAhead
-                                  ? std::min(options_.lease / 2, NoticeBoard::kInterval)
-                                  : NoticeBoard::kInterval;
-    board_.Post({.cluster_id = cluster_id(), .id = NewId()}, OwnNotice(), Now(), interval);
+    const Duration interval = replica_state() == ReplicaState::kAhead
+                                  ? std::min(options_.lease / 2, StatusBoard::kInterval)
+                                  : StatusBoard::kInterval;
+    board_.Post({.cluster_id = cluster_id(), .id = NewId()}, OwnStatusRecord(), Now(), interval);
   }
   board_.Send(deps_.journal, Now());
 }
 
 void Member::Announce(std::string activity, std::string grant) {
-  if (!survey_) return;
+  if (!tail_scan_) return;
   if (grant != grant_) board_.Expedite();
   activity_ = std::move(activity);
   grant_ = std::move(grant);

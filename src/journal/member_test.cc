@@ -181,7 +181,7 @@ TEST_F(MemberTest, SuccessorClaimsAtOnceAndOthersIfItDoesNot) {
   successor.member.Leave("nobody");
   Run(530);
   EXPECT_TRUE(other.is_owner());
-  EXPECT_EQ(other.member.end().terms.epoch, 3u);
+  EXPECT_EQ(other.member.end().config.epoch, 3u);
 }
 
 TEST_F(MemberTest, FormatStaysUntilItIsRaised) {
@@ -192,7 +192,7 @@ TEST_F(MemberTest, FormatStaysUntilItIsRaised) {
   founder.member.Leave("node1");
   Run(5000);
   WriteAndConfirm(upgraded, "frame");
-  EXPECT_EQ(old.data.position.terms.format, 1u);
+  EXPECT_EQ(old.data.position.config.format, 1u);
   ASSERT_TRUE(upgraded.member.RaiseFormat(2).ok());
   Write(upgraded, "of format 2");
   EXPECT_THAT(old.failure, HasSubstr("writes format 2"));
@@ -205,25 +205,25 @@ TEST_F(MemberTest, EachOwnerHasANewSecretOnceTheFormatIsRaised) {
   Node& second = Start();
   Node& third = Start();
   const Node& fourth = Start();
-  const std::string first_secret = founder.member.end().terms.secret;
+  const std::string first_secret = founder.member.end().config.secret;
   founder.member.Leave("node1");
   Run(1000);
   ASSERT_TRUE(second.member.RaiseFormat(kFormatWithSecretPerOwner).ok());
   Run(1000);
-  EXPECT_EQ(second.member.end().terms.secret, first_secret);
+  EXPECT_EQ(second.member.end().config.secret, first_secret);
 
   second.member.Leave("node2");
   Run(50);
-  const std::string third_secret = third.member.end().terms.secret;
+  const std::string third_secret = third.member.end().config.secret;
   EXPECT_NE(third_secret, first_secret);
   EXPECT_EQ(third_secret.size(), 32u);
   Run(5000);
-  EXPECT_EQ(fourth.member.end().terms.secret, third_secret);
+  EXPECT_EQ(fourth.member.end().config.secret, third_secret);
 
   third.is_cut_off = true;
   Run(5000);
   ASSERT_TRUE(fourth.is_owner());
-  EXPECT_THAT(fourth.member.end().terms.secret,
+  EXPECT_THAT(fourth.member.end().config.secret,
               testing::Not(testing::AnyOf(first_secret, third_secret)));
 }
 
@@ -249,7 +249,7 @@ TEST_F(MemberTest, UnconfirmedLinksGiveNeitherLeaseNorOwnership) {
   owner.is_cut_off = true;
   const Node& standby = Start();
   Run(10'000);
-  EXPECT_EQ(standby.member.end().terms.owner, "node1");
+  EXPECT_EQ(standby.member.end().config.owner, "node1");
   EXPECT_FALSE(standby.is_owner());
   topic_.has_one_replica = false;
   Run(100);
@@ -321,14 +321,14 @@ TEST_F(MemberTest, LostTailIsNoticedAlsoWhenItWasWrittenOver) {
   Run(5000);
   Node& ahead = Start({}, data);
   Run(5000);
-  EXPECT_EQ(ahead.member.standing(), Standing::kAhead);
+  EXPECT_EQ(ahead.member.replica_state(), ReplicaState::kAhead);
   EXPECT_TRUE(diverged.has_lease());
   EXPECT_TRUE(diverged.member.repair_state().NeedsRecovery());
   ASSERT_TRUE(ahead.member.Recover("node2").ok());
   Run(5000);
   EXPECT_TRUE(ahead.has_lease());
   EXPECT_THAT(diverged.failure, HasSubstr("recovered from the data of another node"));
-  EXPECT_EQ(standby.member.standing(), Standing::kNeedsCopy);
+  EXPECT_EQ(standby.member.replica_state(), ReplicaState::kNeedsCopy);
   EXPECT_EQ(*DecodePosition(EncodePosition(ahead.member.end())), ahead.member.end());
 }
 

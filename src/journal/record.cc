@@ -62,37 +62,37 @@ StatusOr<Record> DecodeRecord(std::string_view record) {
   return Record{header, r.rest()};
 }
 
-std::string EncodeTerms(const Terms& terms) {
+std::string EncodeClusterConfig(const ClusterConfig& config) {
   std::string out;
   ByteWriter w(&out);
-  w.U32(terms.format);
-  w.Bytes(terms.cluster);
-  w.Bytes(terms.secret);
-  w.U8(terms.is_adopted ? 1 : 0);
-  w.Varint(terms.epoch);
-  w.Bytes(terms.owner);
-  w.SignedVarint(ToMicros(terms.lease));
-  w.Bytes(terms.successor);
+  w.U32(config.format);
+  w.Bytes(config.cluster);
+  w.Bytes(config.secret);
+  w.U8(config.is_adopted ? 1 : 0);
+  w.Varint(config.epoch);
+  w.Bytes(config.owner);
+  w.SignedVarint(ToMicros(config.lease));
+  w.Bytes(config.successor);
   return out;
 }
 
-static StatusOr<Terms> GetTerms(ByteReader& r) {
-  Terms terms{.format = r.U32(),
-              .cluster = std::string(r.Bytes()),
-              .secret = std::string(r.Bytes()),
-              .is_adopted = r.U8() != 0,
-              .epoch = r.Varint(),
-              .owner = std::string(r.Bytes()),
-              .lease = DurationFromMicros(r.SignedVarint()),
-              .successor = std::string(r.Bytes())};
+static StatusOr<ClusterConfig> GetClusterConfig(ByteReader& r) {
+  ClusterConfig config{.format = r.U32(),
+                       .cluster = std::string(r.Bytes()),
+                       .secret = std::string(r.Bytes()),
+                       .is_adopted = r.U8() != 0,
+                       .epoch = r.Varint(),
+                       .owner = std::string(r.Bytes()),
+                       .lease = DurationFromMicros(r.SignedVarint()),
+                       .successor = std::string(r.Bytes())};
   // A later format may add fields, and must be refused by its number.
   if (!r.ok()) return DataLoss("the terms of a cluster are cut short");
-  return terms;
+  return config;
 }
 
-StatusOr<Terms> DecodeTerms(std::string_view body) {
+StatusOr<ClusterConfig> DecodeClusterConfig(std::string_view body) {
   ByteReader r(body);
-  return GetTerms(r);
+  return GetClusterConfig(r);
 }
 
 void PutRecoveries(ByteWriter& w, const Recoveries& recoveries) {
@@ -108,7 +108,7 @@ std::string EncodePosition(const Position& position) {
   ByteWriter w(&out);
   w.U64(position.cluster_id);
   PutLink(w, position.link);
-  w.Raw(EncodeTerms(position.terms));
+  w.Raw(EncodeClusterConfig(position.config));
   if (position.recoveries.count > 0) PutRecoveries(w, position.recoveries);
   return out;
 }
@@ -116,7 +116,7 @@ std::string EncodePosition(const Position& position) {
 StatusOr<Position> DecodePosition(std::string_view bytes) {
   ByteReader r(bytes);
   Position position{.cluster_id = r.U64(), .link = GetLink(r)};
-  SLUICE_ASSIGN_OR_RETURN(position.terms, GetTerms(r));
+  SLUICE_ASSIGN_OR_RETURN(position.config, GetClusterConfig(r));
   if (!r.done()) position.recoveries = GetRecoveries(r);
   if (!r.ok()) return DataLoss("the position in the journal is cut short");
   return position;

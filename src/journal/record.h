@@ -24,7 +24,7 @@ enum class Kind : std::uint8_t {
   kHeartbeat = 3,  // the owner has nothing else to write
   kLeave = 4,      // the owner has stopped serving
   kProbe = 5,      // a standby tests the journal; never part of the chain
-  kRecovery = 6,   // an operator has chosen a history (notice.h)
+  kRecovery = 6,   // an operator has chosen a history (status_record.h)
 };
 
 /// Names a link of the chain. The default: before the first one.
@@ -46,7 +46,7 @@ struct Header {
 };
 
 /// What the nodes agree on besides frames: the body of claims, heartbeats and leaves.
-struct Terms {
+struct ClusterConfig {
   std::uint32_t format = 0;
   std::string cluster;
   std::string secret;
@@ -55,7 +55,7 @@ struct Terms {
   std::string owner;  // empty after a leave
   Duration lease;
   std::string successor;  // in a leave: who may claim first
-  friend bool operator==(const Terms&, const Terms&) = default;
+  friend bool operator==(const ClusterConfig&, const ClusterConfig&) = default;
 };
 
 /// The valid recoveries in a journal, up to some record.
@@ -72,7 +72,7 @@ struct Recoveries {
 struct Position {
   std::uint64_t cluster_id = 0;
   LinkName link;
-  Terms terms;
+  ClusterConfig config;
   Recoveries recoveries = {};
 
   [[nodiscard]] bool is_beginning() const { return link.id == 0; }
@@ -91,8 +91,8 @@ struct Record {
 /// The body points into `record`. Requires: IsOurs.
 [[nodiscard]] StatusOr<Record> DecodeRecord(std::string_view record);
 
-[[nodiscard]] std::string EncodeTerms(const Terms& terms);
-[[nodiscard]] StatusOr<Terms> DecodeTerms(std::string_view body);
+[[nodiscard]] std::string EncodeClusterConfig(const ClusterConfig& config);
+[[nodiscard]] StatusOr<ClusterConfig> DecodeClusterConfig(std::string_view body);
 
 void PutRecoveries(ByteWriter& w, const Recoveries& recoveries);
 [[nodiscard]] Recoveries GetRecoveries(ByteReader& r);

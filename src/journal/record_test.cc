@@ -6,7 +6,7 @@
 #include <absl/strings/escaping.h>
 #include <string>
 
-#include "journal/notice.h"
+#include "journal/status_record.h"
 
 namespace sluice::journal {
 namespace {
@@ -51,17 +51,18 @@ TEST(JournalRecord, EachFlippedBitAndEachCutIsNoticed) {
 
 TEST(JournalRecord, LaterVersionIsNoDamage) {
   EXPECT_TRUE(absl::IsFailedPrecondition(DecodeRecord("\x89SLJ\2").status()));
-  EXPECT_EQ(*DecodeTerms(EncodeTerms(kPosition.terms) + "later field"), kPosition.terms);
+  EXPECT_EQ(*DecodeClusterConfig(EncodeClusterConfig(kPosition.config) + "later field"),
+            kPosition.config);
 }
 
-TEST(Record, NoticeAndRecoveryKeepTheirBytes) {
-  const Notice notice{Standing::kAhead, "a", "c", {{1, 2}, FromMicros(3), 4}, {},
-                      {5, 6, -1},       "g", "t"};
-  const std::string bytes = EncodeNotice(notice);
+TEST(Record, StatusRecordAndRecoveryKeepTheirBytes) {
+  const StatusRecord status_record{ReplicaState::kAhead, "a", "c", {{1, 2}, FromMicros(3), 4}, {},
+                                   {5, 6, -1},           "g", "t"};
+  const std::string bytes = EncodeStatusRecord(status_record);
   EXPECT_EQ(absl::BytesToHexString(bytes),
             "030161016301000000000000000406040000000000000000010000050c0101670174");
-  EXPECT_EQ(*DecodeNotice(bytes), notice);
-  EXPECT_FALSE(DecodeNotice(bytes.substr(0, bytes.size() - 1)).ok());
+  EXPECT_EQ(*DecodeStatusRecord(bytes), status_record);
+  EXPECT_FALSE(DecodeStatusRecord(bytes.substr(0, bytes.size() - 1)).ok());
   const Recovery recovery{1, 2, 3};
   EXPECT_EQ(absl::BytesToHexString(EncodeRecovery(recovery)), "01040300000000000000");
   EXPECT_EQ(*DecodeRecovery(EncodeRecovery(recovery)), recovery);

@@ -23,7 +23,7 @@ Status DataOfNoCluster();
 /// help.
 Status NoCluster(const Status& cause);
 
-// Why a node is stranded (README.md).
+// Why a node is out of sync (README.md).
 Status AdoptedDataMissing();
 Status HeadDeleted(Offset wanted, Offset first);
 Status HistoryReplaced();

@@ -8,27 +8,30 @@
 
 namespace sluice::journal {
 
-std::vector<Notice> RepairState::Nodes() const {
-  std::vector<Notice> nodes = others;
+std::vector<StatusRecord> RepairState::Nodes() const {
+  std::vector<StatusRecord> nodes = others;
   nodes.insert(nodes.begin(), own);
   return nodes;
 }
 
 bool RepairState::NeedsRecovery() const {
-  const auto is_ahead = [this](const Notice& node) {
-    return node.standing == Standing::kAhead && node.data.recoveries >= own.recoveries.count;
+  const auto is_ahead = [this](const StatusRecord& node) {
+    return node.replica_state == ReplicaState::kAhead &&
+           node.data.recoveries >= own.recoveries.count;
   };
   return is_held || is_ahead(own) || std::ranges::any_of(others, is_ahead);
 }
 
-bool RepairState::HasFollower() const { return FollowsJournal(own.standing) || !Donors().empty(); }
+bool RepairState::HasFollower() const {
+  return FollowsJournal(own.replica_state) || !Donors().empty();
+}
 
 std::vector<std::string> RepairState::Donors() const {
   std::vector<std::string> donors;
-  for (const Standing standing : {Standing::kStandby, Standing::kOwner}) {
-    for (const Notice& node : others) {
+  for (const ReplicaState replica_state : {ReplicaState::kStandby, ReplicaState::kOwner}) {
+    for (const StatusRecord& node : others) {
       const bool is_current = node.recoveries.floor >= own.recoveries.floor;
-      if (node.standing == standing && is_current) donors.push_back(node.address);
+      if (node.replica_state == replica_state && is_current) donors.push_back(node.address);
     }
   }
   return donors;
@@ -51,20 +54,20 @@ Status RepairState::CheckCopy(const Position& copy, Offset first, bool is_in_jou
 
 StatusOr<Recovery> RepairState::Choose(std::string_view from) const {
   if (!NeedsRecovery() && HasFollower()) return FailedPrecondition("the cluster needs no recovery");
-  const std::vector<Notice> nodes = Nodes();
+  const std::vector<StatusRecord> nodes = Nodes();
   Recovery recovery;
-  for (const Notice& node : nodes) {
+  for (const StatusRecord& node : nodes) {
     recovery.count =
         std::max({recovery.count, node.recoveries.count + 1, node.data.recoveries + 1});
   }
   if (from == kFromJournal) return recovery;
-  const auto chosen = std::ranges::find(nodes, from, &Notice::address);
+  const auto chosen = std::ranges::find(nodes, from, &StatusRecord::address);
   if (chosen == nodes.end()) {
     return NotFound(
         "no reachable node has the address {}; `sluice cluster recover` lists the nodes",
         Printable(from));
   }
-  if (FollowsJournal(chosen->standing)) return recovery;
+  if (FollowsJournal(chosen->replica_state)) return recovery;
   if (!chosen->data.is_known()) return FailedPrecondition("the node {} has no usable data", from);
   recovery.base_id = chosen->data.link.id;
   return recovery;

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "journal/notice.h"
+#include "journal/status_record.h"
 
 namespace sluice::journal {
 
@@ -20,7 +20,7 @@ inline constexpr std::string_view kFromJournal = "journal";
 
 struct RepairState {
   /// This node, followed by the others.
-  [[nodiscard]] std::vector<Notice> Nodes() const;
+  [[nodiscard]] std::vector<StatusRecord> Nodes() const;
   /// Whether an operator has to choose between histories.
   [[nodiscard]] bool NeedsRecovery() const;
   /// Whether a reachable node has data that the journal continues.
@@ -37,8 +37,8 @@ struct RepairState {
 
   std::uint64_t cluster_id = 0;
   bool is_held = false;  // the journal blocks claims
-  Notice own;
-  std::vector<Notice> others;
+  StatusRecord own;
+  std::vector<StatusRecord> others;
 };
 
 }  // namespace sluice::journal

@@ -19,7 +19,7 @@ namespace sluice::server {
 namespace {
 
 constexpr Duration kFetcherPollInterval = absl::Milliseconds(200);
-/// Other nodes get this long to respond to the first notice before a backup is considered.
+/// Other nodes get this long to respond to the first status record before a backup is considered.
 constexpr Duration kDonorsWait = absl::Seconds(4);
 constexpr std::chrono::seconds kProgressLogInterval{5};
 constexpr std::uint64_t kVerificationCacheBytes = 4u << 20;
@@ -35,7 +35,7 @@ CopyFetcher::CopyFetcher(Dependencies dependencies) : parts_(std::move(dependenc
 
 Status CopyFetcher::CheckStillNeeded() const {
   const bool is_needed =
-      !is_stopping_ && parts_.node.view().standing == journal::Standing::kNeedsCopy;
+      !is_stopping_ && parts_.node.view().replica_state == journal::ReplicaState::kNeedsCopy;
   return is_needed ? Status() : Unavailable("the node no longer needs the copy");
 }
 

@@ -76,9 +76,9 @@ std::optional<Failure> BecomeReady(Context& context, PartObjects& /*objects*/) {
   if (!context.is_standby) BeginWork(context);
   context.readiness->Begin(context.admin_api, context.port);
   // A node that waits for a copy has no data to check.
-  const bool is_stranded =
+  const bool is_damaged =
       context.membership != nullptr && !context.membership->node().data().damage.ok();
-  if (context.scrubber != nullptr && !is_stranded) context.scrubber->Start();
+  if (context.scrubber != nullptr && !is_damaged) context.scrubber->Start();
   return std::nullopt;
 }
 

@@ -19,7 +19,7 @@ from server import READY_SECONDS, wait_until
 REPORT, FORWARD = "/sluice.cluster.v1.Node/Report", "/sluice.cluster.v1.Node/Forward"
 COPY = "/sluice.cluster.v1.Node/Copy"
 LIST_TOPICS = "/google.pubsub.v1.Publisher/ListTopics"
-SECRET_IN_TERMS = re.compile(rb"[\x01-\x0f]\0\0\0\x06sluice\x20(.{32})", re.DOTALL)  # after format and name
+SECRET_IN_CONFIG = re.compile(rb"[\x01-\x0f]\0\0\0\x06sluice\x20(.{32})", re.DOTALL)  # after format and name
 
 
 def message(**fields):
@@ -46,7 +46,7 @@ class SecretTest(unittest.TestCase):
         return subprocess.run([self.binary, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
     def first_secret(self):
-        return SECRET_IN_TERMS.search(self.brokers.batches[0][1])[1]
+        return SECRET_IN_CONFIG.search(self.brokers.batches[0][1])[1]
 
     def call_as_node(self, secret, path, request=b"", certificate_name=""):
         """Returns the code and the response of the owner, for a client on its loopback interface."""

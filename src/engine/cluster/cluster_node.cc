@@ -80,7 +80,7 @@ class ThreadedNode final : public ClusterNode {
   }
 
   Status Backup(const std::string& dir, bool is_staged) override {
-    if (view().standing == journal::Standing::kNeedsCopy) {
+    if (view().replica_state == journal::ReplicaState::kNeedsCopy) {
       return FailedPrecondition("this node has no current data: back up another one");
     }
     const env::MutexLock lock(backup_mutex_);

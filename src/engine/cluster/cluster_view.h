@@ -7,7 +7,7 @@
 #include <string>
 
 #include "journal/journal.h"
-#include "journal/notice.h"
+#include "journal/status_record.h"
 #include "sluice/status.h"
 
 namespace sluice::engine {
@@ -31,7 +31,7 @@ struct ClusterView {
   std::uint64_t foreign_records = 0;
   /// The cluster to which this node's data belongs, or 0 if it belongs to none yet.
   std::uint64_t cluster_id = 0;
-  journal::Standing standing = journal::Standing::kStandby;
+  journal::ReplicaState replica_state = journal::ReplicaState::kStandby;
   /// Whether the node has read all records that the journal had when this process started.
   bool has_caught_up = false;
   /// Whether an operator has to choose which node's history the cluster continues.

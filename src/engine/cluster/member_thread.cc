@@ -103,19 +103,19 @@ Status MemberThread::Tick() {
 }
 
 void MemberThread::Publish() {
-  const journal::Terms& terms = member_.end().terms;
+  const journal::ClusterConfig& config = member_.end().config;
   const bool is_owner = member_.role() == Role::kOwner;
   journal::RepairState repair = member_.repair_state();
-  const ClusterView view{.secret = terms.secret,
-                         .format = terms.format,
-                         .epoch = terms.epoch,
-                         .owner = member_.role() == Role::kStranded ? "" : terms.owner,
+  const ClusterView view{.secret = config.secret,
+                         .format = config.format,
+                         .epoch = config.epoch,
+                         .owner = member_.role() == Role::kOutOfSync ? "" : config.owner,
                          .is_owner = is_owner,
                          .has_lease = is_owner && HasLease(Now()),
                          .offset = member_.end().link.offset,
                          .foreign_records = member_.foreign_records(),
                          .cluster_id = member_.data().position.cluster_id,
-                         .standing = repair.own.standing,
+                         .replica_state = repair.own.replica_state,
                          .has_caught_up = member_.has_caught_up(),
                          .needs_recovery = repair.NeedsRecovery()};
   {
@@ -149,7 +149,7 @@ Status MemberThread::OnFrame(const journal::Position& position, std::string_view
 
 void MemberThread::OnAccepted(journal::Kind kind) {
   lease_end_us_ = ToMicros(member_.lease_end());
-  format_ = member_.end().terms.format;
+  format_ = member_.end().config.format;
   if (kind == journal::Kind::kFrame) {
     accepted_ = member_.end();
     has_unsealed_frames_ = true;

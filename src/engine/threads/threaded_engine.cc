@@ -304,7 +304,7 @@ StatusOr<std::unique_ptr<Engine>> Engine::Open(const Options& options, Dependenc
     return FailedPrecondition(
         "they belong to a node of the cluster \"{}\", at offset {} of its topic: start with "
         "--journal, or with --cluster-detach to run them alone from now on",
-        data.position.terms.cluster, data.position.link.offset);
+        data.position.config.cluster, data.position.link.offset);
   }
   return StartEngine(options, dependencies, std::move(store), recovered, nullptr);
 }

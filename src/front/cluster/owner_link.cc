@@ -42,7 +42,7 @@ net::GrpcChannelOptions ChannelTo(const std::string& owner, const LinkOptions& l
 Status NoLease() { return Unavailable("the owner has no lease: its journal does not respond"); }
 
 Status CheckFollowing(const engine::ClusterView& view) {
-  if (view.standing == journal::Standing::kNeedsCopy) {
+  if (view.replica_state == journal::ReplicaState::kNeedsCopy) {
     return Unavailable("this node needs a copy of the data; `sluice cluster` shows its progress");
   }
   if (!view.needs_recovery) return {};

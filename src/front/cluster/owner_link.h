@@ -42,7 +42,7 @@ struct LinkOptions {
 };
 
 [[nodiscard]] Status NoLease();
-/// UNAVAILABLE with the reason if the node is stranded, or the cluster needs a recovery.
+/// UNAVAILABLE with the reason if the node is out of sync, or the cluster needs a recovery.
 Status CheckFollowing(const engine::ClusterView& view);
 
 class OwnerLink {

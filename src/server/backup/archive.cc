@@ -194,7 +194,7 @@ StatusOr<std::string> BackupArchive::ClusterNameOf(const StoredBackup& backup) c
   // Earlier releases have the name only in the store, from its first frame on.
   SLUICE_ASSIGN_OR_RETURN(const auto store, OpenStoreOfBackup(backup.place));
   SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, engine::ReadLocalData(*store));
-  return data.position.terms.cluster;
+  return data.position.config.cluster;
 }
 
 StatusOr<std::string> BackupArchive::FindCluster(const std::string& name) const {

@@ -8,17 +8,17 @@
 
 #include <cstdint>
 
-#include "journal/notice.h"
+#include "journal/status_record.h"
 
 namespace sluice::journal {
 
-class Survey {
+class TailScan {
  public:
   /// How far it reads back. This covers several frames of an idle cluster.
   static constexpr Offset kRecords = 64;
 
   /// `cluster_id` is that of the node's data, or 0 if it has none.
-  Survey(std::uint64_t cluster_id, Offset from, const Recoveries& known)
+  TailScan(std::uint64_t cluster_id, Offset from, const Recoveries& known)
       : cluster_id_(cluster_id), read_to_min_(from), recoveries_(known) {}
 
   /// Returns false for a stray record, which proves nothing about the journal.

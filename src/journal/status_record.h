@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The records with which the nodes of a cluster repair it (docs/format/journal.md). A notice tells
-// the others about one node. A recovery is an operator's choice between histories.
+// The records with which the nodes of a cluster repair it (docs/format/journal.md). A status record
+// tells the others about one node. A recovery is an operator's choice between histories.
 //
 // Pure functions; any thread. Failure: as in record.h.
 
@@ -15,15 +15,15 @@
 namespace sluice::journal {
 
 /// How the data of a node relates to the journal.
-enum class Standing : std::uint8_t {
+enum class ReplicaState : std::uint8_t {
   kStandby = 1,
   kOwner = 2,
   kAhead = 3,      // it has confirmed frames that the journal has lost
   kNeedsCopy = 4,  // it is missing, damaged, too old, or from a history that was discarded
 };
 
-[[nodiscard]] inline bool FollowsJournal(Standing standing) {
-  return standing == Standing::kStandby || standing == Standing::kOwner;
+[[nodiscard]] inline bool FollowsJournal(ReplicaState replica_state) {
+  return replica_state == ReplicaState::kStandby || replica_state == ReplicaState::kOwner;
 }
 
 /// Identifies the last frame of a history. The default means that no frame is known.
@@ -36,8 +36,8 @@ struct FrameMark {
   friend bool operator==(const FrameMark&, const FrameMark&) = default;
 };
 
-struct Notice {
-  Standing standing = Standing::kStandby;
+struct StatusRecord {
+  ReplicaState replica_state = ReplicaState::kStandby;
   std::string address;
   std::string cluster;
   FrameMark data;
@@ -47,7 +47,7 @@ struct Notice {
   std::string grant;     // the digest of a token with which the node is about to request a copy
   std::string activity;  // for the operator
 
-  friend bool operator==(const Notice&, const Notice&) = default;
+  friend bool operator==(const StatusRecord&, const StatusRecord&) = default;
 };
 
 struct Recovery {
@@ -62,13 +62,13 @@ struct Recovery {
   friend bool operator==(const Recovery&, const Recovery&) = default;
 };
 
-/// A notice is a probe with a body, so that earlier releases skip it.
-[[nodiscard]] inline bool IsNotice(const Record& record) {
+/// A status record is a probe with a body, so that earlier releases skip it.
+[[nodiscard]] inline bool IsStatusRecord(const Record& record) {
   return record.header.kind == Kind::kProbe && !record.body.empty();
 }
 
-[[nodiscard]] std::string EncodeNotice(const Notice& notice);
-[[nodiscard]] StatusOr<Notice> DecodeNotice(std::string_view body);
+[[nodiscard]] std::string EncodeStatusRecord(const StatusRecord& status_record);
+[[nodiscard]] StatusOr<StatusRecord> DecodeStatusRecord(std::string_view body);
 
 [[nodiscard]] std::string EncodeRecovery(const Recovery& recovery);
 [[nodiscard]] StatusOr<Recovery> DecodeRecovery(std::string_view body);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "journal/notice.h"
+#include "journal/status_record.h"
 
 #include <algorithm>
 
@@ -26,32 +26,32 @@ Recoveries Recovery::AppliedTo(const Recoveries& before, Offset offset) const {
   return {std::max(count, before.count), offset, base_id != 0 ? offset : before.floor};
 }
 
-std::string EncodeNotice(const Notice& notice) {
+std::string EncodeStatusRecord(const StatusRecord& status_record) {
   std::string out;
   ByteWriter w(&out);
-  w.U8(static_cast<std::uint8_t>(notice.standing));
-  w.Bytes(notice.address);
-  w.Bytes(notice.cluster);
-  PutFrameMark(w, notice.data);
-  PutFrameMark(w, notice.journal);
-  PutRecoveries(w, notice.recoveries);
-  w.Bytes(notice.grant);
-  w.Bytes(notice.activity);
+  w.U8(static_cast<std::uint8_t>(status_record.replica_state));
+  w.Bytes(status_record.address);
+  w.Bytes(status_record.cluster);
+  PutFrameMark(w, status_record.data);
+  PutFrameMark(w, status_record.journal);
+  PutRecoveries(w, status_record.recoveries);
+  w.Bytes(status_record.grant);
+  w.Bytes(status_record.activity);
   return out;
 }
 
-StatusOr<Notice> DecodeNotice(std::string_view body) {
+StatusOr<StatusRecord> DecodeStatusRecord(std::string_view body) {
   ByteReader r(body);
-  Notice notice{.standing = static_cast<Standing>(r.U8()),
-                .address = std::string(r.Bytes()),
-                .cluster = std::string(r.Bytes()),
-                .data = GetFrameMark(r),
-                .journal = GetFrameMark(r),
-                .recoveries = GetRecoveries(r),
-                .grant = std::string(r.Bytes()),
-                .activity = std::string(r.Bytes())};
+  StatusRecord status_record{.replica_state = static_cast<ReplicaState>(r.U8()),
+                             .address = std::string(r.Bytes()),
+                             .cluster = std::string(r.Bytes()),
+                             .data = GetFrameMark(r),
+                             .journal = GetFrameMark(r),
+                             .recoveries = GetRecoveries(r),
+                             .grant = std::string(r.Bytes()),
+                             .activity = std::string(r.Bytes())};
   if (!r.ok()) return DataLoss("a notice in the journal is truncated");
-  return notice;
+  return status_record;
 }
 
 std::string EncodeRecovery(const Recovery& recovery) {
