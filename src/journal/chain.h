@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The one history in a journal that many write to. Each link names its predecessor. The first whole
-// link that names the end of the chain becomes its end; all other records are void. This depends on
-// nothing but the order of the journal, so all nodes agree.
+// Decides which records of the journal count, although many nodes write to it. The records that
+// count form a chain of links. A link is a claim, frame, heartbeat or leave, and it names its
+// predecessor. The first complete link that names the end of the chain is accepted and becomes the
+// new end. All other links are void. This rule depends only on the order of the journal, so all
+// nodes agree.
 //
-// So the writer of an accepted claim has read every accepted frame, the next frame of the owner
-// before it is void, and so is every record that is stored a second time.
+// The rule has three consequences. The writer of an accepted claim has read every accepted frame.
+// The former owner's next frame is void. A record that is stored twice counts only once.
 //
-// A pure state machine. Threading: one thread.
+// Threading: one thread. The class is a pure state machine.
 
 #include <cstdint>
 #include <map>
@@ -25,28 +27,38 @@ class Chain {
  public:
   enum class Verdict : std::uint8_t {
     kVoid,
-    kPart,      // of a link that is accepted if its other parts come before another link
-    kAccepted,  // it has completed the new end
-    kHold,      // its writer has accepted links that this chain lacks
-    kReplaced,  // an operator has chosen another history, so this chain ends here
+    /// The record is a part of a link. The link is accepted if its remaining parts arrive before
+    /// another link is complete.
+    kPart,
+    /// The record has completed a link, which is now the end.
+    kAccepted,
+    /// The record's writer has accepted links that this chain lacks.
+    kHold,
+    /// An operator has chosen another history, so this chain ends here.
+    kReplaced,
   };
 
   explicit Chain(Position end = {}) : end_(std::move(end)) {}
 
   [[nodiscard]] const Position& end() const { return end_; }
 
-  /// Whether a hold follows both the last link and the last recovery. No node claims then.
+  /// Whether claims are blocked, because a hold (Verdict::kHold) has been read since both the last
+  /// link and the last recovery.
   [[nodiscard]] bool is_held() const { return is_held_; }
 
-  /// Judges the next record of the journal. Requires: `offset` is after the end.
-  /// Errors: those of refusals.h, when it belongs to another cluster.
+  /// Decides what the next record of the journal means for the chain.
+  /// Requires: `offset` is after the end.
+  /// Errors: a refusal (refusals.h) if the record belongs to another cluster, or DATA_LOSS if its
+  /// body cannot be decoded.
   StatusOr<Verdict> Read(Offset offset, const Record& record);
-  /// The whole body of the link that Read has just accepted; valid as long as that record.
+  /// The whole body of the link that Read has just accepted. It is valid until the next Read, and
+  /// only while the record that was passed to Read is valid.
   [[nodiscard]] std::string_view body() const { return body_; }
 
-  /// Accepts a link without reading it. Requires: it names the end, and its parts are the only
-  /// records from there up to `offset`. Errors: DATA_LOSS for a configuration that cannot be
-  /// decoded.
+  /// Accepts a link that the caller has written, without reading it back from the journal.
+  /// Requires: the link names the end, and its parts are the only records from there up to
+  /// `offset`.
+  /// Errors: DATA_LOSS if the cluster configuration in `body` cannot be decoded.
   Status Accept(Offset offset, const Header& header, std::string_view body);
 
  private:
@@ -56,7 +68,7 @@ class Chain {
 
   Position end_;
   bool is_held_ = false;
-  /// By the id of their link, then by number. They name the end.
+  /// The parts of incomplete links that name the end, indexed by link id and then by part number.
   std::map<std::uint64_t, std::map<std::uint32_t, std::string>> parts_;
   std::string joined_;
   std::string_view body_;

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The journal of a cluster: one sequence of records that all nodes append to and read, kept by
-// somebody else: a partition of a Kafka topic (kafka_journal.h), or a table in PostgreSQL
-// (postgres_journal.h).
+// The interface to a cluster's journal, which is one sequence of records that all nodes append to
+// and read. An outside service stores it: a partition of a Kafka topic (kafka_journal.h), or a
+// table in PostgreSQL (postgres_journal.h).
 //
-// Little is asked of it. An append may be delayed for any time, overtake another, be stored twice,
-// or be stored although it is reported as failed. But all readers see the same record at an offset,
-// and a confirmed append survives the loss of a machine, with all records before it. A record that
-// was only read may not: Kafka before 3.7 serves records that a single broker has.
+// A journal must guarantee only two things. All readers see the same record at an offset. A
+// confirmed append survives the loss of a machine, together with all records before it. A record
+// that was read but not confirmed may still be lost, because Kafka before 3.7 serves records that
+// only one broker has. An append may be delayed for any time, overtake another append, be stored
+// twice, or be stored although it was reported as failed.
 //
-// Threading: see each method. None but Poll waits.
+// Threading: see each method. Only Poll blocks.
 
 #include <cstddef>
 #include <cstdint>
@@ -24,12 +25,12 @@ namespace sluice::journal {
 
 using Offset = std::int64_t;
 
-/// No record is larger. Below what Kafka takes by default, with room for its own headers.
+/// The maximum size of a record. It is below Kafka's default limit, with room for Kafka's headers.
 inline constexpr std::size_t kRecordBytesMax = 900'000;
 
 inline constexpr Duration kDefaultRetention = absl::Hours(6);
 
-/// The records that a journal has: those from `first` to before `end`.
+/// The offsets that a journal has, from `first` up to but excluding `end`.
 struct Bounds {
   Offset first = 0;
   Offset end = 0;
@@ -37,47 +38,52 @@ struct Bounds {
 
 class JournalListener {
  public:
-  /// The result of Append, once for each. UNAVAILABLE: the record may or may not be stored, now or
-  /// later. Any other error: sending it again would not help.
+  /// Called once with the result of each Append. After UNAVAILABLE, the record may or may not be
+  /// stored, now or later. Any other error is permanent, so a retry would not help.
   virtual void OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) = 0;
-  /// The next record, valid until the call returns. The last of a run of offsets without records,
-  /// such as the markers of Kafka's transactions, is passed as an empty record.
+  /// Delivers the next record, which is valid until the call returns. Some offsets have no record,
+  /// such as those of Kafka's transaction markers. The last offset of such a run is delivered as an
+  /// empty record.
   virtual void OnRecord(Offset offset, std::string_view record) = 0;
-  /// Reading has ended permanently. OUT_OF_RANGE: the journal does not have the next offset.
+  /// Called when reading has ended permanently. OUT_OF_RANGE means that the journal does not have
+  /// the next offset.
   virtual void OnReadFailed(const Status& status) = 0;
 
  protected:
   ~JournalListener() = default;
 };
 
-/// The requests to a journal. Results go to a JournalListener later, never from within a request.
+/// Accepts requests to a journal. Their results go to a JournalListener later, never from within a
+/// request.
 class Journal {
  public:
   virtual ~Journal() = default;
 
-  /// As of the moment when this object was made.
+  /// Returns the offsets that the journal had when this object was created.
   [[nodiscard]] virtual Bounds bounds() const = 0;
-  /// From any thread. The record is `header` followed by `body`.
+  /// Appends a record that consists of `header` followed by `body`. Any thread may call this.
   virtual void Append(std::uint64_t tag, std::string_view header, std::string_view body) = 0;
-  /// From the listener's thread, also within its calls. After ReadFrom the next record is that at
-  /// `offset`; after StopReading there is none. Nothing is read before the first ReadFrom.
+  /// These start and stop the delivery of records. After ReadFrom, the next record is the one at
+  /// `offset`. No record is delivered before the first ReadFrom or after StopReading. Call them on
+  /// the listener's thread; the listener's own methods may do so.
   virtual void ReadFrom(Offset offset) = 0;
   virtual void StopReading() = 0;
 };
 
-/// A journal whose results a thread waits for.
+/// A journal that delivers its results to a thread which polls for them.
 class PolledJournal : public Journal {
  public:
-  /// Waits at most `wait` for a result, and passes a bounded number of them to `listener`. From one
-  /// thread at a time.
+  /// Waits at most `wait` for results, and passes a bounded number of them to `listener`. Only one
+  /// thread at a time may call this.
   virtual void Poll(Duration wait, JournalListener& listener) = 0;
-  /// From any thread: the current or the next Poll returns at once.
+  /// Makes the current or the next Poll return at once. Any thread may call this.
   virtual void Wake() = 0;
 
   /// For how long the journal keeps a record, as far as this node knows.
   [[nodiscard]] virtual Duration retention() const { return kDefaultRetention; }
-  /// From any thread: this node deletes expired records from now on, unless the journal does so
-  /// itself. Only the owner may, because any other node may still need them.
+  /// Makes this node delete expired records from now on, unless the journal deletes them itself.
+  /// Only the owner may trim, because any other node may still need those records. Any thread may
+  /// call this.
   virtual void BeginTrimming() {}
 };
 

@@ -3,7 +3,8 @@
 
 // Asks the brokers about a topic, and applies kafka_topic_rules.h to their responses.
 //
-// Threading: any thread; it blocks. Failure: as OpenKafkaJournal.
+// Threading: any thread. The call blocks.
+// Failure: the errors are those of OpenKafkaJournal.
 
 #include "journal/journal.h"
 #include "kafka/client.h"
@@ -18,7 +19,8 @@ struct InspectedTopic {
   Duration retention = kDefaultRetention;  // assumed if the brokers do not report retention.ms
 };
 
-/// With `skips_check`, only the number of partitions is checked, and the rest is a warning.
+/// Checks that the topic can serve as a journal. With `skips_check`, it checks only the number of
+/// partitions, and warns that the other checks were skipped.
 StatusOr<InspectedTopic> InspectTopic(kafka::ClientOptions connection, bool skips_check,
                                       Duration patience);
 

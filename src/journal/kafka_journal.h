@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The journal in the only partition of a Kafka topic, over librdkafka.
+// A journal that is stored in the only partition of a Kafka topic, and accessed with librdkafka.
 //
-// Threading: as PolledJournal.
-// Failure: brokers that are away are waited for, except while the journal is opened. If it stalls
-// at a former leader, it reconnects; appends in flight then fail with UNAVAILABLE.
+// Threading: see PolledJournal.
+// Failure: once it is open, the journal waits for unreachable brokers. If it stalls at a broker
+// that is no longer the leader, it reconnects, and appends in flight fail with UNAVAILABLE.
 
 #include <functional>
 #include <memory>
@@ -20,18 +20,20 @@ namespace sluice::journal {
 
 struct KafkaJournalOptions {
   std::string url;  // kafka://HOST:PORT,.../TOPIC
-  /// The path of a file with properties of librdkafka, for TLS and SASL. Empty: there is none.
+  /// The path of a file with librdkafka properties for TLS and SASL, or empty if there is none.
   std::string properties_file;
-  /// The operator vouches for the settings and the replication factor of the topic.
+  /// Skips the checks of the topic's settings and replication factor, for which the operator
+  /// vouches.
   bool skips_topic_check = false;
   Duration open_deadline = absl::Seconds(30);
-  /// Gets what the operator should know about brokers, from any thread. May be empty.
+  /// An optional callback that receives warnings about the brokers. Any thread may call it.
   std::function<void(std::string_view)> warn;
 };
 
-/// Connects, and checks that the topic can keep the promises of a cluster. Errors say what to do:
-/// INVALID_ARGUMENT for the URL and the properties; FAILED_PRECONDITION for a topic that is missing
-/// or unfit, and for credentials; UNAVAILABLE when no broker responds within the deadline.
+/// Connects, and checks that the topic is durable enough for a cluster.
+/// Errors: INVALID_ARGUMENT for a bad URL or bad properties. FAILED_PRECONDITION for a missing or
+/// unsuitable topic, or for rejected credentials. UNAVAILABLE if no broker responds within the
+/// deadline. The messages say what to do.
 StatusOr<std::unique_ptr<PolledJournal>> OpenKafkaJournal(const KafkaJournalOptions& options);
 
 }  // namespace sluice::journal

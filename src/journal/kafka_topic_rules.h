@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a Kafka topic must be like to serve as a journal.
+// The requirements that a Kafka topic must meet to serve as a journal.
 //
-// Pure functions; any thread. Failure: FAILED_PRECONDITION that says what to do.
+// Threading: any thread; the functions are pure.
+// Failure: FAILED_PRECONDITION, with a message that says what to do.
 
 #include <string>
 
@@ -14,13 +15,14 @@
 
 namespace sluice::journal {
 
-/// The command that creates a topic which keeps the rules.
+/// Returns the shell command that creates a suitable topic.
 [[nodiscard]] std::string CreateTopicCommand(const kafka::TopicAddress& address);
 
-/// The only rule that holds for every kind of broker.
+/// Checks that the topic has one partition. This is the only rule that applies to every kind of
+/// broker.
 Status CheckPartitions(const kafka::TopicAddress& address, const kafka::TopicLayout& layout);
 
-/// All rules. A setting that the brokers do not report is taken to be right.
+/// Checks all rules. A setting that the brokers do not report is assumed to be correct.
 Status CheckTopic(const kafka::TopicAddress& address, const kafka::TopicLayout& layout,
                   const kafka::Properties& settings);
 

@@ -227,7 +227,7 @@ Status Member::Read(Offset offset, std::string_view bytes) {
       !end().is_beginning() && (offset == end().link.offset || role_ == Role::kJoining);
   if (!IsOurs(bytes)) {
     if (!tail_scan_ && (is_end || end().is_beginning())) return refusal::ForeignRecords();
-    ++foreign_records_;  // a slip with a console producer must not end a cluster
+    ++foreign_records_;  // another program's mistaken write must not stop the cluster
     return absl::OkStatus();
   }
   const StatusOr<Record> record = DecodeRecord(bytes);

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What one node does with the journal (README.md): it follows the chain, claims it when the owner
-// is gone, and as the owner extends it, one link at a time.
+// One node's part in the cluster protocol (README.md, docs/internals/failover.md). A member follows
+// the chain as a standby, and claims it when the owner is gone. As the owner, it extends the chain
+// by one link at a time.
 //
-// It has no thread and never waits: the server and the simulator drive it by the same calls. Times
-// are ClockReading::passed; only their rate matters.
+// A member has no thread and never blocks, so the server and the simulator drive it with the same
+// calls. Times are values of ClockReading::passed. Clocks of different nodes need not agree, but
+// must run at about the same rate.
 //
-// Threading: one call at a time. Ownership: the dependencies outlive it.
-// Failure: after MemberHost::OnFailed every call does nothing.
+// Threading: one call at a time.
+// Ownership: the dependencies must outlive the member.
+// Failure: after MemberHost::OnFailed, the member appends and follows nothing more.
 
 #include <cstdint>
 #include <optional>
@@ -27,17 +30,20 @@
 
 namespace sluice::journal {
 
-/// Called within the JournalListener calls of a member.
+/// Receives the results of a member, which calls it from within its JournalListener methods.
 class MemberHost {
  public:
-  /// A frame of another node is accepted and known to be confirmed. An error ends the member.
+  /// Delivers another node's frame once it is accepted and known to be confirmed by the journal. If
+  /// this returns an error, the member fails.
   virtual Status OnFrame(const Position& position, std::string_view frame) = 0;
-  /// When a frame was written, from its first part. The time is only shown to operators.
+  /// Returns the time at which a frame was written, given at least its first part. The time is only
+  /// shown to operators.
   [[nodiscard]] virtual Time TimeOf(std::string_view /*frame*/) const { return absl::UnixEpoch(); }
-  /// A link of this node has become the `end` and is, unless it is a leave, confirmed by the
-  /// journal.
+  /// Called when a link of this node has become the end of the chain. The journal has also
+  /// confirmed the link, unless it is a leave.
   virtual void OnAccepted(Kind kind) = 0;
-  /// ABORTED: another node has taken over. Else an error of refusals.h, the journal or OnFrame.
+  /// Called when the member cannot continue. ABORTED means that another node has taken over. Any
+  /// other error is a refusal (refusals.h), or comes from the journal or from OnFrame.
   virtual void OnFailed(const Status& status) = 0;
 
  protected:
@@ -47,20 +53,26 @@ class MemberHost {
 /// What a node has on its disk.
 struct LocalData {
   bool is_empty = true;
-  Position position;              // of its last frame; the beginning if that is not from a cluster
-  Time time = absl::UnixEpoch();  // of that frame
-  /// Why the data cannot be read. The position then has only the id of the cluster.
+  /// The position of the last frame, or the beginning if the data is not from a cluster.
+  Position position;
+  /// The time at which the last frame was written.
+  Time time = absl::UnixEpoch();
+  /// The reason why the data cannot be read, or OK. If the data is damaged, `position` has only the
+  /// id of the cluster.
   Status damage = {};
 };
 
 class Member final : public JournalListener {
  public:
   enum class Role : std::uint8_t {
-    kJoining,  // has not yet seen that the journal continues its data
+    /// The node does not know yet whether the journal continues its data.
+    kJoining,
     kStandby,
     kOwner,
-    kOutOfSync,  // the journal does not continue its data; see `replica_state`
-    kEnded,      // has left or failed
+    /// The journal does not continue the node's data; `replica_state` says why.
+    kOutOfSync,
+    /// The node has left or failed.
+    kEnded,
   };
   struct Dependencies {
     Journal& journal;
@@ -71,23 +83,27 @@ class Member final : public JournalListener {
 
   Member(MemberOptions options, const Dependencies& dependencies);
 
-  /// Errors: those of refusals.h that need no record to be read.
+  /// Starts to read the journal at the position of `data`.
+  /// Errors: the refusals (refusals.h) that can be detected without reading a record.
   Status Start(const LocalData& data);
   void AllowClaims() { may_claim_ = true; }
 
-  /// Sends what is due. Call it after other calls, and at NextDeadline.
+  /// Sends the records that are due. Call it after any other call, and at NextDeadline.
   void Tick();
   [[nodiscard]] Duration NextDeadline() const;
 
-  // --- Of the owner; OnAccepted follows each ---
-  /// `frame` must stay valid until then. Requires: the frame before is accepted.
+  // --- Calls for the owner. MemberHost::OnAccepted reports each resulting link. ---
+  /// Queues a frame for the next Tick. `frame` must stay valid until it is accepted.
+  /// Requires: the previous frame has been accepted.
   void AppendFrame(std::string_view frame) { next_frame_ = frame; }
-  /// With a heartbeat. Errors: INVALID_ARGUMENT.
+  /// Raises the cluster's format with a heartbeat.
+  /// Errors: INVALID_ARGUMENT if `format` is below the current one or above this node's maximum.
   Status RaiseFormat(std::uint32_t format);
-  /// `successor` may be empty. Requires: the node has stopped serving, whatever its lease says.
+  /// Gives up ownership. `successor` is the address of the node that may claim first, or empty.
+  /// Requires: the node has stopped serving, even if its lease is still valid.
   void Leave(std::string successor) { successor_ = std::move(successor); }
-  /// After the leave, `end` follows the chain again, so that it shows the next owner. The node
-  /// keeps no frames, and writes nothing.
+  /// Resumes reading after a leave, so that `end` shows the next owner. The node keeps no frames
+  /// and writes nothing.
   void Watch() {
     is_watching_ = true;
     ReadFrom(end().link.offset + 1);
@@ -97,24 +113,27 @@ class Member final : public JournalListener {
 
   [[nodiscard]] RepairState repair_state() const;
   [[nodiscard]] ReplicaState replica_state() const;
-  /// Sets these fields in the status records of an out-of-sync node.
+  /// Sets the activity and the grant that this node reports in its status records. It does nothing
+  /// unless the node is out of sync.
   void Announce(std::string activity, std::string grant);
+  /// Returns true once for a grant that another node has announced, which entitles it to a copy.
   bool TakeGrant(const std::string& grant) { return board_.TakeGrant(grant, Now()); }
-  /// Begins to append an operator's choice. Returns the count of recoveries that includes it.
-  /// Errors: those of RepairState::Choose; UNAVAILABLE.
+  /// Begins to append a recovery, which records the history that an operator has chosen. Returns
+  /// the value that Recoveries::count will have if the recovery is valid.
+  /// Errors: those of RepairState::Choose. UNAVAILABLE if the member has ended or is catching up.
   StatusOr<std::uint64_t> Recover(std::string_view from);
   /// Whether the journal has yet to confirm a status record or recovery.
   [[nodiscard]] bool is_posting() const { return board_.outgoing().has_value(); }
 
-  /// Includes the frames since the start.
+  /// The node's data, including the frames that it has received or written since Start.
   [[nodiscard]] const LocalData& data() const { return data_; }
-  /// Whether it has read the records that the journal had at the start.
+  /// Whether the member has read all records that the journal had when it was opened.
   [[nodiscard]] bool has_caught_up() const {
     return !next_to_read_ || *next_to_read_ >= deps_.journal.bounds().end;
   }
   [[nodiscard]] Role role() const { return role_; }
   [[nodiscard]] const Position& end() const { return chain_.end(); }
-  /// Before this time no other node is the owner.
+  /// The time until which this node may serve as the owner. It is in the past for any other role.
   [[nodiscard]] Duration lease_end() const;
   [[nodiscard]] std::uint64_t foreign_records() const { return foreign_records_; }
 
@@ -157,8 +176,8 @@ class Member final : public JournalListener {
   void WaitForOwner();
   void FailIfError(const Status& status);
 
-  // member_repair.cc
-  /// Stops following the chain, and scans the last records, none of them before `from`.
+  // The following methods are defined in member_repair.cc.
+  /// Stops following the chain, and starts a tail scan that reads no record before `from`.
   Status MarkOutOfSync(ReplicaState replica_state, Status cause, const Recoveries& known = {},
                        Offset from = 0);
   Status ScanRecord(Offset offset, const Record& record);
@@ -174,34 +193,41 @@ class Member final : public JournalListener {
   Role role_ = Role::kJoining;
   Chain chain_;
   LocalData data_;
-  FrameMark last_frame_;  // of the journal
+  /// The last frame that the journal is known to have.
+  FrameMark last_frame_;
   StatusBoard board_;
   std::uint64_t foreign_records_ = 0;
 
-  std::optional<Offset> next_to_read_;  // nothing: it does not read
+  /// The next offset to read. It is empty while the member does not read.
+  std::optional<Offset> next_to_read_;
   std::optional<OutgoingLink> outgoing_;
-  std::string outgoing_config_;  // its body, unless it is a frame
+  /// The body of `outgoing_` if that is a claim, heartbeat or leave.
+  std::string outgoing_config_;
   std::uint64_t next_tag_ = 0;
 
-  // Of a standby.
+  // The state of a standby.
   bool may_claim_ = false;
+  /// The probe or claim that this node will write unless it hears from an owner first.
   Plan after_silence_;
+  /// The last accepted frame, kept here until the journal is known to have confirmed it.
   std::optional<UnconfirmedFrame> unconfirmed_;
-  Offset rechecked_at_ = -1;  // the last hold after which the end was read again
+  /// The offset of the last hold that made the node read its end again.
+  Offset rechecked_at_ = -1;
 
-  // Of an out-of-sync node.
+  // The state of an out-of-sync node. `tail_scan_` is set exactly while the node is out of sync.
   std::optional<TailScan> tail_scan_;
   ReplicaState out_of_sync_state_ = ReplicaState::kNeedsCopy;
   Status out_of_sync_cause_;
   std::string activity_;
   std::string grant_;
 
-  // Of the owner.
+  // The state of the owner.
   Duration lease_start_;
   Duration read_until_;
   std::optional<std::string_view> next_frame_;
   std::uint32_t next_format_ = 0;
-  std::optional<std::string> successor_;  // set: it leaves
+  /// This is set once Leave has been called.
+  std::optional<std::string> successor_;
 };
 
 }  // namespace sluice::journal

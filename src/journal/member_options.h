@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How a node takes part in a cluster.
+// The settings with which a node takes part in a cluster.
 
 #include <cstddef>
 #include <cstdint>
@@ -21,16 +21,16 @@ struct MemberOptions {
   std::string cluster = "sluice";  // a journal with another name is refused
   std::string address;             // where other nodes reach this one
   /// An owner serves for this long after the start of its last accepted append. Standbys claim
-  /// after one and a half times as long.
+  /// after a silence of one and a half leases.
   Duration lease = absl::Seconds(2);
-  /// Under heavy load an owner gathers commands for up to this long in one frame, since brokers
-  /// need as much CPU time for a request as for 100 KiB in it.
+  /// Under heavy load, an owner gathers commands into one frame for up to this long. Fewer frames
+  /// are cheaper, because a request costs a broker as much CPU time as 100 KiB of payload.
   Duration linger = absl::Milliseconds(25);
-  /// The newest format that this node takes, and that of a cluster which it founds.
+  /// The newest format that this node accepts. A cluster that this node founds gets this format.
   std::uint32_t format_max = kFormatNewest;
-  /// On an empty journal, a new cluster may begin with the data that this node has.
+  /// Whether the node may found a cluster with its existing data if the journal is empty.
   bool may_adopt = false;
-  /// A larger frame is sent in parts.
+  /// A frame that is larger than this is sent in parts.
   std::size_t part_bytes_max = kRecordBytesMax - 1000;
 };
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A link on its way into the journal: sends its parts, a few at a time, and each again until the
-// journal confirms it. Whether the link is accepted is for the chain to say.
+// Sends one link to the journal. It sends a limited number of parts at a time, and retries each
+// part until the journal confirms it. A stored link is not necessarily accepted; Chain decides
+// that.
 //
-// Threading: one thread. Ownership: the body outlives it.
+// Threading: one thread.
+// Ownership: the body must outlive this object.
 
 #include <cstddef>
 #include <cstdint>
@@ -22,7 +24,8 @@ class OutgoingLink {
   static constexpr std::uint32_t kOpenPartsMax = 16;
   static constexpr Duration kPauseAfterFailure = absl::Milliseconds(50);
 
-  /// Its appends get one tag for each part, from `first_tag`. Times are ClockReading::passed.
+  /// The parts are appended with consecutive tags, starting at `first_tag`. Times are values of
+  /// ClockReading::passed.
   OutgoingLink(const Header& header, std::string_view body, std::size_t part_bytes_max,
                std::uint64_t first_tag, Duration now);
 
@@ -31,15 +34,16 @@ class OutgoingLink {
   [[nodiscard]] Duration started() const { return started_; }
   [[nodiscard]] bool HasTag(std::uint64_t tag) const { return tag - first_tag_ < header_.parts; }
 
-  /// Appends what may be sent now.
+  /// Appends the parts that are due.
   void Send(Journal& journal, Duration now);
-  /// When Send has something to do.
+  /// Returns the time at which Send next has a part to append.
   [[nodiscard]] Duration NextDeadline() const;
   void OnStored(Offset offset);
   void OnFailed(std::uint64_t tag, Duration now);
 
   [[nodiscard]] bool is_stored() const { return unsent_.empty() && open_ == 0; }
-  /// These two require: is_stored, and all parts lie after the predecessor.
+  /// `last_offset` and `follows_without_gap` require that the link is stored, and that all its
+  /// parts lie after its predecessor.
   [[nodiscard]] Offset last_offset() const { return last_offset_; }
   [[nodiscard]] bool follows_without_gap() const {
     return last_offset_ == header_.predecessor.offset + header_.parts;

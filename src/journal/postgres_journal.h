@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The journal in a table of PostgreSQL, over libpq.
+// A journal that is stored in a PostgreSQL table, and accessed with libpq.
 //
-// Threading: as PolledJournal. One thread of its own appends and reads. Another applies the
-// retention over a short-lived connection, since deleting large files takes longer than a lease.
-// Failure: a database that is away, full or unfit is waited for, except while the journal is
-// opened. A lost tail fails appends and reading with DATA_LOSS.
+// Threading: see PolledJournal. One internal thread appends and reads. A second thread deletes
+// expired records over a short-lived connection, because deleting large files takes longer than a
+// lease.
+// Failure: once it is open, the journal waits for a database that is unreachable, full or
+// unsuitable. If the database has lost its last records, appends and reads fail with DATA_LOSS.
 
 #include <functional>
 #include <memory>
@@ -20,25 +21,31 @@
 namespace sluice::journal {
 
 struct PostgresJournalOptions {
-  std::string url;            // see postgres/url.h
-  std::string password_file;  // empty: there is none
-  std::string cluster;        // the table of another cluster is refused
+  std::string url;  // see postgres/url.h
+  /// The path of a file with the password, or empty if there is none.
+  std::string password_file;
+  /// The name of the cluster. A table that belongs to another cluster is refused.
+  std::string cluster;
   Duration retention = kDefaultRetention;
-  /// The operator vouches for storage that needs neither fsync nor full_page_writes.
+  /// Skips the checks of fsync and full_page_writes, because the operator vouches that the storage
+  /// needs neither.
   bool skips_storage_check = false;
   Duration open_deadline = absl::Seconds(30);
-  /// Gets what the operator should know about the database, from any thread. May be empty.
+  /// An optional callback that receives warnings about the database. Any thread may call it.
   std::function<void(std::string_view)> warn;
-  /// Gets SQL that the operator should run, because this node lacks the privilege. May be empty.
+  /// An optional callback that receives SQL which the operator should run, because this node lacks
+  /// the privilege to do so.
   std::function<void(std::string_view)> show_script = {};
 };
 
-/// Checks the URL and the files without connecting. Errors: as below.
+/// Checks the URL and the files without connecting.
+/// Errors: those that OpenPostgresJournal returns for the URL and the files.
 Status CheckPostgresJournal(const PostgresJournalOptions& options);
 
-/// Connects, checks that commits are durable, and creates the table if it is missing. Errors say
-/// what to do: INVALID_ARGUMENT for the URL and the files; FAILED_PRECONDITION for credentials and
-/// for a server or table that is unfit; UNAVAILABLE when no primary responds within the deadline.
+/// Connects, checks that commits are durable, and creates the table if it is missing.
+/// Errors: INVALID_ARGUMENT for a bad URL or file. FAILED_PRECONDITION for rejected credentials, or
+/// for an unsuitable server or table. UNAVAILABLE if no primary responds within the deadline. The
+/// messages say what to do.
 StatusOr<std::unique_ptr<PolledJournal>> OpenPostgresJournal(const PostgresJournalOptions& options);
 
 }  // namespace sluice::journal

@@ -3,10 +3,10 @@
 
 // The tables and procedures of a journal in PostgreSQL (docs/format/journal.md).
 //
-// Each procedure commits before it returns. So no lock is held while the server waits for a
+// Each procedure commits before it returns. The server therefore holds no lock while it waits for a
 // client, not even between the messages of one statement or while it sends a large result.
 //
-// Pure functions; any thread.
+// Threading: any thread; the functions are pure.
 
 #include <cstdint>
 #include <string>
@@ -14,11 +14,12 @@
 
 namespace sluice::journal {
 
-/// Raise it with a change that earlier releases cannot work with.
+/// The version of the layout. Raise it for a change that earlier releases cannot work with.
 inline constexpr std::int64_t kPostgresLayout = 1;
 
-/// A line in the procedure T_begin. A node replaces routines that lack it. For a compatible change
-/// to them, add another line and keep this one, so that older nodes do not undo the change.
+/// A line in the procedure T_begin that marks the revision of the routines. A node replaces
+/// routines that lack this line. For a compatible change to the routines, add another line and keep
+/// this one, so that older nodes do not undo the change.
 inline constexpr std::string_view kRoutinesRevision = "-- Includes revision 2.";
 
 /// The name of a schema, as the server has quoted it.
@@ -32,10 +33,11 @@ inline constexpr std::string_view kDurabilitySql =
     "concat_ws(',', current_setting('fsync'), current_setting('full_page_writes'), "
     "current_setting('synchronous_commit'), current_setting('synchronous_standby_names') <> '')";
 
-/// Creates an empty journal. Requires: `table` is from postgres::ParseUrl.
+/// Returns the SQL that creates an empty journal.
+/// Requires: `table` comes from postgres::ParseUrl.
 [[nodiscard]] std::string PostgresLayoutScript(const PostgresSchema& schema, std::string_view table,
                                                std::string_view cluster);
-/// Replaces the routines of a journal, which may be in use.
+/// Returns the SQL that replaces the routines of a journal. It may run while the journal is in use.
 [[nodiscard]] std::string PostgresRoutinesScript(const PostgresSchema& schema,
                                                  std::string_view table);
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a PostgreSQL server must be like to keep a journal.
+// The requirements that a PostgreSQL server must meet to store a journal.
 //
-// Pure functions; any thread. Failure: FAILED_PRECONDITION that says what to do; UNAVAILABLE for a
-// read-only server, which may soon be promoted.
+// Threading: any thread; the function is pure.
+// Failure: FAILED_PRECONDITION, with a message that says what to do. A read-only server gives
+// UNAVAILABLE instead, because it may soon be promoted.
 
 #include <cstdint>
 #include <string>
@@ -13,7 +14,7 @@
 
 namespace sluice::journal {
 
-/// As the node's session sees them.
+/// The server's settings, as the node's session sees them.
 struct PostgresSettings {
   std::int64_t version = 0;  // server_version_num
   bool is_read_only = false;
@@ -21,10 +22,11 @@ struct PostgresSettings {
   bool has_full_page_writes = true;
   std::string synchronous_commit = "on";
   bool has_synchronous_standbys = false;
-  std::string unlogged_table;  // one of the journal's, or empty
+  /// The name of a table of the journal that is unlogged, or empty if there is none.
+  std::string unlogged_table;
 };
 
-/// With `trusts_storage`, the operator vouches for fsync and full_page_writes.
+/// Checks all requirements. With `trusts_storage`, fsync and full_page_writes may be off.
 Status CheckPostgres(const PostgresSettings& settings, bool trusts_storage);
 
 }  // namespace sluice::journal

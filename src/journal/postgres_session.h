@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The calls to a journal's procedures (postgres_layout.h), over one connection at a time.
+// Calls the procedures of a journal (postgres_layout.h), over one connection at a time.
 //
-// Each call names the last record that this object has seen, and the server checks that it still
-// has it. So a database that has lost its tail is noticed even after its offsets were reused, or
-// behind a proxy that hides the failover, and nothing is written to it.
+// Each call names the last record that this session has seen, and the server checks that it still
+// has that record. The session therefore detects a database that has lost its last records, and
+// writes nothing to it. This works even if the offsets have been reused, or if a proxy hides the
+// failover.
 //
-// Threading: one thread at a time; calls block.
-// Failure: DATA_LOSS for a lost tail, which is permanent. After other errors, Disconnect.
+// Threading: one thread at a time. Calls block.
+// Failure: DATA_LOSS if the database has lost records, which is permanent. After any other error,
+// call Disconnect.
 
 #include <atomic>
 #include <cstdint>
@@ -33,18 +35,20 @@ class PostgresSession {
     postgres::Login login;
     std::string table;
     bool trusts_storage = false;
-    Duration timeout;  // of the server's silence during a call
+    /// The longest time for which the server may be silent during a call.
+    Duration timeout;
     std::function<void(std::string_view)> show_script = {};  // as in PostgresJournalOptions
   };
 
-  /// Consecutive records; none at the end of the journal.
+  /// A run of consecutive records. It is empty at the end of the journal.
   struct Batch {
     Offset first = 0;
-    std::vector<std::string_view> records;  // in `row`
+    /// The records, which point into `row`.
+    std::vector<std::string_view> records;
     postgres::Row row;
   };
 
-  /// The references outlive the session.
+  /// `is_cancelled` and `warnings` must outlive the session.
   PostgresSession(Options options, const std::atomic<bool>& is_cancelled, env::Warnings& warnings);
 
   /// Errors: those of postgres::LogIn and CheckPostgres.
@@ -52,21 +56,22 @@ class PostgresSession {
   void Disconnect() { connection_.reset(); }
   [[nodiscard]] bool is_connected() const { return connection_ != nullptr; }
 
-  /// Instead of OpenTable, for a second session.
+  /// Uses the table that `other` has opened. A second session calls this instead of OpenTable.
   void UseTableOf(const PostgresSession& other) { schema_ = other.schema_; }
 
-  // --- While connected ---
+  // --- Calls that require a connection ---
 
-  /// Creates the journal if it is missing. Errors: FAILED_PRECONDITION if it is not for `cluster`.
+  /// Opens the journal, and creates it if it is missing.
+  /// Errors: FAILED_PRECONDITION if the journal does not belong to `cluster`.
   StatusOr<Bounds> OpenTable(std::string_view cluster);
   StatusOr<Offset> Append(std::string_view record);
   /// Errors: OUT_OF_RANGE if the journal neither has the offset nor would assign it next.
   StatusOr<Batch> Read(Offset first);
-  /// One step of retention.
+  /// Performs one step of deleting the records that are older than `retention`.
   Status Trim(Duration retention);
 
-  /// Starts or stops the notifications of appends. Behind a pooler it does nothing, since the
-  /// session on the server may belong to another client by the time that one arrives.
+  /// Starts or stops the notifications of appends. Behind a connection pooler it does nothing,
+  /// because the server's session may belong to another client by the time a notification arrives.
   Status Listen(bool is_wanted);
   [[nodiscard]] bool is_listening() const { return is_listening_; }
   [[nodiscard]] postgres::Connection& connection() { return *connection_; }
@@ -80,7 +85,7 @@ class PostgresSession {
   Status CheckState(std::string_view cluster);
   Status UpdateRoutines();
   Status ExplainFailedCall(const Status& status);
-  /// The qualified name of the table, or of the object with this suffix.
+  /// Returns the qualified name of the table, or of the journal's object with this suffix.
   [[nodiscard]] std::string NameOf(std::string_view suffix = "") const;
   StatusOr<postgres::Row> Call(std::string_view procedure, std::string_view argument);
   void Warn(std::string_view text);
@@ -90,9 +95,11 @@ class PostgresSession {
   env::Warnings& warnings_;
   PostgresSchema schema_;
   Offset tail_offset_ = -1;
-  std::int64_t tail_at_ = 0;  // tells that record from another one at its offset
+  /// The time at which that record was appended, which distinguishes it from another record at the
+  /// same offset.
+  std::int64_t tail_at_ = 0;
 
-  // Of the connection.
+  // The state of the current connection.
   std::unique_ptr<postgres::Connection> connection_;
   std::string checked_durability_;
   bool is_pooled_ = false;

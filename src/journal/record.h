@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The bytes of the records in a journal, and of a position in their chain
-// (docs/format/journal.md).
+// Encodes and decodes the records of a journal, and positions in their chain
+// (docs/format/journal.md). chain.h explains links and the chain.
 //
-// Pure functions; any thread.
-// Failure: DATA_LOSS for bytes that no encoder wrote, FAILED_PRECONDITION for a later version.
+// Threading: any thread; the functions are pure.
+// Failure: DATA_LOSS for damaged bytes. FAILED_PRECONDITION for a record of a later version.
 
 #include <cstdint>
 #include <string>
@@ -27,14 +27,15 @@ enum class Kind : std::uint8_t {
   kRecovery = 6,   // an operator has chosen a history (status_record.h)
 };
 
-/// Names a link of the chain. The default: before the first one.
+/// Identifies a link of the chain. The default value stands for the point before the first link.
 struct LinkName {
   std::uint64_t id = 0;  // random, not 0
   Offset offset = -1;    // of the record that completed it
   friend bool operator==(const LinkName&, const LinkName&) = default;
 };
 
-/// A link is one record, or several that differ only in `part` and their bodies.
+/// The header of a record. A large frame is split into several records, whose headers differ only
+/// in `part`.
 struct Header {
   Kind kind = Kind::kProbe;
   std::uint64_t cluster_id = 0;  // the id of the cluster's first link
@@ -45,7 +46,8 @@ struct Header {
   friend bool operator==(const Header&, const Header&) = default;
 };
 
-/// What the nodes agree on besides frames: the body of claims, heartbeats and leaves.
+/// The state that the nodes agree on besides frames. It is the body of every claim, heartbeat and
+/// leave.
 struct ClusterConfig {
   std::uint32_t format = 0;
   std::string cluster;
@@ -54,15 +56,21 @@ struct ClusterConfig {
   std::uint64_t epoch = 0;
   std::string owner;  // empty after a leave
   Duration lease;
-  std::string successor;  // in a leave: who may claim first
+  /// In a leave, this is the address of the node that may claim first, or empty.
+  std::string successor;
   friend bool operator==(const ClusterConfig&, const ClusterConfig&) = default;
 };
 
-/// The valid recoveries in a journal, up to some record.
+/// A summary of the valid recoveries in a journal up to some record. A recovery is an operator's
+/// choice between histories.
 struct Recoveries {
-  std::uint64_t count = 0;  // grows with each, possibly by more than one
+  /// The count grows with each recovery, possibly by more than one.
+  std::uint64_t count = 0;
+  /// The offset of the last recovery, or -1.
   Offset last = -1;
-  /// The last one that chose the data of a node. The journal continues no data from before it.
+  /// The offset of the last recovery that chose a node's data rather than the journal, or -1. A
+  /// node whose data is from before this offset cannot follow the journal past it, unless that data
+  /// was chosen.
   Offset floor = -1;
 
   friend bool operator==(const Recoveries&, const Recoveries&) = default;
@@ -84,11 +92,12 @@ struct Record {
   std::string_view body;
 };
 
-/// What precedes `body` in its record.
+/// Returns the bytes that precede `body` in its record.
 [[nodiscard]] std::string EncodeHeader(const Header& header, std::string_view body);
-/// False for what another program wrote.
+/// Returns false for a record that another program wrote.
 [[nodiscard]] bool IsOurs(std::string_view record);
-/// The body points into `record`. Requires: IsOurs.
+/// Decodes a record. The body of the result points into `record`.
+/// Requires: IsOurs(record).
 [[nodiscard]] StatusOr<Record> DecodeRecord(std::string_view record);
 
 [[nodiscard]] std::string EncodeClusterConfig(const ClusterConfig& config);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a node knows about the repair of its cluster, and the rules that depend on it: which copy
-// may replace its data, and from which history an operator may continue (README.md).
+// What a node knows about the repair of its cluster, and the two decisions that depend on it: which
+// copy may replace the node's data, and from which history an operator may continue (README.md).
 //
-// Plain values; any thread.
+// Threading: any thread; these are plain values.
 
 #include <cstdint>
 #include <string>
@@ -15,11 +15,11 @@
 
 namespace sluice::journal {
 
-/// The choice of a recovery that is not the address of a node.
+/// An operator passes this instead of a node's address to continue from the journal's history.
 inline constexpr std::string_view kFromJournal = "journal";
 
 struct RepairState {
-  /// This node, followed by the others.
+  /// Returns the status record of this node, followed by those of the other reachable nodes.
   [[nodiscard]] std::vector<StatusRecord> Nodes() const;
   /// Whether an operator has to choose between histories.
   [[nodiscard]] bool NeedsRecovery() const;
@@ -28,15 +28,20 @@ struct RepairState {
   /// The addresses from which this node can request a copy. The owner is last, since it is busiest.
   [[nodiscard]] std::vector<std::string> Donors() const;
 
-  /// Whether data at `copy` may replace that of this node. `first` is the journal's first offset.
-  /// Errors: FAILED_PRECONDITION.
+  /// Checks that a copy whose data ends at `copy` may replace this node's data. `first` is the
+  /// journal's first offset, and `is_in_journal` says whether the journal has the copy's last
+  /// frame.
+  /// Errors: FAILED_PRECONDITION, with the reason why the copy is unusable.
   Status CheckCopy(const Position& copy, Offset first, bool is_in_journal) const;
-  /// The recovery that continues from a node or from kFromJournal, without its `read_to`.
-  /// Errors: FAILED_PRECONDITION; NOT_FOUND for a node that is not reachable.
+  /// Returns the recovery that continues from `from`, which is a node's address or kFromJournal.
+  /// The caller has to set `read_to`.
+  /// Errors: FAILED_PRECONDITION if no recovery is needed, or if the node has no usable data.
+  /// NOT_FOUND if the node is not reachable.
   StatusOr<Recovery> Choose(std::string_view from) const;
 
   std::uint64_t cluster_id = 0;
-  bool is_held = false;  // the journal blocks claims
+  /// Whether a hold in the journal blocks claims.
+  bool is_held = false;
   StatusRecord own;
   std::vector<StatusRecord> others;
 };

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The status records that a node has recently read, and the records that it writes outside the
-// chain. The nodes of a healthy cluster write none.
+// Keeps the status records that a node has recently read, and sends the node's own status records
+// and recoveries, which are not links of the chain. The nodes of a healthy cluster write neither.
 //
-// Threading: one thread. Times are ClockReading::passed.
+// Threading: one thread. Times are values of ClockReading::passed.
 
 #include <cstdint>
 #include <map>
@@ -24,26 +24,29 @@ class StatusBoard {
   /// A node that has been silent for this long counts as unreachable.
   static constexpr Duration kLifetime = absl::Seconds(8);
 
-  /// Requires: another node wrote the status record after this process had opened the journal.
+  /// Stores a status record in place of the previous one from the same address.
+  /// Requires: another node wrote the record after this process had opened the journal.
   void Add(StatusRecord status_record, Duration now);
   /// The last status record of each reachable node, in the order of their addresses.
   [[nodiscard]] std::vector<StatusRecord> StatusRecords(Duration now) const;
-  /// Whether a node that cannot follow the journal wants to hear from the others.
+  /// Whether an out-of-sync node has reported within kLifetime, so that this node should respond.
   [[nodiscard]] bool is_requested(Duration now) const { return now < requested_until_; }
-  /// Succeeds once for a grant, and only while it is in the current status record of a node.
+  /// Returns true if `grant` is in the current status record of a reachable node and has not been
+  /// taken before.
   bool TakeGrant(const std::string& grant, Duration now);
 
   /// When this node's next status record is due, if it has a reason to write one.
   [[nodiscard]] Duration next_post_at() const { return next_post_at_; }
   void Expedite() { next_post_at_ = -absl::InfiniteDuration(); }
-  /// Both replace a record that is still being sent.
+  /// Each Post prepares a record for Send, and replaces any record that is still being sent.
   void Post(Header header, const StatusRecord& status_record, Duration now, Duration interval);
   void Post(Header header, const Recovery& recovery, Duration now);
 
   /// The record that the journal has yet to confirm.
   [[nodiscard]] const std::optional<OutgoingLink>& outgoing() const { return outgoing_; }
   void Send(Journal& journal, Duration now);
-  /// Ignores the tags of other records. Returns errors that a retry cannot fix.
+  /// Handles the result of an append, and ignores the tags of other records. Returns an error only
+  /// if a retry cannot fix it.
   Status OnAppended(std::uint64_t tag, const Status& status, Duration now);
 
  private:

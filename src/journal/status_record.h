@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The records with which the nodes of a cluster repair it (docs/format/journal.md). A status record
-// tells the others about one node. A recovery is an operator's choice between histories.
+// The two kinds of record with which the nodes repair a cluster (docs/format/journal.md). A status
+// record tells the other nodes about its writer. A recovery is an operator's choice between
+// histories.
 //
-// Pure functions; any thread. Failure: as in record.h.
+// Threading: any thread; the functions are pure.
+// Failure: decoding returns DATA_LOSS for a truncated body.
 
 #include <cstdint>
 #include <string>
@@ -18,8 +20,10 @@ namespace sluice::journal {
 enum class ReplicaState : std::uint8_t {
   kStandby = 1,
   kOwner = 2,
-  kAhead = 3,      // it has confirmed frames that the journal has lost
-  kNeedsCopy = 4,  // it is missing, damaged, too old, or from a history that was discarded
+  /// The node has confirmed frames that the journal has lost.
+  kAhead = 3,
+  /// The node's data is missing, damaged, too old, or from a history that was discarded.
+  kNeedsCopy = 4,
 };
 
 [[nodiscard]] inline bool FollowsJournal(ReplicaState replica_state) {
@@ -30,7 +34,8 @@ enum class ReplicaState : std::uint8_t {
 struct FrameMark {
   LinkName link;
   Time time = absl::UnixEpoch();
-  std::uint64_t recoveries = 0;  // before the frame
+  /// The number of recoveries before the frame.
+  std::uint64_t recoveries = 0;
 
   [[nodiscard]] bool is_known() const { return link.id != 0; }
   friend bool operator==(const FrameMark&, const FrameMark&) = default;
@@ -40,19 +45,25 @@ struct StatusRecord {
   ReplicaState replica_state = ReplicaState::kStandby;
   std::string address;
   std::string cluster;
+  /// The last frame of the writer's data.
   FrameMark data;
-  /// What the node knows of the journal. A node that reads only the last records learns it here.
+  /// The journal's last frame and its recoveries, as far as the writer knows. An out-of-sync node
+  /// reads only the last records, so it learns both from the status records of others.
   FrameMark journal;
   Recoveries recoveries;
-  std::string grant;     // the digest of a token with which the node is about to request a copy
-  std::string activity;  // for the operator
+  /// The digest of a token with which the writer is about to request a copy, or empty.
+  std::string grant;
+  /// A text that tells the operator what the node is doing or waiting for.
+  std::string activity;
 
   friend bool operator==(const StatusRecord&, const StatusRecord&) = default;
 };
 
 struct Recovery {
-  std::uint64_t count = 0;  // becomes Recoveries::count
-  /// Its writer had read the offsets before this one. A later recovery makes this one void.
+  /// The new value of Recoveries::count.
+  std::uint64_t count = 0;
+  /// The first offset that the writer had not read. This recovery is void if another valid recovery
+  /// precedes it at this offset or later, because the writer did not know of that decision.
   Offset read_to = 0;
   /// The id of the frame from which the cluster continues, or 0 to continue from the journal.
   std::uint64_t base_id = 0;
@@ -62,7 +73,7 @@ struct Recovery {
   friend bool operator==(const Recovery&, const Recovery&) = default;
 };
 
-/// A status record is a probe with a body, so that earlier releases skip it.
+/// A status record is stored as a probe with a body, so that releases up to 0.2.0 skip it.
 [[nodiscard]] inline bool IsStatusRecord(const Record& record) {
   return record.header.kind == Kind::kProbe && !record.body.empty();
 }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a node that cannot follow the chain learns from the last records of the journal: to which
-// cluster it belongs, and what operators have decided.
+// Collects what an out-of-sync node learns from the last records of the journal: to which cluster
+// the journal belongs, and which recoveries operators have written. Such a node cannot follow the
+// chain, so it has no other way to learn this.
 //
-// A pure state machine. Threading: one thread.
+// Threading: one thread. The class is a pure state machine.
 
 #include <cstdint>
 
@@ -14,18 +15,21 @@ namespace sluice::journal {
 
 class TailScan {
  public:
-  /// How far it reads back. This covers several frames of an idle cluster.
+  /// The scan starts at most this many records before the end of the journal. On an idle cluster,
+  /// they include several frames.
   static constexpr Offset kRecords = 64;
 
-  /// `cluster_id` is that of the node's data, or 0 if it has none.
+  /// `cluster_id` is the cluster of the node's data, or 0 if the node has no data. The scan starts
+  /// at the offset `from`, and `known` has the recoveries that the node knows already.
   TailScan(std::uint64_t cluster_id, Offset from, const Recoveries& known)
       : cluster_id_(cluster_id), read_to_min_(from), recoveries_(known) {}
 
-  /// Returns false for a stray record, which proves nothing about the journal.
-  /// Errors: the record shows that the journal belongs to another cluster.
+  /// Learns or checks the id of the cluster from a record. Returns false for a stray record, which
+  /// proves nothing about the journal.
+  /// Errors: FAILED_PRECONDITION if the record shows that the journal belongs to another cluster.
   StatusOr<bool> Identify(Offset offset, const Header& header);
   void Learn(const Recoveries& known);
-  /// Returns whether the recovery is certain to be valid.
+  /// Applies a recovery if it is certain to be valid, and returns whether it was applied.
   bool Learn(Offset offset, const Recovery& recovery);
 
   [[nodiscard]] bool is_identified() const { return is_identified_; }
@@ -35,7 +39,9 @@ class TailScan {
  private:
   std::uint64_t cluster_id_;
   bool is_identified_ = false;
-  Offset read_to_min_;  // no recovery has been stored from this offset on
+  /// The scan has seen no recovery that could be valid from this offset on. A new recovery is
+  /// therefore certain to be valid if its writer had read up to here.
+  Offset read_to_min_;
   Recoveries recoveries_;
 };
 

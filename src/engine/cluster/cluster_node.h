@@ -48,9 +48,10 @@ class ClusterNode {
 
   /// Recovers the local data, checks that the journal continues that data, and starts to follow the
   /// journal. If the journal belongs to the node's cluster but does not continue its data, the node
-  /// opens as out of sync, which means that it cannot follow (see ClusterView::replica_state). The
-  /// listener may be called before Open returns. Errors: DATA_LOSS or FAILED_PRECONDITION, with a
-  /// message that says what to do. UNAVAILABLE if the journal cannot be read.
+  /// opens but is out of sync (see ClusterView::replica_state). The listener may be called before
+  /// Open returns.
+  /// Errors: DATA_LOSS or FAILED_PRECONDITION, with a message that says what to do. UNAVAILABLE if
+  /// the journal cannot be read.
   static StatusOr<std::unique_ptr<ClusterNode>> Open(const journal::MemberOptions& member,
                                                      const Options& options,
                                                      Dependencies dependencies,
