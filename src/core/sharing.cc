@@ -11,16 +11,16 @@ constexpr std::int64_t kSecondProbesPart = 40;
 
 }  // namespace
 
-void Capacity::Take(Claim claim, std::int64_t bytes) {
+void Capacity::Take(ReserveClass reserve_class, std::int64_t bytes) {
   used_.Add(bytes);
-  if (claim == Claim::kProbe) probes_.Add(bytes);
-  if (claim == Claim::kSecondProbe) second_probes_.Add(bytes);
+  if (reserve_class == ReserveClass::kProbe) probes_.Add(bytes);
+  if (reserve_class == ReserveClass::kSecondProbe) second_probes_.Add(bytes);
 }
 
-void Capacity::Release(Claim claim, std::int64_t bytes) {
+void Capacity::Release(ReserveClass reserve_class, std::int64_t bytes) {
   used_.Remove(bytes);
-  if (claim == Claim::kProbe) probes_.Remove(bytes);
-  if (claim == Claim::kSecondProbe) second_probes_.Remove(bytes);
+  if (reserve_class == ReserveClass::kProbe) probes_.Remove(bytes);
+  if (reserve_class == ReserveClass::kSecondProbe) second_probes_.Remove(bytes);
 }
 
 bool Capacity::IsWithinShare(const Load& held, std::int64_t share) const {
@@ -48,24 +48,24 @@ bool Capacity::AllowsProbe() const { return IsBelowPart(probes_, kProbesPart); }
 
 bool Capacity::AllowsSecondProbe() const { return IsBelowPart(second_probes_, kSecondProbesPart); }
 
-std::optional<Claim> Capacities::ClaimOf(const Responsiveness& receiver, Time now,
-                                         const Responsiveness* destination) const {
-  if (!is_reserve_reached()) return Claim::kOrdinary;
+std::optional<ReserveClass> Capacities::ReserveClassOf(const Responsiveness& receiver, Time now,
+                                                       const Responsiveness* destination) const {
+  if (!is_reserve_reached()) return ReserveClass::kOrdinary;
   const auto allow = [this](const Responsiveness& responding) {
     return server.AllowsResponding(responding) &&
            (queue == nullptr || queue->AllowsResponding(responding));
   };
   if (!IsProbing(receiver, now)) {
-    if (receiver.IsResponding(now) && allow(receiver)) return Claim::kOrdinary;
+    if (receiver.IsResponding(now) && allow(receiver)) return ReserveClass::kOrdinary;
     return std::nullopt;
   }
   // With a key for each user, only the destination has a record of successes.
   if (destination != nullptr && destination->HasRecentSuccess(now) && allow(*destination))
-    return Claim::kOrdinary;
+    return ReserveClass::kOrdinary;
   if (!AllowProbe()) return std::nullopt;
-  if (destination == nullptr || destination->unanswered().slots == 0) return Claim::kProbe;
+  if (destination == nullptr || destination->unanswered().slots == 0) return ReserveClass::kProbe;
   if (server.AllowsSecondProbe() && (queue == nullptr || queue->AllowsSecondProbe()))
-    return Claim::kSecondProbe;
+    return ReserveClass::kSecondProbe;
   return std::nullopt;
 }
 

@@ -16,7 +16,7 @@
 
 namespace sluice::core {
 
-enum class Claim : std::uint8_t {
+enum class ReserveClass : std::uint8_t {
   /// The reserve is not reached, or the receiver is responding. It may then have two requests or a
   /// twentieth of the limit unanswered, and hold eight times as much as is free.
   kOrdinary,
@@ -38,8 +38,8 @@ class Capacity {
   explicit Capacity(Load limit) : limit_(limit) {}
   void SetSlots(std::int64_t slots) { limit_.slots = slots; }
 
-  void Take(Claim claim, std::int64_t bytes);
-  void Release(Claim claim, std::int64_t bytes);
+  void Take(ReserveClass reserve_class, std::int64_t bytes);
+  void Release(ReserveClass reserve_class, std::int64_t bytes);
 
   [[nodiscard]] const Load& used() const { return used_; }
   [[nodiscard]] bool has_room() const {
@@ -89,8 +89,8 @@ struct Capacities {
 
   /// The claim of the receiver's next request, or nothing if it must wait. `destination` has the
   /// probes of all keys that lead to the same host. Requires: all limits have room.
-  [[nodiscard]] std::optional<Claim> ClaimOf(const Responsiveness& receiver, Time now,
-                                             const Responsiveness* destination = nullptr) const;
+  [[nodiscard]] std::optional<ReserveClass> ReserveClassOf(
+      const Responsiveness& receiver, Time now, const Responsiveness* destination = nullptr) const;
 };
 
 /// Whether the receiver's next request would be a probe in the reserve.

@@ -23,14 +23,15 @@ void RememberPushFailure(MessageState& s, SubscriptionState& sub, PushFailure fa
   sub.push_failure = std::move(failure);
 }
 
-/// The claim of the subscription's next request. Without one, it waits for the end of a request.
-std::optional<Claim> ClaimOrWait(MessageState& s, SubscriptionState& sub) {
+/// Returns the reserve class of the subscription's next request. If the request may not start, this
+/// returns nothing, and the subscription waits until another request ends.
+std::optional<ReserveClass> ReserveClassOrWait(MessageState& s, SubscriptionState& sub) {
   const Capacities capacities{.server = s.push_capacity, .is_idle = sub.pushes.open() == 0};
-  const std::optional<Claim> claim =
-      s.push_capacity.has_room() ? capacities.ClaimOf(sub.pushes, s.now) : std::nullopt;
-  if (!claim && !std::exchange(sub.is_waiting_to_push, true))
+  const std::optional<ReserveClass> reserve_class =
+      s.push_capacity.has_room() ? capacities.ReserveClassOf(sub.pushes, s.now) : std::nullopt;
+  if (!reserve_class && !std::exchange(sub.is_waiting_to_push, true))
     s.waiting_to_push.push_back(sub.resource.incarnation);
-  return claim;
+  return reserve_class;
 }
 
 /// Wakes the subscription that has waited longest, which busy ones would otherwise starve. All
@@ -101,8 +102,8 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
   const Receiver endpoint;
   sub.window.OnUse(s.now, sub.pushes.open());
   while (sub.pushes.open() < sub.window.Allowed(s.now) && sub.machine->backlog() > 0) {
-    const std::optional<Claim> claim = ClaimOrWait(s, sub);
-    if (!claim) return;
+    const std::optional<ReserveClass> reserve_class = ReserveClassOrWait(s, sub);
+    if (!reserve_class) return;
     sub.filling = &endpoint;
     sub.filled_bytes = 0;
     sub.fill_bytes_max = s.limits.pull_bytes_max;
@@ -119,9 +120,10 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
                                                  sub.topic.ids.IdOf(token.sequence)},
                                 timeout});
     const SentRequest request{s.now, BodyBytesOf(s.effects.pushes.back()), attempt > 1};
-    s.push_capacity.Take(*claim, request.bytes);
+    s.push_capacity.Take(*reserve_class, request.bytes);
     sub.pushes.Started(request);
-    s.pushes[id] = {sub.resource.incarnation, token, request, *claim, attempt, sub.pushes.open()};
+    s.pushes[id] = {sub.resource.incarnation, token,   request,
+                    *reserve_class,           attempt, sub.pushes.open()};
   }
 }
 
@@ -151,7 +153,7 @@ void MessageMachine::PushFinished(PushId id, const PushOutcome& outcome, Time no
   if (found == s.pushes.end()) return;
   const OpenPush push = found->second;
   s.pushes.erase(found);
-  s.push_capacity.Release(push.claim, push.request.bytes);
+  s.push_capacity.Release(push.reserve_class, push.request.bytes);
   WakeWaitingSubscriptions(s);
   const auto sub = s.subscriptions_by_incarnation.find(push.subscription);
   if (sub == s.subscriptions_by_incarnation.end()) return;

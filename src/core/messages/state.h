@@ -230,7 +230,7 @@ struct OpenPush {
   Incarnation subscription = 0;
   LeaseToken token;
   SentRequest request;
-  Claim claim = Claim::kOrdinary;
+  ReserveClass reserve_class = ReserveClass::kOrdinary;
   std::int32_t attempt = 0;
   /// The number of requests that the subscription had in flight at the start, including this one.
   int open_at_start = 0;

@@ -63,9 +63,9 @@ struct LoadTurns {
   Incarnation queue = 0;
   Turn after;
   std::size_t rows_max = 0;
-  /// Identifies the TurnReview (a rescan of the stored turns) that needs these turns, or is zero
-  /// for an ordinary load. For a review, the engine also reads the flows of the turns into memory.
-  std::uint64_t review = 0;
+  /// Identifies the TurnRescan that needs these turns, or is zero
+  /// for an ordinary load. For a rescan, the engine also reads the flows of the turns into memory.
+  std::uint64_t rescan = 0;
 };
 
 /// Asks the engine to read these tasks and flows into memory, with the records of their keys.

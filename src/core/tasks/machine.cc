@@ -358,7 +358,7 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   stats.keys.some_failing.assign(queue->failing_keys.begin(), queue->failing_keys.end());
   if (queue->takes_turns()) {
     AddFlowStats(impl_->state, *queue, now, &stats);
-  } else if (const Window& window = queue->flows.only().window; !window.empty()) {
+  } else if (const Window& window = queue->flows.first().window; !window.empty()) {
     stats.next_schedule_time = window.front().time;
   }
   stats.is_held = queue->waits_for_next_owner;

@@ -137,7 +137,7 @@ class Runner {
               {{FromMicros(decoded.schedule_us), decoded.sequence}, std::string(flow)});
           return true;
         });
-    if (read.review == 0) return;
+    if (read.rescan == 0) return;
     for (const core::Turn& turn : result_.turns) WarmFlow(read.queue, turn.key);
   }
 

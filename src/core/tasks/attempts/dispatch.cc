@@ -76,7 +76,7 @@ bool DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time no
 /// Requires: NextDispatch is not after `now`.
 void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
   if (!queue.takes_turns()) {
-    DispatchFront(state, queue, queue.flows.only(), now);
+    DispatchFront(state, queue, queue.flows.first(), now);
     return;
   }
   Flow* const flow = FindNextTurn(state, queue).flow;

@@ -6,7 +6,7 @@
 namespace sluice::core {
 
 AttemptId OpenAttempts::Open(OpenAttempt attempt) {
-  capacity_.Take(attempt.admission.claim, attempt.request.bytes);
+  capacity_.Take(attempt.admission.reserve_class, attempt.request.bytes);
   const AttemptId id = next_id_++;
   open_.emplace(id, std::move(attempt));
   return id;
@@ -17,7 +17,7 @@ std::optional<OpenAttempt> OpenAttempts::Close(AttemptId id) {
   if (it == open_.end()) return std::nullopt;
   OpenAttempt attempt = std::move(it->second);
   open_.erase(it);
-  capacity_.Release(attempt.admission.claim, attempt.request.bytes);
+  capacity_.Release(attempt.admission.reserve_class, attempt.request.bytes);
   return attempt;
 }
 

@@ -22,7 +22,7 @@ namespace sluice::core {
 
 /// The conditions under which an attempt was allowed to start (see flows/admission.h).
 struct Admission {
-  Claim claim = Claim::kOrdinary;
+  ReserveClass reserve_class = ReserveClass::kOrdinary;
   std::shared_ptr<Destination> destination = nullptr;  // null if the key is the destination
   /// Whether the attempt is a probe, which tests a key that is not known to respond (see
   /// core/sharing.h). It then also counts among the probes of the destination.

@@ -262,7 +262,7 @@ RequestEnd RequestEndOf(const AttemptOutcome& outcome) {
 }
 
 void CountEnd(QueueRuntime& queue, const OpenAttempt& attempt, RequestEnd end, Time now) {
-  queue.capacity.Release(attempt.admission.claim, attempt.request.bytes);
+  queue.capacity.Release(attempt.admission.reserve_class, attempt.request.bytes);
   queue.attempts.Ended(attempt.request, end, now);
   if (attempt.resets == attempt.flow->resets) {
     attempt.flow->attempts.Ended(attempt.request, end, now);

@@ -42,8 +42,8 @@ void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, T
   const bool is_second_try = queue.loaded_front == flow.window.front().sequence;
   const std::size_t rows_max = is_second_try ? 1 : PrefetchRows(state);
   std::vector<const Flow*> flows = {&flow};
-  for (const QueueTurns::LaneTurns& lane : queue.turns.lanes) {
-    for (const auto& [turn, other] : lane.line) {
+  for (const QueueTurns::ClassTurns& priority : queue.turns.classes) {
+    for (const auto& [turn, other] : priority.ready_queue) {
       if (flows.size() == rows_max || turn.time > now + kPrefetchAhead) break;
       if (other != &flow) flows.push_back(other);
     }

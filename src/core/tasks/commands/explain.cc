@@ -45,7 +45,7 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
                                                ? std::optional(flow.NextTaskTime())
                                                : std::nullopt});
     }
-  } else if (flow.aside == Aside::kNo && flow.turn && flow.turn->time <= now &&
+  } else if (flow.admission_wait == AdmissionWait::kNone && flow.turn && flow.turn->time <= now &&
              queue.counters.flow_count > 0) {
     waits->push_back({Reason::kTurn, std::nullopt});
   }

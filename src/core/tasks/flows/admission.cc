@@ -33,15 +33,15 @@ std::shared_ptr<Destination> DestinationOf(MachineState& state, const QueueRunti
   return destination;
 }
 
-Flow& FirstOf(const Line& line) { return *line.begin()->second; }
-Flow& LastOf(const Line& line) { return *line.rbegin()->second; }
+Flow& FirstOf(const TurnQueue& turn_queue) { return *turn_queue.begin()->second; }
+Flow& LastOf(const TurnQueue& turn_queue) { return *turn_queue.rbegin()->second; }
 
 /// Requires: a flow is waiting. If a throttled host has a healthy key, it is most likely the one
 /// that came last among those with the fewest failures.
 Flow& NextToRelease(Destination& destination) {
   const bool is_turn_of_failed = ++destination.releases % kReleasesPerFailedKey == 0;
   if (destination.untried.empty() || (is_turn_of_failed && !destination.failed.empty())) {
-    const Line& failed = destination.failed;
+    const TurnQueue& failed = destination.failed;
     const Time fewest_failures = failed.begin()->first.time;
     return *std::prev(failed.lower_bound({fewest_failures + absl::Microseconds(1), 0}))->second;
   }
@@ -55,16 +55,16 @@ void WaitFor(const std::shared_ptr<Destination>& destination, QueueRuntime& queu
   const bool is_throttled = destination->throttle.is_active();
   const bool is_full = destination->waiting() >= kWaitingFlowsMax;
   if (is_full && !is_throttled && !destination->probes.IsStalled(now) &&
-      flow.line == &turns.line(Lane::kUntried)) {
+      flow.turn_queue == &turns.ready_queue(PriorityClass::kUntried)) {
     // The keys of a backlog that may be moving keep their order, and stay on disk.
     turns.untried_paused_until = now + kAdmissionRetry;
     return;
   }
-  // The turn is before all real ones, so that the flow leads its lane when it is released.
+  // The turn is before all real ones, so that the flow leads its class when it is released.
   const Time rank = absl::UnixEpoch() + absl::Microseconds(flow.attempts.failures_in_row());
   turns.Set(flow, ScheduleKey{rank, flow.turn->sequence},
             flow.attempts.has_failed() ? destination->failed : destination->untried);
-  flow.aside = is_throttled ? Aside::kThrottled : Aside::kNoSlot;
+  flow.admission_wait = is_throttled ? AdmissionWait::kThrottled : AdmissionWait::kNoSlot;
   if (is_full) {
     Flow& least_urgent = !destination->failed.empty() ? LastOf(destination->failed)
                          : is_throttled               ? FirstOf(destination->untried)
@@ -108,8 +108,9 @@ bool HasCapacity(const MachineState& state, const QueueRuntime& queue) {
   const std::int64_t share = Capacity::kShare * (queue.uses_flow_control() ? Capacity::kShare : 1);
   if (!server.has_room() || !server.IsWithinShare(queue.attempts.load(), share)) return false;
   if (queue.takes_turns()) return true;
-  return !queue.waits_for_next_owner &&
-         CapacitiesOf(state, queue).ClaimOf(queue.flows.only().attempts, state.now).has_value();
+  return !queue.waits_for_next_owner && CapacitiesOf(state, queue)
+                                            .ReserveClassOf(queue.flows.first().attempts, state.now)
+                                            .has_value();
 }
 
 Admission ForceAdmission(MachineState& state, const QueueRuntime& queue, const Flow& flow,
@@ -124,7 +125,7 @@ std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& f
   QueueTurns& turns = queue.turns;
   if (queue.flows.MayOvertakeOwnKey(flow, task.progress.schedule_time, now)) {
     turns.Defer(flow, now + kAdmissionRetry, queue.queue.config.rate, now);
-    flow.aside = Aside::kBehind;
+    flow.admission_wait = AdmissionWait::kBehind;
     return std::nullopt;
   }
   Admission admission = ForceAdmission(state, queue, flow, *task.body);
@@ -135,25 +136,27 @@ std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& f
     return std::nullopt;
   }
   const Capacities capacities = CapacitiesOf(state, queue);
-  const std::optional<Claim> claim =
-      capacities.ClaimOf(flow.attempts, now, destination ? &destination->probes : nullptr);
-  if (!claim && (!admission.is_probe_of_key || !capacities.AllowProbe())) {
-    const Lane probes = flow.attempts.IsFailing(now) ? Lane::kFailing : Lane::kUntried;
-    turns.Set(flow, flow.turn, turns.line(admission.is_probe_of_key ? probes : Lane::kHeld));
+  const std::optional<ReserveClass> reserve_class =
+      capacities.ReserveClassOf(flow.attempts, now, destination ? &destination->probes : nullptr);
+  if (!reserve_class && (!admission.is_probe_of_key || !capacities.AllowProbe())) {
+    const PriorityClass probes =
+        flow.attempts.IsFailing(now) ? PriorityClass::kFailing : PriorityClass::kUntried;
+    turns.Set(flow, flow.turn,
+              turns.ready_queue(admission.is_probe_of_key ? probes : PriorityClass::kHeld));
     return std::nullopt;
   }
   const bool was_released = std::exchange(flow.is_released, false);
-  if (destination && (IsJudgedByDestination(flow.attempts, now) || !claim)) {
-    if (!claim || destination->throttle.next_send() > now ||
+  if (destination && (IsJudgedByDestination(flow.attempts, now) || !reserve_class)) {
+    if (!reserve_class || destination->throttle.next_send() > now ||
         (destination->waiting() > 0 && !was_released)) {
       WaitFor(destination, queue, flow, now);
-      if (claim && !was_released) WakeDestination(queue, destination, now);
+      if (reserve_class && !was_released) WakeDestination(queue, destination, now);
       return std::nullopt;
     }
     destination->throttle.Sent(now);
     WakeDestination(queue, destination, now);
   }
-  admission.claim = *claim;
+  admission.reserve_class = *reserve_class;
   return admission;
 }
 
@@ -174,10 +177,10 @@ void ReleaseWaitingFlows(QueueRuntime& queue, Time now) {
     turns.releases.erase(turns.releases.begin());
     if (destination->waiting() == 0) continue;
     Flow& flow = NextToRelease(*destination);
-    const Lane lane = destination->probes.IsResponding(now) ? Lane::kBacklog
-                      : flow.attempts.IsFailing(now)        ? Lane::kFailing
-                                                            : Lane::kUntried;
-    turns.Set(flow, flow.turn, turns.line(lane));
+    const PriorityClass priority = destination->probes.IsResponding(now) ? PriorityClass::kBacklog
+                                   : flow.attempts.IsFailing(now)        ? PriorityClass::kFailing
+                                                                         : PriorityClass::kUntried;
+    turns.Set(flow, flow.turn, turns.ready_queue(priority));
     flow.is_released = true;
     // The next one follows sooner if this one sends.
     WakeDestination(queue, destination, now + kAdmissionRetry);

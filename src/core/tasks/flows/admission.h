@@ -32,7 +32,7 @@ namespace sluice::core {
 void WakeDestination(QueueRuntime& queue, const std::shared_ptr<Destination>& destination,
                      Time earliest);
 
-/// Returns a waiting flow of each destination that is due to its lane.
+/// Returns a waiting flow of each destination that is due to its class.
 void ReleaseWaitingFlows(QueueRuntime& queue, Time now);
 
 }  // namespace sluice::core

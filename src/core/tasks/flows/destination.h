@@ -26,7 +26,7 @@ namespace sluice::core {
 struct Flow;
 
 /// Flows in the order of their turns.
-using Line = absl::btree_map<ScheduleKey, Flow*>;
+using TurnQueue = absl::btree_map<ScheduleKey, Flow*>;
 
 class DestinationThrottle {
  public:
@@ -56,8 +56,8 @@ struct Destination {
   Time key_raised_at = absl::InfinitePast();  // when a throttled key last got a full increase
 
   // The flows that wait for it. Those that have failed are sorted by their failures in a row.
-  Line untried;
-  Line failed;
+  TurnQueue untried;
+  TurnQueue failed;
   ScheduleKey release;  // its place in QueueTurns::releases, if it is there
   std::uint32_t releases = 0;
   bool has_deferred = false;  // flows for which those lines had no room

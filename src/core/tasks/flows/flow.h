@@ -25,18 +25,18 @@
 
 namespace sluice::core {
 
-/// Flows take turns with the others of their lane, and the lanes share the rate of the queue.
-enum class Lane : std::uint8_t {
+/// Flows take turns with the others of their class, and the classes share the rate of the queue.
+enum class PriorityClass : std::uint8_t {
   kPrompt,   // responding, and keeping up with its tasks
   kUntried,  // about to probe, or failing despite a recent success; includes the flows on disk
   kBacklog,  // responding, with tasks that are late or many unanswered requests
   kHeld,     // without a claim on the reserve until one of its attempts ends
   kFailing,
 };
-inline constexpr std::size_t kLaneCount = 5;
+inline constexpr std::size_t kPriorityClassCount = 5;
 
 /// Why a flow with a due task waits for its destination, or has a later turn.
-enum class Aside : std::uint8_t { kNo, kThrottled, kNoSlot, kBehind };
+enum class AdmissionWait : std::uint8_t { kNone, kThrottled, kNoSlot, kBehind };
 
 /// The least delay of a flow that cannot wait for its destination in memory.
 inline constexpr Duration kDeferral = absl::Seconds(30);
@@ -69,11 +69,11 @@ struct Flow {
   /// Set while the oldest task has failed, and blocks the others.
   std::unique_ptr<const KeyBlock> block;
 
-  /// The flow's place in `line`, which is that of a lane or of a destination. Unset while it waits
-  /// for an attempt to end.
+  /// The flow's place in `turn_queue`, which is that of a class or of a destination. Unset while it
+  /// waits for an attempt to end.
   std::optional<ScheduleKey> turn;
-  Line* line = nullptr;
-  Aside aside = Aside::kNo;
+  TurnQueue* turn_queue = nullptr;
+  AdmissionWait admission_wait = AdmissionWait::kNone;
   bool is_released =
       false;  // it has waited for its destination, and goes before those that still do
 
@@ -100,7 +100,7 @@ struct Flow {
 };
 
 /// A scan of a queue's stored turns after a change that can make them late.
-struct TurnReview {
+struct TurnRescan {
   Turn after;
   Time until;
   std::uint64_t ticket_end = 0;  // later tickets were issued after the change
@@ -109,11 +109,11 @@ struct TurnReview {
 struct QueueTurns {
   explicit QueueTurns(TurnWindow empty_window) : stored(std::move(empty_window)) {}
 
-  struct LaneTurns {
-    Line line;
+  struct ClassTurns {
+    TurnQueue ready_queue;
     std::uint64_t next_start = 0;  // the virtual time of its next attempt
   };
-  std::array<LaneTurns, kLaneCount> lanes;
+  std::array<ClassTurns, kPriorityClassCount> classes;
   std::uint64_t virtual_time = 0;
   Time untried_paused_until = absl::InfinitePast();
   /// When each destination with waiting flows lets one of them try again.
@@ -126,18 +126,21 @@ struct QueueTurns {
   TurnWindow stored;
   bool is_loading_records = false;
 
-  std::optional<TurnReview> review;
-  bool is_review_load_open = false;
+  std::optional<TurnRescan> rescan;
+  bool is_rescan_load_open = false;
   std::uint64_t backoff_generation = 0;
 
-  Line& line(Lane lane) { return lanes[static_cast<std::size_t>(lane)].line; }
-  [[nodiscard]] const Line& line(Lane lane) const {
-    return lanes[static_cast<std::size_t>(lane)].line;
+  TurnQueue& ready_queue(PriorityClass priority) {
+    return classes[static_cast<std::size_t>(priority)].ready_queue;
+  }
+  [[nodiscard]] const TurnQueue& ready_queue(PriorityClass priority) const {
+    return classes[static_cast<std::size_t>(priority)].ready_queue;
   }
   /// Nothing for a flow that has no turn, or waits for its destination.
-  [[nodiscard]] std::optional<Lane> LaneOf(const Flow& flow) const {
-    for (std::size_t lane = 0; lane < kLaneCount; ++lane) {
-      if (flow.line == &lanes[lane].line) return static_cast<Lane>(lane);
+  [[nodiscard]] std::optional<PriorityClass> ClassOf(const Flow& flow) const {
+    for (std::size_t priority = 0; priority < kPriorityClassCount; ++priority) {
+      if (flow.turn_queue == &classes[priority].ready_queue)
+        return static_cast<PriorityClass>(priority);
     }
     return std::nullopt;
   }
@@ -146,25 +149,26 @@ struct QueueTurns {
   }
 
   /// Replaces the turn that a flow has in memory.
-  static void Set(Flow& flow, std::optional<ScheduleKey> turn, Line& line) {
-    flow.aside = Aside::kNo;
-    if (turn == flow.turn && &line == flow.line) return;
-    if (flow.turn) flow.line->erase(*flow.turn);
+  static void Set(Flow& flow, std::optional<ScheduleKey> turn, TurnQueue& turn_queue) {
+    flow.admission_wait = AdmissionWait::kNone;
+    if (turn == flow.turn && &turn_queue == flow.turn_queue) return;
+    if (flow.turn) flow.turn_queue->erase(*flow.turn);
     flow.turn = turn;
-    flow.line = turn ? &line : nullptr;
-    if (turn) line.emplace(*turn, &flow);
+    flow.turn_queue = turn ? &turn_queue : nullptr;
+    if (turn) turn_queue.emplace(*turn, &flow);
   }
-  void Remove(Flow& flow) { Set(flow, std::nullopt, line(Lane::kUntried)); }
+  void Remove(Flow& flow) { Set(flow, std::nullopt, ready_queue(PriorityClass::kUntried)); }
 
   /// Postpones the turn of a flow. Deferred flows return at the rate of their queue, which bounds
   /// the cost of looking at them again. They keep their tickets, so that this writes nothing.
   void Defer(Flow& flow, Time earliest, const RateLimits& rate, Time now) {
-    const Aside aside = flow.aside;
+    const AdmissionWait admission_wait = flow.admission_wait;
     last_deferred =
         FloorToMicros(std::clamp(last_deferred + absl::Seconds(1 / rate.max_dispatches_per_second),
                                  earliest, now + kRetryAfterMax));
-    Set(flow, ScheduleKey{last_deferred, flow.turn->sequence}, line(Lane::kUntried));
-    flow.aside = aside;
+    Set(flow, ScheduleKey{last_deferred, flow.turn->sequence},
+        ready_queue(PriorityClass::kUntried));
+    flow.admission_wait = admission_wait;
   }
 };
 

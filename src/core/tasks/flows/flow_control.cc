@@ -75,7 +75,7 @@ TaskKey LenientKey(const MachineState& state, const QueueRuntime& queue,
 
 /// A receiver that is alone now must leave a reserve if the queue has ever had another.
 bool NeedsTurns(const QueueRuntime& queue, const TaskKey& key, const HttpRequest& request) {
-  const std::string& previous = queue.flows.only().record.key;
+  const std::string& previous = queue.flows.first().record.key;
   return HasKeyHeader(request.headers) || (!previous.empty() && previous != key.key);
 }
 
@@ -157,7 +157,7 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   if (is_redirected) queue.throttle = {};
   if (queue.throttles_keys()) {
     // Until a queue takes turns, its throttle is that of its only key.
-    if (!took_turns) queue.flows.only().throttle = queue.throttle;
+    if (!took_turns) queue.flows.first().throttle = queue.throttle;
     queue.throttle = {};
   }
   queue.ApplyRate(state.now);
@@ -198,7 +198,7 @@ Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, Tas
 
   if (has_key && !queue.takes_turns() && NeedsTurns(queue, key, task->request))
     BeginTurns(state, queue);
-  Flow* flow = queue.flows.Claim(state, key);
+  Flow* flow = queue.flows.FlowForNewTask(state, key);
   if (flow == nullptr && !queue.takes_turns()) BeginTurns(state, queue);
   if (flow == nullptr) flow = &queue.flows.Add(state, key.key);
 

@@ -124,7 +124,7 @@ class History {
                            .max_backoff = kBackoff};
     ASSERT_TRUE(h_.UpdateQueue("q", testing::WithFlowControl(settings_.text, patch)).ok());
     for (auto& [name, key] : keys_) key.starts.clear();
-    is_reviewing_ = true;
+    is_rescanning_ = true;
   }
 
   void Create() {
@@ -192,7 +192,7 @@ class History {
       key.paused_until = absl::InfinitePast();
       if (is_rate_restored) key.may_be_throttled = false;
     }
-    is_reviewing_ = true;
+    is_rescanning_ = true;
   }
 
   void Resume() {
@@ -217,7 +217,7 @@ class History {
   void Settle() {
     h_.Settle();
     Observe();
-    is_reviewing_ = false;
+    is_rescanning_ = false;
     const StatusOr<QueueStats> stats = h_.machine().Stats(testing::TestQueue("q"), h_.now());
     for (const auto& [name, key] : keys_) {
       if (!CanSend(key)) continue;
@@ -252,7 +252,7 @@ class History {
     const KeyLimits limits = LimitsOf(key);
     const double rate = key.may_be_throttled ? 0.09 : limits.rate;
     const bool may_be_held = shares_host_ || open_ >= concurrency_ - concurrency_ / 5;
-    return !was_off_ && !is_reviewing_ && !may_be_held && NextTask(key) != 0 &&
+    return !was_off_ && !is_rescanning_ && !may_be_held && NextTask(key) != 0 &&
            key.open < limits.concurrency && key.paused_until <= h_.now() &&
            (rate == 0 || key.last_start + absl::Seconds(1 / rate) <= h_.now());
   }
@@ -271,10 +271,10 @@ class History {
     key.last_start = h_.now();
     key.overtaken_by.clear();
     for (auto& [other_name, other] : keys_) {
-      // Keys take turns within their lane. Eviction moves them to another.
-      const bool shares_lane =
+      // Keys take turns within their class. Eviction moves them to another.
+      const bool shares_class =
           key.is_failing && other.is_failing && limits_.flow_cache_bytes > 10'000;
-      if (other_name == name || !shares_lane || !CanSend(other)) continue;
+      if (other_name == name || !shares_class || !CanSend(other)) continue;
       EXPECT_TRUE(other.overtaken_by.insert(name).second)
           << name << " has overtaken " << other_name << " twice";
       ++fair_turns_;
@@ -325,9 +325,9 @@ class History {
   int open_ = 0;
   int fair_turns_ = 0;
   bool may_turn_off_ = false;
-  bool shares_host_ = false;   // then any key may have to wait for it
-  bool was_off_ = false;       // from then on, only the loss of tasks is checked
-  bool is_reviewing_ = false;  // stored turns may be late until the loads are answered
+  bool shares_host_ = false;    // then any key may have to wait for it
+  bool was_off_ = false;        // from then on, only the loss of tasks is checked
+  bool is_rescanning_ = false;  // stored turns may be late until the loads are answered
 };
 
 TEST(FlowModel, RandomHistoriesKeepTheRules) {

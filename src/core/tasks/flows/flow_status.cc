@@ -17,7 +17,7 @@ namespace {
 
 double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
   const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
-  if (throttle.paused_until() > now || flow.aside == Aside::kThrottled) return 0;
+  if (throttle.paused_until() > now || flow.admission_wait == AdmissionWait::kThrottled) return 0;
   if (flow.settings().is_paused) return 0;
   const double limit = LimitsOf(queue, flow).rate;
   if (queue.throttles_keys()) return throttle.RateFor(limit);
@@ -25,8 +25,9 @@ double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
 }
 
 bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& flow) {
-  const std::optional<Lane> lane = queue.turns.LaneOf(flow);
-  return flow.aside == Aside::kNoSlot || (lane && !IsLaneOpen(CapacitiesOf(state, queue), *lane));
+  const std::optional<PriorityClass> priority = queue.turns.ClassOf(flow);
+  return flow.admission_wait == AdmissionWait::kNoSlot ||
+         (priority && !IsClassOpen(CapacitiesOf(state, queue), *priority));
 }
 
 bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {
@@ -78,9 +79,9 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
     waits->push_back(
         {flow.throttle.IsActive(now) ? Wait::Reason::kKeyThrottled : Wait::Reason::kKeyRate,
          permitted});
-  } else if (flow.aside == Aside::kThrottled) {
+  } else if (flow.admission_wait == AdmissionWait::kThrottled) {
     waits->push_back({Wait::Reason::kKeyThrottled, std::nullopt});
-  } else if (flow.aside == Aside::kBehind) {
+  } else if (flow.admission_wait == AdmissionWait::kBehind) {
     waits->push_back({Wait::Reason::kBehind, std::nullopt});
   }
   if (IsAtConcurrencyLimit(queue, flow)) {
@@ -176,7 +177,8 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   double throttled_rate = 0;
   std::vector<const Flow*> limited;
   const auto add = [&](const Flow& flow) {
-    const bool is_throttled = flow.throttle.IsActive(now) || flow.aside == Aside::kThrottled;
+    const bool is_throttled =
+        flow.throttle.IsActive(now) || flow.admission_wait == AdmissionWait::kThrottled;
     // A healthy key seldom has a task that waits, so its success has to speak for it.
     if (!is_throttled && (flow.attempts.last_success() || flow.attempts.open() > 0))
       has_unthrottled_key = true;
@@ -203,8 +205,8 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     } else {
       has_unthrottled_key = true;
     }
-    const bool must_wait =
-        lacks_slot || flow.aside != Aside::kNo || NextPermittedTime(queue, flow, now) > now;
+    const bool must_wait = lacks_slot || flow.admission_wait != AdmissionWait::kNone ||
+                           NextPermittedTime(queue, flow, now) > now;
     if (must_wait && !waits_for_oldest) limited.push_back(&flow);
   };
   queue.flows.ForEach(add);

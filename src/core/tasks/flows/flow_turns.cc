@@ -17,29 +17,31 @@ namespace {
 constexpr Duration kTurnDelayMax = absl::Minutes(61);
 static_assert(kTurnDelayMax > kRetryAfterMax);
 
-// What an attempt of each lane costs in virtual time. Lanes that all have due tasks share the rate
-// as 40 : 16 : 12 : 3 : 1, so that the prompt lane gets more than half.
-constexpr std::array<std::uint64_t, kLaneCount> kLaneCosts = {6, 15, 20, 80, 240};
+// What an attempt of each class costs in virtual time. Classes that all have due tasks share the
+// rate as 40 : 16 : 12 : 3 : 1, so that the prompt class gets more than half.
+constexpr std::array<std::uint64_t, kPriorityClassCount> kClassCosts = {6, 15, 20, 80, 240};
 /// A flow has a backlog if its next task has been due for this long.
 constexpr Duration kBacklogDelay = absl::Seconds(2);
 /// A key's last dead letter may go while its flow is on disk. A turn then erases its health.
 constexpr Duration kDeadLetterCheckInterval = absl::Hours(1);
 
-Lane LaneFor(const QueueRuntime& queue, const Flow& flow, Time now) {
-  if (!queue.uses_flow_control()) return Lane::kPrompt;
+PriorityClass ClassFor(const QueueRuntime& queue, const Flow& flow, Time now) {
+  if (!queue.uses_flow_control()) return PriorityClass::kPrompt;
   const Responsiveness& attempts = flow.attempts;
-  if (attempts.IsFailing(now)) return Lane::kFailing;
-  if (!attempts.IsResponding(now)) return attempts.owes_response() ? Lane::kHeld : Lane::kUntried;
-  if (attempts.keeps_failing()) return Lane::kUntried;
+  if (attempts.IsFailing(now)) return PriorityClass::kFailing;
+  if (!attempts.IsResponding(now))
+    return attempts.owes_response() ? PriorityClass::kHeld : PriorityClass::kUntried;
+  if (attempts.keeps_failing()) return PriorityClass::kUntried;
   const bool is_late = !flow.record.is_ordered && flow.NextTaskTime() + kBacklogDelay < now;
-  return is_late || !queue.capacity.HasFewUnanswered(attempts) ? Lane::kBacklog : Lane::kPrompt;
+  return is_late || !queue.capacity.HasFewUnanswered(attempts) ? PriorityClass::kBacklog
+                                                               : PriorityClass::kPrompt;
 }
 
-NextTurn FirstTurnOf(const QueueTurns& turns, Lane lane) {
-  const Line& line = turns.line(lane);
-  Flow* const flow = line.empty() ? nullptr : line.begin()->second;
+NextTurn FirstTurnOf(const QueueTurns& turns, PriorityClass priority) {
+  const TurnQueue& turn_queue = turns.ready_queue(priority);
+  Flow* const flow = turn_queue.empty() ? nullptr : turn_queue.begin()->second;
   Time earliest = absl::InfinitePast();
-  if (lane == Lane::kUntried) {
+  if (priority == PriorityClass::kUntried) {
     if (turns.is_loading_records) return {};
     earliest = turns.untried_paused_until;
     const TurnWindow& stored = turns.stored;
@@ -54,39 +56,39 @@ NextTurn FirstTurnOf(const QueueTurns& turns, Lane lane) {
   return {std::max(earliest, flow->turn->time), flow};
 }
 
-void RequestReview(MachineState& state, QueueRuntime& queue) {
+void RequestRescan(MachineState& state, QueueRuntime& queue) {
   QueueTurns& turns = queue.turns;
-  if (!turns.review || turns.is_review_load_open) return;
-  turns.is_review_load_open = true;
+  if (!turns.rescan || turns.is_rescan_load_open) return;
+  turns.is_rescan_load_open = true;
   state.effects.turn_loads.push_back(
       {.queue = queue.incarnation(),
-       .after = turns.review->after,
+       .after = turns.rescan->after,
        .rows_max = std::max<std::size_t>(1, state.limits.purge_rows_max),
-       .review = turns.review->ticket_end});
+       .rescan = turns.rescan->ticket_end});
 }
 
-void BeginReview(MachineState& state, QueueRuntime& queue, Time from, Time until) {
-  std::optional<TurnReview>& review = queue.turns.review;
-  if (review) {
-    from = std::min(from, review->after.time);
-    until = std::max(until, review->until);
+void BeginRescan(MachineState& state, QueueRuntime& queue, Time from, Time until) {
+  std::optional<TurnRescan>& rescan = queue.turns.rescan;
+  if (rescan) {
+    from = std::min(from, rescan->after.time);
+    until = std::max(until, rescan->until);
   }
-  review = {.after = Turn{{from, 0}}, .until = until, .ticket_end = queue.NewTicket()};
-  RequestReview(state, queue);
+  rescan = {.after = Turn{{from, 0}}, .until = until, .ticket_end = queue.NewTicket()};
+  RequestRescan(state, queue);
 }
 
-void ContinueReview(MachineState& state, QueueRuntime& queue, std::span<const Turn> turns,
+void ContinueRescan(MachineState& state, QueueRuntime& queue, std::span<const Turn> turns,
                     bool is_complete) {
-  std::optional<TurnReview>& review = queue.turns.review;
+  std::optional<TurnRescan>& rescan = queue.turns.rescan;
   for (const Turn& turn : turns) {
-    if (turn.time > review->until) return review.reset();
-    if (turn.sequence < review->ticket_end) {
+    if (turn.time > rescan->until) return rescan.reset();
+    if (turn.sequence < rescan->ticket_end) {
       if (!queue.flows.Load(state, turn.key)) return;
       if (Flow* flow = queue.flows.Find(turn.key)) UpdateFlow(state, queue, *flow);
     }
-    review->after = turn;
+    rescan->after = turn;
   }
-  if (is_complete) review.reset();
+  if (is_complete) rescan.reset();
 }
 
 }  // namespace
@@ -99,7 +101,7 @@ Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now) {
 }
 
 void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
-  const bool has_only_dead_letters = ForgetUnusedKey(state, queue, flow);
+  EraseKeyRecordIfUnused(state, queue, flow);
   if (!queue.takes_turns()) return queue.flows.Save(state, flow);
   const Time now = state.now;
   Time due = NextSendTime(queue, flow, now);
@@ -107,27 +109,28 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
   if (must_have_turn && flow.record.task_count == 0) {
     // The last turn of an empty flow erases it.
     due = IdleTime(queue, flow, now);
-    if (due <= now && has_only_dead_letters) due = now + kDeadLetterCheckInterval;
+    if (due <= now && IsKeptForDeadLetters(state, queue, flow))
+      due = now + kDeadLetterCheckInterval;
     if (due <= now) return queue.flows.Erase(state, flow);
   }
   if (due == absl::InfiniteFuture() && !must_have_turn) {
     queue.turns.Remove(flow);
   } else {
-    if (flow.aside != Aside::kNo && due <= now)
-      QueueTurns::Set(flow, ScheduleKey{absl::UnixEpoch(), flow.turn->sequence}, *flow.line);
+    if (flow.admission_wait != AdmissionWait::kNone && due <= now)
+      QueueTurns::Set(flow, ScheduleKey{absl::UnixEpoch(), flow.turn->sequence}, *flow.turn_queue);
     // A flow that can still send keeps its place. A task from the past does not get an earlier one.
     const bool keeps_turn = flow.turn && std::max(flow.turn->time, now) == std::max(due, now);
     QueueTurns::Set(flow, keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now)),
-                    queue.turns.line(LaneFor(queue, flow, now)));
+                    queue.turns.ready_queue(ClassFor(queue, flow, now)));
   }
   queue.flows.Save(state, flow);
 }
 
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now) {
   QueueTurns& turns = queue.turns;
-  const auto lane = static_cast<std::size_t>(*turns.LaneOf(flow));
-  turns.virtual_time = std::max(turns.virtual_time, turns.lanes[lane].next_start);
-  turns.lanes[lane].next_start = turns.virtual_time + kLaneCosts[lane];
+  const auto priority = static_cast<std::size_t>(*turns.ClassOf(flow));
+  turns.virtual_time = std::max(turns.virtual_time, turns.classes[priority].next_start);
+  turns.classes[priority].next_start = turns.virtual_time + kClassCosts[priority];
   turns.Remove(flow);
   std::optional<TokenBucket> bucket = BucketOf(queue, flow, now);
   if (!bucket) return;
@@ -163,9 +166,10 @@ void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& 
   if (flow.earliest_waiting == absl::InfiniteFuture()) flow.earliest_waiting = before;
 }
 
-bool IsLaneOpen(const Capacities& capacities, Lane lane) {
-  if (lane == Lane::kHeld) return !capacities.is_reserve_reached();
-  return lane == Lane::kPrompt || lane == Lane::kBacklog || capacities.AllowProbe();
+bool IsClassOpen(const Capacities& capacities, PriorityClass priority) {
+  if (priority == PriorityClass::kHeld) return !capacities.is_reserve_reached();
+  return priority == PriorityClass::kPrompt || priority == PriorityClass::kBacklog ||
+         capacities.AllowProbe();
 }
 
 NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
@@ -174,11 +178,11 @@ NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
   const Capacities capacities = CapacitiesOf(state, queue);
   NextTurn next;
   std::pair<Time, std::uint64_t> best(absl::InfiniteFuture(), 0);
-  for (std::size_t index = 0; index < kLaneCount; ++index) {
-    const NextTurn first = FirstTurnOf(turns, static_cast<Lane>(index));
+  for (std::size_t index = 0; index < kPriorityClassCount; ++index) {
+    const NextTurn first = FirstTurnOf(turns, static_cast<PriorityClass>(index));
     const std::pair rank(std::max(first.time, state.now),
-                         std::max(turns.lanes[index].next_start, turns.virtual_time));
-    if (rank < best && IsLaneOpen(capacities, static_cast<Lane>(index))) {
+                         std::max(turns.classes[index].next_start, turns.virtual_time));
+    if (rank < best && IsClassOpen(capacities, static_cast<PriorityClass>(index))) {
       best = rank;
       next = first;
     }
@@ -189,7 +193,7 @@ NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue) {
   queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
   if (queue.counters.delayed_flow_count > 0)
-    BeginReview(state, queue, state.now, state.now + kTurnDelayMax);
+    BeginRescan(state, queue, state.now, state.now + kTurnDelayMax);
 }
 
 void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination) {
@@ -213,28 +217,28 @@ void PurgeFlows(MachineState& state, QueueRuntime& queue) {
   queue.flows.TasksPurged();
   queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
   if (queue.counters.flow_count == 0) return;
-  // New tasks must not wait until the review has erased all earlier turns.
+  // New tasks must not wait until the rescan has erased all earlier turns.
   queue.turns.stored.StartAt(Turn{{state.now, 0}});
-  BeginReview(state, queue, absl::InfinitePast(), absl::InfiniteFuture());
+  BeginRescan(state, queue, absl::InfinitePast(), absl::InfiniteFuture());
 }
 
 void ResumePurgeOfFlows(MachineState& state, QueueRuntime& queue) {
   if (queue.queue.purge_time && queue.counters.flow_count > 0)
-    BeginReview(state, queue, absl::InfinitePast(), *queue.queue.purge_time);
+    BeginRescan(state, queue, absl::InfinitePast(), *queue.queue.purge_time);
 }
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,
                  std::span<const Turn> turns, bool is_complete) {
-  if (request.review == 0) {
+  if (request.rescan == 0) {
     return queue.turns.stored.Loaded(request.after, turns, is_complete, [&queue](const Turn& turn) {
       return queue.flows.Find(turn.key) != nullptr;
     });
   }
-  queue.turns.is_review_load_open = false;
-  // A review that has begun again since the request must also see the turns stored in between.
-  if (queue.turns.review->ticket_end == request.review)
-    ContinueReview(state, queue, turns, is_complete);
-  RequestReview(state, queue);
+  queue.turns.is_rescan_load_open = false;
+  // A rescan that has begun again since the request must also see the turns stored in between.
+  if (queue.turns.rescan->ticket_end == request.rescan)
+    ContinueRescan(state, queue, turns, is_complete);
+  RequestRescan(state, queue);
 }
 
 }  // namespace sluice::core

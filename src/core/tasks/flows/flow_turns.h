@@ -3,8 +3,8 @@
 
 // The round robin of a queue's flows. A flow's turn is the latest of now, the time of its next
 // task, its next token and the end of its backoff, and it gets a new turn after each attempt.
-// Always taking the earliest turn of a lane therefore serves its flows one after the other. The
-// lanes share the rate by start-time fair queueing, so one with little traffic does not wait.
+// Always taking the earliest turn of a class therefore serves its flows one after the other. The
+// classes share the rate by start-time fair queueing, so one with little traffic does not wait.
 //
 // Threading: one thread.
 
@@ -34,8 +34,8 @@ void LookForDueTask(MachineState& state, Flow& flow);
 /// Finds `earliest_waiting` again after a task of an ordered flow has stopped waiting.
 void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& flow);
 
-/// Whether the flows of a lane can have a claim on what is free.
-[[nodiscard]] bool IsLaneOpen(const Capacities& capacities, Lane lane);
+/// Whether the flows of a class can have a claim on what is free.
+[[nodiscard]] bool IsClassOpen(const Capacities& capacities, PriorityClass priority);
 
 struct NextTurn {
   Time time = absl::InfiniteFuture();  // infinite also while the queue waits for a load

@@ -26,7 +26,7 @@ void QueueFlows::Restore(const FlowRecord& record) {
   if (TaskCount(first_) > 0) first_.window.StartAt({queue_.counters.schedule_floor, 0});
   if (queue_.counters.flow_count > 0) {
     const Time purge_time = queue_.queue.purge_time.value_or(absl::InfinitePast());
-    queue_.turns.stored.StartAt(Turn{{purge_time, 0}});  // a review finds the earlier turns
+    queue_.turns.stored.StartAt(Turn{{purge_time, 0}});  // a rescan finds the earlier turns
   }
 }
 
@@ -57,7 +57,7 @@ bool QueueFlows::Load(MachineState& state, std::string_view flow_key) {
   if (of_flow == Lookup::kAbsent) return true;
   flow.is_stored = true;
   queue_.turns.stored.Erase(Turn{flow.record.turn});
-  QueueTurns::Set(flow, flow.record.turn, queue_.turns.line(Lane::kUntried));
+  QueueTurns::Set(flow, flow.record.turn, queue_.turns.ready_queue(PriorityClass::kUntried));
   return true;
 }
 
@@ -101,7 +101,7 @@ bool QueueFlows::LoadForNewTask(MachineState& state, std::string_view key) {
   return key == first_.record.key || Load(state, key);
 }
 
-Flow* QueueFlows::Claim(MachineState& state, const TaskKey& key) {
+Flow* QueueFlows::FlowForNewTask(MachineState& state, const TaskKey& key) {
   const Time now = state.now;
   if (TaskCount(first_) == 0) {
     first_ignores_key_ = key.is_ignored;
@@ -234,7 +234,7 @@ void QueueFlows::Erase(MachineState& state, Flow& flow) {
 
 void QueueFlows::Evict(MachineState& state, Flow& flow) {
   // With its turn in the past, a flow that waits for its destination would be loaded again at once.
-  if (flow.turn && !queue_.turns.LaneOf(flow))
+  if (flow.turn && !queue_.turns.ClassOf(flow))
     queue_.turns.Defer(flow, state.now + kDeferral, queue_.queue.config.rate, state.now);
   if (flow.is_stored) StoreForEviction(state, queue_, flow);
   queue_.turns.Remove(flow);

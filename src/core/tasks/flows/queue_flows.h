@@ -50,13 +50,13 @@ class QueueFlows {
   [[nodiscard]] Flow& Of(const TaskBody& task);
   [[nodiscard]] const Flow& Of(const TaskBody& task) const;
   /// The flow of a queue that does not take turns.
-  [[nodiscard]] Flow& only() { return first_; }
-  [[nodiscard]] const Flow& only() const { return first_; }
+  [[nodiscard]] Flow& first() { return first_; }
+  [[nodiscard]] const Flow& first() const { return first_; }
 
   /// As Load, for the flow that a new task with this key would join.
   [[nodiscard]] bool LoadForNewTask(MachineState& state, std::string_view key);
   /// The flow for a new task, or null if it must be added. Requires: LoadForNewTask has succeeded.
-  [[nodiscard]] Flow* Claim(MachineState& state, const TaskKey& key);
+  [[nodiscard]] Flow* FlowForNewTask(MachineState& state, const TaskKey& key);
   Flow& Add(MachineState& state, std::string_view key);
 
   /// Whether all tasks of the flow have its key.

@@ -157,7 +157,7 @@ Status ForgetKey(MachineState& state, const KeyName& name) {
 StatusOr<std::optional<LoadWindow>> PlanKeyScan(const MachineState& state, const KeyName& name,
                                                 bool of_unattributed) {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueueOfKey(state, name));
-  const Flow& first = queue->flows.only();
+  const Flow& first = queue->flows.first();
   const bool is_first = queue->flows.IsAttributed(first) && first.record.key == name.key;
   if (of_unattributed && queue->flows.UnattributedTasks() == 0) return std::optional<LoadWindow>();
   return std::optional(LoadWindow{.queue = queue->incarnation(),
@@ -184,7 +184,7 @@ StatusOr<KeyTasksChanged> ChangeKeyTasks(MachineState& state, const KeyName& nam
   for (const Task& task : tasks) {
     const TaskBody& body = *task.body;
     if (own == nullptr || queue->flows.Find(body.flow_key) != own) {
-      if (!body.flow_key.empty() || queue->flows.IsAttributed(queue->flows.only())) continue;
+      if (!body.flow_key.empty() || queue->flows.IsAttributed(queue->flows.first())) continue;
       if (NamedKeyOf(body.request, queue->queue.config.targets) != name.key) {
         if (CustomKey(body.request).empty()) ++result.unattributed;
         continue;

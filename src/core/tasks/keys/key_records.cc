@@ -38,6 +38,11 @@ void ReportHealth(MachineState& state, const QueueRuntime& queue, QueueEvent::Ty
                                   .last = health.last_error->status});
 }
 
+/// Returns whether the key has a record, but neither settings nor tasks.
+bool HasIdleKeyRecord(const QueueRuntime& queue, const Flow& flow) {
+  return flow.key_record && flow.settings().empty() && queue.flows.TaskCount(flow) == 0;
+}
+
 }  // namespace
 
 void StoreKey(MachineState& state, QueueRuntime& queue, Flow& flow,
@@ -62,7 +67,7 @@ void StoreKey(MachineState& state, QueueRuntime& queue, Flow& flow,
 
 void RestoreKey(QueueRuntime& queue, const KeyRecord& record) {
   SampleIfFailing(queue, record);
-  Flow& first = queue.flows.only();
+  Flow& first = queue.flows.first();
   if (first.record.key == record.key) first.key_record = std::make_unique<KeyRecord>(record);
 }
 
@@ -94,11 +99,14 @@ void NoteKeyFailure(MachineState& state, QueueRuntime& queue, Flow& flow, Time d
   StoreKey(state, queue, flow, std::move(record));
 }
 
-bool ForgetUnusedKey(MachineState& state, QueueRuntime& queue, Flow& flow) {
-  if (!flow.key_record || !flow.settings().empty() || queue.flows.TaskCount(flow) > 0) return false;
-  if (state.dead_letters.CountOfKey(queue.incarnation(), flow.record.key) > 0) return true;
-  StoreKey(state, queue, flow, std::nullopt);
-  return false;
+void EraseKeyRecordIfUnused(MachineState& state, QueueRuntime& queue, Flow& flow) {
+  if (HasIdleKeyRecord(queue, flow) && !IsKeptForDeadLetters(state, queue, flow))
+    StoreKey(state, queue, flow, std::nullopt);
+}
+
+bool IsKeptForDeadLetters(const MachineState& state, const QueueRuntime& queue, const Flow& flow) {
+  return HasIdleKeyRecord(queue, flow) &&
+         state.dead_letters.CountOfKey(queue.incarnation(), flow.record.key) > 0;
 }
 
 }  // namespace sluice::core

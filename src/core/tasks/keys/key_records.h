@@ -24,8 +24,11 @@ void NoteKeySuccess(MachineState& state, QueueRuntime& queue, Flow& flow);
 void NoteKeyFailure(MachineState& state, QueueRuntime& queue, Flow& flow, Time dispatch_time,
                     KeyError error);
 
-/// Erases the record of a key that has no settings, tasks or dead letters. Returns true if the
-/// record was kept, and only dead letters prevented its erasure. Returns false in all other cases.
-bool ForgetUnusedKey(MachineState& state, QueueRuntime& queue, Flow& flow);
+/// Erases the record of a key that has no settings, tasks or dead letters.
+void EraseKeyRecordIfUnused(MachineState& state, QueueRuntime& queue, Flow& flow);
+
+/// Returns whether the key has a record, and only its dead letters prevent the record's erasure.
+[[nodiscard]] bool IsKeptForDeadLetters(const MachineState& state, const QueueRuntime& queue,
+                                        const Flow& flow);
 
 }  // namespace sluice::core

@@ -69,7 +69,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   const SentRequest request{.start_time = now,
                             .bytes = static_cast<std::int64_t>(bytes),
                             .is_retry = task.progress.dispatch_count > 0};
-  queue.capacity.Take(admission->claim, request.bytes);
+  queue.capacity.Take(admission->reserve_class, request.bytes);
   queue.attempts.Started(request);
   flow.attempts.Started(request);
   if (admission->destination && admission->is_probe_of_key)

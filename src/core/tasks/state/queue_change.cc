@@ -12,7 +12,7 @@ namespace {
 /// When the queue has a task to send or a turn to take, whatever its limits.
 Time NextWork(const MachineState& state, const QueueRuntime& queue) {
   if (queue.takes_turns()) return FindNextTurn(state, queue).time;
-  const Window& window = queue.flows.only().window;
+  const Window& window = queue.flows.first().window;
   if (window.empty() || queue.loading_front == window.front().sequence)
     return absl::InfiniteFuture();
   return window.front().time;

@@ -130,7 +130,7 @@ struct QueueRuntime {
             queue.config.rate.max_concurrent_dispatches > 1);
   }
   /// Returns whether flow control is in effect. If it has been turned off, the remaining flows take
-  /// turns in a single priority class (see Lane in flow.h), and share the queue's throttle.
+  /// turns in a single priority class (see flow.h), and share the queue's throttle.
   [[nodiscard]] bool uses_flow_control() const { return takes_turns() && allows_flow_control(); }
   [[nodiscard]] bool applies_key_limits() const {
     return takes_turns() && (has_key_settings() || options.flow_mode != FlowMode::kOff);

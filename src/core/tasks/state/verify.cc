@@ -30,16 +30,16 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
   all.Require(flow.is_stored ? !flow.is_changed : flow.record.task_count == 0,
               "a flow with tasks is stored");
   if (flow.turn) {
-    const Line& turns = *flow.line;
+    const TurnQueue& turns = *flow.turn_queue;
     const auto turn = turns.find(*flow.turn);
     all.Require(turn != turns.end() && turn->second == &flow, "a flow's turn is in its queue");
   }
   // A flow that was loaded again may know less about its next task than its stored turn does. A
-  // review replaces the stored turns that a change of the queue has made late.
+  // rescan replaces the stored turns that a change of the queue has made late.
   const bool knows_next_task = !flow.window.empty() && (!flow.record.is_ordered || flow.oldest_due);
-  const bool is_deferred = flow.aside != Aside::kNo || flow.record.is_delayed;
+  const bool is_deferred = flow.admission_wait != AdmissionWait::kNone || flow.record.is_delayed;
   if (queue.takes_turns() &&
-      (!flow.turn || (knows_next_task && !is_deferred && !queue.turns.review))) {
+      (!flow.turn || (knows_next_task && !is_deferred && !queue.turns.rescan))) {
     const Time turn = flow.turn ? flow.turn->time : absl::InfiniteFuture();
     all.Require(turn <= std::max(NextSendTime(queue, flow, state.now), state.now),
                 "the turn of a flow is never late");
@@ -73,12 +73,13 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
                   ? tasks == counters.task_count
                   : stored_flows < counters.flow_count && tasks <= counters.task_count,
               "the counters of a queue match its flows");
-  std::size_t in_lines = 0;
-  for (const QueueTurns::LaneTurns& lane : queue.turns.lanes) in_lines += lane.line.size();
+  std::size_t queued_turns = 0;
+  for (const QueueTurns::ClassTurns& priority : queue.turns.classes)
+    queued_turns += priority.ready_queue.size();
   for (const auto& [release, destination] : queue.turns.releases)
-    in_lines += destination->waiting();
-  all.Require(turns == in_lines,
-              "each turn is in a lane, or waits for a destination that will release it");
+    queued_turns += destination->waiting();
+  all.Require(turns == queued_turns,
+              "each turn is in a ready queue, or waits for a destination that will release it");
   all.Require(in_flight == queue.in_flight_tasks.size() && attempts == queue.attempts.open(),
               "what a queue has in flight is the sum of its flows");
   std::int32_t attempts_of_live_tasks = 0;

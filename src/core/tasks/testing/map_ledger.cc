@@ -271,7 +271,7 @@ MapLedger::Turns MapLedger::ReadTurns(const LoadTurns& request) {
   auto it = turns.upper_bound(request.after);
   for (; it != turns.end() && found.turns.size() < request.rows_max; ++it) {
     found.turns.push_back(*it);
-    if (request.review != 0) warm_flows_.insert({request.queue, it->key});
+    if (request.rescan != 0) warm_flows_.insert({request.queue, it->key});
   }
   found.is_complete = it == turns.end();
   return found;
