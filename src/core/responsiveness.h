@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a receiver has in flight, and how it has responded lately. A receiver is a key, a queue, a
-// destination or a push subscription. sharing.h decides from this what it may take.
+// Tracks what a receiver has in flight, and how it has responded lately. A receiver is a key, a
+// queue, a destination or a push subscription. sharing.h uses this record to decide how many
+// requests the receiver may have.
 //
-// Healthy receivers have mishaps too. So once a receiver has succeeded, a few failures in a row and
-// one lost request are not held against it. A receiver that has never succeeded gets no such
-// credit, because a thousand dead ones would use it to delay every new one.
+// Even a healthy receiver fails now and then. Once a receiver has succeeded, we therefore tolerate
+// four failures in a row and one lost request. A receiver that has never succeeded gets no such
+// tolerance, because a thousand dead receivers would use it to delay every new one.
 //
 // Threading: one thread. Failure: none.
 
@@ -19,7 +20,7 @@
 
 namespace sluice::core {
 
-/// Requests in flight, or a limit on them.
+/// The number and the size of requests in flight, or a limit on them.
 struct Load {
   std::int64_t slots = 0;
   std::int64_t bytes = 0;
@@ -34,7 +35,7 @@ struct SentRequest {
   bool is_retry = false;
 };
 
-/// When the oldest and the youngest of some open requests began.
+/// The start times of the oldest and the youngest request in a set of open requests.
 struct StartRange {
   Time oldest = absl::InfiniteFuture();
   Time youngest = absl::InfinitePast();
@@ -42,18 +43,20 @@ struct StartRange {
   void Add(Time start) { *this = {std::min(oldest, start), std::max(youngest, start)}; }
 };
 
-/// kNotSent is a failure of this server, which says nothing about the receiver.
+/// How a request ended. kNotSent means that this server failed, which says nothing about the
+/// receiver.
 enum class RequestEnd : std::uint8_t { kSuccess, kFailure, kNoResponse, kNotSent };
 
 class Responsiveness {
  public:
   void Started(const SentRequest& request);
-  /// Requires: Started has got the same request.
+  /// Requires: the same request was passed to Started.
   void Ended(const SentRequest& request, RequestEnd end, Time now);
-  /// The part of Ended that also applies to a request which was not passed to Started.
+  /// Learns from the outcome of a request without changing the load. Use it for a request that was
+  /// not passed to Started.
   void Observed(const SentRequest& request, RequestEnd end, Time now);
-  /// Begins a new record, because the receiver has been replaced. The requests that are open now
-  /// count only for open() and MeanAge(), until each is passed to EndedAfterReset.
+  /// Starts a new record, because the receiver has been replaced. Requests that are still open
+  /// count only for open() and MeanAge(). Pass each of them to EndedAfterReset when it ends.
   void Reset();
   void EndedAfterReset(const SentRequest& request);
 
@@ -61,33 +64,39 @@ class Responsiveness {
     return static_cast<std::int32_t>(load_.slots + earlier_count_);
   }
   [[nodiscard]] const Load& load() const { return load_; }
-  /// The open requests that have started since the last response.
+  /// Returns the open requests that have started since the last response.
   [[nodiscard]] const Load& unanswered() const { return unanswered_; }
 
   [[nodiscard]] std::optional<Time> last_success() const {
     return has_succeeded() ? std::optional(succeeded_at_) : std::nullopt;
   }
+  /// Returns whether a request has succeeded within the last minute.
   [[nodiscard]] bool HasRecentSuccess(Time now) const;
-  /// Whether it has had a recent success, and its open requests are not overdue. The oldest one
-  /// does not count, because it may be lost.
+  /// Returns whether the receiver has a recent success and its open requests are not overdue. They
+  /// are overdue if their mean age exceeds four times the recent latency plus a second. The oldest
+  /// request is left out, because it may be lost.
   [[nodiscard]] bool IsResponding(Time now) const;
-  /// Whether it has had a recent success, and its recent and open requests take under a second.
+  /// Returns whether the receiver has a recent success, and both its recent latency and the mean
+  /// age of its open requests are under a second.
   [[nodiscard]] bool IsQuick(Time now) const;
-  /// Whether it owes a response: it has an unanswered request, or two if it has ever succeeded.
+  /// Returns whether the receiver has an unanswered request. If it has ever succeeded, it takes two
+  /// such requests.
   [[nodiscard]] bool owes_response() const { return unanswered_.slots > (has_succeeded() ? 1 : 0); }
-  /// Whether the latest request that ended has failed.
+  /// Returns whether the request that ended last was a failure.
   [[nodiscard]] bool has_failed() const { return failures_in_row_ > 0; }
-  /// Whether it has failed several times in a row, or has only ever failed.
+  /// Returns whether the receiver has failed five times in a row, or has only ever failed.
   [[nodiscard]] bool keeps_failing() const;
   [[nodiscard]] std::int64_t failures_in_row() const { return failures_in_row_; }
-  /// Whether so few first attempts fail that a failure is due to its item, and not to the receiver.
-  /// Retries do not count, because those of a few bad items can outnumber all other requests.
+  /// Returns whether less than an eighth of the recent first attempts have failed. We then blame a
+  /// failure on its task or message, and not on the receiver. Retries do not count, because the
+  /// retries of a few bad items can outnumber all other requests.
   [[nodiscard]] bool has_few_failures() const;
   [[nodiscard]] bool IsFailing(Time now) const { return keeps_failing() && !HasRecentSuccess(now); }
 
-  /// Whether the open requests have taken much longer than the recent responses.
+  /// Returns whether the mean age of the open requests exceeds four times the recent latency plus
+  /// three seconds.
   [[nodiscard]] bool IsStalled(Time now) const;
-  /// The average time for which the requests have been open.
+  /// Returns the average time for which the requests have been open.
   [[nodiscard]] Duration MeanAge(Time now) const;
 
  private:
@@ -98,10 +107,14 @@ class Responsiveness {
   Load load_;
   Load unanswered_;
   Time succeeded_at_ = absl::InfinitePast();
-  std::int64_t latency_us_ = 0;                   // the highest recent latency
-  std::uint64_t start_sum_us_ = 0;                // of the open requests, modulo 2^64
-  absl::btree_multiset<std::int64_t> starts_us_;  // of the same requests
-  // The recent first attempts, including open ones. Earlier ones count for less and less.
+  /// The highest recent latency. It decays by an eighth with each faster response.
+  std::int64_t latency_us_ = 0;
+  /// The sum of the start times of the open requests, modulo 2^64.
+  std::uint64_t start_sum_us_ = 0;
+  /// The start times of the open requests.
+  absl::btree_multiset<std::int64_t> starts_us_;
+  // The numbers of recent first attempts, including open ones, and of their failures. Both are
+  // halved from time to time (exponential decay).
   float first_attempts_ = 0;
   float first_failures_ = 0;
   std::int64_t failures_in_row_ = 0;

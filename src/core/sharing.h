@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The rule by which receivers share slots and bytes: those of a queue, of the server's tasks, and
-// of its pushes (docs/adr/0030). Any receiver may take the first four fifths of a limit. The last
-// fifth is a reserve, for which a request needs one of the claims below.
+// Decides how receivers share a limit on requests in flight (slots) and on their bytes. The same
+// rule applies to a queue, to all tasks of the server, and to all of its pushes.
+//
+// Any receiver may use the first four fifths of a limit. The last fifth is a reserve, which keeps
+// receivers that hang from taking every slot. A request may use the reserve only if it qualifies
+// for a ReserveClass. docs/internals/scheduler.md has an example.
 //
 // Threading: one thread. Failure: none.
 
@@ -16,23 +19,27 @@
 
 namespace sluice::core {
 
+/// The part of the reserve against which a request is counted.
 enum class ReserveClass : std::uint8_t {
-  /// The reserve is not reached, or the receiver is responding. It may then have two requests or a
-  /// twentieth of the limit unanswered, and hold eight times as much as is free.
+  /// The reserve has not been reached, or the receiver is responding. In the reserve, a responding
+  /// receiver may leave two requests or a twentieth of the limit unanswered, whichever is more. It
+  /// may hold at most eight times as much as is still free.
   kOrdinary,
-  /// A request of a receiver that is not responding, but owes no response either. All probes
+  /// A probe tests a receiver that is not known to respond and does not owe a response. All probes
   /// together may take a seventh of the limit.
   kProbe,
-  /// A probe of a key whose destination has not answered that of another key. These may take a
-  /// fortieth of the limit, so that a host cannot fill the reserve through its many keys.
+  /// A probe to a host that has not yet answered the probe of another key. These probes together
+  /// may take a fortieth of the limit, so that a host cannot fill the reserve through its many
+  /// keys.
   kSecondProbe,
 };
 
-/// A limit on slots and bytes, and its use. The request that reaches the bytes may exceed them.
+/// A limit on slots and bytes, and how much of it is in use. A request may start while any bytes
+/// are free, so the last request can exceed the limit on bytes.
 class Capacity {
  public:
   static constexpr std::int64_t kNoByteLimit = std::numeric_limits<std::int64_t>::max() / 128;
-  /// A receiver may hold this multiple of what is free.
+  /// A receiver may hold at most this many times the capacity that is still free.
   static constexpr std::int64_t kShare = 8;
 
   explicit Capacity(Load limit) : limit_(limit) {}
@@ -48,10 +55,10 @@ class Capacity {
   [[nodiscard]] bool is_reserve_reached() const {
     return IsInReserve(&Load::slots) || IsInReserve(&Load::bytes);
   }
-  /// Whether `held` is at most `share` times what is free.
+  /// Returns whether `held` is at most `share` times the free capacity.
   [[nodiscard]] bool IsWithinShare(const Load& held, std::int64_t share) const;
 
-  /// Whether the receiver has less than a twentieth of the slots unanswered.
+  /// Returns whether the receiver's unanswered requests hold less than a twentieth of the slots.
   [[nodiscard]] bool HasFewUnanswered(const Responsiveness& receiver) const;
 
   // These three require has_room().
@@ -64,7 +71,8 @@ class Capacity {
   [[nodiscard]] bool IsInReserve(Unit unit) const {
     return used_.*unit >= limit_.*unit - limit_.*unit / 5;
   }
-  /// Whether `load` is below this part of each limit whose reserve is reached.
+  /// Returns whether `load` is below the limit divided by `divisor`. Slots and bytes are each
+  /// checked only if their reserve has been reached.
   [[nodiscard]] bool IsBelowPart(const Load& load, std::int64_t divisor) const;
 
   Load limit_;
@@ -76,8 +84,9 @@ class Capacity {
 /// The limits that apply to a request.
 struct Capacities {
   const Capacity& server;
-  const Capacity* queue = nullptr;  // null unless several keys share it
-  /// The queue or subscription has nothing in flight, so that it may always probe.
+  /// The queue's limit, or null if the queue does not use flow control or the request is a push.
+  const Capacity* queue = nullptr;
+  /// Whether the queue or subscription has nothing in flight, in which case it may always probe.
   bool is_idle = false;
 
   [[nodiscard]] bool is_reserve_reached() const {
@@ -87,13 +96,14 @@ struct Capacities {
     return is_idle || (server.AllowsProbe() && (queue == nullptr || queue->AllowsProbe()));
   }
 
-  /// The claim of the receiver's next request, or nothing if it must wait. `destination` has the
-  /// probes of all keys that lead to the same host. Requires: all limits have room.
+  /// Returns the class of the receiver's next request, or nothing if the request must wait.
+  /// `destination` tracks the probes of all keys that lead to the same host.
+  /// Requires: all limits have room.
   [[nodiscard]] std::optional<ReserveClass> ReserveClassOf(
       const Responsiveness& receiver, Time now, const Responsiveness* destination = nullptr) const;
 };
 
-/// Whether the receiver's next request would be a probe in the reserve.
+/// Returns whether the receiver's next request would be a probe.
 [[nodiscard]] inline bool IsProbing(const Responsiveness& receiver, Time now) {
   return !receiver.owes_response() && !receiver.IsResponding(now);
 }

@@ -28,8 +28,8 @@ void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
 }
 
-/// Sends or ends the first task of a flow, or requests its body. Returns false if it has set the
-/// flow aside instead. Requires: the limits of the queue and of the flow allow an attempt.
+/// Sends or ends the first task of a flow, or requests its body. Returns false if Admit has
+/// made the flow wait instead. Requires: the limits of the queue and of the flow allow an attempt.
 bool DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time now) {
   const ScheduleKey front = flow.window.front();
   Task task;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The health of a host that the tasks of a queue reach under a Sluice-Key. It decides for keys that
-// have no recent success of their own, so that a host is relieved however many keys lead to it.
-// Customers often share a host, so it is throttled only while several keys fail and none succeeds.
-// Nothing of this is stored.
+// Tracks the health of a destination, which is a host that a queue's tasks reach under a
+// Sluice-Key. A key without a recent success of its own is judged by its destination, so that an
+// overloaded host is relieved however many keys lead to it. Customers often share a host, so the
+// host is throttled only while several keys fail and none succeeds. This state is not stored.
 //
 // Threading: one thread. Failure: none.
 
@@ -25,15 +25,17 @@ namespace sluice::core {
 
 struct Flow;
 
-/// Flows in the order of their turns.
+/// Flows, sorted by their turns. This is the type of both the ready queue of a priority class and
+/// the wait lists of a destination.
 using TurnQueue = absl::btree_map<ScheduleKey, Flow*>;
 
 class DestinationThrottle {
  public:
-  /// From the failure of a third key on, an overload response or a sample of other failures halves
-  /// the rate. It does so at most once a second, down to one attempt a second.
+  /// Records a failure. Once three keys have failed, an overload response or kSampleAttempts other
+  /// failures halve the rate. The rate is halved at most once a second, and never falls below one
+  /// attempt a second.
   void Failed(std::string_view key, bool is_overloaded, double queue_rate, Time now);
-  /// Forgets failures that are older than a sample may be.
+  /// Resets the throttle if the last failure is at least kSampleSpan old.
   void Expire(Time now);
   void Sent(Time now) { next_send_ = now + gap_; }
 
@@ -42,7 +44,8 @@ class DestinationThrottle {
 
  private:
   std::vector<std::string> failed_keys_;
-  std::int32_t failures_ = 0;  // since the last halving
+  /// The number of failures since the rate was last halved.
+  std::int32_t failures_ = 0;
   Time failed_at_ = absl::InfinitePast();
   Duration gap_;
   Time halved_at_ = absl::InfinitePast();
@@ -50,24 +53,31 @@ class DestinationThrottle {
 };
 
 struct Destination {
-  Responsiveness probes;  // counts only the probes of its keys, but observes all responses
+  /// The load in this record consists only of probes, but it learns from all responses of the host.
+  Responsiveness probes;
   DestinationThrottle throttle;
-  std::uint64_t backoff_generation = 0;       // as in StoredBackoff
-  Time key_raised_at = absl::InfinitePast();  // when a throttled key last got a full increase
+  /// The throttle is reset when this differs from QueueTurns::backoff_generation.
+  std::uint64_t backoff_generation = 0;
+  /// The last time at which a throttled key of this host got a full increase of its rate.
+  Time key_raised_at = absl::InfinitePast();
 
-  // The flows that wait for it. Those that have failed are sorted by their failures in a row.
+  /// The waiting flows whose last attempt did not fail.
   TurnQueue untried;
+  /// The waiting flows whose last attempt failed, sorted by their number of failures in a row.
   TurnQueue failed;
-  ScheduleKey release;  // its place in QueueTurns::releases, if it is there
+  /// The destination's key in QueueTurns::releases, if a release is scheduled.
+  ScheduleKey release;
   std::uint32_t releases = 0;
-  bool has_deferred = false;  // flows for which those lines had no room
-  bool is_used = true;        // since the last sweep
+  /// Whether flows were deferred because the wait lists were full.
+  bool has_deferred = false;
+  /// Whether the destination has been looked up since the last sweep.
+  bool is_used = true;
 
   [[nodiscard]] std::size_t waiting() const { return untried.size() + failed.size(); }
 };
 
-/// The destinations of all queues. One is forgotten when nothing else refers to it, and thousands
-/// of others have been added since its last use.
+/// The destinations of all queues. A periodic sweep forgets a destination if nothing refers to it
+/// and it has not been used since the previous sweep (second-chance eviction).
 class Destinations {
  public:
   std::shared_ptr<Destination> Find(Incarnation queue, std::string name);

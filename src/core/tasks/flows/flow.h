@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A flow in memory, and the turns of a queue's flows. These are plain records, which queue_flows.h
-// and flow_turns.h keep consistent with the ledger.
+// The scheduler's state in memory: a flow, which is the tasks of one key, and the turns of a
+// queue's flows. A turn is a flow's entry in a ready queue. docs/internals/scheduler.md explains
+// how they work together.
+//
+// These are plain records. queue_flows.h and flow_turns.h keep them consistent with the ledger.
 
 #include <algorithm>
 #include <array>
@@ -25,22 +28,35 @@
 
 namespace sluice::core {
 
-/// Flows take turns with the others of their class, and the classes share the rate of the queue.
+/// Each class has a ready queue, whose flows are served round robin. The classes share the rate of
+/// the queue by weight.
 enum class PriorityClass : std::uint8_t {
-  kPrompt,   // responding, and keeping up with its tasks
-  kUntried,  // about to probe, or failing despite a recent success; includes the flows on disk
-  kBacklog,  // responding, with tasks that are late or many unanswered requests
-  kHeld,     // without a claim on the reserve until one of its attempts ends
+  /// The flow is responding, and keeps up with its tasks.
+  kPrompt,
+  /// The flow is about to probe, or keeps failing despite a recent success. Deferred flows and
+  /// flows on disk are also in this class.
+  kUntried,
+  /// The flow is responding, but its tasks are late or it has many unanswered requests.
+  kBacklog,
+  /// The flow may not use the reserve of slots, usually because it owes a response.
+  kHeld,
+  /// The flow keeps failing, and has no recent success.
   kFailing,
 };
 inline constexpr std::size_t kPriorityClassCount = 5;
 
-/// Why a flow with a due task waits for its destination, or has a later turn.
-enum class AdmissionWait : std::uint8_t { kNone, kThrottled, kNoSlot, kBehind };
+/// Why admission control (admission.h) has made a flow with a due task wait.
+enum class AdmissionWait : std::uint8_t {
+  kNone,
+  kThrottled,  // its destination is throttled
+  kNoSlot,     // its destination has too many unanswered probes, or other flows wait for it
+  kBehind,     // the first flow may have an earlier task of the same key
+};
 
-/// The least delay of a flow that cannot wait for its destination in memory.
+/// The shortest delay of a flow that cannot stay in the wait lists of its destination.
 inline constexpr Duration kDeferral = absl::Seconds(30);
-/// The turn of a paused key. Every flow that can leave memory needs one, and this one never comes.
+/// The turn of a paused key. Every flow that can be evicted needs a turn, and this time never
+/// comes.
 inline constexpr Time kPausedTurn = absl::FromUnixSeconds(200'000'000'000);
 
 struct Flow {
@@ -49,49 +65,58 @@ struct Flow {
 
   Incarnation queue;
   FlowRecord record;
-  bool is_stored = false;   // an empty flow stays in the cache after its record was erased
+  /// Whether the ledger has the record. An empty flow stays in the cache after its record is
+  /// erased.
+  bool is_stored = false;
   bool is_changed = false;  // the record must be written again
-  std::unique_ptr<KeyRecord> key_record;  // null if its key has none
-  std::uint32_t redirections = 0;         // counts the changes of its key's URL and secret
-  std::uint32_t resets = 0;               // counts the calls of ForgetReceiver
+  /// The settings and health of the key, or null if it has no record.
+  std::unique_ptr<KeyRecord> key_record;
+  std::uint32_t redirections = 0;  // counts the changes of its key's URL and secret
+  std::uint32_t resets = 0;        // counts the calls of ForgetReceiver
 
   Window window;
+  /// The schedule entries of the tasks in flight, which are not in `window`.
   absl::btree_set<ScheduleKey> in_flight_entries;
-  Responsiveness attempts;  // including those of tasks that have ended
-  Throttle throttle;        // only while the queue throttles by key
-  /// The schedule of an ordered flow has no times. This is the time and sequence of its oldest
-  /// task, once a turn has found that it is not due.
+  /// Tracks all attempts of the flow, including those whose tasks have already ended.
+  Responsiveness attempts;
+  /// This throttle is used only while the queue throttles by key.
+  Throttle throttle;
+  /// The schedule time and sequence of an ordered flow's oldest task, once a turn has found that
+  /// the task is not due. We need it because the schedule of an ordered flow has no times.
   std::optional<ScheduleKey> oldest_due;
-  /// For statistics: the earliest known schedule time of an ordered flow's tasks that are not in
-  /// flight.
+  /// The earliest known schedule time among an ordered flow's tasks that are not in flight. Only
+  /// statistics use it.
   Time earliest_waiting = absl::InfiniteFuture();
 
-  /// Set while the oldest task has failed, and blocks the others.
+  /// This is set while the oldest task of an ordered flow has failed and blocks the later tasks.
   std::unique_ptr<const KeyBlock> block;
 
-  /// The flow's place in `turn_queue`, which is that of a class or of a destination. Unset while it
-  /// waits for an attempt to end.
+  /// The flow's entry in `turn_queue`, which is a ready queue or a wait list of a destination. It
+  /// is unset while the flow can only wait for a new task or for the end of an attempt.
   std::optional<ScheduleKey> turn;
   TurnQueue* turn_queue = nullptr;
   AdmissionWait admission_wait = AdmissionWait::kNone;
-  bool is_released =
-      false;  // it has waited for its destination, and goes before those that still do
+  /// Whether the flow's destination has released it, so that it goes before the flows that still
+  /// wait.
+  bool is_released = false;
 
-  std::list<Flow>::iterator position;  // in the cache
-  std::size_t cached_bytes = 0;        // zero while the flow is pinned
+  /// The flow's position in the FlowCache.
+  std::list<Flow>::iterator position;
+  /// The size that the cache counts for the flow. It is zero while the flow is pinned.
+  std::size_t cached_bytes = 0;
 
   [[nodiscard]] const KeySettings& settings() const {
     static const KeySettings kNone;
     return key_record ? key_record->settings : kNone;
   }
 
-  /// Keeps the open attempts and the earlier outcomes from affecting those that follow.
+  /// Keeps the open attempts and the earlier outcomes from affecting later attempts.
   void ForgetReceiver() {
     ++resets;
     attempts.Reset();
   }
 
-  /// A lower bound of the time at which the next task that is not in flight is due.
+  /// Returns a lower bound for the time at which the next waiting task is due.
   [[nodiscard]] Time NextTaskTime() const {
     if (window.empty()) return window.bound() ? window.bound()->time : absl::InfiniteFuture();
     const ScheduleKey& front = window.front();
@@ -99,7 +124,8 @@ struct Flow {
   }
 };
 
-/// A scan of a queue's stored turns after a change that can make them late.
+/// A background scan that recomputes a queue's stored turns, after a change that may allow their
+/// flows to send earlier.
 struct TurnRescan {
   Turn after;
   Time until;
@@ -111,23 +137,29 @@ struct QueueTurns {
 
   struct ClassTurns {
     TurnQueue ready_queue;
-    std::uint64_t next_start = 0;  // the virtual time of its next attempt
+    /// The virtual time at which the next attempt of this class starts (its start tag).
+    std::uint64_t next_start = 0;
   };
   std::array<ClassTurns, kPriorityClassCount> classes;
+  /// The start tag of the latest attempt, which is the clock of start-time fair queueing.
   std::uint64_t virtual_time = 0;
+  /// The class kUntried is not served before this time, because a destination's wait lists are
+  /// full.
   Time untried_paused_until = absl::InfinitePast();
-  /// When each destination with waiting flows lets one of them try again.
+  /// The destinations that have waiting flows, by the time at which each releases its next flow.
   absl::btree_map<ScheduleKey, std::shared_ptr<Destination>> releases;
   std::uint64_t last_release = 0;
   Time deferred_recalled_at = absl::InfinitePast();
   Time last_deferred = absl::InfinitePast();
 
-  /// The next turns of the flows that are not in memory.
+  /// The earliest turns of the flows that are not in memory.
   TurnWindow stored;
   bool is_loading_records = false;
 
   std::optional<TurnRescan> rescan;
   bool is_rescan_load_open = false;
+  /// This changes when all backoffs are reset, which invalidates those of flows on disk and of
+  /// destinations without visiting them.
   std::uint64_t backoff_generation = 0;
 
   TurnQueue& ready_queue(PriorityClass priority) {
@@ -136,7 +168,7 @@ struct QueueTurns {
   [[nodiscard]] const TurnQueue& ready_queue(PriorityClass priority) const {
     return classes[static_cast<std::size_t>(priority)].ready_queue;
   }
-  /// Nothing for a flow that has no turn, or waits for its destination.
+  /// Returns the flow's class, or nothing if the flow has no turn or waits for its destination.
   [[nodiscard]] std::optional<PriorityClass> ClassOf(const Flow& flow) const {
     for (std::size_t priority = 0; priority < kPriorityClassCount; ++priority) {
       if (flow.turn_queue == &classes[priority].ready_queue)
@@ -148,7 +180,7 @@ struct QueueTurns {
     return releases.empty() ? absl::InfiniteFuture() : releases.begin()->first.time;
   }
 
-  /// Replaces the turn that a flow has in memory.
+  /// Replaces the flow's turn in memory, and ends its AdmissionWait.
   static void Set(Flow& flow, std::optional<ScheduleKey> turn, TurnQueue& turn_queue) {
     flow.admission_wait = AdmissionWait::kNone;
     if (turn == flow.turn && &turn_queue == flow.turn_queue) return;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Owns the cached flows of all queues, in the order of their last use. A flow with an open attempt
-// or load is pinned: it is never evicted, and does not count towards the size of the cache.
+// An LRU cache that owns the flows of all queues, apart from each queue's first flow. A flow with
+// an open attempt or load is pinned: it is never evicted, and does not count towards the size of
+// the cache.
 //
-// Threading: one thread. Ownership: a reference to a flow is valid until it is removed.
+// Threading: one thread. Ownership: a reference to a flow is valid until the flow is removed.
 
 #include <cstddef>
 #include <list>
@@ -22,7 +23,7 @@ class FlowCache {
   /// Marks a flow as recently used, and pins or unpins it.
   void Touch(Flow& flow);
 
-  /// The least recently used flow if the cache has more than `bytes_max`, and otherwise null.
+  /// Returns the least recently used flow if the cache exceeds `bytes_max`, and otherwise null.
   [[nodiscard]] Flow* FlowToEvict(std::size_t bytes_max) {
     return evictable_bytes_ > bytes_max ? &evictable_.back() : nullptr;
   }

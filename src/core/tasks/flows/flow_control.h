@@ -11,33 +11,38 @@
 namespace sluice::core {
 
 /// Checks the options in the header overrides of a created or updated queue, and marks them as
-/// active in `queue`. `before` has the overrides before the update.
-/// Errors: INVALID_ARGUMENT; FAILED_PRECONDITION if the cluster's format cannot store them.
+/// active in `queue`. `before` has the overrides from before the update.
+/// Errors: INVALID_ARGUMENT for invalid options. FAILED_PRECONDITION if the cluster's format cannot
+/// store them, or if they turn flow control off while keys have settings.
 Status ActivateOptions(const MachineState& state, const QueueTargets& before, Queue* queue);
 
-/// The options that apply to a stored queue.
+/// Returns the options that are in effect for a stored queue.
 [[nodiscard]] QueueOptions ActiveOptions(const MachineState& state, const Queue& queue);
 
 /// Replaces the settings of a queue, and updates its flows.
 void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed);
 
-/// Empty if the queue uses the keys of its tasks.
+/// Returns the reason why the queue ignores the keys of its tasks, or an empty text if it uses
+/// them.
 [[nodiscard]] std::string_view WhyKeysAreIgnored(const MachineState& state,
                                                  const QueueRuntime& queue);
 
+/// Makes the queue schedule its flows by turns from now on.
 /// Requires: the queue does not take turns yet.
 void BeginTurns(MachineState& state, QueueRuntime& queue);
 
-/// Finds the key of a new task and loads its flow. Writes nothing.
-/// Errors: INVALID_ARGUMENT for the task's headers; ColdRead().
+/// Finds the key of a new task and loads its flow, without writing anything.
+/// Errors: INVALID_ARGUMENT for the task's headers, and ColdRead() if the flow must be read first.
 StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRequest& request);
 
-/// The same for a dead letter. Its headers may be invalid if they were ordinary ones when the task
-/// was created, and it then gets the key of its destination. Errors: ColdRead().
+/// Does what PlanKey does, for a dead letter. Its headers may be invalid if the queue ignored them
+/// when the task was created. The task then gets the key of its destination.
+/// Errors: ColdRead().
 StatusOr<TaskKey> PlanRedriveKey(MachineState& state, QueueRuntime& queue,
                                  const HttpRequest& request);
 
-/// Returns the flow for a planned key, and records it in the task, which must then be added.
+/// Returns the flow for a key from PlanKey, and records that flow in the task. The caller must then
+/// add the task.
 Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, TaskBody* task);
 
 }  // namespace sluice::core

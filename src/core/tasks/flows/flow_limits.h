@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The limits that apply to a flow, from its key, its latest task, its queue and its throttle.
+// Computes the limits of a flow. A setting of its key takes precedence over the header of its
+// latest task, which takes precedence over the queue's options. A throttle can lower the rate
+// further.
 //
 // Threading: one thread. Failure: none.
 
@@ -11,20 +13,23 @@
 
 namespace sluice::core {
 
-/// Without the throttle. All members are set.
+/// Returns the configured limits, ignoring the throttle. No member of the result is zero.
 [[nodiscard]] KeyLimits LimitsOf(const QueueRuntime& queue, const Flow& flow);
 
-/// Attempts to an earlier URL of the key count only if the flow is ordered.
+/// Returns whether the flow has as many open attempts as it may. Attempts to an earlier URL of the
+/// key count only if the flow is ordered.
 [[nodiscard]] bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow);
 
-/// A copy of the flow's token bucket. Unset if only the queue's bucket limits the flow.
+/// Returns a copy of the flow's token bucket, or nothing if only the queue's bucket limits the
+/// flow.
 [[nodiscard]] std::optional<TokenBucket> BucketOf(const QueueRuntime& queue, const Flow& flow,
                                                   Time now);
 
-/// The earliest time at which the flow's rate and backoff allow an attempt.
+/// Returns the earliest time at which the flow's rate and backoff allow an attempt.
 [[nodiscard]] Time NextPermittedTime(const QueueRuntime& queue, const Flow& flow, Time now);
 
-/// The time from which an empty flow can be forgotten without breaking its rate or its backoff.
+/// Returns the time from which an empty flow can be forgotten, because its token bucket is full and
+/// its backoff has ended.
 [[nodiscard]] Time IdleTime(const QueueRuntime& queue, const Flow& flow, Time now);
 
 }  // namespace sluice::core

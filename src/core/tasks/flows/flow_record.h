@@ -25,13 +25,13 @@ struct KeyLimits {
   friend bool operator==(const KeyLimits&, const KeyLimits&) = default;
 };
 
-/// The time at which a queue looks at a flow next. `sequence` is a ticket that orders the turns of
-/// the same time. Comparisons ignore `key`.
+/// A stored turn, which is the time at which a queue next looks at a flow. `sequence` is a ticket
+/// from a counter, which orders turns that have the same time. Comparisons ignore `key`.
 struct Turn : ScheduleKey {
   std::string key = {};
 };
 
-/// The throttle of a flow that had to leave memory while it was throttled.
+/// The saved throttle of a flow that was evicted while it was throttled.
 struct StoredBackoff {
   std::uint64_t generation = 0;  // valid only while it equals QueueTurns::backoff_generation
   double rate_share = 1;
@@ -42,22 +42,26 @@ struct StoredBackoff {
 
 struct FlowRecord {
   std::string key;
-  KeyLimits limits;  // from the latest task
+  /// The limits from the header of the latest task.
+  KeyLimits limits;
   bool is_ordered = false;
-  std::optional<TokenBucket::Level> tokens;  // unset: the bucket is full
-  /// Only for the first flow: all of its tasks were added under `key`. Earlier releases gave that
-  /// flow the key of its oldest task, whatever the others were.
+  /// The level of the token bucket. If it is unset, the bucket is full.
+  std::optional<TokenBucket::Level> tokens;
+  /// Whether all tasks were added under `key`. Only the first flow uses this, because earlier
+  /// releases gave that flow the key of its oldest task, whatever the keys of the other tasks were.
   bool is_attributed = false;
 
   // The queue's first flow does not use the following members.
   std::uint64_t task_count = 0;
-  Sequence purged_through = 0;  // if the queue's value is higher, all these tasks were purged
+  /// If the queue's `purged_through` is higher than this, all the counted tasks have been purged.
+  Sequence purged_through = 0;
   /// The flow's first schedule entry if `is_head_exact`, and otherwise a position before it.
   ScheduleKey head;
   bool is_head_exact = false;
-  /// May be earlier than necessary, but never later.
+  /// The stored turn. It may be earlier than necessary. It is later only if the flow was deferred,
+  /// or until a rescan corrects it.
   ScheduleKey turn;
-  /// The flow's rate or backoff has put `turn` after the time of its first task.
+  /// Whether the flow's rate, backoff or deferral has put `turn` after the time of its first task.
   bool is_delayed = false;
   std::optional<StoredBackoff> backoff;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Describes the flows of a queue for operators. No rule depends on it.
+// Describes the flows of a queue for operators. No scheduling decision depends on these functions.
 //
 // Threading: one thread. Failure: none.
 
@@ -11,14 +11,14 @@
 
 namespace sluice::core {
 
-/// Appends the limits of the flow itself that keep it from sending a due task.
+/// Appends the reasons why the flow cannot send a due task, apart from the limits of its queue.
 void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Flow& flow, Time now,
                   std::vector<Wait>* waits);
 
 [[nodiscard]] KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue,
                                      const Flow& flow, Time now);
 
-/// For a key that has no flow.
+/// Returns the status of a key that has no flow.
 [[nodiscard]] KeyStatus StatusOfUnknownKey(const MachineState& state, const QueueRuntime& queue,
                                            const std::string& key);
 

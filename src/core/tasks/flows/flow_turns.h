@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The round robin of a queue's flows. A flow's turn is the latest of now, the time of its next
-// task, its next token and the end of its backoff, and it gets a new turn after each attempt.
-// Always taking the earliest turn of a class therefore serves its flows one after the other. The
-// classes share the rate by start-time fair queueing, so one with little traffic does not wait.
+// Chooses the flow of a queue that sends next (docs/internals/scheduler.md).
+//
+// A flow's turn is the latest of four times: now, the time of its next task, the time of its next
+// token, and the end of its backoff. The flow gets a new turn after each attempt, so always taking
+// the earliest turn of a priority class serves its flows round robin. The classes share the queue's
+// rate by start-time fair queueing, so a class with little traffic does not wait behind a busy one.
 //
 // Threading: one thread.
 
@@ -14,14 +16,15 @@
 
 namespace sluice::core {
 
-/// The time at which the flow can send next, perhaps in the past, whatever the limits of its queue.
-/// InfiniteFuture if it waits for a task or for the end of an attempt.
+/// Returns the time at which the flow can send next, ignoring the limits of its queue. The time may
+/// be in the past. It is InfiniteFuture if the flow waits for a task or for the end of an attempt.
 [[nodiscard]] Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now);
 
 /// Updates the turn and the record of a flow. Call it after every change of the flow.
 void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
-/// Takes the flow's token and gives up its turn, before an attempt starts.
+/// Takes the flow's token, charges its priority class, and removes its turn. Call it before an
+/// attempt starts.
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
 
 /// Records that the task blocks its ordered flow, if it has had an attempt.
@@ -31,21 +34,25 @@ void NoteBlock(Flow& flow, const Task& task);
 /// is due. Only statistics depend on this, so it skips the tasks that are not in memory.
 void LookForDueTask(MachineState& state, Flow& flow);
 
-/// Finds `earliest_waiting` again after a task of an ordered flow has stopped waiting.
+/// Recomputes `earliest_waiting` after a task of an ordered flow has stopped waiting.
 void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& flow);
 
-/// Whether the flows of a class can have a claim on what is free.
+/// Returns whether the free capacity may be used by the flows of a class. The scheduler skips a
+/// closed class without visiting its flows.
 [[nodiscard]] bool IsClassOpen(const Capacities& capacities, PriorityClass priority);
 
 struct NextTurn {
-  Time time = absl::InfiniteFuture();  // infinite also while the queue waits for a load
-  Flow* flow = nullptr;                // null: the turn is the first of QueueTurns::stored
+  /// The time of the turn. It is infinite if there is no turn, or the queue waits for a load.
+  Time time = absl::InfiniteFuture();
+  /// The flow whose turn it is. If this is null and `time` is finite, the flow is still on disk,
+  /// and its turn is the first of QueueTurns::stored.
+  Flow* flow = nullptr;
 };
-/// Requires: the queue takes turns.
+/// Returns the turn that the queue takes next. Requires: the queue takes turns.
 [[nodiscard]] NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue);
 
-/// Updates all flows after a change of the queue: those in memory at once, and in the background
-/// those whose stored turn is delayed by their rate or backoff.
+/// Updates the flows after a change of the queue. Flows in memory are updated at once. A rescan
+/// updates the flows on disk whose turn is delayed by their rate or backoff.
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
 
 /// Ends the deferral of flows after a success of their destination.
@@ -57,7 +64,7 @@ void ResetBackoffs(MachineState& state, QueueRuntime& queue);
 /// Empties the queue and every flow after a purge, and erases their records in the background.
 void PurgeFlows(MachineState& state, QueueRuntime& queue);
 
-/// After a restart, which may have interrupted the erasure.
+/// Continues to erase purged flows after a restart, which may have interrupted that work.
 void ResumePurgeOfFlows(MachineState& state, QueueRuntime& queue);
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,

@@ -11,11 +11,12 @@
 
 namespace sluice::core {
 
-/// For a new task. `why_keys_are_ignored` is empty if its key is used.
+/// Checks the headers of a new task. `why_keys_are_ignored` is empty if the queue uses the task's
+/// key.
 void WarnOfTaskHeaders(MachineState& state, QueueRuntime& queue, const HttpRequest& request,
                        std::string_view why_keys_are_ignored);
 
-/// For a new or updated queue, which had the overrides `before`.
+/// Checks the header overrides of a new or updated queue. `before` has its previous overrides.
 void WarnOfOverrides(MachineState& state, const QueueTargets& before, const Queue& after);
 
 }  // namespace sluice::core

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What is stored about a key besides its tasks: the settings that an operator has given it, and its
-// health (docs/reference/keys.md). A key has a record while it has settings, or while it has had a
-// failure and has tasks or dead letters.
+// The stored record of a key, which has the settings that an operator has given the key, and its
+// health (docs/reference/keys.md). A key has a record while it has settings. A key that has had a
+// failure also has a record while it has tasks or dead letters.
 //
 // Plain values; any thread.
 
@@ -19,7 +19,7 @@ namespace sluice::core {
 /// A key is failing once its attempts have failed for this long without a success.
 inline constexpr Duration kKeyFailingAfter = absl::Minutes(10);
 
-/// Empty and zero values are not set.
+/// An operator's settings for one key. An empty or zero value means that the setting is absent.
 struct KeySettings {
   std::string url;
   std::string sign;  // as the value of Sluice-Sign
@@ -30,7 +30,8 @@ struct KeySettings {
   friend bool operator==(const KeySettings&, const KeySettings&) = default;
 };
 
-/// Unset members stay as they are, and empty or zero ones are cleared.
+/// A change of KeySettings. An unset member leaves its setting as it is, and an empty or zero value
+/// clears the setting.
 struct KeyPatch {
   std::optional<std::string> url;
   std::optional<std::string> sign;
@@ -43,7 +44,8 @@ struct KeyPatch {
 
 struct KeyError {
   Time time;
-  std::int32_t http_status = 0;  // zero: no response
+  /// The status of the response, or zero if there was no response.
+  std::int32_t http_status = 0;
   AttemptStatus status;
   friend bool operator==(const KeyError&, const KeyError&) = default;
 };
@@ -51,7 +53,8 @@ struct KeyError {
 struct KeyHealth {
   std::optional<Time> last_success;
   std::optional<KeyError> last_error;
-  std::optional<Time> failures_since;  // unset: the last attempt has succeeded
+  /// The start of the current run of failures. It is unset if the last attempt succeeded.
+  std::optional<Time> failures_since;
   bool is_failing = false;
   friend bool operator==(const KeyHealth&, const KeyHealth&) = default;
 };
@@ -61,12 +64,13 @@ struct KeyRecord {
   KeySettings settings;
   KeyHealth health;
 
-  /// An operator who has paused a key knows of its failures.
+  /// Returns whether the key is reported as failing. A paused key is not, because the operator who
+  /// paused it already knows of its failures.
   [[nodiscard]] bool is_reported() const { return health.is_failing && !settings.is_paused; }
   friend bool operator==(const KeyRecord&, const KeyRecord&) = default;
 };
 
-/// The records of one key in a listing. It has at least one of them.
+/// The records of one key in a listing. At least one of the two is set.
 struct StoredKey {
   std::optional<FlowRecord> flow;
   std::optional<KeyRecord> record;

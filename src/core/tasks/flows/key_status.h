@@ -22,21 +22,24 @@ struct KeyName {
   std::string key;
 };
 
-/// The oldest task of an ordered key has failed, so that the later ones wait.
+/// Describes the failed task that is the oldest of an ordered key, and so blocks the later tasks.
 struct KeyBlock {
   std::string task_id;
-  Time since;  // its first attempt
+  /// The time of the task's first attempt.
+  Time since;
 };
 
 struct KeyStatus {
   std::string key;
   std::uint64_t task_count = 0;
   std::int32_t in_flight = 0;
-  Duration in_flight_age;  // on average
+  /// The mean age of the attempts in flight.
+  Duration in_flight_age;
   KeyLimits limits;
   double effective_rate = 0;  // below `limits.rate` while the key is throttled
   bool is_ordered = false;
-  std::optional<Wait> wait = std::nullopt;  // unset: no task is waiting
+  /// The main reason why the key is not sending. It is unset if nothing holds the key back.
+  std::optional<Wait> wait = std::nullopt;
   std::optional<KeyBlock> block = std::nullopt;
   std::uint64_t dead_letter_count = 0;
   KeySettings settings = {};
@@ -49,13 +52,15 @@ struct KeySelection {
   std::string after;
   std::size_t count_max = 1;
   bool only_failing = false;
-  bool has_idle = true;  // also keys that have only settings, a health or dead letters
+  /// Whether to include keys that have only settings, a health record or dead letters.
+  bool has_idle = true;
 };
 
 struct KeyPage {
   bool uses_flow_control = false;
   std::vector<KeyStatus> keys;
-  std::string next_after;  // empty: this is the last page
+  /// The `after` that selects the next page. It is empty on the last page.
+  std::string next_after;
   std::uint64_t failing_count = 0;
   std::uint64_t unattributed_tasks = 0;  // see QueueFlows::UnattributedTasks
 };
@@ -63,16 +68,19 @@ struct KeyPage {
 inline constexpr std::size_t kLimitedKeysShown = 5;
 inline constexpr std::size_t kFailingKeysShown = 10;
 
-/// The keys of a queue. Only the first two counts include those that are not in memory.
+/// Statistics about the keys of a queue. Only `count` and `failing` include keys that are not in
+/// memory.
 struct KeyStats {
   std::uint64_t count = 0;
   std::uint64_t failing = 0;
-  // Keys with due tasks.
+  // The next four members count only keys that have waiting tasks.
   std::uint64_t limited = 0;  // held back by their own limits, backoff or open attempts
   std::uint64_t throttled = 0;
-  std::uint64_t held = 0;     // without a claim on the reserve
+  /// The number of keys that wait because they may not use the reserve of slots.
+  std::uint64_t held = 0;
   std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
-  /// No unthrottled key has due tasks, open attempts or a known success.
+  /// Whether some keys are throttled, and no other key has due tasks, open attempts or a known
+  /// success.
   bool are_all_throttled = false;
   /// The schedule time of the oldest due task that waits in an ordered key which is not paused.
   std::optional<Time> ordered_due_since;
@@ -82,10 +90,13 @@ struct KeyStats {
 
 struct KeyUpdate {
   KeyStatus key;
-  bool is_known = false;  // before the update, the key had tasks, dead letters or a record
-  bool has_old_dead_letters = false;  // with CopyState::kUnknown
-  bool ignores_keys = false;          // the queue does so again, because its last settings are gone
-  // Those of the whole queue whose key is not known.
+  /// Whether the key had tasks, dead letters or a record before the update.
+  bool is_known = false;
+  /// Whether the key has dead letters whose CopyState is kUnknown.
+  bool has_old_dead_letters = false;
+  /// Whether the queue ignores keys again, because the update removed the last settings of any key.
+  bool ignores_keys = false;
+  // These two count the tasks and dead letters of the whole queue whose key is not known.
   std::uint64_t unattributed_tasks = 0;
   std::uint64_t unattributed_dead_letters = 0;
   QueueTargets queue_targets;

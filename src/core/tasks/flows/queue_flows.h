@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The flows of one queue: finds them, counts their tasks, and moves them between the ledger and
-// memory. A flow in memory takes its turns there, and its stored turn only has to be early enough
-// for a restart. The exact turn is written when the flow is evicted, so a busy flow causes no
-// writes of turns.
+// The flows of one queue. This class finds them, counts their tasks, and moves them between the
+// ledger and memory. While a flow is in memory, its stored turn only has to be early enough for a
+// restart. The exact turn is written when the flow is evicted, so a busy flow causes no writes of
+// turns.
 //
-// Only this class knows that the first flow is special. It is always in memory and uses the queue's
-// own schedule and counters, so that a queue with one destination stores nothing for flow control.
-// Its tasks and loads have an empty `flow_key`. While the queue ignores keys, the first flow takes
-// the tasks of all keys that have none elsewhere, and then has no key of its own.
+// The first flow of a queue is special. It is always in memory and uses the queue's own schedule
+// and counters, so that a queue with one destination stores no turns and no separate schedule. Its
+// tasks and loads have an empty `flow_key`. While the queue ignores keys, the first flow takes the
+// tasks of every key that has no tasks in another flow, and then has no key of its own.
+//
+// This class hides how the first flow is stored and counted, but not that it exists. Until
+// QueueRuntime::takes_turns() is true, the first flow is the only one, and callers use first()
+// directly and skip the turns. The commands on keys also use first(), because its tasks may belong
+// to several keys.
 //
 // Threading: one thread. Ownership: a reference to a flow is valid until Evict.
 
@@ -38,43 +43,50 @@ class QueueFlows {
   QueueFlows(const QueueFlows&) = delete;
   QueueFlows& operator=(const QueueFlows&) = delete;
 
-  /// After a restart, once the queue has its counters. `record` is from Ledger::PutFirstFlow.
+  /// Restores the first flow after a restart, from the record that Ledger::PutFirstFlow has stored.
+  /// Requires: the queue's counters have been restored.
   void Restore(const FlowRecord& record);
 
   /// Brings a flow into memory if it is stored or its key has a record. Returns false if a record
-  /// is cold. Writes nothing, so that a command can call it among its reads.
+  /// must first be read from disk. It writes nothing, so a command can call it among its reads.
   [[nodiscard]] bool Load(MachineState& state, std::string_view flow_key);
-  /// Null if the flow is not in memory.
+  /// Returns the flow, or null if it is not in memory.
   [[nodiscard]] Flow* Find(std::string_view flow_key);
   /// Requires: Load has succeeded for the task's key, or the task is in flight.
   [[nodiscard]] Flow& Of(const TaskBody& task);
   [[nodiscard]] const Flow& Of(const TaskBody& task) const;
-  /// The flow of a queue that does not take turns.
+  /// Returns the first flow, which is the only flow of a queue that does not take turns.
   [[nodiscard]] Flow& first() { return first_; }
   [[nodiscard]] const Flow& first() const { return first_; }
 
-  /// As Load, for the flow that a new task with this key would join.
+  /// Does what Load does, for the flow that a new task with this key would join.
   [[nodiscard]] bool LoadForNewTask(MachineState& state, std::string_view key);
-  /// The flow for a new task, or null if it must be added. Requires: LoadForNewTask has succeeded.
+  /// Returns the flow that a new task joins, or null if the caller must Add one. This may give the
+  /// first flow a new key, or take its key away.
+  /// Requires: LoadForNewTask has succeeded.
   [[nodiscard]] Flow* FlowForNewTask(MachineState& state, const TaskKey& key);
   Flow& Add(MachineState& state, std::string_view key);
 
-  /// Whether all tasks of the flow have its key.
+  /// Returns whether the flow is attributed, which means that all of its tasks are known to have
+  /// the flow's key. Only the first flow can be unattributed.
   [[nodiscard]] bool IsAttributed(const Flow& flow) const {
     return !IsFirst(flow) || (first_.record.is_attributed && !first_.record.key.empty());
   }
-  /// The tasks in the first flow if it is not. The settings of keys do not apply to them.
+  /// Returns the number of tasks in the first flow if that flow is unattributed, and otherwise
+  /// zero. The settings of keys do not apply to these tasks.
   [[nodiscard]] std::uint64_t UnattributedTasks() const {
     return IsAttributed(first_) ? 0 : TaskCount(first_);
   }
-  /// The attributed flow of a key, or null. Requires: LoadForNewTask has succeeded.
+  /// Returns the attributed flow of a key, or null. Requires: LoadForNewTask has succeeded.
   [[nodiscard]] Flow* FindByKey(std::string_view key);
-  /// The same, but adds a missing one. Requires also: the queue takes turns.
+  /// Returns the attributed flow of a key, and adds one if there is none.
+  /// Requires: LoadForNewTask has succeeded, and the queue takes turns.
   Flow& Attribute(MachineState& state, std::string_view key);
 
-  /// Whether the first flow may still have an earlier task with the key of `flow`.
+  /// Returns whether `flow` must wait because the first flow may still have an earlier task with
+  /// the same key. It need not wait if the first flow is throttled or stalled.
   [[nodiscard]] bool MayOvertakeOwnKey(const Flow& flow, Time schedule_time, Time now) const;
-  /// The `flow_key` of the flow's tasks and loads.
+  /// Returns the `flow_key` of the flow's tasks and loads, which is empty for the first flow.
   [[nodiscard]] std::string FlowKey(const Flow& flow) const;
 
   [[nodiscard]] std::uint64_t TaskCount(const Flow& flow) const;
@@ -86,7 +98,8 @@ class QueueFlows {
   void TaskRemoved(Flow& flow);
   void TasksPurged();
 
-  /// Whether the flow can be evicted. It then needs a turn even without a task to send.
+  /// Returns whether the flow can be evicted. Such a flow needs a turn even if it has no task to
+  /// send, because only a turn makes the scheduler load it again.
   [[nodiscard]] bool IsEvictable(const Flow& flow) const;
   /// Writes the record of a flow if it has changed.
   void Save(MachineState& state, Flow& flow);
@@ -98,11 +111,11 @@ class QueueFlows {
 
   /// Requests more entries of the flow's schedule if it has few in memory. UpdateFlow must follow.
   void PrefetchSchedule(MachineState& state, Flow& flow);
-  /// Whether Prefetch would request anything.
+  /// Returns whether Prefetch would request anything.
   [[nodiscard]] bool WantsPrefetch() const;
-  /// Requests more of what the queue reads ahead whichever flow is next.
+  /// Requests more of the first flow's schedule and of the stored turns, if few are in memory.
   void Prefetch(MachineState& state);
-  /// The current value of QueueCounters::schedule_floor.
+  /// Computes the current value of QueueCounters::schedule_floor.
   [[nodiscard]] Time ScheduleFloor() const;
 
   /// Visits the flows in memory.
@@ -110,7 +123,7 @@ class QueueFlows {
   void ForEach(absl::FunctionRef<void(const Flow&)> visit) const;
   [[nodiscard]] std::size_t cached_count() const { return cached_.size(); }
 
-  /// The number of keys that have tasks or a backoff.
+  /// Returns the number of keys that have tasks or a backoff.
   [[nodiscard]] std::uint64_t ListedCount(Time now) const;
   /// Visits the flows of one page in any order. `records` are what the ledger has for `selection`.
   void ForEachListed(const MachineState& state, const KeySelection& selection,
@@ -127,8 +140,10 @@ class QueueFlows {
 
   QueueRuntime& queue_;
   Flow first_;
-  bool first_ignores_key_ = false;  // it got its tasks while the queue ignored keys
-  /// The keys of its tasks while it has no key of its own. Unset: they are unknown, or too many.
+  /// Whether the first flow got its tasks while the queue ignored keys.
+  bool first_ignores_key_ = false;
+  /// The keys of the first flow's tasks, while that flow has no key of its own. It is unset if the
+  /// keys are unknown or too many.
   std::optional<std::set<std::string>> mixed_keys_;
   absl::btree_map<std::string_view, Flow*> cached_;  // by the key in the record
 };

@@ -31,16 +31,19 @@ struct QueueOptions {
   bool throttles_queue = false;
   // From Sluice-Queue.
   std::optional<Duration> deadline;
-  bool keeps_requests = false;                    // in the history
-  std::string events_topic = {};                  // its id or its full name
-  std::vector<std::int32_t> final_statuses = {};  // after which a task is not retried
+  /// Whether the history keeps the requests of finished tasks.
+  bool keeps_requests = false;
+  /// The id or the full name of the topic for the queue's events.
+  std::string events_topic = {};
+  /// The HTTP statuses after which a task is not retried.
+  std::vector<std::int32_t> final_statuses = {};
   std::string user_agent = {};
   bool has_jitter = false;
 
   friend bool operator==(const QueueOptions&, const QueueOptions&) = default;
 };
 
-/// The last header with this name, or null.
+/// Returns the last header with this name, or null.
 [[nodiscard]] const Header* FindHeader(const std::vector<Header>& headers, std::string_view name);
 
 [[nodiscard]] inline bool HasOptionHeader(const std::vector<Header>& headers) {
@@ -56,10 +59,11 @@ struct QueueOptions {
 /// Reads the options from a queue's header overrides.
 [[nodiscard]] StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides);
 
-/// The topic of `events=`, for a queue of `project`. Errors: INVALID_ARGUMENT.
+/// Returns the topic that `events=` names, for a queue of `project`. Errors: INVALID_ARGUMENT.
 [[nodiscard]] StatusOr<TopicName> EventsTopicName(const std::string& project,
                                                   std::string_view topic);
-/// The full name of that topic if the overrides have a valid one, and otherwise empty.
+/// Returns the full name of the events topic in the overrides, or an empty text if they do not name
+/// a valid topic.
 [[nodiscard]] std::string EventsTopicIn(const std::string& project,
                                         const std::vector<Header>& overrides);
 

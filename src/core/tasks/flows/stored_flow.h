@@ -9,14 +9,14 @@
 
 namespace sluice::core {
 
-/// The flow that a stored record describes, outside the cache.
+/// Builds the flow that a stored record describes, without adding it to the cache.
 [[nodiscard]] Flow FlowFromRecord(const MachineState& state, const QueueRuntime& queue,
                                   FlowRecord record);
 
-/// Writes what has changed, with a turn that is early enough for a restart.
+/// Writes the flow's record if it has changed, with a turn that is early enough for a restart.
 void StoreFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
-/// Writes what only memory has known so far: the exact turn and the backoff.
+/// Writes the flow's exact turn and its backoff, which are otherwise kept only in memory.
 void StoreForEviction(MachineState& state, QueueRuntime& queue, Flow& flow);
 
 void EraseStoredFlow(MachineState& state, QueueRuntime& queue, Flow& flow);

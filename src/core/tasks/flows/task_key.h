@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The key of a task, by which its queue controls the flow.
+// Finds the key of a task, which determines the flow that the task joins.
 //
 // Pure functions; any thread.
 
@@ -16,23 +16,26 @@ namespace sluice::core {
 struct TaskKey {
   std::string key;
   KeyLimits limits;
-  bool is_ignored =
-      false;               // the queue does not use keys, except to keep the order of existing ones
-  bool is_repeat = false;  // by a redrive or a replay, so the limits may be out of date
+  /// Whether the queue ignores keys. It then uses this key only to keep the task behind earlier
+  /// tasks of the same key.
+  bool is_ignored = false;
+  /// Whether a redrive or a replay creates the task, so that `limits` may be out of date.
+  bool is_repeat = false;
 };
 
-/// The key of a task without Sluice-Key: `host:port` in lower case after the queue's URI override,
-/// or the App Engine service. It is never empty.
+/// Returns the key of a task without Sluice-Key. This is `host:port` in lower case after the
+/// queue's URI override, or the App Engine service. It is never empty.
 [[nodiscard]] std::string DestinationKey(const HttpRequest& request, const QueueTargets& targets);
 [[nodiscard]] std::string DestinationOfUrl(std::string_view text, const QueueTargets& targets);
 
-/// Errors: INVALID_ARGUMENT that names `field`.
+/// Checks that `key` is a valid key. Errors: INVALID_ARGUMENT that names `field`.
 Status CheckKey(std::string_view field, std::string_view key);
 
-/// The value of Sluice-Key, also in a queue that ignores it; empty if it is missing or too long.
+/// Returns the value of Sluice-Key, even if the queue ignores keys. The result is empty if the
+/// header is missing or too long.
 [[nodiscard]] std::string_view CustomKey(const HttpRequest& request);
 
-/// The CustomKey if there is one, and otherwise the DestinationKey.
+/// Returns the CustomKey if there is one, and otherwise the DestinationKey.
 [[nodiscard]] std::string NamedKeyOf(const HttpRequest& request, const QueueTargets& targets);
 
 /// Errors: INVALID_ARGUMENT for an invalid Sluice-Key or Sluice-Key-Limits.
