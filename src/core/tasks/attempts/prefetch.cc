@@ -44,7 +44,7 @@ void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, T
   std::vector<const Flow*> flows = {&flow};
   for (const QueueTurns::ClassTurns& priority : queue.turns.classes) {
     for (const auto& [turn, other] : priority.ready_queue) {
-      if (flows.size() == rows_max || turn.time > now + kPrefetchAhead) break;
+      if (flows.size() == rows_max || turn.due_time() > now + kPrefetchAhead) break;
       if (other != &flow) flows.push_back(other);
     }
   }

@@ -42,8 +42,9 @@ Flow& NextToRelease(Destination& destination) {
   const bool is_turn_of_failed = ++destination.releases % kReleasesPerFailedKey == 0;
   if (destination.untried.empty() || (is_turn_of_failed && !destination.failed.empty())) {
     const TurnQueue& failed = destination.failed;
-    const Time fewest_failures = failed.begin()->first.time;
-    return *std::prev(failed.lower_bound({fewest_failures + absl::Microseconds(1), 0}))->second;
+    const TurnPlace last_with_fewest_failures = TurnPlace::Front(
+        failed.begin()->first.failures(), std::numeric_limits<std::uint64_t>::max());
+    return *std::prev(failed.upper_bound(last_with_fewest_failures))->second;
   }
   return destination.throttle.is_active() ? LastOf(destination.untried)
                                           : FirstOf(destination.untried);
@@ -60,9 +61,8 @@ void WaitFor(const std::shared_ptr<Destination>& destination, QueueRuntime& queu
     turns.untried_paused_until = now + kAdmissionRetry;
     return;
   }
-  // The turn is before all real ones, so that the flow leads its class when it is released.
-  const Time rank = absl::UnixEpoch() + absl::Microseconds(flow.attempts.failures_in_row());
-  turns.Set(flow, ScheduleKey{rank, flow.turn->sequence},
+  // The flow keeps this place when it is released, and so goes first in its ready queue.
+  turns.Set(flow, TurnPlace::Front(flow.attempts.failures_in_row(), flow.turn->ticket()),
             flow.attempts.has_failed() ? destination->failed : destination->untried);
   flow.admission_wait = is_throttled ? AdmissionWait::kThrottled : AdmissionWait::kNoSlot;
   if (is_full) {

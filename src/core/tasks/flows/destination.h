@@ -19,6 +19,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "core/responsiveness.h"
+#include "core/tasks/flows/turn_place.h"
 #include "core/tasks/model.h"
 
 namespace sluice::core {
@@ -27,7 +28,7 @@ struct Flow;
 
 /// Flows, sorted by their turns. This is the type of both the ready queue of a priority class and
 /// the wait lists of a destination.
-using TurnQueue = absl::btree_map<ScheduleKey, Flow*>;
+using TurnQueue = absl::btree_map<TurnPlace, Flow*>;
 
 class DestinationThrottle {
  public:

@@ -23,6 +23,7 @@
 #include "core/tasks/attempts/throttle.h"
 #include "core/tasks/flows/destination.h"
 #include "core/tasks/flows/key_record.h"
+#include "core/tasks/flows/turn_place.h"
 #include "core/tasks/state/window.h"
 #include "core/tasks/types.h"
 
@@ -55,9 +56,6 @@ enum class AdmissionWait : std::uint8_t {
 
 /// The shortest delay of a flow that cannot stay in the wait lists of its destination.
 inline constexpr Duration kDeferral = absl::Seconds(30);
-/// The turn of a paused key. Every flow that can be evicted needs a turn, and this time never
-/// comes.
-inline constexpr Time kPausedTurn = absl::FromUnixSeconds(200'000'000'000);
 
 struct Flow {
   Flow(Incarnation of_queue, Window empty_window)
@@ -69,6 +67,10 @@ struct Flow {
   /// erased.
   bool is_stored = false;
   bool is_changed = false;  // the record must be written again
+  AdmissionWait admission_wait = AdmissionWait::kNone;
+  /// Whether the flow's destination has released it, so that it goes before the flows that still
+  /// wait.
+  bool is_released = false;
   /// The settings and health of the key, or null if it has no record.
   std::unique_ptr<KeyRecord> key_record;
   std::uint32_t redirections = 0;  // counts the changes of its key's URL and secret
@@ -93,12 +95,8 @@ struct Flow {
 
   /// The flow's entry in `turn_queue`, which is a ready queue or a wait list of a destination. It
   /// is unset while the flow can only wait for a new task or for the end of an attempt.
-  std::optional<ScheduleKey> turn;
+  std::optional<TurnPlace> turn;
   TurnQueue* turn_queue = nullptr;
-  AdmissionWait admission_wait = AdmissionWait::kNone;
-  /// Whether the flow's destination has released it, so that it goes before the flows that still
-  /// wait.
-  bool is_released = false;
 
   /// The flow's position in the FlowCache.
   std::list<Flow>::iterator position;
@@ -181,7 +179,7 @@ struct QueueTurns {
   }
 
   /// Replaces the flow's turn in memory, and ends its AdmissionWait.
-  static void Set(Flow& flow, std::optional<ScheduleKey> turn, TurnQueue& turn_queue) {
+  static void Set(Flow& flow, std::optional<TurnPlace> turn, TurnQueue& turn_queue) {
     flow.admission_wait = AdmissionWait::kNone;
     if (turn == flow.turn && &turn_queue == flow.turn_queue) return;
     if (flow.turn) flow.turn_queue->erase(*flow.turn);
@@ -198,7 +196,7 @@ struct QueueTurns {
     last_deferred =
         FloorToMicros(std::clamp(last_deferred + absl::Seconds(1 / rate.max_dispatches_per_second),
                                  earliest, now + kRetryAfterMax));
-    Set(flow, ScheduleKey{last_deferred, flow.turn->sequence},
+    Set(flow, TurnPlace::At(last_deferred, flow.turn->ticket()),
         ready_queue(PriorityClass::kUntried));
     flow.admission_wait = admission_wait;
   }

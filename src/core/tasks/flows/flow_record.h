@@ -58,8 +58,8 @@ struct FlowRecord {
   /// The flow's first schedule entry if `is_head_exact`, and otherwise a position before it.
   ScheduleKey head;
   bool is_head_exact = false;
-  /// The stored turn. It may be earlier than necessary. It is later only if the flow was deferred,
-  /// or until a rescan corrects it.
+  /// The stored turn (see TurnPlace::ToStored). It may be earlier than necessary. It is later only
+  /// if the flow was deferred, or until a rescan corrects it.
   ScheduleKey turn;
   /// Whether the flow's rate, backoff or deferral has put `turn` after the time of its first task.
   bool is_delayed = false;

@@ -46,8 +46,9 @@ Time NextStoredTaskTime(const QueueRuntime& queue, Time now) {
                     : turns.bound() ? now
                                     : absl::InfiniteFuture();
   if (queue.counters.delayed_flow_count > 0) return std::min(next, now);
+  const bool are_all_paused = !turns.empty() && TurnPlace::FromStored(turns.front()).is_paused();
   // Keys without tasks have turns too.
-  return next == kPausedTurn || queue.counters.flow_task_count == 0 ? absl::InfiniteFuture() : next;
+  return are_all_paused || queue.counters.flow_task_count == 0 ? absl::InfiniteFuture() : next;
 }
 
 /// The keys with dead letters that belong on the page but are missing, because an earlier version

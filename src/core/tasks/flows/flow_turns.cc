@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <array>
+#include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/tasks/flows/admission.h"
@@ -37,23 +39,39 @@ PriorityClass ClassFor(const QueueRuntime& queue, const Flow& flow, Time now) {
                                                                : PriorityClass::kPrompt;
 }
 
-NextTurn FirstTurnOf(const QueueTurns& turns, PriorityClass priority) {
+/// Returns whether the flow has a task to send, and is below its concurrency limit.
+bool HasTaskAndSlot(const QueueRuntime& queue, const Flow& flow) {
+  return queue.flows.WaitingTasks(flow) > 0 && !IsAtConcurrencyLimit(queue, flow);
+}
+
+/// Returns the place of a flow that can send at `due`. A flow that can still send keeps its place,
+/// and a task from the past does not give it an earlier one.
+TurnPlace PlaceFor(QueueRuntime& queue, const Flow& flow, Time due, Time now) {
+  if (flow.admission_wait != AdmissionWait::kNone && due <= now)
+    return TurnPlace::Front(0, flow.turn->ticket());
+  const bool keeps_turn = flow.turn && !flow.turn->is_paused() &&
+                          std::max(flow.turn->due_time(), now) == std::max(due, now);
+  return keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now));
+}
+
+/// Returns nothing if the class has no turn, or waits for a load.
+std::optional<NextTurn> FirstTurnOf(const QueueTurns& turns, PriorityClass priority) {
   const TurnQueue& turn_queue = turns.ready_queue(priority);
   Flow* const flow = turn_queue.empty() ? nullptr : turn_queue.begin()->second;
   Time earliest = absl::InfinitePast();
   if (priority == PriorityClass::kUntried) {
-    if (turns.is_loading_records) return {};
+    if (turns.is_loading_records) return std::nullopt;
     earliest = turns.untried_paused_until;
     const TurnWindow& stored = turns.stored;
     if (!stored.empty()) {
-      if (flow == nullptr || stored.front() < *flow->turn)
-        return {std::max(earliest, stored.front().time)};
-    } else if (stored.bound() && (flow == nullptr || *stored.bound() < *flow->turn)) {
-      return {};  // an earlier turn may be on disk
+      if (flow == nullptr || stored.front() < flow->turn->ToStored())
+        return NextTurn{std::max(earliest, TurnPlace::FromStored(stored.front()).due_time())};
+    } else if (stored.bound() && (flow == nullptr || *stored.bound() < flow->turn->ToStored())) {
+      return std::nullopt;  // an earlier turn may be on disk
     }
   }
-  if (flow == nullptr || (flow->window.empty() && flow->window.is_loading())) return {};
-  return {std::max(earliest, flow->turn->time), flow};
+  if (flow == nullptr || (flow->window.empty() && flow->window.is_loading())) return std::nullopt;
+  return NextTurn{std::max(earliest, flow->turn->due_time()), flow};
 }
 
 void RequestRescan(MachineState& state, QueueRuntime& queue) {
@@ -94,9 +112,7 @@ void ContinueRescan(MachineState& state, QueueRuntime& queue, std::span<const Tu
 }  // namespace
 
 Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now) {
-  if (queue.flows.WaitingTasks(flow) == 0 || IsAtConcurrencyLimit(queue, flow))
-    return absl::InfiniteFuture();
-  if (flow.settings().is_paused) return kPausedTurn;
+  if (!HasTaskAndSlot(queue, flow) || flow.settings().is_paused) return absl::InfiniteFuture();
   return std::max(flow.NextTaskTime(), NextPermittedTime(queue, flow, now));
 }
 
@@ -113,14 +129,14 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
       due = now + kDeadLetterCheckInterval;
     if (due <= now) return queue.flows.Erase(state, flow);
   }
-  if (due == absl::InfiniteFuture() && !must_have_turn) {
+  if (flow.settings().is_paused && HasTaskAndSlot(queue, flow)) {
+    const bool was_paused = flow.turn && flow.turn->is_paused();
+    QueueTurns::Set(flow, was_paused ? *flow.turn : TurnPlace::Paused(queue.NewTicket()),
+                    queue.turns.ready_queue(ClassFor(queue, flow, now)));
+  } else if (due == absl::InfiniteFuture() && !must_have_turn) {
     queue.turns.Remove(flow);
   } else {
-    if (flow.admission_wait != AdmissionWait::kNone && due <= now)
-      QueueTurns::Set(flow, ScheduleKey{absl::UnixEpoch(), flow.turn->sequence}, *flow.turn_queue);
-    // A flow that can still send keeps its place. A task from the past does not get an earlier one.
-    const bool keeps_turn = flow.turn && std::max(flow.turn->time, now) == std::max(due, now);
-    QueueTurns::Set(flow, keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now)),
+    QueueTurns::Set(flow, PlaceFor(queue, flow, due, now),
                     queue.turns.ready_queue(ClassFor(queue, flow, now)));
   }
   queue.flows.Save(state, flow);
@@ -177,14 +193,15 @@ NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
   const QueueTurns& turns = queue.turns;
   const Capacities capacities = CapacitiesOf(state, queue);
   NextTurn next;
-  std::pair<Time, std::uint64_t> best(absl::InfiniteFuture(), 0);
+  std::pair best(absl::InfiniteFuture(), std::numeric_limits<std::uint64_t>::max());
   for (std::size_t index = 0; index < kPriorityClassCount; ++index) {
-    const NextTurn first = FirstTurnOf(turns, static_cast<PriorityClass>(index));
-    const std::pair rank(std::max(first.time, state.now),
+    const std::optional<NextTurn> first = FirstTurnOf(turns, static_cast<PriorityClass>(index));
+    if (!first) continue;
+    const std::pair rank(std::max(first->time, state.now),
                          std::max(turns.classes[index].next_start, turns.virtual_time));
     if (rank < best && IsClassOpen(capacities, static_cast<PriorityClass>(index))) {
       best = rank;
-      next = first;
+      next = *first;
     }
   }
   return next;

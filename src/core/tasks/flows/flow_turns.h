@@ -17,7 +17,8 @@
 namespace sluice::core {
 
 /// Returns the time at which the flow can send next, ignoring the limits of its queue. The time may
-/// be in the past. It is InfiniteFuture if the flow waits for a task or for the end of an attempt.
+/// be in the past. It is InfiniteFuture if the flow is paused, or waits for a task or for the end
+/// of an attempt.
 [[nodiscard]] Time NextSendTime(const QueueRuntime& queue, const Flow& flow, Time now);
 
 /// Updates the turn and the record of a flow. Call it after every change of the flow.
@@ -42,7 +43,8 @@ void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& 
 [[nodiscard]] bool IsClassOpen(const Capacities& capacities, PriorityClass priority);
 
 struct NextTurn {
-  /// The time of the turn. It is infinite if there is no turn, or the queue waits for a load.
+  /// The time of the turn. It is infinite if there is no turn, if only paused flows have one, or if
+  /// the queue waits for a load.
   Time time = absl::InfiniteFuture();
   /// The flow whose turn it is. If this is null and `time` is finite, the flow is still on disk,
   /// and its turn is the first of QueueTurns::stored.

@@ -57,7 +57,8 @@ bool QueueFlows::Load(MachineState& state, std::string_view flow_key) {
   if (of_flow == Lookup::kAbsent) return true;
   flow.is_stored = true;
   queue_.turns.stored.Erase(Turn{flow.record.turn});
-  QueueTurns::Set(flow, flow.record.turn, queue_.turns.ready_queue(PriorityClass::kUntried));
+  QueueTurns::Set(flow, TurnPlace::FromStored(flow.record.turn),
+                  queue_.turns.ready_queue(PriorityClass::kUntried));
   return true;
 }
 

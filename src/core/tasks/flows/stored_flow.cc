@@ -32,7 +32,7 @@ void EraseStoredTurn(MachineState& state, QueueRuntime& queue, Flow& flow) {
   if (std::exchange(flow.record.is_delayed, false)) --queue.counters.delayed_flow_count;
 }
 
-void StoreTurn(MachineState& state, QueueRuntime& queue, Flow& flow, ScheduleKey turn) {
+void StoreTurn(MachineState& state, QueueRuntime& queue, Flow& flow, const TurnPlace& turn) {
   if (flow.is_stored) {
     EraseStoredTurn(state, queue, flow);
   } else {
@@ -40,8 +40,8 @@ void StoreTurn(MachineState& state, QueueRuntime& queue, Flow& flow, ScheduleKey
   }
   flow.is_stored = true;
   flow.is_changed = true;
-  flow.record.turn = turn;
-  state.ledger.PutTurn(flow.queue, turn, flow.record.key);
+  flow.record.turn = turn.ToStored();
+  state.ledger.PutTurn(flow.queue, flow.record.turn, flow.record.key);
 }
 
 void WriteIfChanged(MachineState& state, Flow& flow) {
@@ -75,7 +75,7 @@ void StoreFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
   const Time latest =
       flow.record.task_count > 0 ? std::max(state.now, flow.record.head.time) : state.now;
   if (!flow.is_stored || flow.record.turn.time > latest || flow.record.is_delayed) {
-    const bool is_exact = flow.turn && flow.turn->time <= latest;
+    const bool is_exact = flow.turn && flow.turn->due_time() <= latest;
     StoreTurn(state, queue, flow, is_exact ? *flow.turn : queue.NewTurn(latest));
   }
   WriteIfChanged(state, flow);
@@ -84,10 +84,10 @@ void StoreFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
 void StoreForEviction(MachineState& state, QueueRuntime& queue, Flow& flow) {
   SLUICE_CHECK(flow.turn.has_value(), "a stored flow without open attempts has a turn");
   FlowRecord& record = flow.record;
-  if (*flow.turn != record.turn) {
+  if (flow.turn->ToStored() != record.turn) {
     StoreTurn(state, queue, flow, *flow.turn);
-    record.is_delayed = record.task_count > 0 && record.turn.time != kPausedTurn &&
-                        record.turn.time > std::max(state.now, flow.NextTaskTime());
+    record.is_delayed = record.task_count > 0 && !flow.turn->is_paused() &&
+                        flow.turn->due_time() > std::max(state.now, flow.NextTaskTime());
     if (record.is_delayed) ++queue.counters.delayed_flow_count;
   }
   std::optional<StoredBackoff> backoff;

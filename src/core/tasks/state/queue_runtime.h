@@ -140,7 +140,7 @@ struct QueueRuntime {
   }
 
   std::uint64_t NewTicket() { return ++counters.last_ticket; }
-  ScheduleKey NewTurn(Time time) { return {time, NewTicket()}; }
+  TurnPlace NewTurn(Time time) { return TurnPlace::At(time, NewTicket()); }
 
   /// Sets the rate of the token bucket from the queue's settings and its throttle. Call it after
   /// either of them changes.

@@ -40,7 +40,7 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
   const bool is_deferred = flow.admission_wait != AdmissionWait::kNone || flow.record.is_delayed;
   if (queue.takes_turns() &&
       (!flow.turn || (knows_next_task && !is_deferred && !queue.turns.rescan))) {
-    const Time turn = flow.turn ? flow.turn->time : absl::InfiniteFuture();
+    const Time turn = flow.turn ? flow.turn->due_time() : absl::InfiniteFuture();
     all.Require(turn <= std::max(NextSendTime(queue, flow, state.now), state.now),
                 "the turn of a flow is never late");
   }

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The place of a flow's turn in a ready queue or a wait list. Most turns are due at a time. A flow
+// that waits for its destination, or was just released by it, goes before all of those turns, and
+// a paused flow goes after them. A ticket orders turns that are otherwise equal.
+//
+// Plain values; any thread.
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+
+#include "core/tasks/model.h"
+#include "sluice/time.h"
+
+namespace sluice::core {
+
+class TurnPlace {
+ public:
+  /// Returns a place that is due at once. Among such places, fewer failures in a row go first.
+  static TurnPlace Front(std::int64_t failures, std::uint64_t ticket) {
+    return {Kind::kFront, static_cast<std::uint32_t>(std::min(failures, kFailuresMax)),
+            absl::InfinitePast(), ticket};
+  }
+  static TurnPlace At(Time time, std::uint64_t ticket) { return {Kind::kTimed, 0, time, ticket}; }
+  /// Returns a place that is never due. A paused flow needs one so that it can be evicted.
+  static TurnPlace Paused(std::uint64_t ticket) {
+    return {Kind::kPaused, 0, absl::InfiniteFuture(), ticket};
+  }
+
+  // The stored format has only a time and a ticket. To keep the order, it encodes a place at the
+  // front as one microsecond after 1970 for each failure, and a pause as a time in the year 8307.
+  static TurnPlace FromStored(const ScheduleKey& stored) {
+    if (stored.time == kStoredPause) return Paused(stored.sequence);
+    const bool is_front =
+        stored.time >= absl::UnixEpoch() && stored.time <= FromMicros(kFailuresMax);
+    return is_front ? Front(ToMicros(stored.time), stored.sequence)
+                    : At(stored.time, stored.sequence);
+  }
+  [[nodiscard]] ScheduleKey ToStored() const {
+    if (kind_ == Kind::kFront) return {FromMicros(failures_), ticket_};
+    return {is_paused() ? kStoredPause : due_time_, ticket_};
+  }
+
+  /// Returns InfinitePast for a place at the front, and InfiniteFuture for a paused one.
+  [[nodiscard]] Time due_time() const { return due_time_; }
+  [[nodiscard]] std::uint64_t ticket() const { return ticket_; }
+  /// Returns zero unless the place is at the front.
+  [[nodiscard]] std::int64_t failures() const { return failures_; }
+  [[nodiscard]] bool is_paused() const { return kind_ == Kind::kPaused; }
+
+  friend bool operator==(const TurnPlace&, const TurnPlace&) = default;
+  friend bool operator<(const TurnPlace& a, const TurnPlace& b) {
+    if (a.kind_ != b.kind_) return a.kind_ < b.kind_;
+    if (a.failures_ != b.failures_) return a.failures_ < b.failures_;
+    if (a.due_time_ != b.due_time_) return a.due_time_ < b.due_time_;
+    return a.ticket_ < b.ticket_;
+  }
+
+ private:
+  enum class Kind : std::uint8_t { kFront, kTimed, kPaused };
+  static constexpr std::int64_t kFailuresMax = std::numeric_limits<std::uint32_t>::max();
+  static constexpr Time kStoredPause = absl::FromUnixSeconds(200'000'000'000);
+
+  TurnPlace(Kind kind, std::uint32_t failures, Time due_time, std::uint64_t ticket)
+      : kind_(kind), failures_(failures), due_time_(due_time), ticket_(ticket) {}
+
+  Kind kind_;
+  std::uint32_t failures_;
+  Time due_time_;
+  std::uint64_t ticket_;
+};
+
+}  // namespace sluice::core
