@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Status and StatusOr, which report expected failures as values, with the canonical codes of the
-// public API. The code tells the caller what to do next (CONTRIBUTING.md, "Errors"). SLUICE_CHECK
-// ends the process on programming errors and on states that would corrupt data, also in release
-// builds.
+// Error handling. Sluice's functions report expected failures by returning Abseil's Status or
+// StatusOr. The status codes are the canonical codes that gRPC and Google's APIs use, and each code
+// tells the caller what to do next (see "Errors" in Sluice's CONTRIBUTING.md).
 //
-// Threading: any thread.
+// SLUICE_CHECK is for programming errors and for states that would corrupt data. It aborts the
+// process, even in release builds.
+//
+// Threading: these functions may be called from any thread.
 
 #include <fmt/format.h>
 
@@ -27,13 +29,15 @@ inline void IgnoreError(const Status& status, std::string_view why) {
   static_cast<void>(why);
 }
 
-/// The message as std::string_view. Abseil may be built with a string_view type of its own, which
-/// does not convert. Valid as long as `status`.
+/// Returns the message of `status` as a std::string_view, which is valid as long as `status` is.
+/// This function exists because Abseil may be built with a string_view type of its own, which does
+/// not convert to the standard type.
 inline std::string_view Message(const Status& status) {
   return {status.message().data(), status.message().size()};
 }
 
-/// Each factory makes a status with a formatted message: `InvalidArgument("queue {} ...", id)`.
+/// Defines one function for each status code below. The function returns a status with that code
+/// and a message in the syntax of fmt::format, for example `InvalidArgument("queue {} ...", id)`.
 #define SLUICE_STATUS_FACTORY(name, code)                                                    \
   template <typename... Args>                                                                \
   [[nodiscard]] Status name(fmt::format_string<Args...> format, Args&&... args) {            \
@@ -54,20 +58,23 @@ SLUICE_STATUS_FACTORY(DeadlineExceeded, kDeadlineExceeded)
 SLUICE_STATUS_FACTORY(Internal, kInternal)
 #undef SLUICE_STATUS_FACTORY
 
-/// Prints the location, the condition and the message, then aborts.
+/// Prints the location, the condition and the message to standard error, then aborts the process.
+/// SLUICE_CHECK calls this function.
 [[noreturn]] void CheckFailed(std::string_view file, int line, std::string_view condition,
                               std::string_view message);
 
 }  // namespace sluice
 
-/// Aborts the process when `condition`, on which data integrity depends, is false.
+/// Aborts the process if `condition` is false. Use it for conditions that data integrity depends
+/// on.
 #define SLUICE_CHECK(condition, message)                                \
   do {                                                                  \
     if (!(condition)) [[unlikely]]                                      \
       ::sluice::CheckFailed(__FILE__, __LINE__, #condition, (message)); \
   } while (false)
 
-/// Returns the status of `expression` from the calling function unless it is OK.
+/// Evaluates `expression`, which yields a Status. If that status is an error, the calling function
+/// returns it.
 #define SLUICE_RETURN_IF_ERROR(expression)                                                         \
   do {                                                                                             \
     if (::absl::Status sluice_status_ = (expression); !sluice_status_.ok()) return sluice_status_; \
@@ -75,8 +82,9 @@ SLUICE_STATUS_FACTORY(Internal, kInternal)
 
 #define SLUICE_CONCAT_INNER(a, b) a##b
 #define SLUICE_CONCAT(a, b) SLUICE_CONCAT_INNER(a, b)
-/// Assigns the value of a StatusOr to `target`, which may be a declaration, or returns its status.
-/// Expands to several statements: use it only inside braces.
+/// Evaluates `expression`, which yields a StatusOr, and assigns its value to `target`, which may be
+/// a declaration. If there is an error instead of a value, the calling function returns that error.
+/// The macro expands to several statements, so use it only inside braces.
 #define SLUICE_ASSIGN_OR_RETURN(target, expression)        \
   auto SLUICE_CONCAT(sluice_or_, __LINE__) = (expression); \
   if (!SLUICE_CONCAT(sluice_or_, __LINE__).ok())           \

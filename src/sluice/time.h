@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Points in time and durations. Stored and computed times are whole microseconds since the Unix
-// epoch, the finest precision that the public API promises. Nothing here reads a clock (see
-// sluice/env/clock.h).
+// The types for points in time and for durations, and their conversions. Sluice stores and computes
+// times as whole microseconds since the Unix epoch, which is the finest precision that its API
+// promises. Nothing here reads a clock; for that, see sluice/env/clock.h.
 
 #include <cstdint>
 
@@ -14,18 +14,20 @@ namespace sluice {
 using Time = absl::Time;
 using Duration = absl::Duration;
 
-/// Whole microseconds since the epoch, rounded towards the past. Values outside the range of the
-/// result saturate.
+/// Returns the number of whole microseconds since the Unix epoch, rounded towards the past. A time
+/// that is out of range gives the smallest or largest std::int64_t.
 [[nodiscard]] std::int64_t ToMicros(Time t);
 [[nodiscard]] Time FromMicros(std::int64_t us);
 
 [[nodiscard]] std::int64_t ToMicros(Duration d);
 [[nodiscard]] Duration DurationFromMicros(std::int64_t us);
 
-/// Rounded down to whole microseconds.
+/// Rounds a time down to whole microseconds.
 [[nodiscard]] Time FloorToMicros(Time t);
+/// Rounds a duration towards zero to whole microseconds, so a negative duration is rounded up.
 [[nodiscard]] Duration FloorToMicros(Duration d);
-/// Rounded down to whole seconds, the precision of `Task.create_time`.
+/// Rounds a time down to whole seconds, which is the precision of `Task.create_time` in Cloud
+/// Tasks.
 [[nodiscard]] Time FloorToSeconds(Time t);
 
 }  // namespace sluice

@@ -2,17 +2,20 @@
 #pragma once
 
 // Pauses a consumer or a work queue during an outage, so that the outage does not use up the
-// attempts of the whole backlog.
+// attempts of the whole backlog. To use it, create a CircuitBreaker and assign it to
+// `circuit_breaker` in the settings of the consumer or of the work queue's dispatcher. The library
+// then calls its methods. Below, an "item" is a consumer's message or a work queue's key.
 //
-// A pause begins when several different messages or keys have failed and none has succeeded in
-// between, and ends with the first success. A second failure of an item does not count, so a few
-// that always fail cause no pause.
+// A pause begins when kFailuresToPause different items have failed with no success in between, and
+// it ends with the first success. Repeated failures of one item count only once, so a few items
+// that always fail cause no pause. An item can count again after a success has ended a pause.
 //
-// Many bad items look like an outage, so a pause holds back only retries. Untried items still start
-// at a limited rate, which costs each of them one attempt at most. When there are none, one retry
-// at a time is let through as a probe, at growing intervals.
+// A long run of bad items looks like an outage, so a pause holds back only retries. Items that have
+// not been tried yet still start at a limited rate, which costs each of them at most one attempt.
+// If there are no untried items, the breaker lets single retries through at growing intervals. Such
+// a retry is called a probe, because it tests whether the outage is over.
 //
-// Threading: any thread. Times are arguments.
+// Threading: any thread may call the methods. The breaker reads no clock; callers pass the time.
 
 #include <cstddef>
 #include <cstdint>
@@ -30,100 +33,124 @@
 namespace sluice::env {
 
 struct CircuitBreakerOptions {
-  /// After a pause of this length, work continues normally and there is no new pause until
-  /// something has succeeded.
+  /// The maximum length of a pause. If a pause lasts this long, work continues normally, and no new
+  /// pause begins until an attempt has succeeded.
   Duration pause_max = absl::InfiniteDuration();
-  /// Receives a line when a pause begins and when it ends. It must not call the breaker.
+  /// An optional function that receives a log line when a pause begins and when it ends. The
+  /// function must not call the breaker.
   std::function<void(std::string_view)> log = {};
-  /// Ends the line that announces a pause, for example to say how pausing is turned off.
+  /// Text to append to the log line that announces a pause, for example to say how to turn pausing
+  /// off.
   std::string advice = {};
 };
 
 class CircuitBreaker {
  public:
-  /// The number of different items that must fail in a row.
+  /// The number of different items that must fail in a row for a pause to begin.
   static constexpr int kFailuresToPause = 8;
-  /// How soon a caller that was refused should ask again.
+  /// The longest time that a caller should wait before it asks again whether an attempt may start.
   static constexpr Duration kPollInterval = absl::Milliseconds(250);
-  /// The rate of untried items during a pause.
+  /// The number of untried items that may start per second during a pause.
   static constexpr int kUntriedPerSecond = 25;
-  /// For this part of a pause, no probe uses the last of five or more attempts.
+  /// The time from the start of a pause during which no probe uses an item's last attempt. This
+  /// protection applies only to items that are allowed five or more attempts.
   static constexpr Duration kLastAttemptReserve = absl::Minutes(10);
 
-  /// See MaySkip. Leaves time to reach an untried item within a minute.
+  /// The time from the start of a pause after which MaySkip lets a caller skip an item's
+  /// second-to-last attempt. The value leaves time to reach an untried item within a minute.
   static constexpr Duration kSkipDelay = absl::Seconds(40);
 
   /// The attempt that an item is about to make.
   struct Attempt {
     std::string_view id = {};
-    /// From 1. If it is 0, the item counts as untried unless it has failed in this process.
+    /// The number of this attempt, counted from 1, or 0 if it is unknown. With 0, the item counts
+    /// as untried unless it has failed in this process.
     std::int64_t number = 0;
-    std::int64_t number_max = 0;  // 0: no limit
+    /// The number of attempts that the item is allowed, or 0 if there is no limit.
+    std::int64_t number_max = 0;
 
     [[nodiscard]] bool is_last() const { return number_max > 0 && number >= number_max; }
   };
   /// How an attempt may start during a pause.
   enum class Admission : std::uint8_t {
-    kUntried,   // at kUntriedPerSecond
-    kProbe,     // only as a probe: it is a retry, or the item's only attempt
-    kReserved,  // not yet; see kLastAttemptReserve
+    /// The item has not been tried yet. Such items start at the rate kUntriedPerSecond.
+    kUntried,
+    /// The attempt may start only as a probe, because it is a retry or the item's only attempt.
+    kProbe,
+    /// The attempt may not start yet, because it is the item's last; see kLastAttemptReserve.
+    kReserved,
   };
 
   explicit CircuitBreaker(CircuitBreakerOptions options = {}) : options_(std::move(options)) {}
 
   [[nodiscard]] bool IsPaused(MonotonicTime now);
   [[nodiscard]] Admission Classify(const Attempt& attempt, MonotonicTime now) const;
-  /// For a service that counts every delivery: whether to go on fetching items behind this retry,
-  /// which loses its attempt if the process stops. Restarts during an outage could use up the
-  /// attempts of the whole backlog in this way. Until the first success, the last attempt but one
-  /// is therefore skipped only after kSkipDelay, and the last one after kLastAttemptReserve.
+  /// Returns whether a consumer may set this retry aside and go on fetching the items behind it.
+  /// This matters for a service that counts every delivery as an attempt: a retry that was set
+  /// aside loses its attempt if the process stops, so restarts during an outage could use up the
+  /// attempts of the whole backlog.
+  ///
+  /// Skipping is normally allowed. The exception is a pause before the breaker has seen any
+  /// success. An item's second-to-last attempt may then be skipped only once the pause has lasted
+  /// for kSkipDelay, and its last attempt once the pause has lasted for kLastAttemptReserve.
   [[nodiscard]] bool MaySkip(const Attempt& attempt, MonotonicTime now) const;
-  /// How long pauses have held the item back: the current pause, and the earlier ones since the
-  /// item first failed.
+  /// Returns how long pauses have held back the item `id`. This is the length of the current pause
+  /// plus the time spent in earlier pauses since the item first failed.
   [[nodiscard]] Duration TimeInPauses(std::string_view id, MonotonicTime now) const;
   /// Returns zero if the attempt may start now, and counts it as started. Otherwise returns the
   /// time after which to ask again, at most kPollInterval.
   [[nodiscard]] Duration Admit(Admission admission, MonotonicTime now);
-  /// An admitted attempt has not started, so another may take its place.
+  /// Reports that an attempt which Admit allowed did not start, so that another may take its place.
   void Refund(Admission admission, MonotonicTime now);
-  /// Classify and Admit, for an item whose attempts are not counted.
+  /// Returns whether the item `id` may start now, and if so counts it as started. This combines
+  /// Classify and Admit for callers that do not count the attempts of an item.
   [[nodiscard]] bool MayStart(std::string_view id, MonotonicTime now);
 
   void OnSuccess();
-  /// Returns how long the pause has lasted. Delaying the retry by that time spreads the probes of
-  /// a long outage over many items.
+  /// Reports that an attempt of the item `id` has failed, which may begin a pause. Returns how long
+  /// the current pause has lasted, or zero if there is none. A caller that delays the retry by that
+  /// time spreads the probes of a long outage over many items.
   Duration OnFailure(std::string_view id, std::string_view reason, MonotonicTime now);
-  /// Begins a pause for a failure that cannot be an item's fault. Returns false once `pause_max`
-  /// has passed.
+  /// Begins a pause at once, for a failure that cannot be an item's fault. Returns whether a pause
+  /// is now in effect. After a pause has reached `pause_max`, the result is false until an attempt
+  /// succeeds.
   bool Pause(std::string_view reason, MonotonicTime now);
 
-  /// A caller that holds back items without calling Admit reports this every kPollInterval.
+  /// Reports that the caller is holding back items without calling Admit. Call it every
+  /// kPollInterval for as long as that is so.
   void OnHolding(MonotonicTime now);
-  /// The time until which items count as held back, shortly after the last refusal or OnHolding.
+  /// Returns the time until which items count as held back. That time lies shortly after Admit last
+  /// refused an attempt or OnHolding was last called.
   [[nodiscard]] MonotonicTime holds_until() const;
   [[nodiscard]] bool IsHoldingWork(MonotonicTime now) const { return now < holds_until(); }
 
  private:
   struct FailedItem {
-    std::uint64_t resumptions = 0;  // `resumptions_` at its last failure
-    Duration paused_before;         // TotalPaused at its first failure
+    /// The value of `resumptions_` when the item last failed.
+    std::uint64_t resumptions = 0;
+    /// The result of TotalPaused when the item first failed.
+    Duration paused_before;
   };
 
-  /// The length of all pauses so far.
+  /// Returns the total length of all pauses so far, including the current pause.
   [[nodiscard]] Duration TotalPaused(MonotonicTime now) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void BeginPause(std::string_view reason, MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  /// Ends a pause that has lasted for `pause_max`. Returns whether there is still one.
+  /// Ends a pause that has lasted for `pause_max`. Returns whether a pause is still in effect.
   bool CheckPause(MonotonicTime now) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Log(std::string_view line) const;
 
   const CircuitBreakerOptions options_;
   mutable Mutex mutex_;
   std::map<std::string, FailedItem, std::less<>> failed_ ABSL_GUARDED_BY(mutex_);
+  /// The number of pauses that a success has ended.
   std::uint64_t resumptions_ ABSL_GUARDED_BY(mutex_) = 0;
-  int new_failures_ ABSL_GUARDED_BY(mutex_) = 0;  // since the last success
+  /// The number of failures since the last success that count towards a pause.
+  int new_failures_ ABSL_GUARDED_BY(mutex_) = 0;
   std::optional<MonotonicTime> paused_at_ ABSL_GUARDED_BY(mutex_);
-  Duration earlier_pauses_ ABSL_GUARDED_BY(mutex_);  // their total length
-  MonotonicTime failed_at_ ABSL_GUARDED_BY(mutex_);  // the latest failure
+  /// The total length of the pauses that have ended.
+  Duration earlier_pauses_ ABSL_GUARDED_BY(mutex_);
+  /// The time of the latest failure.
+  MonotonicTime failed_at_ ABSL_GUARDED_BY(mutex_);
   bool has_succeeded_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_given_up_ ABSL_GUARDED_BY(mutex_) = false;
   int probes_ ABSL_GUARDED_BY(mutex_) = 0;

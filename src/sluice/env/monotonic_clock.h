@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A clock that never goes back, for waits, backoffs and RPC deadlines. Its origin is arbitrary, so
-// its times are never stored. The wall clock is env::Clock.
+// The interface of a clock that never goes back, for waits, backoffs and RPC deadlines. The clock
+// starts at an arbitrary point, so do not store its times. For the wall clock, see
+// sluice/env/clock.h.
 //
 // Threading: implementations may be used from any thread.
 
@@ -14,7 +15,8 @@ namespace sluice::env {
 
 using MonotonicTime = std::chrono::steady_clock::time_point;
 
-/// `now` plus `span`, or the largest time where the sum would overflow (an infinite wait).
+/// Returns `now` plus `span`. If the sum would overflow, as it does for an infinite wait, returns
+/// MonotonicTime::max().
 [[nodiscard]] inline MonotonicTime After(MonotonicTime now, Duration span) {
   const auto wait = absl::ToChronoNanoseconds(span);
   return wait > MonotonicTime::max() - now ? MonotonicTime::max() : now + wait;

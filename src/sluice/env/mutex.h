@@ -4,8 +4,9 @@
 // A mutex and a condition variable for Clang's thread safety analysis. Mark the data with
 // ABSL_GUARDED_BY, and functions and lambdas that need the lock with ABSL_EXCLUSIVE_LOCKS_REQUIRED.
 //
-// They wrap the system's types instead of absl::Mutex, which measures timeouts on the wall clock in
-// Debian 12's version, and which the thread sanitizer cannot see in an uninstrumented library.
+// These classes wrap the system's types instead of absl::Mutex for two reasons. The version of
+// absl::Mutex in Debian 12 measures timeouts on the wall clock, and the thread sanitizer cannot see
+// its locks unless Abseil itself was built with the sanitizer.
 
 #include <pthread.h>
 
@@ -20,13 +21,14 @@
 
 namespace sluice::env {
 
-/// Not recursive. Also works with std::condition_variable_any.
+/// A mutex that is not recursive. It works with CondVar and with std::condition_variable_any.
 class ABSL_LOCKABLE Mutex {
  public:
   void lock() ABSL_EXCLUSIVE_LOCK_FUNCTION() { mutex_.lock(); }
   void unlock() ABSL_UNLOCK_FUNCTION() { mutex_.unlock(); }
 
-  /// Tells the analysis that the lock is held, in a callback where it cannot know. Checks nothing.
+  /// Tells the thread safety analysis that the lock is held. Use it in a callback, where the
+  /// analysis cannot know this. Nothing is checked at run time.
   void AssumeHeld() const ABSL_ASSERT_EXCLUSIVE_LOCK() {}
 
  private:
@@ -47,7 +49,7 @@ class ABSL_SCOPED_LOCKABLE MutexLock {
   std::unique_lock<Mutex> lock_;
 };
 
-/// Releases a held mutex until the end of the scope.
+/// Releases a mutex that the caller holds, and locks it again at the end of the scope.
 class ABSL_SCOPED_LOCKABLE MutexUnlock {
  public:
 #if defined(__clang__)
@@ -65,9 +67,9 @@ class ABSL_SCOPED_LOCKABLE MutexUnlock {
   Mutex& mutex_;
 };
 
-/// Measures timeouts on the monotonic clock. std::condition_variable uses the wall clock when it is
-/// compiled for glibc before 2.30, as our packages are, so setting that clock back would prolong
-/// waits.
+/// A condition variable that measures timeouts on the monotonic clock. std::condition_variable uses
+/// the wall clock when it is compiled for glibc before 2.30, as Sluice's packages are, so setting
+/// the wall clock back would prolong its waits.
 class CondVar {
  public:
   CondVar() noexcept {
@@ -84,12 +86,14 @@ class CondVar {
   void NotifyOne() { pthread_cond_signal(&variable_); }
   void NotifyAll() { pthread_cond_broadcast(&variable_); }
 
-  /// May return without a notification.
+  /// Releases `mutex`, waits for a notification, and locks `mutex` again. The wait may also end
+  /// without a notification (a spurious wakeup).
   void Wait(Mutex& mutex) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
     pthread_cond_wait(&variable_, mutex.mutex_.native_handle());
   }
 
-  /// Returns false if the deadline has passed. May return true without a notification.
+  /// Waits for a notification until `deadline`, and returns false if the deadline has passed. A
+  /// spurious wakeup also returns true.
   bool WaitUntil(Mutex& mutex, MonotonicTime deadline) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) {
     const timespec end =
         absl::ToTimespec(absl::FromChrono(std::max(deadline, MonotonicTime()).time_since_epoch()));
@@ -103,7 +107,8 @@ class CondVar {
     while (!is_done()) Wait(mutex);
   }
 
-  /// Returns the last result of `is_done`.
+  /// Waits until `is_done` returns true or the deadline passes. Returns the last result of
+  /// `is_done`.
   template <typename Predicate>
   bool WaitUntil(Mutex& mutex, MonotonicTime deadline, Predicate is_done)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex) ABSL_NO_THREAD_SAFETY_ANALYSIS {

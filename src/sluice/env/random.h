@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Random numbers as an interface, so that tests and simulations can repeat a run.
+// The interface through which Sluice gets random numbers, so that tests and simulations can repeat
+// a run. SystemRandom in sluice/env/system.h implements it with the operating system's generator.
 //
-// Threading: one thread at a time for each object.
+// Threading: only one thread at a time may use an object.
 
 #include <cstdint>
 
@@ -14,11 +15,11 @@ class Random {
  public:
   virtual ~Random() = default;
 
-  /// 64 independent, uniformly distributed bits. The system's implementation is cryptographically
-  /// secure.
+  /// Returns 64 independent, uniformly distributed bits. The bits of SystemRandom are
+  /// cryptographically secure.
   [[nodiscard]] virtual std::uint64_t Bits() = 0;
 
-  /// Uniformly distributed in [0, 1).
+  /// Returns a number that is uniformly distributed in [0, 1).
   [[nodiscard]] double Unit() {
     constexpr double kTwoToMinus53 = 1.0 / 9007199254740992.0;
     return static_cast<double>(Bits() >> 11) * kTwoToMinus53;

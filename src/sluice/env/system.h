@@ -14,24 +14,28 @@
 
 namespace sluice::env {
 
-/// The wall clock. Threading: any thread.
+/// The wall clock of the operating system.
+/// Threading: any thread may use it.
 class SystemClock : public Clock {
  public:
   [[nodiscard]] Time Now() const override;
-  /// The elapsed time includes the time that the machine was suspended.
+  /// The elapsed time in the reading includes any time during which the machine was suspended.
   [[nodiscard]] ClockReading Read() const override;
-  /// Zero after the deadline.
+  /// Returns zero if the deadline has passed.
   [[nodiscard]] Duration RealTimeUntil(Time deadline) const override;
 };
 
-/// The monotonic clock. Threading: any thread.
+/// The monotonic clock of the operating system.
+/// Threading: any thread may use it.
 class SteadyClock : public MonotonicClock {
  public:
   [[nodiscard]] MonotonicTime Now() const override { return std::chrono::steady_clock::now(); }
 };
 
-/// Random numbers from the kernel (getrandom), read in blocks. The process aborts if the kernel
-/// returns none, since weaker names could collide. Threading: one thread at a time for each object.
+/// A source of random numbers that reads them from the kernel (getrandom) in blocks.
+/// Threading: only one thread at a time may use an object.
+/// Failure: the process aborts if the kernel provides no random bytes, because names that are
+/// generated from a weaker source could collide.
 class SystemRandom : public Random {
  public:
   [[nodiscard]] std::uint64_t Bits() override;
