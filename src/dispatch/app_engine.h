@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The operator's table from services, versions and instances of an App Engine application to base
-// URLs.
+// Tells the dispatcher where to send App Engine tasks. The operator configures this table, which
+// maps the services, versions and instances of an App Engine application to base URLs.
 //
-// Threading: immutable once filled.
+// Threading: the table does not change once it is filled, so any thread may then read it.
 
 #include <map>
 #include <string>
@@ -19,20 +19,22 @@ namespace sluice::dispatch {
 
 class AppEngineTable {
  public:
-  /// `SERVICE[/VERSION[/INSTANCE]]=URL`, or `*=URL` for all that have no other entry. The default
-  /// service is `default`. The URL has a scheme, a host, and optionally a port and a path prefix.
-  /// Errors: INVALID_ARGUMENT; ALREADY_EXISTS for a second entry of one name.
+  /// Adds an entry of the form `SERVICE[/VERSION[/INSTANCE]]=URL`. The entry `*=URL` applies to all
+  /// services that have no other entry. The default service is called `default`. The URL has a
+  /// scheme, a host, and optionally a port and a path prefix.
+  /// Errors: INVALID_ARGUMENT if the entry is malformed; ALREADY_EXISTS if its name has an entry.
   Status Add(std::string_view entry);
 
-  /// The base URL of the most specific entry for `routing`.
-  /// Errors: NOT_FOUND naming the service.
+  /// Returns the base URL of the most specific entry for `routing`.
+  /// Errors: NOT_FOUND, with the name of the service, if no entry matches.
   [[nodiscard]] StatusOr<std::string_view> BaseUrl(const core::AppEngineRouting& routing) const;
 
  private:
-  std::map<std::string, std::string, std::less<>> urls_;  // without a slash at the end
+  /// The base URL of each entry, without a trailing slash.
+  std::map<std::string, std::string, std::less<>> urls_;
 };
 
-/// Errors: as Add.
+/// Builds a table from `entries`. Errors: the same as for AppEngineTable::Add.
 StatusOr<AppEngineTable> MakeAppEngineTable(const std::vector<std::string>& entries);
 
 }  // namespace sluice::dispatch

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Remembers the queues whose attempts were cancelled. An attempt notes the generation at its start,
-// so a cancellation reaches it wherever it is: waiting for a token, for a thread or for a response.
+// Remembers the queues whose attempts were cancelled. Each cancellation increments a counter, the
+// generation. An attempt notes the generation when it starts, and is cancelled if its queue has a
+// cancellation with a higher generation. A cancellation therefore reaches an attempt wherever it
+// is: waiting for a token, for a thread or for a response.
 //
-// Threading: any thread. Attempts that started after the last cancellation take no lock.
+// Threading: any thread may call the methods. IsCancelled takes no lock for an attempt that started
+// after the last cancellation.
 
 #include <atomic>
 #include <cstddef>
@@ -37,7 +40,8 @@ class Cancellations {
   }
 
  private:
-  // The attempts of older cancellations have ended long ago.
+  // The minimum number of recent cancellations that are remembered. Older cancellations can be
+  // forgotten, because their attempts ended long ago.
   static constexpr std::size_t kRemembered = 10'000;
 
   mutable env::Mutex mutex_;

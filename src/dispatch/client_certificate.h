@@ -4,9 +4,10 @@
 // The certificate and key that the server presents to targets. Their files are read for each new
 // connection, so a renewal takes effect at once.
 //
-// Threading: any thread. Ownership: the file system outlives this object.
-// Failure: while the files are unreadable or do not match, as happens between the two writes of a
-// renewal, the last valid pair stays in use.
+// Threading: any thread may call the methods.
+// Ownership: the file system must outlive this object.
+// Failure: the last valid pair stays in use while the files are unreadable or do not match each
+// other, as happens between the two writes of a renewal.
 
 #include <functional>
 #include <memory>
@@ -27,10 +28,13 @@ class ClientCertificate {
     friend bool operator==(const Pair&, const Pair&) = default;
   };
   struct Snapshot {
-    std::shared_ptr<const Pair> pair;  // null until the files have been valid
-    Status status;                     // of the files as they are now
+    /// The last valid pair, or null if the files have never been valid.
+    std::shared_ptr<const Pair> pair;
+    /// OK if the files are valid now, and otherwise the reason why they are not.
+    Status status;
   };
-  /// Gets the status of the files each time that they change after a valid pair. It must not block.
+  /// A callback that receives the status of the files each time they change, once a valid pair has
+  /// been read. It must not block.
   using OnChange = std::function<void(const Status&)>;
 
   ClientCertificate(env::FileSystem& files, std::string chain_path, std::string key_path,

@@ -5,13 +5,14 @@
 //
 // libcurl's own pool cannot close a connection on demand or on a timer, and searches all
 // connections to a host for each request. Every connection therefore lives alone in a libcurl
-// share. A transfer uses the connection by attaching to that share, and destroying the share closes
-// the connection (docs/adr/0009).
+// share, which is a handle for state that several transfers can use. A transfer uses the connection
+// by attaching to that share, and destroying the share closes the connection (docs/adr/0009).
 //
-// A few connections of each destination stay open beyond the idle time that is assumed to be safe.
-// They show how long the destination keeps them, and are reused within that time (idle_limit.h).
+// A connection is normally closed after `idle_time_max`, the idle time that is assumed to be safe.
+// A few connections of each destination stay open longer. They show how long the destination keeps
+// idle connections, and they are reused within that time (idle_limit.h).
 //
-// Threading: one thread, and never inside a callback of libcurl.
+// Threading: a pool is used by one thread, and must never be called from a callback of libcurl.
 // Ownership: a connection belongs to its transfer from Take or Create until Return.
 
 #include <curl/curl.h>
@@ -37,27 +38,34 @@ struct PooledConnection {
   std::shared_ptr<const Route> route;
   /// No easy handle may be attached when the share is destroyed.
   std::unique_ptr<CURLSH, net::FreeWith<curl_share_cleanup>> share;
-  std::shared_ptr<const Verification> verification;  // null without TLS
+  /// The verification of the server's certificate, or null if the connection does not use TLS.
+  std::shared_ptr<const Verification> verification;
   env::MonotonicTime retire_at;
   env::MonotonicTime opened_at;
-  int socket = -1;  // until libcurl has asked for one
+  /// The file descriptor, or -1 until libcurl has asked for a socket.
+  int socket = -1;
   std::uint64_t completed_requests = 0;
-  bool was_too_slow = false;  // the pool has aborted its TCP handshake
-  /// How long it was idle before its request, if that exceeds the assumed limit; otherwise zero.
+  /// Whether the pool has aborted the TCP handshake because it took too long.
+  bool was_too_slow = false;
+  /// How long the connection was idle before its current request. It is zero if that time was below
+  /// `idle_time_max`.
   Duration long_idle;
-  /// Set while the pool must check on it: for its first request, after a long idle time, and while
-  /// it may block its receiver.
+  /// A pointer to this connection that is set while the connection is "on trial", which means that
+  /// the pool checks on it after a delay. A connection is on trial during its first request, during
+  /// a request after a long idle time, and while it is idle and may be blocking a receiver that
+  /// serves one connection at a time. Resetting the pointer cancels the checks.
   std::shared_ptr<PooledConnection*> trial;
 };
 
 class ConnectionPool {
  public:
-  /// `reactor` outlives it.
+  /// `reactor` must outlive the pool.
   ConnectionPool(const ConnectionPoolOptions& options, CurlReactor* reactor)
       : options_(options), reactor_(*reactor) {}
 
-  /// Returns the most recently used connection of `route` that is fit for a request, or null. A
-  /// request that `is_last_attempt` does not risk one that a NAT may have dropped.
+  /// Returns the most recently used connection of `route` that is fit for a request, or null. If
+  /// `is_last_attempt` is true, the pool does not return a connection that has been idle for
+  /// `idle_time_max` or longer, because a NAT may have dropped it.
   [[nodiscard]] std::unique_ptr<PooledConnection> Take(const Route& route, bool is_last_attempt,
                                                        env::MonotonicTime now);
   /// Returns a connection that libcurl will open for its first request.
@@ -66,47 +74,55 @@ class ConnectionPool {
   /// Aborts a new connection unless its address accepts it within two seconds. libcurl's connect
   /// timeout cannot do this, because it includes the TLS handshake and the proxy's tunnel.
   void LimitTcpHandshake(const PooledConnection& connection, env::MonotonicTime now);
-  /// If the pool is full, this closes the connection that has been idle longest.
+  /// Puts a connection into the pool after its request. If the pool is full, this closes the
+  /// connection that has been idle longest.
   void Return(std::unique_ptr<PooledConnection> connection, int socket, env::MonotonicTime now);
 
   /// Closes the connection that has been idle longest. Returns false if none is idle.
   bool CloseOldest();
-  /// Closes the connections that have been idle too long, and checks on the requests that are on
-  /// trial. Returns when it must be called again.
+  /// Closes the connections that have been idle too long, and checks on the connections that are on
+  /// trial (see PooledConnection::trial). Returns the time at which it must be called again.
   env::MonotonicTime Maintain(env::MonotonicTime now);
 
-  /// The number of calls to Create.
+  /// Returns the number of calls to Create so far.
   [[nodiscard]] std::uint64_t created() const { return created_; }
 
  private:
   struct Idle {
     std::unique_ptr<PooledConnection> connection;
     env::MonotonicTime since;
-    bool is_kept = false;  // it is in `kept_`
+    /// Whether this entry is in `kept_` rather than in `recent_`.
+    bool is_kept = false;
   };
   using Place = std::list<Idle>::iterator;
   struct Trial {
     env::MonotonicTime due;
-    std::weak_ptr<PooledConnection*> connection;  // expires with the request
+    /// The connection to check. The pointer expires when the trial ends, usually with the request.
+    std::weak_ptr<PooledConnection*> connection;
   };
 
   static void BeginTrial(PooledConnection& connection, env::MonotonicTime due,
                          std::deque<Trial>* trials);
-  /// Whether the receiver has kept the connection open, which its destination's limit learns.
+  /// Returns whether the receiver has kept the idle connection open, and reports this observation
+  /// to the IdleLimit of the connection's route.
   bool Observe(const Idle& idle, env::MonotonicTime now);
   std::unique_ptr<PooledConnection> Remove(Place place);
-  /// Moves the oldest of `recent_` to `kept_`, or closes it.
+  /// Moves the oldest connection of `recent_` to `kept_`, or closes it if it is not worth keeping.
   void KeepOldestRecent(env::MonotonicTime now);
   void CloseKept(const Route& route);
-  /// The connections of a route, the one that has been idle longest first. Remove invalidates it.
+  /// Returns the idle connections of a route, starting with the one that has been idle longest.
+  /// Remove invalidates the result.
   [[nodiscard]] const std::vector<Place>& PlacesOf(const Route& route) const;
 
   const ConnectionPoolOptions options_;
   CurlReactor& reactor_;
   env::SystemRandom random_;
   std::uint64_t created_ = 0;
-  // In these three, the connection that has been idle longest comes first.
-  std::list<Idle> recent_;  // within the assumed limit
+  // In `recent_`, in `kept_` and in each vector of `by_route_`, the connection that has been idle
+  // longest comes first.
+  /// The connections that have been idle for less than `idle_time_max`.
+  std::list<Idle> recent_;
+  /// The connections that are kept open beyond `idle_time_max`.
   std::list<Idle> kept_;
   absl::flat_hash_map<const void*, std::vector<Place>> by_route_;
   std::deque<Trial> tcp_handshakes_;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The headers by which a Sluice server recognizes the tasks, jobs and pushes of any other, and
-// tells it about a denial. Clients cannot set or remove the request headers (base/http_headers.h).
+// The headers by which the admin API recognizes a request as a delivery (a task, job or push) from
+// a Sluice server, and the header by which it tells the sender that it has denied the delivery.
+// Clients cannot set or remove these request headers (base/http_headers.h).
 
 #include <string_view>
 
@@ -13,12 +14,13 @@ namespace sluice::dispatch {
 /// Every task has one of these two headers.
 inline constexpr std::string_view kHttpQueueHeader = "X-CloudTasks-QueueName";
 inline constexpr std::string_view kAppEngineQueueHeader = "X-AppEngine-QueueName";
-/// Every request of a job has this one.
+/// Every request of a job has this header.
 using sluice::kJobHeader;
 /// The User-Agent of every push.
 inline constexpr std::string_view kPushUserAgent = "Sluice-Pubsub";
 
-/// In the 403 response of the admin API to a delivery.
+/// The header that the admin API adds to its 403 response when it denies a delivery. The sender
+/// then suggests an allow rule in the attempt's error message.
 inline constexpr const char* kDeliveryDeniedHeader = "Sluice-Delivery-Denied";
 
 }  // namespace sluice::dispatch

@@ -3,7 +3,7 @@
 
 // The share of the process's file descriptors that outbound connections may use.
 //
-// Threading: any thread.
+// Threading: any thread may call these functions.
 
 #include <sys/resource.h>
 
@@ -17,9 +17,10 @@ namespace sluice::dispatch {
   return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur : RLIM_INFINITY;
 }
 
-/// The last descriptors are reserved for files, because the server must exit if it cannot open a
-/// log segment. The kernel assigns the lowest free number, so a new descriptor falls into the
-/// reserve exactly when all others are in use.
+/// Returns whether `fd` is one of the highest descriptors, which outbound connections must not use.
+/// They are reserved for files, because the server must exit if it cannot open a log segment. The
+/// kernel assigns the lowest free number, so a new descriptor falls into the reserve exactly when
+/// all others are in use.
 [[nodiscard]] inline bool IsReservedDescriptor(int fd) {
   constexpr std::size_t kReservedMax = 256;
   const std::size_t limit = DescriptorLimit();

@@ -4,8 +4,9 @@
 // The headers of one outgoing request in one block of text. The block is reused for the next
 // request, so that headers need no allocations.
 //
-// Threading: one thread. Ownership: views and pointers are valid until the next change. Failure:
-// rejects headers with line breaks and other invalid bytes.
+// Threading: an object is used by one thread.
+// Ownership: the views and pointers that it returns are valid until the headers next change.
+// Failure: Add rejects headers with line breaks and other invalid bytes.
 
 #include <cstddef>
 #include <optional>
@@ -29,13 +30,13 @@ class HeaderLines {
   void Remove(std::string_view name);
 
   [[nodiscard]] bool Has(std::string_view name) const;
-  /// The value of the last header with this name.
+  /// Returns the value of the last header with this name, or nullopt if there is none.
   [[nodiscard]] std::optional<std::string_view> Find(std::string_view name) const;
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
   [[nodiscard]] std::string_view Name(std::size_t index) const;
   [[nodiscard]] std::string_view Value(std::size_t index) const;
 
-  /// The header in libcurl's notation, NUL-terminated: `Name: value`, or `Name;`
+  /// Returns the header as a NUL-terminated line in libcurl's notation: `Name: value`, or `Name;`
   /// for a header that is sent with an empty value.
   [[nodiscard]] char* Line(std::size_t index);
 

@@ -3,7 +3,7 @@
 
 // The destination of a request, and the patterns that select destinations in settings.
 //
-// Threading: values.
+// Threading: these are value types without shared state.
 
 #include <compare>
 #include <cstdint>
@@ -17,37 +17,43 @@
 namespace sluice::dispatch {
 
 struct Destination {
-  std::string name;  // lower case, without a final dot; empty if the host is an address
-  std::optional<IpAddress> address;  // nothing until the name is resolved
+  /// The host name in lower case, without a trailing dot. It is empty if the host is an IP address.
+  std::string name;
+  /// The IP address. For a host name, it is nullopt until the name has been resolved.
+  std::optional<IpAddress> address;
   std::uint16_t port = 0;
 
-  /// `host` is a name or an address, with or without brackets.
+  /// Returns the destination for `host`, which is a name or an IP address, with or without
+  /// brackets.
   static Destination Of(std::string_view host, std::uint16_t port);
-  /// This destination at one of the addresses of its name.
+  /// Returns a copy of this destination with `resolved`, one of the addresses of its name.
   [[nodiscard]] Destination At(const IpAddress& resolved) const;
-  /// `HOST:PORT`
+  /// Returns the destination as `HOST:PORT`.
   [[nodiscard]] std::string ToString() const;
 };
 
 class HostPattern {
  public:
-  /// In ascending order of specificity.
+  /// The kinds of pattern, from the least specific to the most specific. A single IP address counts
+  /// as a range.
   enum class Kind : std::uint8_t { kAny, kDomain, kRange, kName };
 
-  /// `*`, `*.example.com`, `10.0.0.0/8`, `10.0.0.1`, `fd00::/8` or `example.com`, each with an
-  /// optional `:PORT`, before which IPv6 needs brackets: `[::1]:8080`, `[fd00::/8]:443`.
-  /// Errors: INVALID_ARGUMENT with the text and the reason.
+  /// Parses a pattern such as `*`, `*.example.com`, `10.0.0.0/8`, `10.0.0.1`, `fd00::/8` or
+  /// `example.com`. Each form may end in `:PORT`. An IPv6 address or range then needs brackets, as
+  /// in `[::1]:8080` or `[fd00::/8]:443`.
+  /// Errors: INVALID_ARGUMENT, with a message that quotes `text` and gives the reason.
   static StatusOr<HostPattern> Parse(std::string_view text);
 
   [[nodiscard]] bool Matches(const Destination& destination) const;
 
-  /// Orders by kind, then by the length of the domain or prefix, then by having a port.
+  /// Compares two patterns; the more specific pattern is the greater. The kind decides first, then
+  /// the length of the name or of the address prefix, and then whether the pattern has a port.
   [[nodiscard]] std::strong_ordering CompareSpecificity(const HostPattern& other) const;
-  /// One name or address, with a port.
+  /// Returns whether the pattern consists of exactly one name or address, together with a port.
   [[nodiscard]] bool IsOneEndpoint() const;
 
   [[nodiscard]] Kind kind() const { return kind_; }
-  /// As it was written.
+  /// Returns the pattern as it was written.
   [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
@@ -56,10 +62,11 @@ class HostPattern {
 
   std::string text_;
   Kind kind_ = Kind::kAny;
-  std::string name_;  // of a domain: with the leading dot
+  /// The host name for kName, or the domain with a leading dot for kDomain.
+  std::string name_;
   IpAddress network_;
   int prefix_bits_ = 0;
-  std::uint16_t port_ = 0;  // 0: any
+  std::uint16_t port_ = 0;  // 0 matches any port
 };
 
 }  // namespace sluice::dispatch

@@ -4,14 +4,15 @@
 // Provides the connection for each request of one libcurl handle: it takes one from the pool, or
 // resolves the host and prepares a new one. It applies the outbound policy and the TLS settings.
 //
-// libcurl gets one address of the host at a time. Given a list, version 7.88 closes the socket of
-// an address that has failed, but opens the next one only when some other timer fires.
+// The connector gives libcurl one address of the host at a time. If libcurl 7.88 gets a list, it
+// closes the socket of an address that has failed, but opens the socket for the next address only
+// when some other timer fires.
 //
 // The outbound policy sees each address just before its socket is opened, so a name cannot change
-// its address between check and use. A proxy resolves names itself, so a request through a proxy is
-// preceded by a check of all addresses of the name.
+// its address between check and use. A proxy resolves names itself, so the connector checks all
+// addresses of the name before it sends a request through a proxy.
 //
-// Threading: one thread.
+// Threading: a connector is used by one thread.
 
 #include <curl/curl.h>
 
@@ -51,32 +52,38 @@ class HttpConnector {
   void Reset(std::shared_ptr<Route> route, bool is_last_attempt, env::MonotonicTime now);
   /// Attaches a connection to the handle, if that is possible now.
   Step Attach(env::MonotonicTime now);
-  /// The request is about to be sent.
+  /// Tells the connector that the request is about to be sent.
   void OnSending();
-  /// The connection has broken or timed out before any response. Requires: it is attached.
+  /// Tells the connector that the connection has broken or timed out before any response arrived.
+  /// Requires: a connection is attached.
   void OnBroken(bool is_timeout, env::MonotonicTime now);
   /// Removes the handle from the reactor, and returns its connection to the pool if it is still
   /// open. `was_sent` tells whether the request got as far as being sent.
   void Detach(bool was_sent, env::MonotonicTime now);
-  /// The current address has failed before the request was sent, so later connections begin with
-  /// the next one. Returns whether this request has one left. Requires: it is attached.
+  /// Moves on from an address that has failed before the request was sent. Later connections to the
+  /// host also begin with the next address. Returns whether this request has an address left to
+  /// try.
+  /// Requires: a connection is attached.
   bool MoveToNextAddress();
 
   [[nodiscard]] bool is_attached() const { return connection_ != nullptr; }
-  /// Whether the attached connection has served a request before.
+  /// Returns whether the attached connection has served a request before.
   [[nodiscard]] bool is_reused() const { return connection_->completed_requests > 0; }
   [[nodiscard]] const Route& route() const { return *route_; }
   [[nodiscard]] env::MonotonicTime retry_at() const { return retry_at_; }
-  /// Whether a socket could not be opened for lack of file descriptors. Attach then frees one, or
-  /// waits for one.
+  /// Returns whether a socket could not be opened for lack of file descriptors. The next Attach
+  /// then closes an idle connection to free a descriptor, or waits until one is free.
   [[nodiscard]] bool lacks_descriptor() const { return lacks_descriptor_; }
-  /// Why there is no connection, if the reason is known here and not to libcurl.
+  /// Returns the reason why there is no connection, if the connector knows it. Otherwise the reason
+  /// has to come from libcurl.
   [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
-  /// Whether that reason is that the name of the target, or of its proxy, has no addresses.
+  /// Returns whether the connection failed because the name of the target, or of its proxy, has no
+  /// addresses.
   [[nodiscard]] bool is_host_unknown() const;
-  /// Whether that reason is that our own certificates, or those that we trust, cannot be loaded.
+  /// Returns whether the connection failed because our client certificate or the trusted
+  /// certificates cannot be loaded.
   [[nodiscard]] bool lacks_certificates() const { return lacks_certificates_; }
-  /// Whether Attach waits for the addresses of the proxy.
+  /// Returns whether Attach is waiting for the DNS lookup of the proxy.
   [[nodiscard]] bool is_resolving_proxy() const {
     return route_->proxy != nullptr && lookup_ != nullptr && !lookup_->is_done;
   }
@@ -89,7 +96,7 @@ class HttpConnector {
   void CheckAddressesForProxy(const HostLookup& lookup, env::MonotonicTime now);
   Step AttachNew(env::MonotonicTime now);
   Step Use(std::unique_ptr<PooledConnection> connection);
-  /// The name of the host to connect to, which is the proxy if there is one.
+  /// Returns the name of the host to connect to, which is the proxy if there is one.
   [[nodiscard]] const std::string& peer_name() const;
   void UseCurrentAddress(env::MonotonicTime now);
   Status PrepareTls(SSL_CTX* context);
@@ -102,22 +109,29 @@ class HttpConnector {
   CurlReactor* const reactor_;
   NameResolver* const resolver_;
   ConnectionPool* const pool_;
-  ClientCertificate* const certificate_;  // null if there is none
-  std::optional<CurlTrust> trust_;        // empty if servers are not verified
-  const HttpProxy* proxy_ = nullptr;      // the one that `easy_` is set to
+  /// The client certificate, or null if none is configured.
+  ClientCertificate* const certificate_;
+  /// The verifier of server certificates, or nullopt if verification is turned off.
+  std::optional<CurlTrust> trust_;
+  /// The proxy that `easy_` is currently set to use, or null for direct connections.
+  const HttpProxy* proxy_ = nullptr;
 
   // The state of the current request.
   std::shared_ptr<Route> route_;
-  std::shared_ptr<const HostLookup> lookup_;          // of `peer_name()`; null if none is needed
-  std::shared_ptr<const HostLookup> proxied_lookup_;  // of a target behind a proxy, until checked
-  AddressQueue addresses_;                            // empty until a new connection is needed
+  /// The DNS lookup of `peer_name()`, or null if no lookup is needed.
+  std::shared_ptr<const HostLookup> lookup_;
+  /// The DNS lookup of a target behind a proxy. It is reset once the policy has checked its result.
+  std::shared_ptr<const HostLookup> proxied_lookup_;
+  /// The addresses that are left to try. The queue is empty until a new connection is needed.
+  AddressQueue addresses_;
   std::unique_ptr<PooledConnection> connection_;
   std::string resolve_entry_;  // for CURLOPT_RESOLVE
   curl_slist resolve_list_{};
   env::MonotonicTime begun_at_;
   env::MonotonicTime retry_at_;
   std::optional<std::string> failure_;
-  const SSL* tls_ = nullptr;  // of the connection, as long as that is open
+  /// The OpenSSL object of the connection. The pointer is valid only while the connection is open.
+  const SSL* tls_ = nullptr;
   bool is_last_attempt_ = false;
   bool has_allowed_address_ = false;
   bool lacks_descriptor_ = false;

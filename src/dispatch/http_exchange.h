@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface between HttpClient and its users, which send task attempts and pushes: one HTTP
-// request and its result.
+// The interface between HttpClient and its users, which send task attempts and pushes. An exchange
+// is an object that describes one HTTP request and receives its result.
 //
 // Threading: Describe and Finished run on one of the client's threads and must not block.
 
@@ -24,18 +24,28 @@ namespace sluice::dispatch {
          method == core::HttpMethod::kPatch;
 }
 
-/// What to send. `headers` is empty when Describe is called.
+/// The request to send, which HttpExchange::Describe fills in. `headers` is empty when Describe is
+/// called.
 struct HttpRequestParts {
   core::HttpMethod method = core::HttpMethod::kPost;
-  std::string url;        // encoded (url.h)
-  HeaderLines& headers;   // without Host, Content-Length and other framing
-  std::string_view body;  // sent with POST, PUT and PATCH only; must live as long as the exchange
-  Duration deadline;      // for the whole request, DNS lookup included; real time
-  bool may_redirect = true;  // false: a redirect is the result, even if the client follows others
+  /// The URL, encoded as by UrlForRequest (url.h).
+  std::string url;
+  /// The headers, without Host, Content-Length and the other framing headers, which the client
+  /// adds.
+  HeaderLines& headers;
+  /// The body, which is sent only with POST, PUT and PATCH. It must live as long as the exchange.
+  std::string_view body;
+  /// The timeout for the whole request, including the DNS lookup. It runs in real time.
+  Duration deadline;
+  /// If false, a redirect response is the result, even if the client is set to follow redirects.
+  bool may_redirect = true;
   bool is_signed = false;
-  bool is_last_attempt = false;  // no retry would follow a failure
+  /// Whether a failure might not be retried. If so, the request avoids long-idle connections.
+  bool is_last_attempt = false;
   bool has_token = false;
-  // If Describe fails through the server's own fault, one of these says so.
+  // Describe sets one of the next two fields if it fails through the server's own fault:
+  // `lacks_token` if the token could not be issued, or `secret_missing_for` to the time for which a
+  // signing secret has been missing.
   bool lacks_token = false;
   std::optional<Duration> secret_missing_for = std::nullopt;
 };
@@ -43,19 +53,25 @@ struct HttpRequestParts {
 struct HttpResult {
   enum class Kind : std::uint8_t {
     kResponse,          // a status and all headers arrived
-    kTimedOut,          // the request was sent, but they did not arrive by the deadline
-    kConnectionFailed,  // no connection, a broken one, or a request that cannot be sent
+    kTimedOut,          // the request was sent, but no full response head arrived in time
+    kConnectionFailed,  // the connection failed or broke, or the request cannot be sent
   };
   Kind kind = Kind::kConnectionFailed;
-  std::int32_t http_status = 0;                 // for kResponse
-  Duration retry_after = absl::ZeroDuration();  // from a failure's header; zero: none
-  /// Describes the failure in printable ASCII of at most kMessageBytesMax. Empty for kResponse.
+  /// The status of the response. It is set only for kResponse.
+  std::int32_t http_status = 0;
+  /// The delay in the Retry-After header of a response with a status of 300 or more, or else zero.
+  Duration retry_after = absl::ZeroDuration();
+  /// A description of the failure in printable ASCII, at most kMessageBytesMax bytes long. It is
+  /// empty for kResponse.
   std::string message;
   Duration latency;
-  core::SharedResponse response = nullptr;  // only with a status of 300 or more
-  bool is_unreachable = false;  // the host is unknown or accepts no connection; nothing was sent
-  /// As in core::AttemptOutcome.
+  /// The part of the response that is kept for operators. It is null if the status is below 300.
+  core::SharedResponse response = nullptr;
+  /// Whether nothing was sent because the host is unknown or accepts no connection.
+  bool is_unreachable = false;
+  /// Whether nothing was sent for a reason on this server's side (local_failures.h).
   bool is_local = false;
+  /// If this delay is not zero, the attempt does not count, and is repeated after the delay.
   Duration repeat_after = absl::ZeroDuration();
 };
 
@@ -65,20 +81,20 @@ class HttpExchange {
  public:
   virtual ~HttpExchange() = default;
 
-  /// Selects the thread: exchanges whose hints have the same host can share connections. The hint
-  /// need not be the final URL, but it must not change.
+  /// Returns a URL from which the client chooses the sending thread, so that exchanges with the
+  /// same host can share connections. The hint need not be the final URL, but it must not change.
   [[nodiscard]] virtual std::string_view url_hint() const { return {}; }
 
-  /// Asked before the request is sent, and after HttpClient::EndCancelled. A cancelled exchange is
-  /// finished with kConnectionFailed.
+  /// Returns whether the exchange has been cancelled. The client asks before it sends the request,
+  /// and after HttpClient::EndCancelled. A cancelled exchange is finished with kConnectionFailed.
   [[nodiscard]] virtual bool IsCancelled() const { return false; }
 
   /// Fills in the request. After an error nothing is sent, and Finished gets kConnectionFailed with
   /// the error's message.
   virtual Status Describe(HttpRequestParts* parts) = 0;
 
-  /// Called once, unless the client stops first: then the exchange is destroyed without this call.
-  /// May submit further exchanges.
+  /// Receives the result, and may submit further exchanges. The client calls this method once. If
+  /// the client stops first, it destroys the exchange without this call.
   virtual void Finished(HttpResult result) = 0;
 };
 

@@ -19,33 +19,47 @@ class ClientCertificate;
 
 struct HttpTransferOptions {
   bool is_tls_verified = true;
-  std::string ca_file;                              // PEM; empty: the system's authorities
-  ClientCertificate* client_certificate = nullptr;  // null: none; it outlives the client
-  /// Clients whose options are copies of each other share this.
+  /// The PEM file with the trusted certificates. If it is empty, the system's certificates are
+  /// used.
+  std::string ca_file;
+  /// The certificate to present to targets, or null for none. It must outlive the client.
+  ClientCertificate* client_certificate = nullptr;
+  /// The tracker of the failures that are this server's own fault. Clients whose options are copies
+  /// of each other share one tracker.
   std::shared_ptr<LocalFailures> local_failures = std::make_shared<LocalFailures>();
-  /// For new connections; the deadline applies, too.
+  /// The timeout for opening a new connection. The request's deadline applies, too.
   Duration connect_timeout = absl::Seconds(30);
-  /// Of a response with a status of 300 or more. Zero: such responses are not kept at all.
+  /// How many bytes to keep of the body of a response with a status of 300 or more, so that
+  /// operators can see why an attempt failed. If the limit is zero, nothing of such a response is
+  /// kept.
   std::size_t kept_body_bytes_max = 1024;
-  /// False: only those for which OutboundPolicy::ExposesResponses holds are kept.
+  /// Whether to keep the failure responses of all destinations. If false, a response is kept only
+  /// if OutboundPolicy::ExposesResponses is true for its destination.
   bool keeps_private_responses = false;
-  /// The rest of a body is discarded; after this many bytes the connection is closed.
+  /// How many bytes of a response body are read. Whatever is not kept is discarded. If a body is
+  /// longer than this limit, the connection is closed.
   std::size_t response_body_bytes_max = 1u << 20;
   std::size_t response_head_bytes_max = 256u << 10;
-  int redirects_max = 0;        // 0: a redirect is a response like any other; at most 3
-  Compatibility compatibility;  // how redirects are followed
+  /// The number of redirects to follow, at most kRedirectsMax. With 0, a redirect is a response
+  /// like any other.
+  int redirects_max = 0;
+  /// Whether redirects are followed exactly as Google follows them (redirect.h).
+  Compatibility compatibility;
 };
 
 inline constexpr int kRedirectsMax = 3;
 
 struct ConnectionPoolOptions {
-  /// The limit on idle connections. It is reduced to a quarter of the process's file descriptors.
+  /// The limit on idle connections. The client lowers it to a quarter of the process's limit on
+  /// file descriptors if that is less.
   std::size_t idle_connections_max = 2000;
-  /// The limit until a destination is known to allow more (idle_limit.h).
-  /// Some servers, such as gunicorn, close a connection after two idle seconds, and a request that
-  /// is on its way at that moment fails. This value leaves half a second for the round trip.
+  /// How long a connection may be idle and still be reused, until its destination is known to allow
+  /// more (idle_limit.h). Some servers, such as gunicorn, close a connection after two idle
+  /// seconds, and a request that is on its way at that moment fails. The default leaves half a
+  /// second for the round trip.
   Duration idle_time_max = absl::Milliseconds(1500);
-  /// An older connection gets no further request, so that a busy queue follows changes in DNS.
+  /// The age after which a connection gets no further request, so that a busy queue follows changes
+  /// in DNS.
   Duration age_max = absl::Seconds(60);
 };
 
@@ -55,7 +69,8 @@ struct HttpClientOptions {
   ConnectionPoolOptions pool;
   OutboundPolicy policy;
   ProxyTable proxies;
-  /// Exchanges that are submitted and not finished. Each may need a file descriptor.
+  /// The limit on exchanges that are submitted and not yet finished. Each may need a file
+  /// descriptor.
   std::size_t in_flight_max = 10'000;
   /// The number of destinations whose route, addresses and TLS session are cached.
   std::size_t destinations_max = 4096;

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A libcurl easy handle with the state of one request. Turns an exchange into a libcurl request and
-// libcurl's response into a result; CurlReactor runs the transfer. Handles are reused, since a new
-// one costs about a tenth of a request.
+// A libcurl easy handle together with the state of one request. A transfer turns an exchange into a
+// libcurl request, and libcurl's response into a result; CurlReactor runs it. Transfers are reused,
+// because creating a handle costs about a tenth as much as a request.
 //
-// libcurl adds no headers, proxies, cookies or credentials of its own, and uses no other protocols:
-// a request has what the exchange specifies, and the framing.
+// A "hop" is one request on the wire: the original request, or one that follows a redirect.
 //
-// Threading: one thread. Failure: all failures of a request are its result.
+// libcurl is set to add no headers, proxies, cookies or credentials of its own, and to use only
+// HTTP and HTTPS. A request contains only what the exchange specifies, and the framing headers.
+//
+// Threading: a transfer is used by one thread.
+// Failure: every failure of a request is reported in its HttpResult.
 
 #include <curl/curl.h>
 
@@ -36,8 +39,8 @@ class HttpTransfer {
  public:
   enum class State : std::uint8_t {
     kRunning,  // call Continue when the reactor reports the handle
-    kWaiting,  // for a connection: call Resume when a lookup has ended, and at `resume_at()`
-    kEnded,    // Take has the result
+    kWaiting,  // no connection yet; call Resume when a lookup has ended, and at `resume_at()`
+    kEnded,    // call Take to get the result
   };
 
   /// All arguments must outlive the transfer.
@@ -48,7 +51,7 @@ class HttpTransfer {
   HttpTransfer(const HttpTransfer&) = delete;
   HttpTransfer& operator=(const HttpTransfer&) = delete;
 
-  /// The transfer behind an easy handle the reactor reports.
+  /// Returns the transfer that owns `easy`, a handle that the reactor has reported.
   static HttpTransfer* Of(CURL* easy);
 
   /// Starts the request of an exchange.
@@ -57,8 +60,8 @@ class HttpTransfer {
   State Refuse(std::unique_ptr<HttpExchange> exchange, std::size_t in_flight_max);
   State Continue(CURLcode code);
   State Resume();
-  /// If its exchange is cancelled, closes the connection and returns true. Take then has the
-  /// result.
+  /// Ends the request and closes its connection if the exchange has been cancelled. Returns whether
+  /// it did; if so, Take returns the result.
   bool EndIfCancelled();
   [[nodiscard]] env::MonotonicTime resume_at() const;
 
@@ -80,15 +83,17 @@ class HttpTransfer {
   State StartHop(env::MonotonicTime now);
   State Connect(env::MonotonicTime now);
   void Send(env::MonotonicTime now);
-  /// Whether a request that was not sent might have been sent at another address.
+  /// Returns whether a request that was not sent might have been sent at another address of the
+  /// host.
   [[nodiscard]] bool IsFaultOfAddress() const;
-  /// Turns the request into the one that the response redirects to. False if it is not followed.
+  /// Turns the request into the one that the response redirects to. Returns false if there is no
+  /// redirect to follow.
   bool ApplyRedirect();
   void ReportUnfollowedRedirect(std::string_view location) const;
   void SetResult(CURLcode code, bool was_reused);
-  /// For a request that libcurl has ended before it was sent.
+  /// Sets the result of a request that libcurl has ended before it was sent.
   void SetNotSent(CURLcode code);
-  /// libcurl's reason for `code`, or a clearer one.
+  /// Returns libcurl's error message for `code`, or a clearer message for some common errors.
   [[nodiscard]] std::string_view CurlError(CURLcode code, bool was_reused) const;
   [[nodiscard]] core::SharedResponse KeepResponse(bool is_body_complete) const;
   [[nodiscard]] bool MayKeepResponse() const;
@@ -96,13 +101,15 @@ class HttpTransfer {
   void SetTimedOut();
   [[nodiscard]] bool is_first_hop() const;
   void SetHopFailure(std::string_view why);
-  /// As SetHopFailure, but names the proxy if there is one.
+  /// Works like SetHopFailure, but the message also names the proxy if there is one.
   void SetRouteFailure(std::string_view why);
-  /// The host to connect to is unknown or accepts no connection. A proxy is our own responsibility.
+  /// Records that the host to connect to is unknown or accepts no connection. If that host is a
+  /// proxy, the failure is also marked as local, because the proxy is our own responsibility.
   void MarkUnreachable();
   void MarkLocal(LocalCause cause);
   void MarkLocal(LocalCause cause, Duration age);
-  /// The request is being sent, so it has got past all local causes that apply to it.
+  /// Tells LocalFailures that the causes which could have stopped this request are gone. It is
+  /// called when the request is being sent.
   void ClearLocalCauses();
 
   const HttpTransferOptions& options_;
@@ -121,16 +128,19 @@ class HttpTransfer {
   int redirects_left_ = 0;
 
   // The current hop.
-  env::MonotonicTime connect_deadline_;  // not later than `deadline_`
+  env::MonotonicTime connect_deadline_;  // never later than `deadline_`
   bool is_sent_ = false;
 
   // The response.
   std::size_t head_bytes_ = 0;
   std::size_t body_bytes_ = 0;
-  bool is_head_complete_ = false;  // of the final response, not of an interim one (1xx)
+  /// Whether all headers of the final response have arrived. Interim responses (1xx) do not count.
+  bool is_head_complete_ = false;
   bool is_head_too_long_ = false;
-  bool is_failure_ = false;  // by its status
-  std::string body_start_;   // of a failure
+  /// Whether the status is 300 or more.
+  bool is_failure_ = false;
+  /// The first bytes of the body, which are collected only if `is_failure_` is true.
+  std::string body_start_;
   HttpResult result_;
   char error_[CURL_ERROR_SIZE] = {};
 };

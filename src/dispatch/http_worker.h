@@ -3,7 +3,8 @@
 
 // One sending thread of an HttpClient, with its own event loop, connections and caches.
 //
-// Threading: any thread may call the methods. Exchanges are called on the worker's thread.
+// Threading: any thread may call the methods. The worker calls the methods of an exchange on its
+// own thread.
 // Ownership: an exchange belongs to the worker from Submit until it is finished or abandoned.
 
 #include <atomic>
@@ -37,8 +38,10 @@ class HttpWorker {
   HttpWorker(const HttpWorker&) = delete;
   HttpWorker& operator=(const HttpWorker&) = delete;
 
-  /// A refused exchange is not sent, but finished with a failure that names `in_flight_max`.
-  /// Call Wake afterwards. Requires: Stop has not been called.
+  /// Queues an exchange; call Wake afterwards. `destination` is a hash of the exchange's host and
+  /// port, by which destinations take turns. If `is_refused` is true, the exchange is not sent, but
+  /// finished with a failure that names `in_flight_max`.
+  /// Requires: Stop has not been called.
   void Submit(std::size_t destination, std::unique_ptr<HttpExchange> exchange, bool is_refused);
   void Wake() { reactor_.Wake(); }
   void EndCancelled() {
@@ -84,7 +87,8 @@ class HttpWorker {
   std::vector<std::unique_ptr<HttpTransfer>> transfers_;
   std::vector<HttpTransfer*> free_;
   std::vector<HttpTransfer*> waiting_;
-  env::MonotonicTime resume_at_ = env::MonotonicTime::max();  // the earliest among `waiting_`
+  /// The earliest time at which a transfer in `waiting_` must be resumed.
+  env::MonotonicTime resume_at_ = env::MonotonicTime::max();
 
   std::thread thread_;
 };

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What is known about how long a destination keeps idle connections. A request fails if the
-// receiver closes its connection just then, so the limit stays well below that time.
+// Learns how long a destination keeps idle connections open, and derives from that the idle limit:
+// how long a connection may be idle and still be reused. A request fails if the receiver closes the
+// connection just as the request is sent, so the limit stays well below the receiver's timeout.
 //
-// Pure; the time is an argument.
+// The class does no I/O and reads no clock; callers pass the time.
 
 #include <string_view>
 
@@ -13,34 +14,41 @@
 
 namespace sluice::dispatch {
 
-/// No connection is kept longer. The limit is at most three quarters of this.
+/// The longest time for which the pool keeps an idle connection. A learned idle limit is at most
+/// three quarters of this time.
 inline constexpr Duration kIdleWatchMax = absl::Seconds(60);
 
 class IdleLimit {
  public:
-  /// How long a connection may have been idle. `assumed` holds until something is known.
+  /// Returns how long a connection may have been idle and still be reused. The result is `assumed`
+  /// until something is known about the destination.
   [[nodiscard]] Duration Get(Duration assumed, env::MonotonicTime now) const;
   [[nodiscard]] bool is_announced() const { return announced_ != absl::InfiniteDuration(); }
-  /// Whether a connection that has been idle for `assumed` is of any use.
+  /// Returns whether the limit may rise above `assumed`, so that a connection is worth keeping
+  /// longer. A recent close or failure can rule this out.
   [[nodiscard]] bool MayExceed(Duration assumed, env::MonotonicTime now) const {
     return CeilingAt(now) > assumed;
   }
 
-  /// Whether an idle connection may keep the receiver from serving anybody else.
+  /// Returns whether the receiver may be serving one connection at a time. An idle connection would
+  /// then keep it from serving anybody else.
   [[nodiscard]] bool may_be_serial() const { return is_simple_server_ && !is_concurrent_; }
 
-  /// A response had this Server header.
+  /// Records the Server header of a response, which can reveal a server that handles one connection
+  /// at a time.
   void Identified(std::string_view server);
-  /// A response has arrived while another connection was open.
+  /// Records that a response has arrived while another connection to the receiver was open.
   void ServedConcurrently() { is_concurrent_ = true; }
-  /// A response had this value in its header Keep-Alive.
+  /// Records the value of a response's Keep-Alive header, which can announce the receiver's
+  /// timeout.
   void Announced(std::string_view keep_alive);
   void StayedOpen(Duration idle);
   void Closed(Duration idle, env::MonotonicTime now);
-  /// A request got no response on a connection that had been idle for so long.
+  /// Records that a request got no response on a connection that had been idle for `idle`.
   void Failed(Duration idle, env::MonotonicTime now);
 
  private:
+  /// A temporary upper bound on the idle limit.
   struct Ceiling {
     [[nodiscard]] Duration At(env::MonotonicTime now) const {
       return now < until ? idle : absl::InfiniteDuration();
@@ -55,8 +63,11 @@ class IdleLimit {
 
   [[nodiscard]] Duration CeilingAt(env::MonotonicTime now) const;
 
-  Duration open_for_;                              // the longest that was seen or announced
-  Duration announced_ = absl::InfiniteDuration();  // by the latest response
+  /// The time for which the receiver is believed to keep an idle connection open, as observed or
+  /// announced.
+  Duration open_for_;
+  /// The timeout in the latest Keep-Alive header that had one, or infinite if none was announced.
+  Duration announced_ = absl::InfiniteDuration();
   Ceiling after_close_;
   Ceiling after_failure_;
   bool is_simple_server_ = false;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// IP addresses in the form in which rules compare them. Each destination has one representation,
-// however a URL or a name server spells it.
+// IP addresses in the canonical form that host patterns compare. Each address has one
+// representation, however a URL or a name server spells it.
 //
-// Threading: values.
+// Threading: IpAddress is a value type without shared state.
 
 #include <sys/socket.h>
 
@@ -18,17 +18,21 @@ namespace sluice::dispatch {
 
 class IpAddress {
  public:
-  /// Dotted decimal, or IPv6 without brackets. IPv4-mapped (`::ffff:10.0.0.1`) and NAT64
-  /// (`64:ff9b::10.0.0.1`) addresses become the IPv4 address that they lead to.
+  /// Parses an IPv4 address in dotted decimal, or an IPv6 address without brackets. IPv4-mapped
+  /// (`::ffff:10.0.0.1`) and NAT64 (`64:ff9b::10.0.0.1`) addresses become the IPv4 address that
+  /// they lead to.
   static std::optional<IpAddress> Parse(std::string_view text);
-  /// Also accepts the other notations of IPv4 that resolvers do, such as `0x7f.1`.
+  /// Works like Parse, but also accepts the other IPv4 notations that resolvers accept, such as
+  /// `0x7f.1`.
   static std::optional<IpAddress> ParseHost(std::string_view text);
-  /// The same for a socket address; nothing for other families.
+  /// Returns the IP address in a socket address, in the same canonical form as Parse. Returns
+  /// nullopt for families other than IPv4 and IPv6.
   static std::optional<IpAddress> Of(const sockaddr* address);
 
-  /// The address that a connection to this one reaches: loopback for `0.0.0.0` and `::`.
+  /// Returns the address that a connection to this address really reaches. That is the address
+  /// itself, except that `0.0.0.0` and `::` reach the loopback address.
   [[nodiscard]] IpAddress Reached() const;
-  /// The first `prefix_bits` bits, followed by zeros.
+  /// Returns the address with all bits after the first `prefix_bits` set to zero.
   [[nodiscard]] IpAddress Masked(int prefix_bits) const;
 
   [[nodiscard]] int bits() const { return is_v4_ ? 32 : 128; }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Tracks the failures that are this server's own: nothing was sent, and the receiver cannot have
-// caused it. Such attempts do not count during the first hour of their cause, which gives an
-// operator time to repair it. The hour begins again once a request has got past the cause.
+// Tracks local failures, which are this server's own fault: nothing was sent, and the receiver
+// cannot have caused the failure. During the first hour of a cause, the attempts that it fails do
+// not count against the retry limits, which gives an operator time to repair it. Once a request
+// gets past the cause, the next such failure begins a new hour.
 //
-// Threading: any thread.
+// Threading: any thread may call the methods.
 
 #include <array>
 #include <atomic>
@@ -22,15 +23,15 @@
 namespace sluice::dispatch {
 
 enum class LocalCause : std::uint8_t {
-  kSigningSecret,    // it is missing
-  kToken,            // it cannot be issued
+  kSigningSecret,    // a signing secret is missing
+  kToken,            // a bearer token cannot be issued
   kRequestLimit,     // too many requests are open
-  kFileDescriptors,  // none is left
-  kCertificates,     // those that we trust or present cannot be loaded
+  kFileDescriptors,  // no file descriptor is left
+  kCertificates,     // the trusted certificates or our client certificate cannot be loaded
   kHttpProxy,        // the proxy for http:// URLs cannot be reached
   kHttpsProxy,       // the proxy for https:// URLs cannot be reached, or rejects our password
 };
-/// For metrics and the log, in the order of LocalCause.
+/// The names of the causes in metrics and in the log, in the order of LocalCause.
 inline constexpr std::array<const char*, 7> kLocalCauseNames = {
     "signing_secret", "token",      "request_limit", "file_descriptors",
     "certificates",   "http_proxy", "https_proxy"};
@@ -38,24 +39,26 @@ using LocalFailureCounts = std::array<std::uint64_t, kLocalCauseNames.size()>;
 
 class LocalFailures {
  public:
-  /// Gets the name of the cause and the message of each failure. It must not block.
+  /// A callback that receives the name of the cause and the message of each failure. It must not
+  /// block.
   using Observer = std::function<void(std::string_view cause, const std::string& message)>;
 
   LocalFailures() = default;
-  /// If `is_strict`, attempts count as they do in Google's service, which has no signing secrets.
+  /// If `is_strict` is true, local failures count as attempts, as they do in Google's service. The
+  /// exception is a missing signing secret, because Google has no such feature.
   LocalFailures(bool is_strict, Observer observer)
       : is_strict_(is_strict), observer_(std::move(observer)) {}
 
-  /// Notes that `cause` is present, and returns for how long it has been.
+  /// Notes that `cause` is present, and returns how long it has been present.
   Duration Persists(LocalCause cause, env::MonotonicTime now);
-  /// A request has got past `cause`. This is cheap enough for every request.
+  /// Notes that a request has got past `cause`. This is cheap enough to call for every request.
   void Cleared(LocalCause cause) {
     std::atomic<env::MonotonicTime>& since = StateOf(cause).since;
     if (since.load() != kAbsent) since = kAbsent;
   }
 
   /// Reports a failure whose cause has been present for `age`. Returns the delay after which the
-  /// attempt is repeated without being counted, or zero if it counts.
+  /// attempt is repeated without being counted, or zero if the attempt counts.
   Duration Report(LocalCause cause, Duration age, const std::string& message);
 
   [[nodiscard]] LocalFailureCounts counts() const;

@@ -3,7 +3,7 @@
 
 // A map of limited size with string keys, which evicts the least recently used entry.
 //
-// Threading: one thread at a time.
+// Threading: only one thread at a time may use a cache.
 
 #include <cstddef>
 #include <list>
@@ -53,7 +53,7 @@ class LruCache {
   using Entry = std::pair<std::string, Value>;
 
   const std::size_t size_max_;
-  std::list<Entry> entries_;  // the most recently used first
+  std::list<Entry> entries_;  // ordered from the most to the least recently used
   std::unordered_map<std::string_view, typename std::list<Entry>::iterator> index_;
 };
 

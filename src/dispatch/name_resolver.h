@@ -4,12 +4,15 @@
 // Resolves and caches the names of targets and proxies. All requests for a name share one lookup,
 // and a name that is in use is refreshed in the background, so only its first requests wait.
 //
-// libcurl would start a lookup for each connection, and its newer versions run all lookups on 20
-// threads, which one slow name can occupy. net::NameLookup would bypass the system's name service
-// modules. Each lookup therefore calls getaddrinfo on a thread of its own. The thread is detached,
-// because the call cannot be cancelled and must not delay a shutdown.
+// Each lookup calls getaddrinfo on a thread of its own. The thread is detached, because the call
+// cannot be cancelled and must not delay a shutdown.
 //
-// Threading: one thread. Failure: a failed lookup has no addresses, and is not cached.
+// The alternatives do not fit. libcurl would start a lookup for each connection, and its newer
+// versions run all lookups on 20 threads, which one slow name can occupy. net::NameLookup would
+// bypass the system's name service modules.
+//
+// Threading: a resolver is used by one thread.
+// Failure: a failed lookup has no addresses, and is not cached.
 
 #include <atomic>
 #include <chrono>
@@ -25,20 +28,24 @@
 
 namespace sluice::dispatch {
 
-/// getaddrinfo does not report the TTL of a record, so all addresses are used for this long.
+/// How long the result of a lookup is used. The time is fixed, because getaddrinfo does not report
+/// the TTL of a record.
 inline constexpr auto kAddressLifetime = std::chrono::seconds(60);
 
 struct HostLookup {
   /// The other members may be read only when this is true.
   std::atomic<bool> is_done = false;
-  std::vector<std::string> addresses;  // numeric, in order of preference
-  std::string error;                   // why there are no addresses
+  /// The addresses in numeric form, in order of preference.
+  std::vector<std::string> addresses;
+  /// The reason for the failure, if there are no addresses.
+  std::string error;
   env::MonotonicTime done_at;
 };
 
 class NameResolver {
  public:
-  /// `on_done` is called on another thread when a lookup ends, but not after the destructor.
+  /// `names_max` limits the number of cached names. `on_done` is called on another thread whenever
+  /// a lookup ends, but never after the resolver has been destroyed.
   NameResolver(std::size_t names_max, std::function<void()> on_done);
   ~NameResolver();
   NameResolver(const NameResolver&) = delete;
@@ -48,8 +55,9 @@ class NameResolver {
   [[nodiscard]] std::shared_ptr<const HostLookup> Resolve(const std::string& name,
                                                           env::MonotonicTime now);
 
-  /// The address of `name` at which the next connection should begin, because those before it have
-  /// failed. Empty if none has. It outlasts new lookups of the name.
+  /// Returns the address of `name` that the next connection should try first, because the addresses
+  /// before it have failed. The result is empty if there is no such preference. A new lookup of the
+  /// name does not reset it.
   [[nodiscard]] std::string_view FirstAddress(const std::string& name);
   void SetFirstAddress(const std::string& name, std::string address);
 
@@ -64,7 +72,8 @@ class NameResolver {
 
   [[nodiscard]] std::shared_ptr<const HostLookup> StartLookup(const std::string& name) const;
 
-  const std::shared_ptr<Listener> listener_;  // shared with threads that may outlive this object
+  /// The holder of `on_done`. It is shared with the lookup threads, which may outlive this object.
+  const std::shared_ptr<Listener> listener_;
   LruCache<Entry> entries_;
 };
 

@@ -3,12 +3,15 @@
 
 // Decides which destinations tasks and pushes may reach (docs/operations/deliveries.md).
 //
-// The most specific of the operator's rules decides; `deny` wins a tie, and a destination without a
-// rule is allowed. Default rules then deny link-local addresses and metadata services. Only an
-// allow rule of the same kind that is at least as specific overrides one, so that a wide rule does
-// not open them by accident, nor can the owner of an allowed name by changing its address.
+// The most specific of the operator's rules decides, and `deny` wins a tie. A destination that
+// matches no rule is allowed.
 //
-// Threading: immutable.
+// After that, built-in default rules deny link-local addresses and cloud metadata services. To
+// override a default rule, an allow rule must be of the same kind (HostPattern::Kind) and at least
+// as specific. A wide allow rule therefore cannot open these destinations by accident, and the
+// owner of an allowed name cannot reach them by changing the name's address.
+//
+// Threading: a policy is immutable, so any thread may use it.
 
 #include <optional>
 #include <string>
@@ -23,22 +26,26 @@ class OutboundPolicy {
   OutboundPolicy() = default;
   OutboundPolicy(std::vector<HostPattern> allowed, std::vector<HostPattern> denied);
 
-  /// The reason why `destination` is denied, which names the rule; nothing if it is allowed.
-  /// Address rules do not match a destination without an address.
+  /// Returns the reason why `destination` is denied, or nullopt if it is allowed. The reason names
+  /// the rule. Address rules do not match a destination whose name has not been resolved.
   [[nodiscard]] std::optional<std::string> Denial(const Destination& destination) const;
 
-  /// The denial of a valid URL, if that is certain without resolving its host.
+  /// Returns the reason why `url` is denied, if the denial is certain without resolving its host.
+  /// For a URL that cannot be sent at all, returns the reason for that.
   [[nodiscard]] std::optional<std::string> DenialOfUrl(std::string_view url) const;
 
-  /// Whether an address could still allow a name that is denied without one.
+  /// Returns whether any allow rule is an address or a range. If so, a name that is denied before
+  /// it is resolved may still turn out to be allowed by its address.
   [[nodiscard]] bool AllowsByAddress() const;
 
-  /// Whether deliveries may call the admin API at `destination`. That takes an allow rule with
-  /// exactly its host and port. The receiving server checks this (admin/delivery_guard.h).
+  /// Returns whether deliveries may call the admin API at `destination`. That requires an allow
+  /// rule with exactly this host and port. The receiving server makes this check
+  /// (admin/delivery_guard.h).
   [[nodiscard]] bool AllowsAdminApi(const Destination& destination) const;
 
-  /// Whether any client may read what `destination` responds: it has a public address, or an allow
-  /// rule has its name or a range within its private network. An unknown address counts as private.
+  /// Returns whether clients may read the responses of `destination`. They may if it has a public
+  /// address, if an allow rule has exactly its name, or if it matches an allowed range that lies
+  /// within its private network. An unknown address counts as private.
   [[nodiscard]] bool ExposesResponses(const Destination& destination) const;
 
  private:
@@ -49,7 +56,7 @@ class OutboundPolicy {
   std::vector<HostPattern> denied_;
 };
 
-/// The reason why a delivery to the admin API at `destination` is denied.
+/// Returns the message which explains that a delivery to the admin API at `destination` is denied.
 [[nodiscard]] std::string AdminApiDenial(const Destination& destination);
 
 }  // namespace sluice::dispatch

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Selects the HTTP proxy for a delivery. Unlike in net/client/proxy.h, exceptions may have ranges
-// and ports, an invalid one is an error, and loopback targets are proxied unless they are listed.
+// Selects the HTTP proxy for a delivery. The exceptions, which are the destinations that bypass the
+// proxy, work differently than in net/client/proxy.h. Here an exception may have an address range
+// and a port, an invalid exception is an error, and loopback targets go through the proxy unless
+// they are listed.
 //
-// Threading: values and pure functions.
+// Threading: these are value types and pure functions, without shared state.
 
 #include <cstdint>
 #include <functional>
@@ -19,13 +21,16 @@
 namespace sluice::dispatch {
 
 struct HttpProxy {
-  std::string url;      // may contain a password
-  std::string address;  // `HOST:PORT`, for messages
+  /// The proxy's URL as it was configured. It may contain a password.
+  std::string url;
+  /// The proxy as `HOST:PORT`, for use in messages.
+  std::string address;
   std::uint16_t port = 0;
-  std::string name = {};  // the host, or empty if that is an IP address
+  /// The proxy's host name, or empty if the host is an IP address.
+  std::string name = {};
 
-  /// `http://[USER:PASSWORD@]HOST[:PORT]`; the scheme is optional.
-  /// Errors: INVALID_ARGUMENT, without the password.
+  /// Parses `http://[USER:PASSWORD@]HOST[:PORT]`, in which the scheme is optional.
+  /// Errors: INVALID_ARGUMENT, with a message that does not contain the password.
   static StatusOr<HttpProxy> Parse(std::string_view url);
 };
 
@@ -34,17 +39,20 @@ struct ProxyTable {
   std::optional<HttpProxy> for_https;
   std::vector<HostPattern> exceptions;
 
-  /// Adds an entry in the notation of `no_proxy`: a host pattern in which `example.com` and
-  /// `.example.com` both mean that name and all below it. Errors: INVALID_ARGUMENT.
+  /// Adds an exception in the notation of `no_proxy`. That is a host pattern in which `example.com`
+  /// and `.example.com` both mean that name and all of its subdomains.
+  /// Errors: INVALID_ARGUMENT if the entry is not a valid pattern.
   Status AddException(std::string_view entry);
 
-  /// From `http_proxy`, `https_proxy`, `all_proxy` and, if `reads_exceptions`, `no_proxy`, each
-  /// also in upper case. `read` is getenv or a fake. Errors: INVALID_ARGUMENT with the variable's
-  /// name.
+  /// Builds a table from the environment variables `http_proxy`, `https_proxy`, `all_proxy` and, if
+  /// `reads_exceptions` is true, `no_proxy`. Each name may also be in upper case. `read` is getenv
+  /// or a fake for tests.
+  /// Errors: INVALID_ARGUMENT, with the name of the invalid variable.
   static StatusOr<ProxyTable> FromEnvironment(const std::function<const char*(const char*)>& read,
                                               bool reads_exceptions);
 
-  /// Null for a direct connection. Names are not resolved: ranges match only literal addresses.
+  /// Returns the proxy for `destination`, or null for a direct connection. Names are not resolved,
+  /// so a range in the exceptions matches only a host that is written as an IP address.
   [[nodiscard]] const HttpProxy* For(const Destination& destination, bool is_https) const;
 };
 

@@ -4,7 +4,7 @@
 // Sends a message as an HTTP request to its subscription's push endpoint and reports whether the
 // response acknowledges it. The core decides when to send.
 //
-// Threading: Start from any thread; `finished` on a thread of the client.
+// Threading: any thread may call Start. `finished` runs on a thread of the HTTP client.
 // Failure: a request without a response does not acknowledge the message.
 
 #include <cstdint>
@@ -17,14 +17,16 @@ namespace sluice::dispatch {
 
 class PushSender final : public engine::PushDispatcher {
  public:
-  /// As TaskDispatcher.
+  /// Without a token source, pushes that need a token fail. The source and the worker in `tokens`
+  /// must outlive this object, and the worker's jobs must end before this object is destroyed.
   explicit PushSender(const HttpClient::Options& options, DispatchTokens tokens = {});
   ~PushSender() override;
 
   void Start(core::StartPush push, Finished finished) override;
-  /// As TaskDispatcher::Stop.
+  /// Waits at most `grace` for the open pushes, then interrupts the rest. The call blocks, and must
+  /// not be made from `finished`.
   void Stop(Duration grace) { client_.Stop(grace); }
-  /// The pushes that Stop has ended without an outcome.
+  /// Returns the number of pushes that Stop has ended without an outcome.
   [[nodiscard]] std::uint64_t abandoned() const { return client_.stats().abandoned; }
 
  private:

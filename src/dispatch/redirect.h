@@ -4,10 +4,10 @@
 // Decides whether to follow a redirect, and with which request. Only http and https locations are
 // followed.
 //
-// Google turns a POST into a GET after 301 and 302. A 200 for that GET completes a task whose
-// handler never received its body, so only strict mode does the same.
+// Google turns a POST into a GET after 301 and 302. A 200 response to that GET completes a task
+// whose handler never received its body, so Sluice does the same only in strict mode.
 //
-// Pure functions; any thread.
+// Threading: FollowRedirect keeps no state, so any thread may call it.
 
 #include <cstdint>
 #include <optional>
@@ -20,17 +20,22 @@
 namespace sluice::dispatch {
 
 struct Redirect {
-  std::string url;  // encoded
+  /// The URL of the next request, encoded as by UrlForRequest.
+  std::string url;
   core::HttpMethod method = core::HttpMethod::kPost;
   bool is_body_kept = true;
-  /// The same scheme, host and port. Otherwise Authorization and Cookie must be removed.
+  /// Whether the new URL has the same scheme, host and port as the old URL. If it does not, the
+  /// caller must remove the Authorization and Cookie headers.
   bool is_same_origin = false;
 };
 
-/// The next request after a response with `status` and `location` to a request for `url`. 303
-/// changes the method to GET (HEAD stays HEAD), and in strict mode so do 301 and 302 for a POST.
-/// Otherwise 301, 302, 307 and 308 keep method and body. Nothing for other statuses, and for a
-/// location that is empty or does not resolve to an http or https URL.
+/// Returns the request to send after a request for `url` got a response with `status` and
+/// `location`. The statuses 301, 302, 307 and 308 keep the method and the body. The status 303
+/// drops the body and changes any method except HEAD to GET. In strict mode, 301 and 302 also turn
+/// a POST into a GET without a body.
+///
+/// Returns nullopt for any other status, and for a location that is empty or does not resolve to an
+/// http or https URL.
 [[nodiscard]] std::optional<Redirect> FollowRedirect(core::HttpMethod method, std::string_view url,
                                                      std::int32_t status, std::string_view location,
                                                      const Compatibility& compatibility = {});

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The headers of an attempt: the task's headers, overridden by those of the queue and without those
-// reserved for the service; then the service's headers with the names for the type of target. The
-// HTTP client adds the framing (Host, Content-Length).
+// Builds the headers of an attempt. The task's own headers come first. The queue's headers override
+// them, and names that are reserved for the service are left out. The service's headers follow,
+// with names that depend on the type of target (HTTP, App Engine or job). The HTTP client adds the
+// framing headers (Host, Content-Length).
 //
-// Pure functions; any thread.
+// Threading: the function is pure, so any thread may call it.
 
 #include "base/names.h"
 #include "core/tasks/effects.h"
@@ -14,8 +15,10 @@
 
 namespace sluice::dispatch {
 
-/// Appends the headers of an attempt, which its dispatch_count includes, except for Authorization
-/// with a token. Errors: INVALID_ARGUMENT for a header of the task that is not valid.
+/// Appends the headers of `attempt` to `headers`. The Authorization header for a bearer token is
+/// added later, by TokenExchange.
+/// Requires: the task's dispatch_count already includes this attempt.
+/// Errors: INVALID_ARGUMENT if a header of the task is not valid.
 Status AddAttemptHeaders(const core::StartAttempt& attempt, HeaderLines* headers);
 
 }  // namespace sluice::dispatch

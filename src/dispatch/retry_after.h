@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the header Retry-After.
+// Parses the Retry-After header of a response.
 //
-// Pure function; any thread.
+// Threading: the function is pure, so any thread may call it.
 
 #include <string_view>
 
@@ -11,10 +11,10 @@
 
 namespace sluice::dispatch {
 
-/// The delay that `value` asks for, rounded up to seconds. Besides the standard's seconds and HTTP
-/// dates, it reads what real services send: fractions, durations such as `500ms`, RFC 3339, and
-/// Unix times in seconds, milliseconds or smaller units. Anything else, and a time in the past,
-/// gives zero.
+/// Returns the delay that `value` asks for, rounded up to whole seconds. Besides the seconds and
+/// HTTP dates of the standard, the function reads what real services send: fractions, durations
+/// such as `500ms`, RFC 3339 times, and Unix times in seconds, milliseconds or smaller units. It
+/// returns zero for anything else, and for a time in the past.
 [[nodiscard]] Duration ParseRetryAfter(std::string_view value, Time now);
 
 }  // namespace sluice::dispatch

@@ -3,7 +3,7 @@
 
 // A queue in which keys take turns. The items of one key keep their order.
 //
-// Threading: one thread at a time.
+// Threading: only one thread at a time may use a queue.
 
 #include <cstddef>
 #include <deque>

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Caches for each origin its proxy, its TLS session, and the decision of the outbound policy. A
+// Caches a route for each origin (scheme, host and port). A route holds what we know about reaching
+// the origin, such as its proxy, its TLS session, and the decision of the outbound policy. A
 // request on a reused connection thus costs one hash lookup, however many rules there are.
 //
 // The host comes from libcurl's own URL parser, so the policy sees the host that libcurl contacts.
 //
-// Threading: one thread. Ownership: a route remains valid after the cache has dropped it; its proxy
+// Threading: a cache is used by one thread.
+// Ownership: a route remains valid after the cache has dropped it. The proxy that a route points to
 // belongs to the cache.
 
 #include <chrono>
@@ -29,20 +31,24 @@ namespace sluice::dispatch {
 
 struct Route {
   Destination destination;
-  std::string host;  // as it is resolved, which includes a final dot
+  /// The host as it is passed to the resolver. Unlike `destination.name`, it keeps a trailing dot.
+  std::string host;
   bool is_https = false;
-  const HttpProxy* proxy = nullptr;  // null: direct
-  /// Why no request can be sent.
+  /// The proxy to use, or null for a direct connection.
+  const HttpProxy* proxy = nullptr;
+  /// The reason why no request can be sent on this route, such as a denial by the outbound policy.
   std::optional<std::string> failure;
-  /// With a proxy and a host name: until when `failure` reflects the addresses of the name.
+  /// The time at which the host's addresses must be looked up and checked again to keep `failure`
+  /// current. It is set only for a host name that is reached through a proxy.
   std::optional<std::chrono::steady_clock::time_point> lookup_expiry;
-  /// That lookup found addresses, and OutboundPolicy::ExposesResponses holds for each.
+  /// Whether the last such lookup found addresses, and OutboundPolicy::ExposesResponses is true for
+  /// each of them.
   bool has_exposed_addresses = false;
   std::shared_ptr<SavedSession> tls_session = std::make_shared<SavedSession>();
   mutable IdleLimit idle_limit = {};
   ReuseGuard reuse = {};
 
-  /// Whether the name must be resolved and checked before a request goes to the proxy.
+  /// Returns whether the name must be resolved and checked before a request goes to the proxy.
   [[nodiscard]] bool NeedsLookup() const {
     return lookup_expiry.has_value() && *lookup_expiry <= std::chrono::steady_clock::now();
   }

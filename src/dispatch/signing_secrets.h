@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The secrets of dispatch.signing_secrets, and the keys that are derived from them.
+// The secrets with which requests are signed, and the keys that are derived from them. The secrets
+// come from the file that the setting dispatch.signing_secrets names.
 //
 // Threading: a table is immutable, and SigningSecrets is thread-safe.
-// Failure: no message contains any text of the file.
+// Failure: error messages never quote the file, so they cannot reveal a secret.
 
 #include <map>
 #include <memory>
@@ -22,37 +23,45 @@ inline constexpr std::size_t kSigningFileBytesMax = std::size_t{16} << 20;
 
 struct SecretLine {
   access::ResourcePattern queues;
-  std::vector<std::string> secrets;  // decoded; two during a rotation
+  /// The decoded secrets. There is normally one; during a rotation, the old secret comes second.
+  std::vector<std::string> secrets;
 };
-using SecretTable = std::map<std::string, SecretLine, std::less<>>;  // by name
+/// The lines of the file, by the name of their secret.
+using SecretTable = std::map<std::string, SecretLine, std::less<>>;
 
-/// Errors: INVALID_ARGUMENT with the number of the line.
+/// Parses the content of a secrets file, whose lines have the form
+/// `NAME QUEUES SECRET [OLD_SECRET]`.
+/// Errors: INVALID_ARGUMENT, with the number of the invalid line.
 StatusOr<SecretTable> ParseSecretTable(std::string_view file);
 
-/// Returns the secret itself if the label is empty.
+/// Returns the signing key for `label`, which is the HMAC of the label under `secret`. Returns the
+/// secret itself if the label is empty.
 [[nodiscard]] std::string DeriveSigningKey(const std::string& secret, std::string_view label);
 
-/// `whsec_` and the key in base64.
+/// Returns a key in the form that users see: `whsec_` followed by the key in base64.
 [[nodiscard]] std::string SecretText(const std::string& key);
 
-/// The current table, which is empty at first.
+/// Holds the current table of secrets, which is empty until the first call of Replace.
 class SigningSecrets final : public core::SecretDirectory {
  public:
   void Replace(SecretTable table);
 
   [[nodiscard]] bool Has(std::string_view name, std::string_view resource) const override;
-  /// Null if there is no such line, or if the queue may not use it.
+  /// Returns the line of the secret `name`. Returns null if there is no such line, or if `queue`
+  /// may not use the secret.
   [[nodiscard]] std::shared_ptr<const SecretLine> Find(std::string_view name,
                                                        std::string_view queue) const;
 
-  /// Notes that an attempt lacks a secret. Returns for how long attempts have lacked it.
+  /// Notes that an attempt needs the secret `name`, which is missing. Returns the time since an
+  /// attempt first found it missing.
   Duration NoteMissing(std::string_view name, Time now) const;
 
  private:
   mutable env::Mutex mutex_;
   std::shared_ptr<const SecretTable> table_ ABSL_GUARDED_BY(mutex_) =
       std::make_shared<SecretTable>();
-  // A task can only name a secret that has existed, which limits its size.
+  // The time at which each missing secret was first needed. The map stays small, because a task can
+  // only name a secret that has existed.
   mutable std::map<std::string, Time, std::less<>> missing_since_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The target of an attempt, from its task and the current settings of its queue. For the headers
-// see request_headers.h.
+// Determines the URL, method and timeout of an attempt from its task and the current settings of
+// its queue. For the headers, see request_headers.h.
 //
-// Pure functions; any thread.
+// Threading: these functions keep no state, so any thread may call them.
 
 #include <string>
 #include <string_view>
@@ -21,27 +21,33 @@ class SigningSecrets;
 
 struct TargetOptions {
   AppEngineTable app_engine;
-  /// For App Engine tasks that set none.
+  /// The timeout for App Engine tasks that have no dispatch deadline of their own.
   Duration app_engine_deadline = absl::Minutes(10);
-  /// An empty path or query in a queue's override clears the task's.
+  /// Whether an empty path or query in a queue's URI override clears the task's path or query.
   bool empty_override_clears = false;
   Compatibility compatibility;
-  const SigningSecrets* signing_secrets = nullptr;  // null: there are none
+  /// The secrets for signing requests, or null if there are none.
+  const SigningSecrets* signing_secrets = nullptr;
 };
 
 struct Target {
   core::HttpMethod method = core::HttpMethod::kPost;
-  std::string url;  // encoded
+  /// The URL, encoded as by UrlForRequest.
+  std::string url;
   Duration deadline;
-  bool may_redirect = true;  // if the server follows redirects at all
+  /// Whether the attempt may follow redirects, provided that the server is set to follow them.
+  bool may_redirect = true;
 };
 
-/// Errors: as UrlForRequest; NOT_FOUND for an App Engine service without an address; in strict
-/// mode, INVALID_ARGUMENT for a task with a body whose queue sets a method without one.
+/// Returns the target of `attempt`.
+/// Errors: INVALID_ARGUMENT if UrlForRequest rejects the URL. NOT_FOUND if an App Engine service
+/// has no address. In strict mode, also INVALID_ARGUMENT if the URL has a malformed percent escape,
+/// or if the task has a body and its queue sets a method that cannot have one.
 [[nodiscard]] StatusOr<Target> TargetOf(const core::StartAttempt& attempt,
                                         const TargetOptions& options);
 
-/// The queue's token, otherwise the task's; none for App Engine.
+/// Returns the token settings for `attempt`: the queue's if it has any, and otherwise the task's.
+/// App Engine tasks never get a token.
 [[nodiscard]] const core::Token& TokenOf(const core::StartAttempt& attempt);
 
 }  // namespace sluice::dispatch

@@ -10,8 +10,9 @@
 //
 // Deadlines run in real time, also when the server's clock is virtual.
 //
-// Threading: every method from any thread. `finished` runs on a thread of the dispatcher, never
-// within Start. Ownership: keeps an attempt's body until the outcome is reported.
+// Threading: any thread may call the methods. `finished` runs on a thread of the dispatcher, never
+// within Start.
+// Ownership: the dispatcher keeps an attempt's body until it has reported the outcome.
 
 #include <memory>
 
@@ -29,8 +30,8 @@ namespace sluice::dispatch {
 
 class TaskDispatcher final : public engine::Dispatcher {
  public:
-  /// Without a token source, attempts that need a token fail. Source and worker must outlive this
-  /// object, and the worker's jobs must end before it.
+  /// Without a token source, attempts that need a token fail. The source and the worker in `tokens`
+  /// must outlive this object, and the worker's jobs must end before this object is destroyed.
   explicit TaskDispatcher(const HttpClient::Options& options, TargetOptions targets = {},
                           DispatchTokens tokens = {});
   /// Calls Stop without a grace period.
@@ -40,8 +41,8 @@ class TaskDispatcher final : public engine::Dispatcher {
   void Start(core::StartAttempt attempt, Finished finished) override;
   void Cancel(const QueueName& queue) override;
 
-  /// Waits at most `grace` for open attempts, then interrupts the rest. Blocks; must not be called
-  /// from `finished`.
+  /// Waits at most `grace` for the open attempts, then interrupts the rest. The call blocks, and
+  /// must not be made from `finished`.
   void Stop(Duration grace);
 
   [[nodiscard]] DispatchStats stats() const;
@@ -53,7 +54,8 @@ class TaskDispatcher final : public engine::Dispatcher {
   const DispatchTokens tokens_;
   DispatchRecorder recorder_;
   Cancellations cancellations_;
-  HttpClient client_;  // last: its threads use the members above
+  /// This member must be declared last, because its threads use the members above.
+  HttpClient client_;
 };
 
 }  // namespace sluice::dispatch

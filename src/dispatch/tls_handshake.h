@@ -3,11 +3,12 @@
 
 // Resumes TLS sessions, and tracks how long the verification of a server remains valid.
 //
-// A server presents no certificate on a reused connection or in a resumed session. Both therefore
-// inherit the verification of the last full handshake, and must not be used once it has lapsed.
-// libcurl's own session cache cannot do this, and holds only 8 to 25 destinations.
+// A server presents no certificate on a reused connection or in a resumed session. Connections and
+// sessions therefore inherit the verification of the last full handshake, and must not be used once
+// that verification has lapsed. libcurl's own session cache cannot enforce this, and holds only 8
+// to 25 destinations.
 //
-// Threading: one thread.
+// Threading: a verification and a saved session are used by one thread.
 
 #include <openssl/ssl.h>
 
@@ -22,7 +23,8 @@
 
 namespace sluice::dispatch {
 
-/// Lapses after an hour, when a certificate of the chain expires, or when the trust store changes.
+/// The record that a server's certificate has been verified. It lapses after an hour, when a
+/// certificate of the chain expires, or when the trust store changes, whichever comes first.
 struct Verification {
   env::MonotonicTime expiry = env::MonotonicTime::min();
   std::shared_ptr<net::TrustStore> trust;  // null if the operator has turned verification off
@@ -39,12 +41,12 @@ struct SavedSession {
   Verification verification;
 };
 
-/// Configures the context that libcurl has created for one connection. The server is verified
-/// unless `trust` is null. Unless `saved` is null, its session is offered to the server, and is
-/// replaced by the ones that the server issues.
+/// Configures the OpenSSL context that libcurl has created for one connection. The server is
+/// verified unless `trust` is null. If `saved` is not null, its session is offered to the server,
+/// and each new session that the server issues is stored there.
 ///
 /// Returns the verification of the connection, which is final when the handshake has succeeded.
-/// Errors: those of CurlTrust::RequireVerification.
+/// Errors: the same as for CurlTrust::RequireVerification.
 StatusOr<std::shared_ptr<const Verification>> PrepareHandshake(SSL_CTX* context,
                                                                const CurlTrust* trust,
                                                                std::shared_ptr<SavedSession> saved);

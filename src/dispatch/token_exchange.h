@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An exchange that may carry a bearer token: the part that task attempts and pushes share.
+// The base class for an exchange that may carry a bearer token. Task attempts and pushes both use
+// it.
 //
-// Signing a token takes longer than sending a request, so it happens on the token worker. A request
-// whose token is cached bypasses that worker, and never waits behind the signatures of others.
+// Signing a token takes longer than sending a request, so it happens on separate threads
+// (DispatchTokens::worker). A request whose token is cached bypasses those threads, and never waits
+// while the tokens of other requests are signed.
 
 #include <memory>
 #include <string>
@@ -26,7 +28,9 @@ struct DispatchTokens {
 
 class TokenExchange : public HttpExchange {
  public:
-  /// Submits `exchange` to `client` as soon as it has `token` for a request to `url`.
+  /// Obtains the bearer token that `token` describes for a request to `url`, and then submits
+  /// `exchange` to `client`. If no token can be issued, the exchange is still submitted, and
+  /// AddToken fails.
   static void SubmitWithToken(std::unique_ptr<TokenExchange> exchange, const core::Token& token,
                               const std::string& url, const DispatchTokens& tokens,
                               HttpClient& client);
@@ -37,7 +41,8 @@ class TokenExchange : public HttpExchange {
   Status AddToken(HttpRequestParts* parts) const;
 
  private:
-  StatusOr<std::string> bearer_ = std::string();  // empty if no token is needed
+  /// The bearer token, or the reason why it could not be issued. It is empty if no token is needed.
+  StatusOr<std::string> bearer_ = std::string();
 };
 
 }  // namespace sluice::dispatch

@@ -16,11 +16,12 @@ class TokenSource {
  public:
   virtual ~TokenSource() = default;
 
-  /// The token for the Authorization header of a request to `url`, without `Bearer `. May take
-  /// milliseconds. Requires: `token` is not std::monostate.
+  /// Returns the token for the Authorization header of a request to `url`, without the prefix
+  /// `Bearer `. The call may take milliseconds.
+  /// Requires: `token` is not std::monostate.
   virtual StatusOr<std::string> Bearer(const core::Token& token, std::string_view url) = 0;
 
-  /// Returns the same token if it is available without waiting.
+  /// Returns the same token as Bearer if it is available without waiting, and otherwise nullopt.
   virtual std::optional<std::string> CachedBearer(const core::Token& token,
                                                   std::string_view url) = 0;
 };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A queue's override applied to a task's URL, part by part.
+// Applies a queue's URI override to the URL of a task, part by part.
 //
-// Pure functions; any thread.
+// Threading: these functions are pure, so any thread may call them.
 
 #include <string>
 #include <string_view>
@@ -13,17 +13,20 @@
 
 namespace sluice::dispatch {
 
-/// Replaces the parts of `url` that `uri` sets. ALWAYS replaces existing parts; IF_NOT_EXISTS only
-/// adds missing ones, which can be port, path and query. If the host changes, user and password are
-/// removed from the URL, since they are not for that host. `empty_clears`: an empty path or query
-/// in the override clears the task's. Otherwise it has no effect, since clients send empty messages
-/// without that intention.
-/// Errors: INVALID_ARGUMENT for a URL without scheme or host.
+/// Returns `url` with the parts that the override `uri` sets. In the mode ALWAYS, they replace the
+/// existing parts. In the mode IF_NOT_EXISTS, only a missing port, path or query is added. If the
+/// override replaces the host, the user and password are removed from the URL, because they were
+/// meant for the original host.
+///
+/// An empty path or query in the override normally has no effect, because clients send empty
+/// messages without meaning to clear anything. If `empty_clears` is true, it clears that part of
+/// the URL.
+/// Errors: INVALID_ARGUMENT if the scheme of `url` is neither http nor https.
 [[nodiscard]] StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride& uri,
                                                 bool empty_clears);
 
-/// Whether IF_NOT_EXISTS makes OverrideUrl add a query to a URL that has a path. Google treats such
-/// a URL as complete.
+/// Returns whether OverrideUrl would add a query, in the mode IF_NOT_EXISTS, to a URL that has a
+/// path. Google treats such a URL as complete, and adds no query.
 [[nodiscard]] bool AddsQueryToPath(std::string_view url, const core::UriOverride& uri);
 
 }  // namespace sluice::dispatch

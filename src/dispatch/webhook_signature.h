@@ -3,7 +3,7 @@
 
 // Signs an attempt in the format of Standard Webhooks (docs/reference/signatures.md).
 //
-// Threading: any thread.
+// Threading: any thread may call these functions.
 
 #include "core/tasks/effects.h"
 #include "dispatch/http_exchange.h"
@@ -11,12 +11,15 @@
 
 namespace sluice::dispatch {
 
-/// The `webhook-id` of a task or job that does not set one. `queue` is its full name.
+/// Returns the `webhook-id` for a task or job that does not set this header itself. `queue` is the
+/// full name of the task's queue, or of the job.
 [[nodiscard]] std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& task);
 
-/// Replaces the request's Sluice-Sign with the three headers of a signature. Method, body and the
-/// other headers must be final. `secrets` may be null. After an error, the request must not be
-/// sent. If a secret is missing, this sets `request->secret_missing_for`.
+/// Signs `request` with the secrets that its Sluice-Sign header names, and replaces that header
+/// with webhook-id, webhook-timestamp and webhook-signature. `secrets` may be null.
+/// Requires: the method, the body and the other headers are final.
+/// Errors: after any error, the request must not be sent. If `secrets` is not null and lacks a
+/// named secret, the function also sets `request->secret_missing_for`.
 Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,
                    HttpRequestParts* request);
 

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The keys that sign tokens: generated on first use, stored in a file, rotated by age.
+// Manages the keys that sign bearer tokens. The first key is generated when it is first needed. The
+// keys are stored in a file, and each key is replaced by a new key at the age of `life_time`:
 //
-//   created ── kPublishAhead ──> signs ── life time ──> published only ── kKeptAfter ──> deleted
+//   created and published ──> signs ──> only published ──> no longer published ──> deleted
 //
-// A new key is published before it signs, so that verifiers have fetched it by then; an old one
-// stays published until all tokens that it signed have expired. The first key signs at once.
+// A new key is published kPublishAhead before it starts to sign, so that verifiers have fetched it
+// by then. The exception is a key without a predecessor, which signs at once. An old key stays
+// published until all tokens that it signed have expired.
 //
-// Threading: any thread; calls wait while a key is generated or written.
+// Threading: any thread may call the methods. Calls wait while a key is generated or written.
 // Failure: a key that cannot be written is not used.
 
 #include <cstdint>
@@ -26,39 +28,55 @@
 namespace sluice::dispatch {
 
 inline constexpr Duration kPublishAhead = absl::Hours(2);
+/// When a new key is generated, the keys whose `life_time` ended at least this long ago are
+/// deleted.
 inline constexpr Duration kKeptAfter = absl::Hours(24);
-/// A key signs until its successor has been published for kPublishAhead, and its tokens are valid
-/// for another hour.
+/// How long a key stays published after its `life_time`. Its successor may be generated up to
+/// kKeptAfter late. The old key then signs for another kPublishAhead, and its last tokens are valid
+/// for one more hour.
 inline constexpr Duration kShownAfter = absl::Hours(24 + 2 + 1);
 inline constexpr std::uint64_t kKeyFileBytesMax = 1u << 20;
 
 class KeyRing {
  public:
   struct Options {
-    env::FileSystem* files = nullptr;  // null: the keys are in memory only
+    /// The file system that has the key file. If it is null, the keys exist only in memory.
+    env::FileSystem* files = nullptr;
     std::string path;
-    Duration life_time = absl::Hours(24 * 30);  // above kPublishAhead
-    /// Gets each new content of the file before it is written, for other servers. May be empty.
+    /// The age at which a key is replaced. It must be longer than kPublishAhead.
+    Duration life_time = absl::Hours(24 * 30);
+    /// An optional function that passes the keys on to the other nodes of a cluster. It receives
+    /// each new content of the file before that is written. If it fails, the new key is not used.
     std::function<Status(std::string)> share = {};
   };
 
-  /// Reads the file if it exists. Errors: DATA_LOSS with the name of the file.
+  /// Creates a key ring, and reads the key file if it exists.
+  /// Errors: DATA_LOSS, with the name of the file, if the file is damaged; or the error from
+  /// reading it.
   static StatusOr<std::unique_ptr<KeyRing>> Open(Options options);
 
-  /// The keys in the content of another server's file. They are never renewed. Errors: as Open.
+  /// Creates a read-only key ring from `text`, the content of another server's key file. Such a
+  /// ring never generates a key.
+  /// Errors: DATA_LOSS if `text` is damaged.
   static StatusOr<std::unique_ptr<KeyRing>> View(Options options, const std::string& text);
 
-  /// Reads the file again. Requires: there are `files`. Errors: as Open.
+  /// Reads the key file again.
+  /// Requires: `Options::files` is not null.
+  /// Errors: the same as for Open.
   Status Load();
 
-  /// DATA_LOSS if the next start would not find the keys that are in use. Requires: `files`.
+  /// Checks that the next start would find the keys that are in use.
+  /// Requires: `Options::files` is not null.
+  /// Errors: DATA_LOSS if the file is damaged, or if it is missing although there are keys.
   Status CheckFile();
 
   [[nodiscard]] bool is_in_memory() const { return options_.files == nullptr; }
 
-  /// The key for a token that is issued at `now`. It is durable on disk.
+  /// Returns the key that signs a token issued at `now`, and generates a new key first if one is
+  /// due. Unless the ring exists only in memory, the returned key is already durable on disk.
   StatusOr<SigningKey> KeyAt(Time now);
-  /// All keys that may have signed a valid token, newest first.
+  /// Returns the public keys that verifiers need, newest first. These are all keys that may have
+  /// signed a valid token, and any new key that will sign soon.
   StatusOr<std::vector<PublicKey>> Published(Time now);
 
  private:

@@ -3,7 +3,8 @@
 
 // An RSA key that signs tokens (RS256, RFC 7518), with OpenSSL.
 //
-// Threading: immutable. Failure: INTERNAL with OpenSSL's reason.
+// Threading: a key is immutable, so any thread may use it.
+// Failure: if OpenSSL fails, the error is INTERNAL with OpenSSL's reason.
 
 #include <memory>
 #include <string>
@@ -16,25 +17,27 @@ struct evp_pkey_st;
 
 namespace sluice::dispatch {
 
-/// The public key as the members of a JWK, and as a certificate.
+/// A public key in the two forms in which it is published: as the members of a JSON Web Key (JWK),
+/// and as a certificate.
 struct PublicKey {
-  std::string id;  // thumbprint (RFC 7638)
+  std::string id;  // the key's thumbprint (RFC 7638)
   std::string modulus;
-  std::string exponent;     // both base64url
-  std::string certificate;  // X.509 in PEM, self-signed
+  std::string exponent;     // in base64url, as is the modulus
+  std::string certificate;  // a self-signed X.509 certificate in PEM
 };
 
 class SigningKey {
  public:
   static StatusOr<SigningKey> Generate(Time created);
-  /// `pem`: PKCS #8. Errors: DATA_LOSS if it is not an RSA key.
+  /// Reads a private key in PKCS #8 from `pem`.
+  /// Errors: DATA_LOSS if the key cannot be read or is not an RSA key.
   static StatusOr<SigningKey> FromPem(std::string_view pem, Time created);
   [[nodiscard]] StatusOr<std::string> ToPem() const;
 
   [[nodiscard]] const PublicKey& public_key() const { return public_key_; }
   [[nodiscard]] Time created() const { return created_; }
 
-  /// The signature of `text`, base64url.
+  /// Returns the signature of `text` in base64url.
   [[nodiscard]] StatusOr<std::string> Sign(std::string_view text) const;
 
  private:

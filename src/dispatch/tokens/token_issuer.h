@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Issues the tokens of attempts and pushes: JSON Web Tokens for any account that a task, queue or
-// subscription names. Handlers find the keys to verify them through the discovery document. Tokens
-// are cached and reused.
+// Issues the bearer tokens of attempts and pushes. They are JSON Web Tokens for any service account
+// that a task, queue or subscription names. Handlers find the public keys that verify a token
+// through the OpenID Connect discovery document. Tokens are cached and reused.
 //
-// Threading: any thread; issuing a token takes about a millisecond, the first one longer.
-// Failure: INTERNAL if no key can be generated or written.
+// Threading: any thread may call the methods. Issuing a token takes about a millisecond, and longer
+// if a key has to be generated first.
+// Failure: the error is INTERNAL if no key can be generated. If a new key cannot be written or
+// shared, that error is passed on. Bearer fails with FAILED_PRECONDITION until SetIssuer is called.
 
 #include <memory>
 #include <optional>
@@ -35,22 +37,25 @@ class TokenIssuer final : public TokenSource {
  public:
   struct Dependencies {
     std::unique_ptr<KeyRing> keys;
-    env::Clock* clock = nullptr;  // real time, also when the server's clock is virtual
+    /// A clock that shows the real time, even if the server's clock is virtual.
+    env::Clock* clock = nullptr;
   };
   explicit TokenIssuer(Dependencies dependencies);
 
-  /// Sets the `iss` of new tokens: a URL at which handlers reach this server.
+  /// Sets the `iss` claim of new tokens, which is a URL at which handlers can reach this server.
   void SetIssuer(std::string issuer);
 
   StatusOr<std::string> Bearer(const core::Token& token, std::string_view url) override;
   std::optional<std::string> CachedBearer(const core::Token& token, std::string_view url) override;
 
-  /// JSON as in OpenID Connect Discovery; KeySet: as in RFC 7517.
+  /// Returns the JSON document that OpenID Connect Discovery defines.
   [[nodiscard]] std::string DiscoveryDocument();
+  /// Returns the published keys as a JSON Web Key Set (RFC 7517).
   StatusOr<std::string> KeySet();
-  /// Whether the keys end with the process.
+  /// Returns whether the keys exist only in memory, and are therefore lost when the process exits.
   [[nodiscard]] bool has_keys_in_memory() const { return keys_->is_in_memory(); }
-  /// The keys of KeySet as Google's libraries read them: a JSON object of PEM certificates by id.
+  /// Returns the keys of KeySet in the form that Google's libraries read: a JSON object that maps
+  /// each key id to a PEM certificate.
   StatusOr<std::string> Certificates();
 
  private:
