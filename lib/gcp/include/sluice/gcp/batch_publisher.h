@@ -5,12 +5,15 @@
 // Publisher and the sink's dead-letter queue are built on it. It does not validate messages.
 //
 // Each ordering key has at most one request in flight. When that request fails permanently, the
-// messages queued behind it fail too, since they would overtake it. A request that is rejected as
-// invalid is split in half until only the invalid messages fail.
+// messages queued behind it fail too, since they would otherwise overtake it. If the service
+// rejects a request as invalid, the publisher splits it in half repeatedly, so that the valid
+// messages do not fail with the invalid ones. An invalid message still fails the later messages of
+// its own key.
 //
-// Threading: any thread. Callbacks run without a lock, in a callback of the transport, in Close, or
-// in a Publish that rejects the message.
-// Ownership: shares the transport. The destructor closes without waiting.
+// Threading: any thread may call the publisher. Your callbacks run without a lock held. They run
+// inside a callback of the transport, inside Close, or inside a Publish that rejects the message.
+// Ownership: the publisher shares ownership of the transport. The destructor closes the publisher
+// without waiting, so messages that have no result yet fail.
 
 #include <google/pubsub/v1/pubsub.pb.h>
 
@@ -30,13 +33,18 @@ class BatchPublisher {
   BatchPublisher& operator=(const BatchPublisher&) = delete;
   ~BatchPublisher();
 
-  /// Errors: FAILED_PRECONDITION after Close; those of ResolveTopic and of the service.
+  /// Queues a message for `topic` and passes its result to `published`. Blocks while the limit
+  /// `pending_bytes_max` is reached.
+  /// Errors, which go to `published`: FAILED_PRECONDITION after Close; any error from
+  /// PublishTransport::ResolveTopic or from the service.
   void Publish(const std::string& topic, google::pubsub::v1::PubsubMessage message,
                PublishCallback published);
-  /// Sends incomplete batches, and waits until all earlier messages have a result. Errors:
-  /// DEADLINE_EXCEEDED.
+  /// Sends incomplete batches, and waits until all earlier messages have a result. OK does not mean
+  /// that they were all published: only their callbacks report failures.
+  /// Errors: DEADLINE_EXCEEDED if a result is still missing after `timeout`.
   Status Flush(Duration timeout);
-  /// Rejects new messages, then flushes. Messages left after `timeout` fail with UNAVAILABLE.
+  /// Rejects new messages from now on, then flushes. Messages that have no result after `timeout`
+  /// fail with UNAVAILABLE.
   Status Close(Duration timeout);
 
  private:

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A fixed number of channels to one service, each with its own connections. A connection carries
-// about a hundred concurrent calls (the usual stream limit of HTTP/2 servers); a channel opens more
-// when its connections are full, unless the pool is from MakeLimited. The channels of a pool share
-// one thread.
+// A pool with a fixed number of gRPC channels to one service. Make one and pass it to the clients
+// of this library, such as UnaryClient and Subscriber.
 //
-// Threading: any thread. Ownership: acquired channels must be released before the pool is
-// destroyed, which must not happen in a callback of a call.
+// Each channel has its own connections. A connection carries about a hundred concurrent calls (the
+// usual stream limit of HTTP/2 servers). When its connections are full, a channel opens another, up
+// to eight, unless the pool was made with MakeLimited.
+//
+// Threading: any thread may call the pool. All its channels share one background thread, "the
+// pool's thread", on which the callbacks of calls run.
+// Ownership: release every acquired channel before you destroy the pool. Never destroy the pool in
+// the callback of a call.
 
 #include <atomic>
 #include <memory>
@@ -36,37 +40,43 @@ class ChannelPool {
  public:
   enum class Choice : unsigned char { kLeastLoaded, kRoundRobin };
 
-  /// Does not connect: a channel connects with its first call. Errors: INVALID_ARGUMENT when
-  /// `channels` is below 1, or a URL, key file or quota project is unusable; FAILED_PRECONDITION
-  /// when there are no application default credentials; NOT_FOUND for the file of trusted
-  /// certificates; UNAVAILABLE when the system has no more descriptors.
+  /// Makes a pool without connecting: each channel connects on its first call.
+  /// Errors:
+  /// - INVALID_ARGUMENT if `channels` is below 1, or if the URL, the key file or the quota project
+  ///   is unusable.
+  /// - FAILED_PRECONDITION if application default credentials are needed and none are found.
+  /// - NOT_FOUND if the file of trusted certificates is missing.
+  /// - UNAVAILABLE if the system has run out of file descriptors.
   static StatusOr<std::unique_ptr<ChannelPool>> Make(const ServiceAddress& address, int channels,
                                                      Choice choice = Choice::kLeastLoaded);
-  /// Like Make, but each channel has only one connection. When that is full, calls wait for it, and
-  /// the wait counts towards their timeout.
+  /// Works like Make, but gives each channel only one connection. When that connection is full,
+  /// further calls wait, and the wait counts towards their timeout.
   static StatusOr<std::unique_ptr<ChannelPool>> MakeLimited(const ServiceAddress& address,
                                                             int channels);
   ~ChannelPool();
 
   [[nodiscard]] std::size_t size() const { return slots_.size(); }
-  /// A channel of gRPC C++ to the same service, for generated stubs. It is created on first use.
-  /// Requires the library `sluice_gcp_grpc`, the only one here that needs gRPC C++.
+  /// Returns a gRPC C++ channel to the same service, for use with generated stubs. The channel is
+  /// created on first use. If its credentials cannot be loaded, its calls fail.
+  /// Requires: the program links `sluice_gcp_grpc`, the only library here that needs gRPC C++.
   [[nodiscard]] const std::shared_ptr<grpc::Channel>& channel(std::size_t index) const;
 
-  /// Selects a channel for one call, which counts towards its load until `Release`.
+  /// Selects a channel for one call and returns its index. The call counts towards the load of that
+  /// channel until you pass the index to `Release`.
   std::size_t Acquire();
   void Release(std::size_t index);
 
-  // For the clients of this library.
+  // The next three functions are meant for the clients in this library, not for applications.
   [[nodiscard]] net::GrpcChannel& transport(std::size_t index) const;
-  /// Of the thread on which the calls of all channels end.
+  /// Returns the event loop of the pool's thread, on which the calls of all channels complete.
   [[nodiscard]] net::EventLoop& loop() const;
-  /// The project that is billed for the calls; empty: that of the identity.
+  /// Returns the project that is billed for the calls. If the result is empty, the project of the
+  /// calling identity is billed.
   [[nodiscard]] const std::string& quota_project() const;
 
  private:
   struct Slot;
-  /// Made by `channel`.
+  /// A gRPC C++ channel, which `channel` creates on first use.
   struct GrpcSlot {
     std::once_flag once;
     std::shared_ptr<grpc::Channel> channel;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a subscriber receives. Threading: values.
+// The types that a Subscriber exchanges with its caller: delivered messages, the properties of the
+// subscription, and flow control limits.
+//
+// Threading: these are plain values.
 
 #include <google/pubsub/v1/pubsub.pb.h>
 
@@ -11,9 +14,12 @@
 namespace sluice::gcp {
 
 struct Delivery {
-  std::uint64_t lease = 0;  // identifies it for its subscriber
+  /// The handle of this delivery. Pass it to the Subscriber that delivered the message, for example
+  /// to acknowledge the message.
+  std::uint64_t lease = 0;
   google::pubsub::v1::PubsubMessage message;
-  int attempt = 0;  // delivery attempt; 0 when the subscription does not count them
+  /// The number of this delivery attempt, or 0 if the subscription does not count attempts.
+  int attempt = 0;
 };
 
 /// The properties that the service reports on the stream. Both can change at any time.
@@ -23,27 +29,35 @@ struct SubscriptionProperties {
   friend bool operator==(const SubscriptionProperties&, const SubscriptionProperties&) = default;
 };
 
-/// How many messages a subscriber wants to hold at present.
+/// How many messages a subscriber should hold at present. See Subscriber::SetFlow.
 struct FlowLimit {
-  /// The limit of its streams. A change replaces the stream.
+  /// The number of outstanding messages to allow, at most SubscriberSettings::messages_max. The
+  /// limit of an open stream cannot change, so a new value makes the subscriber replace its stream.
   std::int64_t messages = 1;
-  /// With fewer messages than this, workers are idle.
+  /// The number of messages that you need to keep all your workers busy.
   std::int64_t messages_min = 1;
-  /// Held messages that count towards neither number, since they wait for their ordering key.
+  /// The number of held messages that you cannot process yet, because they wait for an earlier
+  /// message of their ordering key. They count towards neither `messages` nor `messages_min`.
   std::int64_t blocked = 0;
-  /// Whether the messages of earlier streams count towards the limit of a new one. Otherwise up to
-  /// twice the limit is held for a while, and fewer streams are needed.
+  /// Whether messages that are still held from earlier streams count towards the limit of a new
+  /// stream. If false, the subscriber may hold up to twice the limit for a while, but has to
+  /// replace its stream less often.
   bool is_strict = true;
   friend bool operator==(const FlowLimit&, const FlowLimit&) = default;
 };
 
-/// What happens to the later messages of a suspended ordering key when its first one is returned.
+/// What the subscriber does with the later messages of a suspended ordering key when it returns the
+/// key's first message to the service. See Subscriber::SuspendKey.
 enum class LaterMessages : std::uint8_t {
-  kWithdrawn,  // nothing is sent: the service redelivers them after the first
-  kReturned,   // they are returned, too: the service might not redeliver the first
+  /// Sends nothing for the later messages, because the service redelivers them after the first.
+  kWithdrawn,
+  /// Returns the later messages too. Use this if the service might not redeliver the first message,
+  /// such as after its last attempt.
+  kReturned,
 };
 
-/// Identifies a message of a topic, also across topics that had the same name one after another.
+/// Returns a string that identifies a message within its topic. It combines the message id with the
+/// publish time, so it stays unique if the topic is deleted and created again.
 [[nodiscard]] std::string IdentityOf(const google::pubsub::v1::PubsubMessage& message);
 
 }  // namespace sluice::gcp

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Methods of Google's services. Threading: constants.
+// Names the gRPC methods of Google's services, for calls through a UnaryClient.
+//
+// Threading: these are constants, which any thread may use.
 
 #include <string_view>
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads a queue with GetQueue of google.cloud.tasks.v2beta3, the API version that reports how long
-// a queue keeps the names of deleted tasks (`tombstone_ttl`).
+// Reads the settings of a Cloud Tasks queue. It calls GetQueue of google.cloud.tasks.v2beta3,
+// because that API version reports how long a queue keeps the names of deleted tasks
+// (`tombstone_ttl`).
 //
-// Threading: any thread; the call blocks.
-// Failure: the status of the service or of gRPC.
+// Threading: any thread may call ReadQueue, except the pool's thread, because the call blocks.
+// Failure: errors from the service or from gRPC are returned unchanged.
 
 #include <optional>
 #include <string>
@@ -21,13 +22,17 @@ namespace sluice::gcp {
 
 /// The fields of a queue that the sinks need.
 struct QueueInfo {
-  std::optional<Duration> tombstone_ttl;  // unset when the service does not report it
+  /// How long the queue keeps the names of deleted tasks. It is unset if the service does not
+  /// report it.
+  std::optional<Duration> tombstone_ttl;
   std::vector<std::pair<std::string, std::string>> header_overrides = {};
 };
-using QueueFacts = QueueInfo;  // its name in earlier releases
+/// Another name for QueueInfo, kept so that existing programs still compile.
+using QueueFacts = QueueInfo;
 
-/// Requires the permission cloudtasks.queues.get. Errors: those of the call, DEADLINE_EXCEEDED
-/// after `timeout`.
+/// Reads the queue with the full name `queue` (projects/P/locations/L/queues/Q), without retries.
+/// Requires: the caller has the permission cloudtasks.queues.get.
+/// Errors: any error of the call; DEADLINE_EXCEEDED after `timeout`.
 StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duration timeout);
 
 }  // namespace sluice::gcp

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Requests to a REST API of a Google service, with the identity of the caller. Connections are
-// reused. A token that the service refuses is renewed once; nothing else is retried.
+// Sends authenticated requests to the REST API of a Google service, and reuses connections between
+// them. If the service rejects the token with status 401, the client renews the token and retries
+// the request once. Nothing else is retried.
 //
-// Threading: any thread; calls block until the response arrives. One thread of its own runs all
-// connections.
-// Failure: every response of the service is a result, whatever its status. UNAVAILABLE and
-// DEADLINE_EXCEEDED if the request may have arrived without a response.
+// Threading: any thread may call Send, which blocks until the response arrives. The client runs all
+// its connections on one background thread.
+// Failure: Send returns every response of the service as a success, whatever its HTTP status, so
+// check Response::status. After UNAVAILABLE or DEADLINE_EXCEEDED there is no response, but the
+// request may still have reached the service.
 
 #include <cstddef>
 #include <functional>
@@ -24,35 +26,46 @@ namespace sluice::gcp {
 class IdentifiedClient;
 
 struct RestClientOptions {
-  std::string origin;  // scheme, host and port: https://storage.googleapis.com
+  /// The scheme, host and optional port of the service, such as https://storage.googleapis.com.
+  std::string origin;
   Credentials credentials = {};
-  std::size_t requests_max = 64;          // at the same time, each with a connection; others wait
-  Duration deadline = absl::Seconds(30);  // for a request, not counting the wait for a connection
+  /// The maximum number of concurrent requests, each of which uses one connection. Further requests
+  /// wait.
+  std::size_t requests_max = 64;
+  /// The timeout of each request. The wait for a free connection does not count towards it.
+  Duration deadline = absl::Seconds(30);
   std::size_t response_bytes_max = std::size_t{1} << 20;
 };
 
-/// The origin and the credentials for Cloud Storage, or for its emulator if that is not empty.
+/// Returns the origin and the credentials for Google's Cloud Storage. If `emulator` is not empty,
+/// returns those for the emulator at that address instead.
 [[nodiscard]] RestClientOptions StorageClientOptions(const std::string& emulator);
 
 class RestClient {
  public:
   struct Request {
     std::string method;
-    std::string target;        // path and query
-    std::string content_type;  // empty without a body
+    /// The path and the query string.
+    std::string target;
+    /// The Content-Type header. Leave it empty if the request has no body.
+    std::string content_type;
     std::string body;
-    /// Optional. Send polls it while it waits, and returns CANCELLED once it is true. The request
-    /// may still reach the service.
+    /// An optional way to cancel the request. Send polls this function while it waits for a token
+    /// or a response, and returns CANCELLED once it returns true. The request may still reach the
+    /// service.
     std::function<bool()> is_cancelled = {};
   };
   struct Response {
     int status = 0;
-    std::string date;  // the header Date; may be empty
+    /// The value of the Date header, or empty if the response has none.
+    std::string date;
     std::string body;
   };
 
-  /// Errors: INVALID_ARGUMENT for the origin or a credentials file; FAILED_PRECONDITION without
-  /// application default credentials; NOT_FOUND without trusted certificates.
+  /// Errors:
+  /// - INVALID_ARGUMENT if the origin or a credentials file is invalid.
+  /// - FAILED_PRECONDITION if application default credentials are needed and none are found.
+  /// - NOT_FOUND if there are no trusted certificates.
   static StatusOr<std::unique_ptr<RestClient>> Make(const RestClientOptions& options);
   RestClient(const RestClient&) = delete;
   RestClient& operator=(const RestClient&) = delete;
@@ -66,7 +79,8 @@ class RestClient {
 
   const std::string origin_;
   const std::unique_ptr<IdentifiedClient> client_;
-  std::counting_semaphore<> free_;  // requests that may still begin
+  /// The number of further requests that may start without waiting.
+  std::counting_semaphore<> free_;
 };
 
 }  // namespace sluice::gcp

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Receives the messages of a Pub/Sub subscription by StreamingPull.
+// Receives the messages of a Pub/Sub subscription over a StreamingPull stream.
 //
 //   Subscriber subscriber(pool, {.subscription = "projects/p/subscriptions/s"});
 //   while (auto delivery = *subscriber.Next(absl::Seconds(1))) {
@@ -10,25 +10,33 @@
 //   }
 //   subscriber.Close(absl::Seconds(10));
 //
-// The subscriber extends the lease of each message until the caller acknowledges or returns it.
-// Both are sent in batches as unary calls, so that the caller learns their result.
+// You settle each message in one of two ways: you acknowledge it, or you return it to the service
+// for redelivery (a nack). Until then, the subscriber holds the message and extends its lease, for
+// at most `held_max`. Settlements are sent in batches as unary calls, so that you learn their
+// result.
 //
-// Delivery is at least once: a message is delivered again after its lease expired, its
-// acknowledgement failed, or the process died. A redelivery of a message that the subscriber still
-// holds is not handed out again. Services close the stream from time to time; it is reopened with
-// exponential backoff.
+// Delivery is at least once: the service redelivers a message if its lease expired, its
+// acknowledgement failed, or the process died. If the subscriber still holds the redelivered
+// message, it does not hand it to you again. Services close the stream from time to time, and the
+// subscriber reopens it with exponential backoff.
 //
-// Flow control: at most `messages_max` messages and about `bytes_max` bytes are held, including
-// those that wait for `Next` and those whose acknowledgement is not yet confirmed. At the limit
-// nothing more is read from the stream. A message that is returned with a delay is not held: only
-// its acknowledgement id is kept. Services count it towards the limits of its stream, so the stream
-// is replaced when such messages take up half of them. `SetFlow` lowers the limit of messages.
+// Flow control: the subscriber holds at most `messages_max` messages and about `bytes_max` bytes,
+// and stops reading from the stream at either limit. Messages that wait for `Next` count as held,
+// and so do messages whose acknowledgement is not yet confirmed. Use `SetFlow` to lower the message
+// limit while the subscriber runs.
 //
-// Threading: any thread. Callbacks run on the pool's thread, in the call that they belong to, or in
-// `Close`; they must not block, and may call anything except `Close`. None runs after `Close`.
-// Ownership: shares the pool.
-// Failure: a permanent error (no such subscription, no permission) is in `status`, and returned by
-// every later `Next`.
+// A message that you return with a delay does not count as held, because only its acknowledgement
+// id is kept. The service still counts it towards the limits of the stream, so the subscriber
+// replaces the stream when delayed messages take up half of a limit.
+//
+// Threading: any thread may call the subscriber. A callback runs on the pool's thread, inside the
+// call that it was passed to, or inside `Close`. Callbacks must not block, and may call any
+// function except `Close`. No callback that was passed before `Close` runs after `Close` has
+// returned.
+// Ownership: the subscriber shares ownership of the pool.
+// Failure: a permanent error, such as a missing subscription or permission, ends the stream.
+// `status` then reports the error. `Next` hands out the messages that have already arrived, and
+// after that always returns the error.
 
 #include <cstdint>
 #include <memory>
@@ -55,62 +63,78 @@ class Subscriber {
   Subscriber& operator=(const Subscriber&) = delete;
   ~Subscriber();
 
-  /// Waits up to `timeout` for the next message; empty when none arrived.
+  /// Waits up to `timeout` for the next message. Returns nullopt if none arrived.
   StatusOr<std::optional<Delivery>> Next(Duration timeout);
-  /// The messages that have arrived, in their order; at most `count_max`. Does not wait.
+  /// Hands out up to `count_max` messages that have already arrived, in their order, without
+  /// waiting.
   std::vector<Delivery> Take(std::size_t count_max);
 
-  /// Calls `settled`, which may be null, with OK when the service confirmed the acknowledgement:
-  /// with exactly-once delivery the message is then never delivered again. FAILED_PRECONDITION
-  /// means that the lease had expired, so the message will be redelivered. A message that was
-  /// already acknowledged or returned, also by `Close`, gets this status immediately.
+  /// Acknowledges a message and reports the result to `settled`, which may be null. OK means that
+  /// the service confirmed the acknowledgement. With exactly-once delivery, the message is then
+  /// never delivered again.
+  ///
+  /// FAILED_PRECONDITION means that the lease had expired, so the message will be redelivered. You
+  /// also get this status, immediately, if the message was already acknowledged or returned,
+  /// whether by you or by `Close`.
   void Acknowledge(std::uint64_t lease, Settled settled);
-  /// Returns a message to the service for immediate redelivery. No effect on a message that was
+  /// Returns a message to the service for immediate redelivery. Does nothing if the message was
   /// already acknowledged or returned.
   void Return(std::uint64_t lease) { Return(lease, absl::ZeroDuration(), nullptr); }
-  /// Returns a message for redelivery after `delay`. `settled` as in Acknowledge; besides,
-  /// RESOURCE_EXHAUSTED means that there are `delayed_max` delayed messages, and this one was
-  /// returned without a delay. A delay of more than 10 minutes ends early if the subscriber closes,
-  /// but lasts at least 10 minutes.
+  /// Returns a message to the service for redelivery after `delay`. `settled` receives the result
+  /// as in Acknowledge. It can also receive RESOURCE_EXHAUSTED, which means that `delayed_max`
+  /// messages were already delayed, so this message was returned without a delay.
+  ///
+  /// A delay normally continues after the subscriber closes. A delay of more than 10 minutes may
+  /// then end early, but it lasts at least 10 minutes.
   void Return(std::uint64_t lease, Duration delay, Settled settled);
 
-  /// Whether the message is neither settled nor behind a suspended one, and its lease has not
-  /// expired. Expiry is noticed only with SubscriberSettings::on_expiry.
+  /// Returns whether the message is still yours to process. It is not if you have settled it, if it
+  /// waits behind a suspended message (see SuspendKey), or if its lease has expired. The subscriber
+  /// notices expired leases only if SubscriberSettings::on_expiry is set.
   [[nodiscard]] bool Holds(std::uint64_t lease);
-  /// Call before returning a message whose ordering key must keep its order. The later messages of
-  /// the key, whether they have been handed out or are still to arrive, can no longer be settled.
-  /// They stay leased until this one is returned, and do not count towards the limits. Requires
-  /// SubscriberSettings::flow.
+  /// Keeps the later messages of an ordering key from overtaking the message `lease`. Call it
+  /// before you return that message.
+  ///
+  /// You can then no longer settle the later messages of the key, whether they have been handed out
+  /// or are still to arrive. They stay leased until the message `lease` goes back to the service,
+  /// and they do not count towards the flow control limits. `later` says what happens to them then.
+  /// Requires: SubscriberSettings::flow is set.
   void SuspendKey(std::uint64_t lease, LaterMessages later);
-  /// Keeps a message leased until `Unpark`, regardless of `held_max`, and without counting it
-  /// towards any limit: the caller limits the parked messages. If it is returned meanwhile, its
-  /// redelivery waits for both its delay and `Unpark`. False unless `Holds`.
+  /// Sets a message aside and keeps it leased until `Unpark`, regardless of `held_max`. A parked
+  /// message counts towards no limit, so you must limit the number of parked messages yourself. If
+  /// you return a parked message, its redelivery waits for both its delay and `Unpark`. Does
+  /// nothing and returns false if `Holds` is false for the message.
   [[nodiscard]] bool Park(std::uint64_t lease);
-  /// A message that was not returned counts as held again, and its `held_max` starts over.
+  /// Ends the effect of `Park`. Unless you have returned the message, it counts as held again, and
+  /// its `held_max` starts over.
   void Unpark(std::uint64_t lease);
-  /// Changes the limit. Requires SubscriberSettings::flow.
+  /// Changes how many messages the subscriber holds.
+  /// Requires: SubscriberSettings::flow is set.
   void SetFlow(const FlowLimit& flow);
 
-  /// Closes the stream. Messages that the service has already sent are still handed out.
+  /// Closes the stream and opens no new one. Messages that the service has already sent are still
+  /// handed out.
   void Drain();
-  /// Whether the last message after `Drain` has been handed out. `on_change` announces it.
+  /// Returns whether the last message after `Drain` has been handed out. `on_change` is called when
+  /// it is worth checking again.
   [[nodiscard]] bool is_drained() const;
-  /// Stops receiving and returns the messages that `Next` has not handed out. The others can still
-  /// be acknowledged.
+  /// Stops receiving, and returns to the service every message that has not been handed out. You
+  /// can still acknowledge the messages that you already have.
   void Stop();
 
-  /// Stops, returns all unacknowledged messages, and waits up to `limit` for pending
-  /// settlements. Returns the number of those that got no response; their callbacks received
-  /// UNAVAILABLE.
+  /// Stops receiving and returns all unsettled messages to the service. Waits up to `limit` for the
+  /// stream to end, and then up to `limit` again for pending settlements. The result is the number
+  /// of `settled` callbacks that received UNAVAILABLE because no response came in time.
   std::size_t Close(Duration limit);
 
-  /// How long the current stream has been open; zero between two streams.
+  /// Returns how long the current stream has been open, or zero if no stream is open.
   [[nodiscard]] Duration StreamAge() const;
-  /// The permanent error, if there is one.
+  /// Returns the permanent error that ended the stream, or OK if there is none.
   [[nodiscard]] Status status() const;
-  /// Unset before the first response.
+  /// Returns the properties of the subscription, or nullopt until the service has reported them.
   [[nodiscard]] std::optional<SubscriptionProperties> properties() const;
-  /// Whether the subscription has exactly-once delivery; unset before the first response.
+  /// Returns whether the subscription has exactly-once delivery, or nullopt until the service has
+  /// reported it.
   [[nodiscard]] std::optional<bool> is_exactly_once() const;
 
  private:

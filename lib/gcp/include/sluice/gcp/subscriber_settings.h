@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How a subscriber receives messages. Threading: values.
+// The settings of a Subscriber. subscriber.h explains leases and flow control.
+//
+// Threading: the settings are a plain value. Their callbacks run on the pool's thread.
 
 #include <cstddef>
 #include <cstdint>
@@ -15,30 +17,34 @@
 
 namespace sluice::gcp {
 
-/// Settings of a Subscriber.
 struct SubscriberSettings {
-  std::string subscription;  // projects/P/subscriptions/S
-  /// Duration of a lease, 10 s to 10 min. The messages of a process that died are redelivered after
-  /// at most this time.
+  /// The full name of the subscription: projects/P/subscriptions/S.
+  std::string subscription;
+  /// The duration of a lease, from 10 s to 10 min. If the process dies, its messages are
+  /// redelivered after at most this time.
   Duration lease = absl::Seconds(60);
-  /// The lease of a message that is held for longer is no longer extended.
+  /// How long the subscriber keeps extending the lease of a message that you have not settled.
   Duration held_max = absl::Hours(1);
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;
-  /// Messages that are returned with a delay, at the same time.
+  /// The maximum number of messages that can wait for a delayed redelivery at the same time.
   std::size_t delayed_max = 10'000;
-  /// An idle stream sends a request without content after this time, since services end streams
-  /// whose client was silent for a minute.
+  /// The interval at which the subscriber sends an empty request on its stream. Services end a
+  /// stream whose client has been silent for a minute.
   Duration heartbeat = absl::Seconds(30);
-  /// Receives a warning when the stream cannot be opened; once for each series of failures.
+  /// Receives a warning when the stream cannot be opened. It is called once for each series of
+  /// consecutive failures.
   std::function<void(std::string_view)> warn;
   /// Called when `Take` may have messages, and when `status` or `properties` has changed.
   std::function<void()> on_change;
-  /// The first limit below `messages_max`; see Subscriber::SetFlow. Unset: there is none.
+  /// The initial value of an adjustable message limit below `messages_max`. Set it if you want to
+  /// call Subscriber::SetFlow or SuspendKey. If it is unset, the limit is always `messages_max`.
   std::optional<FlowLimit> flow = std::nullopt;
-  /// Called when leases have expired; `Holds` tells which. If it is set, a redelivery of such a
-  /// message is handed out again, and with exactly-once delivery a message is handed out only after
-  /// the service has confirmed its lease.
+  /// Called when leases have expired. Use Subscriber::Holds to find the affected messages.
+  ///
+  /// Setting this callback has two more effects. If a message is redelivered after its lease
+  /// expired, it is handed out again. With exactly-once delivery, a message is handed out only
+  /// after the service has confirmed its lease.
   std::function<void()> on_expiry = {};
 };
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The statuses after which a Pub/Sub call is worth retrying. They are those on which Google's
-// clients retry a publish and reopen a stream. Acknowledgements and lease extensions, which are
-// idempotent, use the same list.
+// Tells whether a failed Pub/Sub call is worth retrying. The transient status codes are those on
+// which Google's clients retry a publish and reopen a stream. Acknowledgements and lease extensions
+// are idempotent, so they use the same list.
 //
-// Threading: a pure function.
+// Threading: this is a pure function, which any thread may call.
 
 #include "absl/status/status.h"
 

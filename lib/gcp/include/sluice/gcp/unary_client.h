@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Unary calls. Each call is sent once: retries are up to the caller. Callers that need only the
-// status avoid parsing the response.
+// Sends unary gRPC calls, which have one request and one response. Each call is sent once, so
+// retries are up to you. Use `Ask` if you need the response. Use `Send` if you need only the
+// status, which saves parsing the response.
 //
-// Threading: any thread; callbacks run on the pool's thread and must not block. Those of calls that
-// end at about the same time run one after the other, so that their waiters can take them together.
-// Ownership: shares its pool. Call `Close` before destruction; otherwise the destructor closes with
-// a limit of zero. Never destroy the client, or the last reference to the pool, in a callback.
-// Failure: each call ends exactly once, with the status of the service or of the
-// transport. CANCELLED occurs only after Cancel or Close: a call that the server aborts is
+// Threading: any thread may call the client. Callbacks run on the pool's thread and must not block.
+// If several calls end at about the same time, their callbacks run back to back, so that a thread
+// that waits for the results can take them together.
+// Ownership: the client shares ownership of its pool. Call `Close` before you destroy the client;
+// otherwise the destructor cancels the calls in flight. Never destroy the client, or the last
+// reference to the pool, in a callback.
+// Failure: each call ends exactly once, with the status from the service or from the transport.
+// CANCELLED occurs only after you call Cancel or Close. A call that the server cancels ends with
 // UNAVAILABLE.
 
 #include <memory>
@@ -54,19 +57,24 @@ class UnaryClient {
   UnaryClient& operator=(const UnaryClient&) = delete;
   ~UnaryClient();
 
-  /// Sends `request`, which must be of the request type of `method` and contain `resource` in the
-  /// field `routing_key`; it need not outlive this call. The deadline is `timeout` from now on the
-  /// monotonic clock, so that adjustments of the wall clock do not change it. `done` runs exactly
-  /// once; after `Close` it runs with UNAVAILABLE before this function returns.
+  /// Starts a call and passes its status to `done`. `request` must have the request type of
+  /// `method`, and `resource` must be the value of its field `method.routing_key`. You may destroy
+  /// `request` as soon as this function returns.
+  ///
+  /// `timeout` is measured from now on the monotonic clock, so adjustments of the wall clock do not
+  /// affect it. `done` runs exactly once. If the client is closed, `done` runs with UNAVAILABLE
+  /// before this function returns.
   std::shared_ptr<PendingCall> Send(const Method& method, std::string_view resource,
                                     const google::protobuf::MessageLite& request, Duration timeout,
                                     Done done);
-  /// The same for a serialized request, given as consecutive parts.
+  /// Works like the Send above, but takes a request that is already serialized. The parts of
+  /// `request` are concatenated.
   std::shared_ptr<PendingCall> Send(const Method& method, std::string_view resource,
                                     std::span<const std::string_view> request, Duration timeout,
                                     Done done);
 
-  /// The same with the response, which is of type Response. INTERNAL: it is not.
+  /// Works like Send, but parses the response and passes it to `done`. The call fails with INTERNAL
+  /// if the response cannot be parsed as a `Response`.
   template <typename Response>
   std::shared_ptr<PendingCall> Ask(const Method& method, std::string_view resource,
                                    const google::protobuf::MessageLite& request, Duration timeout,
@@ -79,7 +87,8 @@ class UnaryClient {
                  done(std::move(*response));
                });
   }
-  /// The same; waits for the response. Not in a callback.
+  /// Sends a request and blocks until it can return the response. Never call this from a callback,
+  /// where it would deadlock.
   template <typename Response>
   StatusOr<Response> Ask(const Method& method, std::string_view resource,
                          const google::protobuf::MessageLite& request, Duration timeout) {
@@ -88,14 +97,14 @@ class UnaryClient {
     return response;
   }
 
-  /// While it is corked, calls wait for each other, and leave together when it is uncorked or
-  /// closed. This saves system calls and wake-ups, here and at the service. The wait counts towards
-  /// their timeouts.
+  /// `Cork` holds new calls back until `Uncork` or `Close` sends them together. This saves system
+  /// calls and wake-ups, both here and at the service. The time that a call is held back counts
+  /// towards its timeout.
   void Cork();
   void Uncork();
 
-  /// Refuses new calls and waits for those in progress; after `limit` cancels the rest. Returns the
-  /// number of cancelled calls, which should be logged when it is not 0.
+  /// Refuses new calls, waits up to `limit` for the calls in flight, and cancels those that remain.
+  /// Returns the number of cancelled calls, which you should log if it is not 0.
   std::size_t Close(Duration limit = kCloseLimitDefault);
 
  private:
@@ -109,7 +118,8 @@ class UnaryClient {
   Status AskAndWait(const Method& method, std::string_view resource,
                     const google::protobuf::MessageLite& request, Duration timeout,
                     google::protobuf::MessageLite* response);
-  /// Moves the content out of `request`. `response`: null if it is not parsed; lasts until `done`.
+  /// Starts a call, moving the content out of `request`. `response` is null if the response is not
+  /// to be parsed. Otherwise it must stay valid until `done` runs.
   std::shared_ptr<PendingCall> Start(const Method& method, std::string_view resource,
                                      net::Payload* request, Duration timeout,
                                      google::protobuf::MessageLite* response, Done done);
