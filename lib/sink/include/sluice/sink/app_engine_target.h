@@ -9,15 +9,19 @@
 //                     .WithRouting([](const Order& order) { return RouteOf(order); })
 //                     .Build();
 //
-// `AppEngineTarget` has the settings that are the same for every record. `WithBody` binds the
-// record type and returns a `Builder` with the settings that depend on the record. Both are
-// modified in place; `Build` copies the settings, so that later changes do not affect the result.
+// `AppEngineTarget` has the settings that are the same for every record. `WithBody` fixes the
+// record type and returns a `Builder`, which adds the settings that depend on the record. The other
+// `With...` functions modify their object in place. `Build` copies the settings, so later changes
+// do not affect its result.
 //
-// `WithRouting` exists in two forms, of which the last call takes effect; routing without a
-// selector counts as no routing. `Build` returns the first invalid setting. The results of the
-// functions are checked for each record; invalid ones go to the failed-task handler.
+// `WithRouting` takes either a fixed routing or a function of the record, and the last call wins. A
+// routing that names no service, version or instance counts as no routing.
 //
-// Threading: values. Copies share the functions given to them, which run on the task thread.
+// `Build` returns an error for the first invalid setting. What your functions return is checked for
+// each record, and an invalid result counts as an error of the serializer (see serializer.h).
+//
+// Threading: these are plain values. Copies share the functions that you pass in, which run on the
+// writer's thread.
 
 #include <google/cloud/tasks/v2/target.pb.h>
 #include <google/cloud/tasks/v2/task.pb.h>
@@ -42,19 +46,21 @@ class AppEngineTarget {
   template <typename T>
   class Schema;
 
-  /// An empty URI is the root of the application.
+  /// Starts a target for `relative_uri`, which is a path with an optional query. An empty URI means
+  /// the root of the application.
   [[nodiscard]] static AppEngineTarget To(std::string_view relative_uri);
 
-  /// POST by default. HTTP_METHOD_UNSPECIFIED is refused.
+  /// Sets the HTTP method, which is POST by default. HTTP_METHOD_UNSPECIFIED is invalid.
   AppEngineTarget& WithMethod(cloudtasks::HttpMethod method);
-  /// Service, version and instance. A host is refused: the service sets it.
+  /// Sets the App Engine service, version and instance that receive the tasks. Leave the `host`
+  /// field empty, because only Cloud Tasks may set it.
   AppEngineTarget& WithRouting(const cloudtasks::AppEngineRouting& routing);
 
   template <typename T>
   [[nodiscard]] Builder<T> WithBody(std::shared_ptr<ByteSerializer<T>> body) const {
     return Builder<T>(*this, std::move(body));
   }
-  /// Deduces the record type from the type of the serializer.
+  /// This overload deduces the record type from a class that derives from ByteSerializer.
   template <typename Body>
   [[nodiscard]] auto WithBody(std::shared_ptr<Body> body) const
       -> Builder<typename decltype(RecordOf(static_cast<Body*>(nullptr)))::type> {
@@ -72,7 +78,7 @@ class AppEngineTarget {
   friend class Schema;
 
   void Refuse(Status status);
-  /// POST and PUT.
+  /// Returns whether the method takes a body, which only POST and PUT do.
   [[nodiscard]] bool has_body() const;
   // These apply the values of one record to its `request`.
   static Status SetUri(std::string uri, cloudtasks::AppEngineHttpRequest& request);
@@ -135,7 +141,8 @@ class AppEngineTarget::Builder {
  public:
   using UriFunction = typename Schema<T>::UriFunction;
   using HeadersFunction = typename Schema<T>::HeadersFunction;
-  /// An empty result, or routing without a selector, leaves the task without routing.
+  /// A function that returns the routing of a record. If it returns nullopt, or a routing that
+  /// names no service, version or instance, the task has no routing.
   using RoutingFunction = typename Schema<T>::RoutingFunction;
 
   Builder& WithMethod(cloudtasks::HttpMethod method) {
@@ -153,13 +160,14 @@ class AppEngineTarget::Builder {
     schema_.routing_ = std::move(routing);
     return *this;
   }
-  /// Replaces the fixed URI by one for each record.
+  /// Computes the URI from each record instead of using the fixed URI.
   Builder& WithRelativeUri(UriFunction uri) {
     Require(uri != nullptr, "relative URI");
     schema_.uri_ = std::move(uri);
     return *this;
   }
-  /// Headers that App Engine sets itself make the record fail.
+  /// Computes the headers from each record. A record fails if it gets a header that App Engine sets
+  /// itself: Host, Content-Length, X-Google-* or X-AppEngine-*.
   Builder& WithHeaders(HeadersFunction headers) {
     Require(headers != nullptr, "header");
     schema_.headers_ = std::move(headers);

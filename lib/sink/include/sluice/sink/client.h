@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The gRPC client of a sink, made from its settings. It reads the key file and opens channels when
-// the first writer or committer is opened, so that building a sink has no side effects.
+// Makes the gRPC client through which a sink calls Cloud Tasks or Sluice. The client reads its key
+// file and opens its channels only when you open the first writer or committer that needs them, so
+// building a sink has no side effects.
 //
 //   const SinkClient client = MakeClient(sink.settings());
 //   auto writer = sink.OpenWriter(host, client);
 //
-// A host with its own connections passes its own SinkClient instead. MakeClient is in the library
-// sluice_sink_client, which depends on lib/gcp; the rest of the sink does not.
+// If your program has its own connections, fill in a SinkClient yourself instead. MakeClient is in
+// the library sluice_sink_client, which depends on lib/gcp. Code that does not use that library
+// needs no lib/gcp.
 //
-// Threading: open one writer or committer at a time; the opened objects follow their own
-// interfaces.
-// Failure: FAILED_PRECONDITION for settings that exclude each other. All failures to load a key
-// file have the same message, without its path or content.
+// Threading: do not open two writers or committers from the same client at the same time. Once they
+// are open, the rules in their own headers apply.
+// Failure: opening fails with FAILED_PRECONDITION if settings exclude each other. Every failure to
+// load a key file has the same message, which contains neither the path nor the content of the
+// file.
 
 #include <functional>
 #include <string_view>
@@ -25,21 +28,26 @@
 
 namespace sluice::sink {
 
-/// Factories for what writers and committers need of a client. The caller closes what it opens.
+/// The factories with which writers and committers open their access to the service. If you call a
+/// factory yourself, you must also close the object that it returns.
 struct SinkClient {
   TaskCreatorFactory make_creator;
-  /// Null for an emulator, which does not report how long it keeps task names.
+  /// Opens the reader that finds out how long a queue keeps task names. It is null for an emulator,
+  /// which does not report this.
   RetentionReaderFactory make_reader;
-  /// The service is Google's, so that its stricter rules are checked when a writer is opened.
+  /// Whether the service is Google's. If it is, opening a writer also checks the serializer's
+  /// settings against Google's stricter rules.
   bool is_google = false;
 };
 
-/// All opened objects share one channel pool. `clock` must outlive them. `warn` is called on any
-/// thread when closing had to cancel calls; without it warnings go to standard error.
+/// Makes a client from the settings of a sink. Everything that you open with the client shares one
+/// channel pool, and must not outlive `clock`. `warn` is called, on any thread, if closing had to
+/// cancel calls. If `warn` is null, the warning goes to standard error.
 [[nodiscard]] SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock,
                                     std::function<void(std::string_view)> warn = nullptr);
 
-/// The same with the system's monotonic clock, for hosts that do not replace it.
+/// Makes a client that uses the system's monotonic clock. Use this overload unless you set
+/// HostServices::monotonic_clock.
 [[nodiscard]] SinkClient MakeClient(SinkSettings settings,
                                     std::function<void(std::string_view)> warn = nullptr);
 

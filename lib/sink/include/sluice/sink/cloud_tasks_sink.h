@@ -10,9 +10,13 @@
 //   auto writer = sink->OpenWriter(host, MakeClient(sink->settings()));
 //   (*writer)->Write(CloudTasksSink<Order>::Erase(order));
 //
-// Threading: values. Copies share the serializer and the functions, which run on the task thread of
-// each writer. With several writers in one process they must be thread-safe.
-// Failure: `Build` returns the first invalid setting.
+// Your program is the sink's "host". host.h explains what a host provides, and defines terms such
+// as checkpoint and "fails the job". sink_writer.h explains when to flush a writer.
+//
+// Threading: a sink is a plain value. All writers of a sink and of its copies share the serializer,
+// the resolver and the functions that you pass in, and call them on their own threads. These
+// objects must therefore be thread-safe if writers run on several threads.
+// Failure: `Build` returns an error for the first invalid setting.
 
 #include <concepts>
 #include <functional>
@@ -39,11 +43,13 @@ template <typename T>
 class CloudTasksSink {
  public:
   class Builder;
-  /// Returns the deduplication key of a record. A missing or empty key fails the job.
+  /// A function that returns the deduplication key of a record. The task's name is derived from the
+  /// key, so the queue rejects a second task with the same key while it remembers the name. A
+  /// missing or empty key fails the job.
   using TaskIdExtractor = std::function<StatusOr<std::optional<std::string>>(const T&)>;
 
   [[nodiscard]] const SinkSettings& settings() const { return settings_; }
-  /// Null with a custom destination resolver.
+  /// Returns the queue to which all records go, or null if a custom resolver chooses the queue.
   [[nodiscard]] const QueueDestination* fixed_queue() const { return resolver_->fixed_queue(); }
   [[nodiscard]] std::vector<LineageDataset> Lineage() const {
     return DescribeLineage(fixed_queue());
@@ -52,8 +58,9 @@ class CloudTasksSink {
     return std::make_unique<Mapper>(resolver_, serializer_, extractor_);
   }
 
-  /// With at-least-once the writer creates tasks through `client` (usually MakeClient(settings())).
-  /// With exactly-once it stages them for a committer and makes no calls.
+  /// Opens a writer. With at-least-once delivery, the writer creates tasks through `client`, which
+  /// is usually MakeClient(settings()). With exactly-once delivery, the writer makes no calls: it
+  /// only prepares (stages) the tasks, and a committer creates them later.
   [[nodiscard]] StatusOr<std::unique_ptr<SinkWriter>> OpenWriter(const HostServices& host,
                                                                  const SinkClient& client) const {
     if (client.is_google) SLUICE_RETURN_IF_ERROR(serializer_->CheckForGoogle());
@@ -70,9 +77,12 @@ class CloudTasksSink {
                             .host = host});
   }
 
-  /// Only for exactly-once. `host` must have another mailbox and metric group than the writer's.
-  /// Checks first how long the queue keeps task names, unless the options disable this or the
-  /// service is an emulator.
+  /// Opens the committer, which creates the tasks that an exactly-once writer has staged. It first
+  /// checks that the queue keeps task names long enough, unless the options turn this check off or
+  /// the service is an emulator.
+  /// Requires: `host` does not share its mailbox or its metric group with the writer.
+  /// Errors: FAILED_PRECONDITION if the sink uses at-least-once delivery; see also
+  /// OpenStagedCommitter.
   [[nodiscard]] StatusOr<std::unique_ptr<SinkCommitter>> OpenCommitter(
       const HostServices& host, const SinkClient& client) const {
     if (settings_.guarantee != DeliveryGuarantee::kExactlyOnce) {
@@ -138,7 +148,8 @@ class CloudTasksSink {
 template <typename T>
 class CloudTasksSink<T>::Builder {
  public:
-  /// The last call of `queue` and `destination_resolver` takes effect.
+  /// Sends all records to `queue`. This and `destination_resolver` replace each other, so the last
+  /// call wins.
   Builder& queue(QueueDestination queue) {
     sink_.resolver_ = std::make_shared<FixedDestination<T>>(std::move(queue));
     return *this;
@@ -153,12 +164,14 @@ class CloudTasksSink<T>::Builder {
     sink_.serializer_ = std::move(serializer);
     return *this;
   }
-  /// Takes a schema, such as HttpTarget::Schema, by value.
+  /// Takes a serializer by value, such as the result of HttpTarget::WithBody.
   template <std::derived_from<TaskSerializer<T>> Schema>
   Builder& serializer(Schema schema) {
     return serializer(std::make_shared<Schema>(std::move(schema)));
   }
-  /// By default tasks are unnamed with at-least-once, and have random names with exactly-once.
+  /// Names each task after a key of its record, so that the queue rejects duplicates. Without an
+  /// extractor, tasks are unnamed with at-least-once delivery, and get random names with
+  /// exactly-once delivery.
   Builder& task_id_extractor(TaskIdExtractor extractor) {
     Require(extractor != nullptr, "task_id_extractor");
     sink_.extractor_ = std::move(extractor);
@@ -181,7 +194,8 @@ class CloudTasksSink<T>::Builder {
     if (make_handler) sink_.settings_.make_handler = std::move(make_handler);
     return *this;
   }
-  /// The path of a key file, which is read when a writer or committer is opened.
+  /// Sets the path of a service account key. The file is not read until a writer or committer needs
+  /// it.
   Builder& service_account_key_file(std::string path) {
     error_.Update(CheckKeyFilePath(path));
     sink_.settings_.service_account_key_file = std::move(path);
@@ -193,13 +207,15 @@ class CloudTasksSink<T>::Builder {
     if (parsed.ok()) sink_.settings_.emulator_endpoint = *parsed;
     return *this;
   }
-  /// `host:port` or a URL; plaintext unless that begins with https://. The last call of `endpoint`
-  /// and `tls_endpoint` takes effect.
+  /// Sets the address of the service, such as a Sluice server, as `host:port` or a URL. The
+  /// connection is plaintext unless the address begins with https:// or is one of Google's. This
+  /// and `tls_endpoint` replace each other, so the last call wins.
   Builder& endpoint(std::string_view host_port) {
     return SetEndpoint("endpoint", host_port,
                        {.address = {}, .is_tls = false, .tls_root_file = ""});
   }
-  /// Trusts the certificates in `root_file` (PEM), by default the system's.
+  /// Works like `endpoint`, but always uses TLS. The client trusts the certificates in the PEM file
+  /// `root_file`, or the system's certificates if `root_file` is empty.
   Builder& tls_endpoint(std::string_view host_port, std::string root_file = "") {
     return SetEndpoint("tls_endpoint", host_port,
                        {.address = {}, .is_tls = true, .tls_root_file = std::move(root_file)});

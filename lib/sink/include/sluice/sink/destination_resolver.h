@@ -3,7 +3,7 @@
 
 // Selects the queue of each record.
 //
-// Threading: the task thread.
+// Threading: a resolver is called on the writer's thread.
 
 #include "sluice/sink/queue_destination.h"
 #include "sluice/sink/record_mapper.h"
@@ -17,11 +17,11 @@ template <typename T>
 class DestinationResolver {
  public:
   virtual ~DestinationResolver() = default;
-  /// The result is valid until the next call. Null fails the job, even when the serializer would
-  /// skip the record.
+  /// Returns the queue of `record`. The pointer must stay valid until the next call. An error or a
+  /// null pointer fails the job (see host.h), even if the serializer would have skipped the record.
   [[nodiscard]] virtual StatusOr<const QueueDestination*> Resolve(const T& record,
                                                                   const WriteContext& context) = 0;
-  /// The queue of all records if this is a FixedDestination, else null.
+  /// Returns the queue of all records if this is a FixedDestination, and null otherwise.
   [[nodiscard]] virtual const QueueDestination* fixed_queue() const { return nullptr; }
 };
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The at-least-once writer. It creates each task when its record is written. It has no state in
-// checkpoints: after a flush every task is either created or has finally failed.
+// The at-least-once writer, which starts to create each task as soon as its record is written. Most
+// programs open it with CloudTasksSink::OpenWriter. It stores nothing in checkpoints, because after
+// a flush every task has either been created or failed permanently.
 //
-// Threading: see sink_writer.h. Ownership: the writer owns its parts; what `host` points to must
-// outlive it.
+// Threading: see sink_writer.h.
+// Ownership: the writer owns its parts. Whatever `host` points to must outlive the writer.
 
 #include <functional>
 #include <memory>
@@ -20,13 +21,18 @@
 
 namespace sluice::sink {
 
-/// Optional ways for a host to take part in the handling of results. Called on the task thread.
+/// Optional callbacks with which a host can change how the writer handles the results of CreateTask
+/// calls. They run on the writer's thread.
 struct ResultHooks {
-  /// Selects failures besides INVALID_ARGUMENT that go to the handler instead of failing the job.
+  /// Returns true for a failure that should go to the failed-task handler instead of being retried
+  /// or failing the job. INVALID_ARGUMENT goes to the handler in any case.
   std::function<bool(const Failure&)> is_refusal = nullptr;
-  /// For a host that confirms each record separately. Receives the final result of each create,
-  /// which is empty if the task exists, with the task at the address where the mapper built it.
-  /// The host then deals with failures: they neither reach the handler nor fail the job.
+  /// Receives the final result of each task, for a host that confirms each record separately. The
+  /// outcome is empty if the task was created or already existed. The pointer is the address of the
+  /// Task object that the mapper filled in, so you can use it to find the record.
+  ///
+  /// If you set this callback, you must deal with failed calls yourself: they neither reach the
+  /// failed-task handler nor fail the job.
   std::function<void(const google::cloud::tasks::v2::Task*, const CreateOutcome&)> on_result =
       nullptr;
 };
@@ -41,8 +47,8 @@ struct EagerWriterParts {
   ResultHooks hooks = {};
 };
 
-/// Opens the mapper, the handler and the client, in this order. When a step fails, the opened
-/// handler is closed and the error returned.
+/// Opens the mapper, the handler and the client, in this order, and returns the writer. If a step
+/// fails, its error is returned. If the handler was already open by then, it is closed again.
 [[nodiscard]] StatusOr<std::unique_ptr<SinkWriter>> OpenEagerWriter(EagerWriterParts parts);
 
 }  // namespace sluice::sink

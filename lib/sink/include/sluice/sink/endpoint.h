@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The address of a service: `host:port`, `http://host[:port]` or `https://host[:port]`. A trailing
-// slash is allowed. Whitespace is refused and never trimmed.
+// Parses the address of a service, which is `host:port`, `http://host[:port]` or
+// `https://host[:port]`. A trailing slash is allowed. Whitespace is an error and is never trimmed.
 //
-// Threading: a value.
+// Threading: an Endpoint is a plain value.
 
 #include <cstdint>
 #include <string>
@@ -17,15 +17,16 @@ namespace sluice::sink {
 /// A parsed address.
 class Endpoint {
  public:
-  /// `setting` is the name of the option for the error message.
+  /// Parses `text`. An error message names `setting` as the option that was invalid.
   [[nodiscard]] static StatusOr<Endpoint> Parse(std::string_view setting, std::string_view text);
 
   [[nodiscard]] const std::string& host() const { return host_; }
   [[nodiscard]] std::uint16_t port() const { return port_; }
-  /// Whether it is a URL that asks for plaintext, or for TLS. `host:port` is neither.
+  /// These return whether the address begins with http:// (plaintext) or with https:// (TLS). Both
+  /// are false for `host:port`.
   [[nodiscard]] bool is_http() const;
   [[nodiscard]] bool is_https() const;
-  /// The text it was parsed from.
+  /// Returns the text from which the address was parsed.
   [[nodiscard]] const std::string& text() const { return text_; }
   friend bool operator==(const Endpoint& a, const Endpoint& b) {
     return a.host_ == b.host_ && a.port_ == b.port_ && a.is_https() == b.is_https();

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A staged task, the unit of exactly-once delivery.
+// Defines the envelope, the unit of exactly-once delivery. An envelope holds a staged task, which
+// is a task that the writer has built but the committer has not yet created.
+// staged/envelope_codec.h serializes envelopes.
 //
-// Threading: a value. Its serialized form: staged/envelope_codec.h.
+// Threading: an Envelope is a plain value.
 
 #include <cstdint>
 #include <string>
@@ -16,11 +18,15 @@ namespace sluice::sink {
 /// in its checkpoints.
 struct Envelope {
   QueueDestination queue;
-  std::int64_t origin_millis = 0;    // wall time at which it was staged
-  std::int64_t deadline_millis = 0;  // no attempt starts at or after this time
-  std::string task;                  // the serialized Task, with its name
-  /// This process validated the task when it was staged. Not serialized, since restored state is
-  /// not trusted.
+  /// The time at which the task was staged, in milliseconds since the Unix epoch.
+  std::int64_t origin_millis = 0;
+  /// The time at which the envelope expires, in milliseconds since the Unix epoch. From then on,
+  /// the ExpiredEnvelopePolicy decides what happens to the task.
+  std::int64_t deadline_millis = 0;
+  /// The serialized Task, including its name.
+  std::string task;
+  /// Whether this process validated the task when it staged it. The flag is not serialized, so the
+  /// committer validates every task that was restored from a checkpoint.
   bool is_checked = false;
 };
 

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Handlers for records that cannot become tasks, with at-least-once delivery: fail the job, log and
-// drop the record, or send it to a dead-letter queue.
+// Handlers that decide what happens to a record that cannot become a task. A handler can fail the
+// job (see host.h), log and drop the record, or send the record to a dead-letter queue. You have
+// this choice only with at-least-once delivery.
 //
-// Threading: all calls come from the task thread; each writer has its own handler.
-// Failure: an error from any call fails the job.
+// Threading: each writer has its own handler, and calls it only on the writer's thread.
+// Failure: an error from any function of a handler fails the job.
 
 #include <memory>
 #include <string_view>
@@ -17,10 +18,12 @@
 
 namespace sluice::sink {
 
-/// What a writer passes to the `Open` functions of user code.
+/// The information that a writer passes to the `Open` function of your handler, dead-letter queue
+/// or serializer.
 struct HandlerContext {
   int subtask_index = 0;
-  MetricGroup* metrics = nullptr;  // the metric group of the writer; outlives the handler
+  /// The metric group of the writer. It outlives the handler.
+  MetricGroup* metrics = nullptr;
 };
 
 /// Decides what happens to a failed record. Use FailJob, LogAndDrop or SendToDeadLetterQueue, or
@@ -30,22 +33,23 @@ class FailedTaskHandler {
   virtual ~FailedTaskHandler() = default;
   /// Called once, before the client is opened.
   [[nodiscard]] virtual Status Open(const HandlerContext& context);
-  /// OK means that the record is handled; the job continues without it.
+  /// Deals with one failed record. Return OK to let the job continue without the record.
   [[nodiscard]] virtual Status Handle(const FailedTask& failed) = 0;
-  /// Called at each barrier, after all creates have finished. On return all handled records must be
-  /// durable.
+  /// Called when the writer is flushed for a checkpoint, after all its CreateTask calls have
+  /// finished. When it returns OK, every record that was handled so far must be durable.
   [[nodiscard]] virtual Status Flush();
   [[nodiscard]] virtual Status Close();
-  /// True only for FailJob, the only handler that exactly-once delivery accepts.
+  /// Returns true only for FailJob, the only handler that exactly-once delivery accepts.
   [[nodiscard]] virtual bool fails_job() const { return false; }
 };
 
-/// Stores failed records. At least once: after a restart a record can be offered again.
+/// Implement this to store failed records, and pass it to SendToDeadLetterQueue. Records arrive at
+/// least once: after a restart, the same record can be offered again.
 class DeadLetterQueue {
  public:
   virtual ~DeadLetterQueue() = default;
   [[nodiscard]] virtual Status Open(const HandlerContext& context);
-  /// May buffer the record until `Flush`.
+  /// Accepts a failed record. The queue may buffer the record until `Flush`.
   [[nodiscard]] virtual Status Offer(const FailedTask& failed) = 0;
   [[nodiscard]] virtual Status Flush() = 0;
   [[nodiscard]] virtual Status Close();
@@ -54,13 +58,15 @@ class DeadLetterQueue {
 /// Receives a warning for each dropped record.
 using WarningLog = absl::AnyInvocable<void(std::string_view)>;
 
+/// Returns the default handler, which fails the job at the first failed record.
 [[nodiscard]] std::unique_ptr<FailedTaskHandler> FailJob();
-/// Writes to standard error by default.
+/// Returns a handler that drops each failed record and passes a warning to `log`. If `log` is null,
+/// the warning goes to standard error.
 [[nodiscard]] std::unique_ptr<FailedTaskHandler> LogAndDrop(WarningLog log = nullptr);
-/// Returns null if `queue` is null.
+/// Returns a handler that offers each failed record to `queue`, or null if `queue` is null.
 [[nodiscard]] std::unique_ptr<FailedTaskHandler> SendToDeadLetterQueue(
     std::unique_ptr<DeadLetterQueue> queue);
-/// INVALID_ARGUMENT if `handler` is null, which a user's factory may return.
+/// Checks the result of a user's handler factory. Returns INVALID_ARGUMENT if `handler` is null.
 [[nodiscard]] Status CheckHandler(const FailedTaskHandler* handler);
 
 }  // namespace sluice::sink

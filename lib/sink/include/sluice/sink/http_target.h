@@ -6,14 +6,16 @@
 //   auto schema = HttpTarget::To("https://worker.example/orders").WithBody(body)
 //                     .WithMethod(cloudtasks::HttpMethod::PUT);
 //
-// `WithBody` binds the record type and returns a schema. The schema is immutable: each `With...`
-// function returns a modified copy.
+// `WithBody` fixes the record type and returns the serializer, which is called a schema here. A
+// schema is immutable: each `With...` function returns a modified copy.
 //
-// An invalid setting is kept in `status()` and returned when a writer is opened. The results of the
-// functions are checked for each record; invalid ones go to the failed-task handler. Headers are
-// sent unchanged: no names are reserved.
+// The first invalid setting is kept in `status()`, and opening a writer then fails with that error.
+// What your functions return is checked for each record, and an invalid result counts as an error
+// of the serializer (see serializer.h). Headers are sent unchanged, and no header names are
+// reserved.
 //
-// Threading: values. Copies share the functions given to them, which run on the task thread.
+// Threading: these are plain values. Copies share the functions that you pass in, which run on the
+// writer's thread.
 
 #include <google/cloud/tasks/v2/target.pb.h>
 #include <google/cloud/tasks/v2/task.pb.h>
@@ -36,14 +38,14 @@ class HttpTarget {
   template <typename T>
   class Schema;
 
-  /// `url` must begin with http:// or https://, in lower case.
+  /// Starts a target for `url`, which must begin with http:// or https://, in lower case.
   [[nodiscard]] static HttpTarget To(std::string_view url);
 
   template <typename T>
   [[nodiscard]] Schema<T> WithBody(std::shared_ptr<ByteSerializer<T>> body) const {
     return Schema<T>(*this, std::move(body));
   }
-  /// Deduces the record type from the type of the serializer.
+  /// This overload deduces the record type from a class that derives from ByteSerializer.
   template <typename Body>
   [[nodiscard]] auto WithBody(std::shared_ptr<Body> body) const
       -> Schema<typename decltype(RecordOf(static_cast<Body*>(nullptr)))::type> {
@@ -59,12 +61,14 @@ class HttpTarget {
   void SetOAuthToken(std::string_view email, std::optional<std::string> scope);
   void Refuse(Status status);
 
-  /// POST, PUT and PATCH.
+  /// Returns whether the method takes a body, which only POST, PUT and PATCH do.
   [[nodiscard]] bool has_body() const;
   [[nodiscard]] static Status CheckUrl(std::string_view url);
-  /// The service's rules for the URL, if all records share it.
+  /// Checks the URL against the service's rules: it needs a host, must be UTF-8 without control
+  /// characters, and must not be too long. This check applies only if all records share the URL.
   [[nodiscard]] Status CheckFixedUrl() const;
-  /// Google's service sends tokens only to https:// URLs.
+  /// Returns FAILED_PRECONDITION if a token is set for an http:// URL. Google's service sends
+  /// tokens only to https:// URLs.
   [[nodiscard]] Status CheckTokenScheme() const;
 
  private:
@@ -84,11 +88,11 @@ class HttpTarget::Schema final : public TaskSerializer<T> {
     if (body_ == nullptr) target_.Refuse(InvalidArgument("the body serializer must not be null"));
   }
 
-  /// POST by default. HTTP_METHOD_UNSPECIFIED is refused.
+  /// Sets the HTTP method, which is POST by default. HTTP_METHOD_UNSPECIFIED is invalid.
   [[nodiscard]] Schema WithMethod(cloudtasks::HttpMethod method) const {
     return Changed([&](Schema& schema) { schema.target_.SetMethod(method); });
   }
-  /// Replaces the fixed URL by one for each record.
+  /// Computes the URL from each record instead of using the fixed URL.
   [[nodiscard]] Schema WithUrl(UrlFunction url) const {
     return Changed([&](Schema& schema) {
       if (!url) schema.target_.Refuse(InvalidArgument("the URL function must not be empty"));
@@ -101,18 +105,20 @@ class HttpTarget::Schema final : public TaskSerializer<T> {
       schema.headers_ = std::move(headers);
     });
   }
-  /// The default audience is the target URL. Cannot be combined with an OAuth token.
+  /// Makes the service send an OIDC token of the service account `email` with each task. The
+  /// audience defaults to the target URL. You cannot combine this with an OAuth token.
   [[nodiscard]] Schema WithOidcToken(std::string_view email,
                                      std::optional<std::string> audience = std::nullopt) const {
     return Changed([&](Schema& schema) { schema.target_.SetOidcToken(email, audience); });
   }
-  /// Only for *.googleapis.com. Cannot be combined with an OIDC token.
+  /// Makes the service send an OAuth token of the service account `email` with each task. Use this
+  /// only for targets under googleapis.com. You cannot combine this with an OIDC token.
   [[nodiscard]] Schema WithOAuthToken(std::string_view email,
                                       std::optional<std::string> scope = std::nullopt) const {
     return Changed([&](Schema& schema) { schema.target_.SetOAuthToken(email, scope); });
   }
 
-  /// The first invalid setting.
+  /// Returns the error for the first invalid setting, or OK if there is none.
   [[nodiscard]] const Status& status() const { return target_.status(); }
 
   [[nodiscard]] Status Open(const HandlerContext& context) override {

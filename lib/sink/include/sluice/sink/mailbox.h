@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A queue of callbacks for the task thread. Client threads post the results of their calls here,
-// and the task thread runs them one at a time when it chooses to. Writers therefore need no locks.
+// A queue of callbacks that run on the writer's thread (see host.h). The client's threads post the
+// results of their calls here, and the writer runs them one at a time when it chooses to. Writers
+// therefore need no locks.
 
 #include <deque>
 #include <optional>
@@ -20,15 +21,17 @@ class Mailbox {
 
   virtual ~Mailbox() = default;
 
-  /// Called from any thread. Callbacks run in the order in which they were posted.
+  /// Adds a callback to the queue. Any thread may call this. Callbacks must run in the order in
+  /// which they were posted.
   virtual void Post(Mail mail) = 0;
 
-  /// Called from the task thread only. Runs one callback, waiting for it until `until`, or without
-  /// a limit if that is unset; does not wait if it is in the past. Returns false after a timeout.
+  /// Runs the next callback and returns true. If there is none, waits for one until the time
+  /// `until`, and returns false if none arrives. An unset `until` waits without a limit, and a time
+  /// in the past does not wait at all. Only the writer's thread calls this.
   virtual bool RunOneUntil(std::optional<env::MonotonicTime> until) = 0;
 };
 
-/// A mailbox with a condition variable and the system's monotonic clock.
+/// A ready-made mailbox, which waits on a condition variable and uses the system's monotonic clock.
 class ThreadMailbox : public Mailbox {
  public:
   void Post(Mail mail) override;
@@ -38,7 +41,9 @@ class ThreadMailbox : public Mailbox {
   env::Mutex mutex_;
   env::CondVar arrived_;
   std::deque<Mail> posted_ ABSL_GUARDED_BY(mutex_);
-  std::deque<Mail> taken_;  // task thread only, which reduces contention on the lock
+  /// Callbacks that were moved out of `posted_` in bulk, which reduces contention on the lock. Only
+  /// the writer's thread uses them.
+  std::deque<Mail> taken_;
 };
 
 }  // namespace sluice::sink

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The counters and gauges of a sink, and the registry from which a host reads them. The names are
-// exact and dotted (docs/reference). Counters never decrease and are never removed: a second
-// request for a name returns the same counter.
+// The counters and gauges of a sink, and the registry from which a host reads them. A metric is
+// identified by its exact name, whose parts are separated by dots (see docs/reference/flink.md).
+// Counters never decrease and are never removed, so a second request for a name returns the same
+// counter.
 //
-// Threading: any thread. Gauge functions run on the thread that samples them.
+// Threading: any thread may use these classes. A gauge function runs on the thread that samples it.
 
 #include <atomic>
 #include <cstdint>
@@ -35,33 +36,36 @@ class Counter {
 /// Registers metrics under a common prefix. Implement this to export them to the metrics of a host.
 class MetricGroup {
  public:
-  /// Returns the current value. It must own or outlive what it reads, since gauges stay registered
-  /// after their writer is destroyed.
+  /// A function that returns the current value of a gauge. Gauges stay registered after their
+  /// writer is destroyed, so whatever the function reads must be owned by it or outlive it.
   using Gauge = absl::AnyInvocable<std::int64_t()>;
 
   virtual ~MetricGroup() = default;
-  /// Returns the counter `name`, created on first use. Valid as long as the registry.
+  /// Returns the counter `name`, and creates it on first use. The reference stays valid as long as
+  /// the registry exists.
   [[nodiscard]] virtual Counter& GetCounter(std::string_view name) = 0;
-  /// Replaces an earlier gauge of the same name.
+  /// Registers a gauge, replacing any earlier gauge of the same name.
   virtual void SetGauge(std::string_view name, Gauge gauge) = 0;
   /// Returns a group that prefixes its names with `name` and a dot.
   [[nodiscard]] virtual std::shared_ptr<MetricGroup> Group(std::string_view name) = 0;
 };
 
-/// Keeps all metrics in memory under their full names. Groups must not outlive it.
+/// A ready-made MetricGroup that keeps all metrics in memory under their full names. The groups
+/// that it returns must not outlive it.
 class MetricRegistry : public MetricGroup {
  public:
   [[nodiscard]] Counter& GetCounter(std::string_view name) override;
   void SetGauge(std::string_view name, Gauge gauge) override;
   [[nodiscard]] std::shared_ptr<MetricGroup> Group(std::string_view name) override;
 
-  /// The value of a counter or gauge, if one of that name is registered.
+  /// Returns the value of the counter or gauge `name`, or nullopt if none is registered.
   [[nodiscard]] std::optional<std::int64_t> Sample(std::string_view name);
-  /// All metrics, sorted by name.
+  /// Returns the name and value of every metric, sorted by name.
   [[nodiscard]] std::vector<std::pair<std::string, std::int64_t>> SampleAll();
 
  private:
-  // Recursive, unlike env::Mutex: gauges run under it, and a user's gauge may read other metrics.
+  // This mutex is recursive, unlike env::Mutex, because gauges run while it is held and a user's
+  // gauge may read other metrics.
   std::recursive_mutex mutex_;  // tidy: allow(plain-mutex) recursive
   std::map<std::string, std::unique_ptr<Counter>, std::less<>> counters_;
   std::map<std::string, Gauge, std::less<>> gauges_;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The name of a queue: project, location and queue id. A sink never creates queues or changes their
-// settings.
+// Names the queue to which a sink writes, by its project, location and queue id. A sink never
+// creates queues or changes their settings.
 //
-// Threading: immutable values. Copies share their data and are cheap; resolvers should cache the
-// objects that they return. A moved-from object must not be used.
-// Failure: errors name the invalid component.
+// Threading: a QueueDestination is immutable. Copies share their data and are cheap, so a resolver
+// should cache its destinations instead of building one for each record. Do not use an object after
+// moving from it.
+// Failure: error messages name the invalid component.
 
 #include <cstddef>
 #include <memory>
@@ -21,20 +22,21 @@ namespace sluice::sink {
 /// The queue to which a record is written.
 class QueueDestination {
  public:
-  /// Components must not be blank, contain `/`, or begin or end with whitespace or control
-  /// characters.
+  /// Makes a destination from its three components. A component must not be blank, contain `/`, or
+  /// begin or end with whitespace or a control character.
   [[nodiscard]] static StatusOr<QueueDestination> Of(std::string_view project,
                                                      std::string_view location,
                                                      std::string_view queue);
-  /// Parses `projects/P/locations/L/queues/Q`; the same rules apply.
+  /// Parses `projects/P/locations/L/queues/Q`. The components must follow the same rules as in
+  /// `Of`.
   [[nodiscard]] static StatusOr<QueueDestination> Parse(std::string_view path);
 
   [[nodiscard]] const std::string& project() const { return parts_->project; }
   [[nodiscard]] const std::string& location() const { return parts_->location; }
   [[nodiscard]] const std::string& queue() const { return parts_->queue; }
-  /// `projects/P/locations/L/queues/Q`.
+  /// Returns the full name, `projects/P/locations/L/queues/Q`.
   [[nodiscard]] const std::string& path() const { return parts_->path; }
-  /// `P/L/Q`, for log and error messages.
+  /// Returns the short form `P/L/Q`, for logs and error messages.
   [[nodiscard]] std::string ToString() const;
   [[nodiscard]] std::size_t hash() const { return parts_->hash; }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Turns records into tasks without knowing the type of the records. The writers use this interface;
-// CloudTasksSink implements it with the resolver, the serializer and the task id extractor of the
-// user.
+// The interface through which writers turn records into tasks without knowing the record type. You
+// rarely need to implement it: CloudTasksSink builds a mapper from your resolver, serializer and
+// task id extractor.
 //
-// Threading: the task thread.
+// Threading: a mapper is called on the writer's thread.
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
@@ -21,11 +21,13 @@ namespace sluice::sink {
 
 struct HandlerContext;
 
-/// Information of the host about the record that is being written.
+/// What the host knows about the record that is being written.
 struct WriteContext {
-  std::optional<Time> timestamp;  // event time
+  /// The event time of the record, if it has one.
+  std::optional<Time> timestamp;
   Time watermark = absl::InfinitePast();
-  /// Another record follows at once, so their tasks may be sent together.
+  /// Set this if you will write another record immediately. The writer may then hold this task back
+  /// and send it together with the next.
   bool has_next = false;
 };
 
@@ -42,21 +44,24 @@ class RecordMapper {
 
   /// Called once, before all other functions.
   [[nodiscard]] virtual Status Open(const HandlerContext& context) = 0;
-  /// The queue of the record, valid until the next call; null if the resolver returned null.
+  /// Returns the queue of the record, or null if the resolver returned null. The pointer stays
+  /// valid until the next call.
   [[nodiscard]] virtual StatusOr<const QueueDestination*> Resolve(const AnyRecord& record) = 0;
   /// Fills `task`, which is empty. Returns false to skip the record.
   [[nodiscard]] virtual StatusOr<bool> Serialize(const AnyRecord& record,
                                                  google::cloud::tasks::v2::Task& task) = 0;
-  /// The serialized task of a record that is one already, without a name; it refers to the record.
-  /// The at-least-once writer sends it as it is, and calls `Serialize` only if there is none.
+  /// Override this if records already are serialized tasks without a name. Return the bytes, which
+  /// may point into the record, and the at-least-once writer sends them without parsing them. If
+  /// you return nullopt, the writer calls `Serialize` instead.
   [[nodiscard]] virtual StatusOr<std::optional<std::string_view>> EncodedTask(
       const AnyRecord& /*record*/) {
     return std::optional<std::string_view>();
   }
   [[nodiscard]] virtual bool has_task_ids() const = 0;
-  /// The deduplication key, if the extractor returned one.
+  /// Returns the deduplication key of the record, or nullopt if the extractor returned none.
+  /// Writers call this only if `has_task_ids` is true.
   [[nodiscard]] virtual StatusOr<std::optional<std::string>> TaskKey(const AnyRecord& record) = 0;
-  /// The queue of all records if it is fixed, else null. Calls no user code.
+  /// Returns the queue of all records if it is fixed, and null otherwise. Calls no user code.
   [[nodiscard]] virtual const QueueDestination* fixed_queue() const = 0;
 };
 

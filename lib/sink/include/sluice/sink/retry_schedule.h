@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Exponential backoff with jitter.
+// Computes the delays between retries, using exponential backoff with jitter.
 //
-// Threading: a value.
+// Threading: a RetrySchedule is a plain value.
 
 #include <chrono>
 #include <cstdint>
@@ -12,8 +12,8 @@
 
 namespace sluice::sink {
 
-/// Delays double from `initial` up to `max`. Jitter then changes each by up to a quarter in either
-/// direction, which may exceed `max`.
+/// A schedule whose delays double from `initial` up to `max`. Jitter then changes each delay by up
+/// to 25% in either direction, so a delay can exceed `max`.
 class RetrySchedule {
  public:
   RetrySchedule(std::chrono::milliseconds initial, std::chrono::milliseconds max, int max_attempts)
@@ -23,9 +23,9 @@ class RetrySchedule {
   [[nodiscard]] int max_attempts() const { return max_attempts_; }
   /// Whether another attempt is allowed after `failures` failures.
   [[nodiscard]] bool MayRetryAfter(int failures) const { return failures < max_attempts_; }
-  /// The delay after the `failure`-th failure (from 1), without jitter.
+  /// Returns the delay after failure number `failure`, without jitter. The first failure is 1.
   [[nodiscard]] std::chrono::milliseconds Backoff(int failure) const;
-  /// The delay with jitter, in whole milliseconds; at least 1.
+  /// Returns `Backoff(failure)` with jitter, in whole milliseconds. The result is at least 1 ms.
   [[nodiscard]] std::chrono::milliseconds Jittered(int failure, env::Random& random) const;
 
  private:

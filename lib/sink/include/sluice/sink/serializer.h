@@ -3,9 +3,11 @@
 
 // The interfaces that turn a record into a task or into the body of a request.
 //
-// Threading: the task thread; each writer has its own object unless the user shares one.
-// Failure: an error of `Serialize` goes to the failed-task handler with at-least-once delivery, and
-// fails the job with exactly-once. An error of `Open` makes opening the writer fail.
+// Threading: a serializer is called on the writer's thread. All writers of a CloudTasksSink share
+// its serializer, which must be thread-safe if they run on several threads.
+// Failure: with at-least-once delivery, an error from `Serialize` sends the record to the
+// failed-task handler. With exactly-once delivery, the error fails the job (see host.h). If `Open`
+// returns an error, the writer cannot be opened.
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
@@ -44,7 +46,8 @@ class ByteSerializer {
  public:
   virtual ~ByteSerializer() = default;
   [[nodiscard]] virtual Status Open(const HandlerContext& /*context*/) { return {}; }
-  /// An empty result is an error, which contains `name()`; it does not skip the record.
+  /// Returns the body for `record`, which may be an empty string. Returning nullopt does not skip
+  /// the record: it causes an error whose message contains `name()`.
   [[nodiscard]] virtual StatusOr<std::optional<std::string>> Serialize(const T& record) = 0;
   [[nodiscard]] virtual std::string_view name() const = 0;
 };
@@ -53,7 +56,7 @@ class ByteSerializer {
 template <typename T>
 std::type_identity<T> RecordOf(const ByteSerializer<T>* serializer);
 
-/// Serializes `record` and turns an empty result into an error.
+/// Serializes `record`, and turns a result of nullopt into INVALID_ARGUMENT.
 template <typename T>
 [[nodiscard]] StatusOr<std::string> BodyOf(ByteSerializer<T>& serializer, const T& record) {
   SLUICE_ASSIGN_OR_RETURN(std::optional<std::string> body, serializer.Serialize(record));

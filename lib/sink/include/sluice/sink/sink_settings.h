@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The settings of a sink that do not depend on the type of its records, and their validation. Set
-// them with CloudTasksSink::Builder.
+// The settings of a sink that do not depend on the type of its records, and the functions that
+// validate them. Set them with CloudTasksSink::Builder.
 //
-// Threading: values.
+// Threading: the settings are plain values.
 
 #include <functional>
 #include <memory>
@@ -24,7 +24,9 @@ namespace sluice::sink {
 struct ServiceEndpoint {
   Endpoint address;
   bool is_tls = false;
-  std::string tls_root_file;  // trusted certificates, PEM; empty: the system's
+  /// The path of a PEM file with the certificates to trust. If it is empty, the system's
+  /// certificates are trusted.
+  std::string tls_root_file;
   [[nodiscard]] bool uses_tls() const { return is_tls || address.is_https(); }
   friend bool operator==(const ServiceEndpoint&, const ServiceEndpoint&) = default;
 };
@@ -32,34 +34,45 @@ struct ServiceEndpoint {
 /// Creates the failed-task handler of a writer.
 using HandlerFactory = std::function<std::unique_ptr<FailedTaskHandler>()>;
 
-/// The result of the builder, from which MakeClient and the writers are configured.
+/// The settings that the builder has collected. They configure MakeClient and the writers.
 struct SinkSettings {
   WriterOptions writer_options;
-  std::optional<StagedOptions> staged_options;  // unset: the defaults
+  /// The options of exactly-once delivery. If they are unset, the defaults apply.
+  std::optional<StagedOptions> staged_options;
   DeliveryGuarantee guarantee = DeliveryGuarantee::kAtLeastOnce;
   HandlerFactory make_handler = FailJob;
-  std::optional<std::string> service_account_key_file;  // unset: application default
-  std::optional<Endpoint> emulator_endpoint;            // one channel, no credentials
-  std::optional<ServiceEndpoint> endpoint;              // unset, and no emulator: Google's
+  /// The path of a service account key. If it is unset, Google's service is called with application
+  /// default credentials.
+  std::optional<std::string> service_account_key_file;
+  /// The address of an emulator, which is called over one channel and without credentials.
+  std::optional<Endpoint> emulator_endpoint;
+  /// The address of the service. If neither this nor `emulator_endpoint` is set, the sink uses
+  /// Google's service.
+  std::optional<ServiceEndpoint> endpoint;
 };
 
-/// These check combinations of settings; single values are checked when they are set.
+/// CheckPlace and CheckClientSettings return FAILED_PRECONDITION for connection settings that
+/// exclude each other, such as an emulator with a key file. Single values are checked earlier, when
+/// they are set.
 [[nodiscard]] Status CheckPlace(const std::optional<Endpoint>& emulator_endpoint,
                                 const std::optional<ServiceEndpoint>& endpoint,
                                 const std::optional<std::string>& service_account_key_file);
 [[nodiscard]] Status CheckClientSettings(const SinkSettings& settings);
 /// Whether the tasks go to Google's service, which has rules that Sluice does not have.
 [[nodiscard]] bool UsesGoogle(const SinkSettings& settings);
-/// Checks that `request_timeout` is at most 30 s, the limit of Google's service, if that is used.
-/// MakeClient calls this, and `CheckSettings` does not, since a host may have a client of its own.
+/// Returns FAILED_PRECONDITION if the sink uses Google's service and `request_timeout` exceeds that
+/// service's limit of 30 s. The client from MakeClient runs this check when it is first opened.
+/// `CheckSettings` does not run it, because a host may have a client of its own.
 [[nodiscard]] Status CheckDeadlines(const SinkSettings& settings);
 [[nodiscard]] Status CheckSettings(const SinkSettings& settings, bool has_fixed_queue);
 [[nodiscard]] Status CheckKeyFilePath(std::string_view path);
-/// Checks the name of a fixed queue by the rules of the service, which would refuse every task for
-/// it. Null, which stands for a resolver, is valid. Errors: INVALID_ARGUMENT.
+/// Checks the name of a fixed queue against the service's rules, because the service would refuse
+/// every task for an invalid name. A null `queue` means that a resolver chooses the queue, and
+/// passes the check.
+/// Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status CheckFixedQueue(const QueueDestination* queue);
 
-/// A queue as a data set of lineage tools.
+/// Describes a queue as a data set, for data lineage tools, which track where data flows.
 struct LineageDataset {
   std::string name_space;  // cloudtasks://{project}/{location}
   std::string name;        // {queue}
@@ -68,7 +81,7 @@ struct LineageDataset {
   friend bool operator==(const LineageDataset&, const LineageDataset&) = default;
 };
 
-/// One data set for a fixed queue, none otherwise. Makes no calls.
+/// Returns one data set for `fixed_queue`, or none if it is null. Does not call the service.
 [[nodiscard]] std::vector<LineageDataset> DescribeLineage(const QueueDestination* fixed_queue);
 
 }  // namespace sluice::sink

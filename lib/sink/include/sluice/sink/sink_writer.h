@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface of both writers to their host.
+// The interface through which a host writes records, with either delivery guarantee. host.h
+// explains terms such as host, checkpoint and barrier.
 //
-// At a checkpoint barrier the host calls `Flush(false)` and `PrepareCommit`, and stores the
-// returned envelopes in the checkpoint. When the checkpoint is complete, it passes all pending
-// envelopes up to it to the committer. At the end of the input it does the same with `Flush(true)`.
-// A restart begins at the last completed checkpoint.
+// At a barrier, call `Flush(false)` and then `PrepareCommit`, and store the returned envelopes in
+// the checkpoint. When the checkpoint is complete, pass the committer all envelopes of this and
+// earlier checkpoints that are not yet committed. At the end of the input, do the same with
+// `Flush(true)`. With at-least-once delivery there are no envelopes, so `Flush` is enough.
 //
-// Threading: the task thread only. Calls may run callbacks of the mailbox.
-// Failure: after an error the host closes the writer and restarts from the last completed
-// checkpoint.
+// Threading: call a writer from one thread at a time. Its functions may run callbacks from the
+// mailbox on that thread.
+// Failure: after an error, close the writer and restart from the last completed checkpoint.
 
 #include <vector>
 
@@ -24,20 +25,27 @@ namespace sluice::sink {
 class SinkWriter {
  public:
   virtual ~SinkWriter() = default;
+  /// Accepts a record, which CloudTasksSink::Erase has wrapped. OK does not mean that the task
+  /// exists yet. The at-least-once writer blocks while `max_in_flight_tasks` is reached.
   [[nodiscard]] virtual Status Write(const AnyRecord& record) = 0;
   /// Processes received responses and sends retries that are due, without blocking. Call it while
   /// there are no records to write.
   [[nodiscard]] virtual Status Poll() { return {}; }
+  /// With at-least-once delivery, waits until every record so far has become a task or has been
+  /// dealt with by the failed-task handler. With exactly-once delivery, there is nothing to wait
+  /// for.
   [[nodiscard]] virtual Status Flush(bool end_of_input) = 0;
-  /// Waits until no create is in flight or waiting for a retry. A host that can postpone a
-  /// checkpoint calls this first, and skips `Flush` and the checkpoint while tasks are `held`.
+  /// Waits until no CreateTask call is in flight or waiting for a retry. If you use the startup
+  /// guard and can postpone a checkpoint, call this first. Then skip both `Flush` and the
+  /// checkpoint if `held()` is not 0, because the flush would fail the job.
   [[nodiscard]] virtual Status Drain() { return {}; }
-  /// The number of refused tasks that the startup guard holds (WriterOptions::startup_guard).
+  /// Returns the number of refused tasks that WriterOptions::startup_guard is holding back.
   [[nodiscard]] virtual int held() const { return 0; }
-  /// Returns the tasks staged since the last call. Always empty with at-least-once delivery, where
-  /// `Flush` has already created them.
+  /// Returns the tasks that were staged since the last call. The result is always empty with
+  /// at-least-once delivery, where `Flush` has already created the tasks.
   [[nodiscard]] virtual StatusOr<std::vector<Envelope>> PrepareCommit() = 0;
-  /// Does not flush. Further calls have no effect.
+  /// Closes the writer without flushing it, so records written since the last flush may never
+  /// become tasks. Closing it again has no effect.
   [[nodiscard]] virtual Status Close() = 0;
 };
 

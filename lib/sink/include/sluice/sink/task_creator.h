@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface through which writers and committers create tasks. Implementations neither retry
-// nor classify errors: each call has one result.
+// The interface through which writers and committers create tasks. An implementation neither
+// retries nor classifies errors: it sends each call once and reports one result.
 //
-// Threading: `Create`, `Close` and `Cancel` are called from the task thread. `done` may run on any
-// thread, also inside `Create`, and after `Close`.
+// Threading: `Create`, `Close` and `Cancel` are called on the thread that calls the writer or
+// committer. The callback `done` may run on any thread. It may run before `Create` returns, and
+// even after `Close`.
 
 #include <google/cloud/tasks/v2/cloudtasks.pb.h>
 
@@ -30,7 +31,7 @@ class PendingCreate {
   virtual void Cancel() = 0;
 };
 
-/// Empty when the task was created.
+/// The result of a CreateTask call: nullopt if the task was created, and otherwise the failure.
 using CreateOutcome = std::optional<Failure>;
 using CreateDone = absl::AnyInvocable<void(CreateOutcome)>;
 
@@ -40,26 +41,27 @@ class TaskCreator {
  public:
   virtual ~TaskCreator() = default;
 
-  /// Starts a call. `request` need not outlive this function. The default deadline is 20 s. `done`
-  /// runs exactly once, or never if this function returns an error. The returned handle may be null
-  /// if there is nothing to cancel.
+  /// Starts a CreateTask call. `request` may be destroyed as soon as this function returns. If
+  /// `deadline` is unset, the call times out after 20 s. `done` runs exactly once, unless this
+  /// function returns an error, in which case it never runs. The returned handle may be null if
+  /// there is nothing to cancel.
   [[nodiscard]] virtual StatusOr<std::unique_ptr<PendingCreate>> Create(
       const google::cloud::tasks::v2::CreateTaskRequest& request,
       std::optional<env::MonotonicTime> deadline, CreateDone done) = 0;
 
-  /// The same for a serialized task. The default implementation parses it and calls `Create`;
-  /// override it to send the bytes directly. Errors: also DATA_LOSS if the bytes are not a valid
-  /// task.
+  /// Works like `Create`, but takes the full name of the queue and a serialized task. The default
+  /// implementation parses the task and calls `Create`. Override it to send the bytes directly.
+  /// Errors: any error of `Create`; DATA_LOSS if the bytes are not a valid task.
   [[nodiscard]] virtual StatusOr<std::unique_ptr<PendingCreate>> CreateEncoded(
       std::string_view parent, std::string_view task, std::optional<env::MonotonicTime> deadline,
       CreateDone done);
 
-  /// While it is corked, creates may be buffered, and are sent together when it is uncorked or
-  /// closed. Uncork it before waiting for a result.
+  /// After `Cork`, the creator may hold new calls back until `Uncork` or `Close` sends them
+  /// together. Call `Uncork` before you wait for a result.
   virtual void Cork() {}
   virtual void Uncork() {}
 
-  /// Closes the client. Calls in progress may still complete. Further calls have no effect.
+  /// Closes the client. Calls in flight may still complete. Closing it again has no effect.
   virtual Status Close() = 0;
 };
 

@@ -3,7 +3,7 @@
 
 // Derives task ids from deduplication keys.
 //
-// Threading: one thread at a time for each hasher, which reuses its digest context.
+// Threading: use each hasher from one thread at a time, because it reuses its digest context.
 
 #include <memory>
 #include <string>
@@ -13,8 +13,8 @@ namespace sluice::sink {
 
 inline constexpr int kHashedIdLength = 64;
 
-/// The id is the SHA-256 digest of the key in lower-case hexadecimal. Any key gives a valid id, and
-/// equal keys give equal ids.
+/// Computes the task id of a key, which is the key's SHA-256 digest in lower-case hexadecimal. Any
+/// key gives a valid id, and equal keys give equal ids.
 class TaskIdHasher {
  public:
   TaskIdHasher();
@@ -22,7 +22,8 @@ class TaskIdHasher {
   TaskIdHasher(const TaskIdHasher&) = delete;
   TaskIdHasher& operator=(const TaskIdHasher&) = delete;
 
-  /// Appends the 64 characters of the id. Does not allocate if `out` has enough capacity.
+  /// Appends the 64 characters of the id of `key` to `out`. Does not allocate if `out` has enough
+  /// capacity.
   void AppendId(std::string_view key, std::string& out);
 
  private:

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A duration as a parameter of the option setters.
+// The type in which option setters take a duration. Pass a std::chrono duration, such as
+// `std::chrono::seconds(5)`, and it converts implicitly.
 //
-// Threading: a value.
+// Threading: a TimeSpan is a plain value.
 
 #include <chrono>
 #include <cstdint>
@@ -11,15 +12,15 @@
 
 namespace sluice::sink {
 
-/// Accepts any integral duration of std::chrono and detects overflow: a duration of more than 292
-/// years does not fit into 64-bit nanoseconds, where the conversion of std::chrono would turn 600
-/// years into 15. Setters refuse such values.
+/// Holds any integral std::chrono duration and detects overflow. A duration of more than 292 years
+/// does not fit into 64-bit nanoseconds, and std::chrono would silently turn 600 years into 15. The
+/// setters refuse a duration that does not fit.
 class TimeSpan {
  public:
   using Nanoseconds = std::chrono::nanoseconds;
 
   constexpr TimeSpan() = default;
-  /// Implicit, like the conversions of std::chrono.
+  /// This constructor is implicit, like the conversions of std::chrono.
   template <typename Rep, typename Period>
     requires std::convertible_to<std::chrono::duration<Rep, Period>, Nanoseconds>
   // NOLINTNEXTLINE(google-explicit-constructor)
@@ -32,7 +33,7 @@ class TimeSpan {
   }
 
   [[nodiscard]] constexpr bool fits() const { return fits_; }
-  /// Zero if the duration does not fit.
+  /// Returns the duration, or zero if it does not fit.
   [[nodiscard]] constexpr Nanoseconds value() const { return value_; }
 
  private:

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps envelopes between their barrier and their commit, for hosts that have no such component.
+// Keeps envelopes (staged tasks) from the barrier at which the writer hands them over until they
+// are committed. Use it for exactly-once delivery if your host has no such component of its own.
+// host.h explains the terms. Call the collector as follows:
 //
-//   barrier k      Add(k, writer.PrepareCommit()), then store Snapshot() in checkpoint k
-//   k complete     CommitUpTo(k), which includes the batches of earlier, incomplete checkpoints
-//   end of input   AddEndOfInput(...), store a snapshot, then CommitUpTo(the returned id)
-//   restart        Restore(states of the latest checkpoint), Initialize, then the first record
+//   At barrier k:          Add(k, writer.PrepareCommit()), then store Snapshot() in checkpoint k.
+//   When k is complete:    CommitUpTo(k). This also commits the batches of earlier checkpoints
+//                          that never completed.
+//   At the end of input:   AddEndOfInput(...), store Snapshot(), then CommitUpTo(the returned id).
+//   After a restart:       Restore(the states in the latest checkpoint), then Initialize. Only then
+//                          write the first record.
 //
-// Threading: any thread, but one commit at a time. A commit does not hold the lock, so that the
-// next batch can be added and stored meanwhile.
-// Failure: a batch whose commit failed is kept; the host fails the job.
+// Threading: any thread may call the collector, but only one commit may run at a time. A commit
+// does not hold the collector's lock, so you can add and store the next batch meanwhile.
+// Failure: if a commit fails, the collector keeps the batch, and the host must fail the job.
 
 #include <cstdint>
 #include <map>
@@ -26,15 +30,15 @@
 namespace sluice::sink {
 
 /// These serialize, restore and commit one batch, for a host that manages the order of batches
-/// itself. EncodeBatch replaces the content of `out` and reuses its memory. Errors of DecodeBatch:
-/// DATA_LOSS.
+/// itself. EncodeBatch replaces the content of `out` and reuses its memory. DecodeBatch returns
+/// DATA_LOSS if `bytes` is not a valid batch.
 [[nodiscard]] Status EncodeBatch(const std::vector<Envelope>& batch, std::string* out);
 [[nodiscard]] StatusOr<std::vector<Envelope>> DecodeBatch(std::string_view bytes);
 Status CommitBatch(const std::vector<Envelope>& batch, SinkCommitter& committer);
 
-/// The envelopes that are not yet committed, by checkpoint. Their serialized state
-/// (docs/format/committer-state.md) does not depend on the subtask, so that `Redistribute` can
-/// assign states to other subtasks.
+/// Holds the envelopes that are not yet committed, grouped by checkpoint. Its serialized state
+/// (docs/format/committer-state.md) does not depend on the subtask that wrote it, so `Redistribute`
+/// can assign a state to another subtask.
 class CommittableCollector {
  public:
   /// Registers pendingCommittables and related metrics in `metrics`, which must outlive this
@@ -43,8 +47,9 @@ class CommittableCollector {
   CommittableCollector(const CommittableCollector&) = delete;
   CommittableCollector& operator=(const CommittableCollector&) = delete;
 
-  /// Restores the envelopes of `states`. Must be called first. Errors: DATA_LOSS; then nothing is
-  /// restored.
+  /// Restores the envelopes from `states`, which are results of `Snapshot`. If you call it, do so
+  /// before any other function.
+  /// Errors: DATA_LOSS if a state is invalid. Nothing is restored in that case.
   Status Restore(const std::vector<std::string_view>& states);
   /// Commits the restored batches, oldest checkpoint first.
   Status Initialize(SinkCommitter& committer);
@@ -52,14 +57,16 @@ class CommittableCollector {
   void Add(std::int64_t checkpoint_id, std::vector<Envelope> batch);
   /// Adds the last batch under a new checkpoint id, the last known id plus one, and returns the id.
   std::int64_t AddEndOfInput(std::vector<Envelope> batch);
-  /// The serialized batches that are not known to be committed.
+  /// Serializes all batches that are not known to be committed. Store the result in the checkpoint.
   [[nodiscard]] StatusOr<std::string> Snapshot() const;
-  /// Commits all batches up to `checkpoint_id`, oldest first. Further calls have no effect.
+  /// Commits all batches up to and including `checkpoint_id`, oldest first. A committed batch is
+  /// removed, so repeating a successful call has no effect.
   Status CommitUpTo(std::int64_t checkpoint_id, SinkCommitter& committer);
 
   [[nodiscard]] std::int64_t pending() const;
 
-  /// Assigns each state to one of `parallelism` subtasks, which restore them.
+  /// Divides `states` among `parallelism` subtasks. Element i of the result is the list that
+  /// subtask i passes to `Restore`.
   [[nodiscard]] static std::vector<std::vector<std::string_view>> Redistribute(
       const std::vector<std::string_view>& states, std::size_t parallelism);
 

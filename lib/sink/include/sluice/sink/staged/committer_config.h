@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The configuration of a staged committer.
+// The configuration of the committer for exactly-once delivery (see staged_committer.h).
 //
-// Threading: a value.
+// Threading: the configuration is a plain value.
 
 #include "sluice/sink/options.h"
 #include "sluice/sink/queue_destination.h"
@@ -12,8 +12,11 @@ namespace sluice::sink {
 
 /// CloudTasksSink::OpenCommitter fills this from the settings of the sink.
 struct StagedCommitterConfig {
-  QueueDestination queue;  // the queue of every envelope
-  WriterOptions writer;    // bound of tasks in flight, both retry budgets, per-destination metrics
+  /// The queue to which every envelope must belong.
+  QueueDestination queue;
+  /// The options that the committer shares with writers: the limit of tasks in flight, the retries
+  /// after transient failures and after NOT_FOUND, and the per-destination metrics.
+  WriterOptions writer;
   StagedOptions staged;
 };
 

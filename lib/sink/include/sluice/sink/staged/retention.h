@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Checks that a queue keeps the names of deleted tasks for as long as exactly-once delivery
-// assumes. The value is read once, before the committer's client is opened, from v2beta3 GetQueue,
-// since v2 does not report it. The sink never changes a queue. The check covers only the current
-// setting: it may have been different before, and may change later.
+// Checks a queue's retention, which is how long it keeps the names of deleted tasks. Exactly-once
+// delivery relies on these names to reject duplicates, so the retention must be at least
+// StagedOptions::name_retention.
 //
-// Failure: the status code of the read, without the text of the service.
+// The retention is read once, while the committer is being opened. It comes from GetQueue of API
+// version v2beta3, since v2 does not report it. The check covers only the current setting, which
+// may have been different before and may change later. The sink never changes a queue.
+//
+// Failure: a failed read is reported with its status code, but without the service's error message.
 
 #include <functional>
 #include <memory>
@@ -21,25 +24,28 @@
 
 namespace sluice::sink {
 
-/// The retention of a queue that does not report one.
+/// The retention that is assumed for a queue that does not report one.
 inline constexpr Duration kTombstoneTtlDefault = absl::Hours(1);
 
 /// Reads the field `tombstone_ttl` of a queue.
 class QueueRetentionReader {
  public:
   virtual ~QueueRetentionReader() = default;
-  /// Blocks for at most `timeout`. Empty if the field is unset.
+  /// Returns the retention of `queue`, or nullopt if the field is unset. Blocks for at most
+  /// `timeout`.
   [[nodiscard]] virtual std::variant<std::optional<Duration>, Failure> ReadTombstoneTtl(
       const QueueDestination& queue, Duration timeout) = 0;
-  /// Further calls have no effect.
+  /// Closes the reader. Closing it again has no effect.
   [[nodiscard]] virtual Status Close() = 0;
 };
 
 /// Opens a QueueRetentionReader.
 using RetentionReaderFactory = std::function<StatusOr<std::unique_ptr<QueueRetentionReader>>()>;
 
-/// Errors: FAILED_PRECONDITION if the queue keeps names for less than `name_retention`, compared
-/// with full precision; otherwise the code of the failed read.
+/// Checks that `queue` keeps task names for at least `options.name_retention()`. The durations are
+/// compared without rounding.
+/// Errors: FAILED_PRECONDITION if the retention is too short; the status code of the read if the
+/// read fails.
 Status VerifyRetention(const QueueDestination& queue, const StagedOptions& options,
                        QueueRetentionReader& reader);
 

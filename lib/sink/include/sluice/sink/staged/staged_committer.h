@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The committer for exactly-once delivery. It creates the tasks of completed checkpoints under the
-// names that they were staged with, and starts no attempt at or after the deadline of an envelope.
+// The committer for exactly-once delivery, which most programs open with
+// CloudTasksSink::OpenCommitter. It creates the tasks of completed checkpoints under the names that
+// the writer gave them, so that the queue rejects duplicates. It starts no attempt at or after the
+// deadline of an envelope, unless the ExpiredEnvelopePolicy is kCreateAnyway.
 //
 // Backoffs and RPC deadlines use the monotonic clock. The deadlines of envelopes use the wall
 // clock, which is comparable between machines.
 //
-// Threading: one `Commit` at a time. `Close` may be called from any thread: a running commit then
-// fails and closes the creator. The committer needs a mailbox of its own. Ownership: owns the
-// creator.
-// Failure: messages contain the queue, the status and counts, never a payload or text of the
-// service.
+// Threading: only one `Commit` may run at a time, and the committer needs a mailbox of its own. Any
+// thread may call `Close`. A running commit then fails and closes the TaskCreator.
+// Ownership: the committer owns its TaskCreator.
+// Failure: error messages contain the queue, the status code and counts. They never contain a
+// payload. They also omit the service's error message, which could quote the task, unless that
+// message reports a signing secret that a Sluice server lacks.
 
 #include <memory>
 
@@ -23,14 +26,15 @@
 
 namespace sluice::sink {
 
-/// Makes a committer from an open client. Does not check the retention of the queue.
+/// Makes a committer from a TaskCreator that is already open. Does not check how long the queue
+/// keeps task names.
 std::unique_ptr<SinkCommitter> MakeStagedCommitter(StagedCommitterConfig config,
                                                    std::unique_ptr<TaskCreator> creator,
                                                    const HostServices& host);
 
-/// Verifies the retention of the queue, then opens the client and makes the committer. The check is
-/// skipped if the options disable it, or if `make_reader` is null, as with an emulator. Closes what
-/// it opened if a step fails.
+/// Checks that the queue keeps task names long enough (see retention.h), then opens the client and
+/// makes the committer. The check is skipped if the options turn it off, or if `make_reader` is
+/// null, as it is for an emulator. If a step fails, everything opened so far is closed.
 StatusOr<std::unique_ptr<SinkCommitter>> OpenStagedCommitter(
     StagedCommitterConfig config, const RetentionReaderFactory& make_reader,
     const TaskCreatorFactory& make_creator, const HostServices& host);

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The writer for exactly-once delivery. It turns records into envelopes and keeps them until the
-// barrier. It makes no calls and has no state in checkpoints: `PrepareCommit` passes the envelopes
-// to the host.
+// The writer for exactly-once delivery, which most programs open with CloudTasksSink::OpenWriter.
+// It turns each record into an envelope (see envelope.h) and keeps the envelopes in memory until
+// `PrepareCommit` passes them to the host. It never calls the service, and has no state of its own
+// in checkpoints.
 //
-// Threading: the task thread; gauges are sampled from any thread.
-// Failure: every error fails the job. Messages contain no payload, key, name or header value, and
-// no text of user code.
+// Threading: call the writer from one thread at a time. Any thread may sample its gauges.
+// Failure: every error fails the job (see host.h). The error for a record never contains a payload,
+// key, name or header value, or the text of an error from your code.
 
 #include <memory>
 
@@ -23,13 +24,17 @@ namespace sluice::sink {
 /// The components of an exactly-once writer. CloudTasksSink::OpenWriter assembles them.
 struct StagedWriterParts {
   std::unique_ptr<RecordMapper> mapper;
-  std::unique_ptr<FailedTaskHandler> handler;  // must be FailJob; never called
+  /// The handler, which must be FailJob. The writer checks this, but never passes it a record.
+  std::unique_ptr<FailedTaskHandler> handler;
   StagedOptions options;
-  HostServices host;  // `random` must be cryptographically secure: task names depend on it
+  /// The services of the host. `host.random` must be cryptographically secure, because task names
+  /// are generated from it.
+  HostServices host;
 };
 
-/// Opens the mapper and makes the writer. Errors: INVALID_ARGUMENT if the handler is not FailJob,
-/// since exactly-once delivery does not allow dropped records; errors of the mapper.
+/// Opens the mapper and makes the writer.
+/// Errors: INVALID_ARGUMENT if the handler is not FailJob, since exactly-once delivery does not
+/// allow dropped records; any error from opening the mapper.
 [[nodiscard]] StatusOr<std::unique_ptr<SinkWriter>> OpenStagedWriter(StagedWriterParts parts);
 
 }  // namespace sluice::sink

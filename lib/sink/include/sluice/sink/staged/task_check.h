@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Validates staged tasks: a task must be named in its own queue with an id that this library
-// generated, and its target must be acceptable to the service. Both the writer and the committer
-// check this, since restored state is not trusted.
+// Validates the tasks that are staged for exactly-once delivery. A task's name must consist of its
+// own queue and an id of the form that this library generates. Its target must be acceptable to the
+// service. The writer checks each task that it stages, and the committer checks restored tasks
+// again, because it does not trust the content of a checkpoint.
 //
-// Threading: pure functions. Failure: messages never contain a name, URL, header or body.
+// Threading: these are pure functions, which any thread may call.
+// Failure: error messages never contain a name, URL, header or body.
 
 #include <cstdint>
 #include <string_view>
@@ -18,14 +20,18 @@ class Task;
 
 namespace sluice::sink {
 
-/// Whether `id` is 32 (random) or 64 (SHA-256) lower-case hexadecimal characters.
+/// Returns whether `id` consists of 32 or 64 lower-case hexadecimal characters. Random ids have 32
+/// characters, and ids that are the SHA-256 digest of a key have 64.
 [[nodiscard]] bool IsStagedTaskId(std::string_view id);
 
-/// Checks the target. Errors: INVALID_ARGUMENT "target constraints", without the values.
+/// Checks that the task has a valid HTTP or App Engine request.
+/// Errors: INVALID_ARGUMENT, whose message mentions "target constraints" but not the invalid value.
 Status CheckTaskTarget(const google::cloud::tasks::v2::Task& task);
 
-/// Parses the task of an envelope of `queue` into `task` and checks it. Errors: DATA_LOSS
-/// "encoding" if `bytes` are not a Task; INVALID_ARGUMENT for an invalid name or target.
+/// Parses `bytes`, the task of an envelope for `queue`, into `task`, and checks its name and
+/// target.
+/// Errors: DATA_LOSS if `bytes` is empty, too large or not a serialized Task; INVALID_ARGUMENT if
+/// the name or the target is invalid.
 Status ReadStagedTask(std::string_view queue, std::string_view bytes,
                       google::cloud::tasks::v2::Task* task);
 
