@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The connection of consumers and publishers to a messaging service, with the types of its API.
-// PubSub() in pubsub.h is Google Pub/Sub or Sluice, LocalBroker a service inside the process for
-// tests. Another implementation should pass the checks of conformance.h.
+// The interface through which consumers and publishers talk to a messaging service. Most programs
+// only create a broker and pass it on: PubSub() in pubsub.h returns one for Google Pub/Sub or
+// Sluice, and LocalBroker in local_broker.h runs a service inside the process for tests. If you
+// implement a broker yourself, it should pass the checks in conformance.h.
 //
-// Names are fully qualified: projects/P/topics/T, projects/P/subscriptions/S.
+// A received message comes with a lease, which is the exclusive, expiring right to process it. To
+// settle a message means to acknowledge it or to return it to the service for redelivery (a nack).
+// A message is held from its arrival until it is settled.
 //
-// Threading: any thread. Calls that return a value block; callbacks run on a thread of the broker,
-// must not block, and may call anything except Close.
-// Ownership: the broker outlives its receivers.
-// Failure: the status of the service. Before Connect, calls fail with FAILED_PRECONDITION.
+// A broker takes only full names, such as projects/P/topics/T and projects/P/subscriptions/S.
+//
+// Threading: any thread may call a broker or a receiver. Calls that return the service's response
+// block. Callbacks run on a thread of the broker and must not block. They may call anything except
+// Receiver::Close.
+// Ownership: the broker must outlive its receivers.
+// Failure: calls return the status that the service responded with. Before Connect, they fail with
+// FAILED_PRECONDITION.
 
 #include <google/pubsub/v1/pubsub.pb.h>
 #include <google/pubsub/v1/schema.pb.h>
@@ -40,80 +47,92 @@ using gcp::SubscriptionProperties;
 
 struct ReceiverOptions {
   std::string subscription;
-  /// Duration of a lease. The receiver extends it until the message is settled.
+  /// The duration of a lease. The receiver keeps extending the lease until the message is settled.
   Duration lease = absl::Seconds(60);
-  /// The lease of a message that is held for longer is no longer extended.
+  /// The longest time to hold a message. After this time, its lease is no longer extended.
   Duration held_max = absl::Hours(1);
-  /// Limits on held messages, excluding those that were returned with a delay.
+  /// The limits on the number and total size of held messages. Messages that were returned with a
+  /// delay do not count.
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;
-  /// Called when Take may have a message, and when `status` or `properties` changes.
+  /// Called when Receiver::Take may have a message, and when Receiver::status or
+  /// Receiver::properties changes.
   std::function<void()> on_change;
   std::function<void(std::string_view)> warn;
-  /// The first limit below `messages_max`; see Receiver::SetFlow. Unset: there is none.
+  /// The initial flow limit, which makes the receiver hold fewer messages than `messages_max`.
+  /// Receiver::SetFlow changes it later. If it is unset, there is no such limit.
   std::optional<FlowLimit> flow = std::nullopt;
-  /// Called when leases have expired; Receiver::Holds tells which.
+  /// Called when leases have expired. Use Receiver::Holds to find out which messages are affected.
   std::function<void()> on_expiry = {};
 };
 
-/// Receives the messages of one subscription.
+/// Receives the messages of one subscription. The `lease` parameters identify a message by its
+/// Delivery::lease.
 class Receiver {
  public:
-  /// Receives the result of a settlement, once. With exactly-once delivery, OK means that the
-  /// service has confirmed it, and FAILED_PRECONDITION that the lease had expired: the message will
-  /// be redelivered.
+  /// A callback that is called once with the result of Acknowledge or Return. With exactly-once
+  /// delivery, OK means that the service has confirmed the settlement. FAILED_PRECONDITION means
+  /// that the lease had expired, so the message will be redelivered.
   using Settled = absl::AnyInvocable<void(Status)>;
 
-  /// Closes without waiting.
+  /// Closes the receiver without waiting for pending settlements.
   virtual ~Receiver() = default;
 
-  /// Messages that have arrived, in their order; at most `count_max`.
+  /// Hands out up to `count_max` of the messages that have arrived, in the order of their arrival.
   virtual std::vector<Delivery> Take(std::size_t count_max) = 0;
-  /// A permanent error, such as a missing subscription. Nothing arrives after it.
+  /// Returns OK, or the permanent error that ended receiving, such as a missing subscription. No
+  /// messages arrive after such an error.
   [[nodiscard]] virtual Status status() const = 0;
-  /// Unset before the service's first response.
+  /// Returns the subscription's properties, or nullopt until the service has first responded.
   [[nodiscard]] virtual std::optional<SubscriptionProperties> properties() const = 0;
 
-  /// `settled` may be null.
+  /// Tells the service that the message has been processed. `settled` may be null.
   virtual void Acknowledge(std::uint64_t lease, Settled settled) = 0;
-  /// Returns a message, which is redelivered after `delay`. Until then it does not count
-  /// towards the limits.
+  /// Gives a message back to the service, which redelivers it after `delay`. While the message
+  /// waits, it does not count towards the receiver's limits.
   virtual void Return(std::uint64_t lease, Duration delay, Settled settled) = 0;
 
-  /// Stops receiving and returns the messages that were not taken. Those that were taken can still
-  /// be settled.
+  /// Stops receiving, and gives back the messages that Take has not handed out. Messages that were
+  /// handed out can still be settled.
   virtual void Stop() = 0;
-  /// Stops, returns all messages that are not settled, and waits up to `limit` for pending
-  /// settlements. Returns the number of those that got no response; they failed with UNAVAILABLE.
+  /// Stops receiving, gives back all unsettled messages, and waits up to `limit` for the service to
+  /// respond to pending settlements. Settlements that get no response fail with UNAVAILABLE, and
+  /// the result is their number.
   virtual std::size_t Close(Duration limit) = 0;
 
-  // A receiver works without the following, but its waiting messages may then lose attempts. A
-  // consumer calls them with ReceiverOptions::flow and on_expiry set. None runs a callback itself.
+  // The functions below are optional. A receiver works without overriding them, but messages that
+  // wait for a handler may then lose attempts. A consumer that calls them has set
+  // ReceiverOptions::flow and ReceiverOptions::on_expiry. None of them may run a callback directly.
 
-  /// Changes the number of messages to hold.
+  /// Changes how many messages the receiver should hold.
   virtual void SetFlow(const FlowLimit& /*flow*/) {}
-  /// Whether the message can be settled, and its lease is not known to have expired.
+  /// Returns whether the message can still be settled and its lease is not known to have expired.
   [[nodiscard]] virtual bool Holds(std::uint64_t /*lease*/) { return true; }
-  /// Called before a message is returned that its ordering key must wait for. The later messages of
-  /// the key stay leased until then, but are no longer held, and no further ones arrive. False:
-  /// this is not supported, and the caller returns the later messages.
+  /// Keeps the later messages of an ordering key from overtaking a message that is about to be
+  /// given back with Return. Until that happens, the later messages stay leased but no longer count
+  /// as held, and no further messages of the key arrive. Returns false if the receiver does not
+  /// support this, in which case the caller gives back the later messages itself.
   [[nodiscard]] virtual bool SuspendKey(std::uint64_t /*lease*/, LaterMessages /*later*/) {
     return false;
   }
-  /// Requests no more messages. Those in flight still arrive. False: this is not
-  /// supported, and the caller calls Stop.
+  /// Stops requesting messages. Messages that are already in flight still arrive. Returns false if
+  /// the receiver does not support this, in which case the caller calls Stop.
   [[nodiscard]] virtual bool Drain() { return false; }
-  /// Whether the last message after Drain has been taken. `on_change` announces it.
+  /// Returns whether Take has handed out the last message after Drain. ReceiverOptions::on_change
+  /// is called when this becomes true.
   [[nodiscard]] virtual bool is_drained() const { return true; }
-  /// How long the current stream has been open; zero without one. Infinite for a receiver that
-  /// needs no connection.
+  /// Returns how long the current stream to the service has been open, or zero if no stream is
+  /// open. A receiver that needs no connection returns an infinite duration.
   [[nodiscard]] virtual Duration StreamAge() const { return absl::InfiniteDuration(); }
-  /// Keeps a message leased until Unpark, without counting it towards the limits. If it is returned
-  /// meanwhile, its redelivery waits for both its delay and Unpark. False: the message is not held,
-  /// or this is not supported, and retries that wait during a pause then block other messages. A
-  /// receiver that supports it must support SuspendKey, too.
+  /// Sets a message aside until Unpark: it stays leased, but does not count towards the limits. A
+  /// consumer uses this to hold back retries during an outage. If a parked message is given back
+  /// with Return, its redelivery waits for both its delay and Unpark.
+  ///
+  /// Returns false if the message is not held or the receiver does not support parking. Without
+  /// parking, the retries that are held back block other messages. A receiver that supports parking
+  /// must also support SuspendKey.
   [[nodiscard]] virtual bool Park(std::uint64_t /*lease*/) { return false; }
-  /// No effect on a message that is not parked.
+  /// Ends the parking of a message. It has no effect on a message that is not parked.
   virtual void Unpark(std::uint64_t /*lease*/) {}
 };
 
@@ -123,11 +142,11 @@ class Broker {
 
   virtual ~Broker() = default;
 
-  /// The project of names that are not full. May be empty.
+  /// Returns the project to which short names, such as "orders", belong. It may be empty.
   [[nodiscard]] virtual const std::string& project() const = 0;
-  /// Whether the service is Google's, whose publish limits are stricter than Sluice's.
+  /// Returns whether the service is Google's, whose publish limits are stricter than Sluice's.
   [[nodiscard]] virtual bool is_google() const { return false; }
-  /// Prepares connections and credentials. Later calls do nothing.
+  /// Prepares connections and credentials. Once it has succeeded, further calls do nothing.
   virtual Status Connect() = 0;
 
   virtual StatusOr<pubsub::Topic> GetTopic(const std::string& name) = 0;
@@ -137,25 +156,29 @@ class Broker {
       const pubsub::Subscription& subscription) = 0;
   virtual StatusOr<pubsub::Subscription> UpdateSubscription(
       const pubsub::UpdateSubscriptionRequest& request) = 0;
-  /// Without this call, a consumer assumes that its dead letter topic has a subscription.
+  /// Returns whether the topic has any subscription. If a broker does not implement this, a
+  /// consumer assumes that its dead letter topic has a subscription.
   virtual StatusOr<bool> HasSubscription(const std::string& /*topic*/) {
     return absl::UnimplementedError("this broker cannot list subscriptions");
   }
-  /// `name` may end with @REVISION.
+  /// Returns a schema. To get a particular revision, end `name` with @REVISION.
   virtual StatusOr<pubsub::Schema> GetSchema(const std::string& name) = 0;
 
-  /// Sends the request once; `published` gets the result, once. The request need not outlive the
-  /// call.
+  /// Sends the request without retrying it, and calls `published` once with the result. The request
+  /// need not outlive the call.
   virtual void Publish(const pubsub::PublishRequest& request, Duration timeout,
                        Published published) = 0;
-  /// Never fails: errors are in Receiver::status.
+  /// Starts receiving from a subscription. The call itself never fails; Receiver::status reports
+  /// any error.
   virtual std::unique_ptr<Receiver> Receive(ReceiverOptions options) = 0;
 
   [[nodiscard]] virtual Timers& timers() = 0;
 };
 
-/// The full name of a topic: a short id is placed into the broker's project. Errors:
-/// INVALID_ARGUMENT for an empty or invalid name, and for a short one without a project.
+/// These functions return the full name of a topic or subscription. `text` is either a full name or
+/// a short name, which is placed in the broker's project.
+/// Errors: INVALID_ARGUMENT if the name is empty or invalid, or if it is short and the broker has
+/// no project.
 StatusOr<std::string> FullTopicName(const Broker& broker, std::string_view text);
 StatusOr<std::string> FullSubscriptionName(const Broker& broker, std::string_view text);
 

@@ -1,21 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Converts messages to the types of handlers and publishers, and back.
+// Codecs convert the data of a message to the type that a handler takes, and convert the values
+// that you publish to message data. These types work without further code:
 //
-//   std::string, std::vector<std::byte>   the data as it is
-//   Message                               data and headers; only received
-//   messages of Protocol Buffers          binary. They are read from JSON as well, which a schema
-//                                         of the topic may require
-//   nlohmann::json, and types that it     JSON, CBOR or MessagePack; include json.h
-//   converts with from_json and to_json
+//   std::string, std::vector<std::byte>   The data is passed on unchanged.
+//   Message                               A handler gets the data and the headers. This type
+//                                         cannot be published.
+//   Protocol Buffers messages             The data is binary. It is read as JSON if the topic's
+//                                         schema specifies that encoding.
+//   nlohmann::json, and types that have   The data is JSON, CBOR or MessagePack. Include json.h
+//   from_json and to_json                 to use these types.
 //
-// For another type, specialise Codec<T>.
+// For any other type, specialise Codec<T>.
 //
-// The data of a topic with an Avro schema in binary encoding reaches the codecs of JSON as JSON.
+// If a topic has an Avro schema with binary encoding, its messages are converted to JSON first, so
+// a handler can take one of the JSON types.
 //
-// Threading: any thread. Failure: INVALID_ARGUMENT says what is wrong with the data. After another
-// error, such as that of a service that did not return the schema, a retry may succeed.
+// Threading: any thread may use a codec.
+// Failure: INVALID_ARGUMENT means that the data is at fault, and says what is wrong with it. After
+// any other error, for example when the service did not return the schema, a retry may succeed.
 
 #include <google/protobuf/message.h>
 
@@ -32,10 +36,12 @@
 
 namespace sluice::consumer {
 
-/// The encoding of values other than strings and messages of Protocol Buffers.
+/// The encoding of the JSON types. It has no effect on strings, bytes and Protocol Buffers
+/// messages.
 enum class Format : std::uint8_t { kJson, kCbor, kMessagePack };
 
-/// The attributes of a message that has been validated with a schema of its topic.
+/// The names of the attributes that the service adds to a message after validating it against the
+/// topic's schema.
 inline constexpr std::string_view kSchemaEncodingHeader = "googclient_schemaencoding";
 inline constexpr std::string_view kSchemaNameHeader = "googclient_schemaname";
 inline constexpr std::string_view kSchemaRevisionHeader = "googclient_schemarevisionid";
@@ -44,17 +50,19 @@ inline constexpr std::string_view kSchemaRevisionHeader = "googclient_schemarevi
 class SchemaReader {
  public:
   virtual ~SchemaReader() = default;
-  /// The data of a message in the binary encoding of its schema, which must be Avro. May call the
-  /// service.
+  /// Converts the data of a message from the binary encoding of its schema to JSON. The schema must
+  /// be an Avro schema. This may call the service to fetch the schema.
   virtual StatusOr<nlohmann::json> ReadBinary(const Message& message) = 0;
 };
 
 struct DecodeContext {
   Format format = Format::kJson;
-  SchemaReader* schemas = nullptr;  // null: no topic has a schema
+  /// The reader for binary Avro data. If it is null, messages are decoded without their schemas.
+  SchemaReader* schemas = nullptr;
 };
 
-/// The primary template is for types without a codec.
+/// Converts between T and message data. To support a type of your own, specialise this template
+/// with the two functions below. Using a type that has no specialisation is a compile error.
 template <typename T>
 struct Codec {
   static_assert(!std::same_as<T, T>,
@@ -82,7 +90,8 @@ struct Codec<std::vector<std::byte>> {
   static Status Encode(const std::vector<std::byte>& value, Format format, std::string* data);
 };
 
-/// Unknown fields in JSON and missing required fields are errors.
+/// Parses the data of `message` into `out`. A missing required field is an error, and so is an
+/// unknown field in JSON data.
 Status DecodeProtobuf(const Message& message, google::protobuf::Message* out);
 Status EncodeProtobuf(const google::protobuf::Message& value, std::string* data);
 

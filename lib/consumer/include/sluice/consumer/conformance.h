@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What every Broker must do, as a list of checks. An implementation runs them in its own tests:
+// Checks that an implementation of Broker behaves as consumers and publishers expect. If you write
+// a broker, run the checks in its tests:
 //
 //   ConformanceTarget target{.connect = [] { return ConnectToMyService(); }};
 //   for (const ConformanceCheck& check : ConformanceChecks()) {
@@ -11,7 +12,7 @@
 // The checks need no test framework. Each creates its own topics and subscriptions, and does not
 // delete them.
 //
-// Threading: checks may run concurrently, unless time is simulated.
+// Threading: checks may run concurrently, unless the service's time is simulated.
 
 #include <cstdint>
 #include <functional>
@@ -28,22 +29,24 @@
 namespace sluice::consumer {
 
 struct ConformanceTarget {
-  /// Returns a connected broker: a new connection to the same service each time, where there are
-  /// connections.
+  /// Returns a connected broker. If the service uses connections, each call must open a new
+  /// connection to the same service.
   std::function<std::shared_ptr<Broker>()> connect;
-  /// Advances the service's simulated time. Unset: the service runs in real time.
+  /// Advances the service's simulated time. Leave it unset if the service runs in real time.
   std::function<void(Duration)> advance = {};
-  /// The prefix of all resource ids. Must be unused in the project.
+  /// The prefix of the ids of all resources that the checks create. No existing resource in the
+  /// project may use it.
   std::string prefix = "conformance";
 };
 
 struct ConformanceCheck {
-  /// Optional features of a service. Google's emulator has none of them.
+  /// An optional feature of a service that a check depends on. Google's emulator has none of these
+  /// features.
   enum class Needs : std::uint8_t {
     kNothing,
     kExactlyOnce,
     kFilters,
-    kFlowControl,  // limits of the messages that a stream holds
+    kFlowControl,  // limits how many messages a stream holds
     kRetryPolicy,
     kRefusals,  // rejects the same requests as Google's service, with the same status
   };
@@ -61,8 +64,8 @@ struct ConformanceFailure {
   Status status;
 };
 
-/// Runs the checks, concurrently unless time is simulated. Skips those that need a feature in
-/// `lacks`.
+/// Runs the checks and returns the failures. Checks that need a feature listed in `lacks` are
+/// skipped. The checks run concurrently, unless the service's time is simulated.
 std::vector<ConformanceFailure> RunConformance(const ConformanceTarget& target,
                                                std::span<const ConformanceCheck::Needs> lacks = {});
 

@@ -10,17 +10,19 @@
 //   });
 //   return consumer.Main();
 //
-// handler.h lists the functions that can be handlers, and settings.h their settings.
+// handler.h describes which functions can be handlers, and settings.h describes their settings.
 //
-// Delivery is at least once: a message is handled again if its process died, its handler failed, or
-// its acknowledgement was lost. With exactly-once delivery, no handler starts for a message whose
-// lease has expired or whose acknowledgement was confirmed.
+// Delivery is at least once, so handlers must tolerate duplicates. A message is handled again if
+// the process died, the handler failed, or the acknowledgement was lost. If the subscription has
+// exactly-once delivery, no handler starts for a message whose lease has expired or whose
+// acknowledgement the service has confirmed.
 //
-// Threading: call Handle before Start, from one thread. Any thread may call the rest, but handlers
-// may call only Stop, Pause, Resume, state and Metrics.
-// Ownership: shares the broker. The destructor stops the consumer, and waits for running handlers
-// without a limit.
-// Failure: errors of settings and resources are returned by Start, before any handler is called.
+// Threading: make all calls to Handle from one thread, before Start. Any thread may call the other
+// functions, but a handler may call only Stop, Pause, Resume, state and Metrics.
+// Ownership: the consumer shares ownership of the broker. The destructor stops the consumer and
+// waits for running handlers, however long they take.
+// Failure: Start reports invalid settings and problems with topics or subscriptions before any
+// handler is called.
 
 #include <cstdint>
 #include <memory>
@@ -45,35 +47,47 @@ class Consumer {
   Consumer& operator=(const Consumer&) = delete;
   ~Consumer();
 
-  /// Calls `handler` for the messages of `subscription`, a full name or the id of one in the
-  /// broker's project.
+  /// Registers `handler` to be called for the messages of `subscription`. The subscription is
+  /// either a full name or an id in the broker's project.
   template <typename F>
   void Handle(std::string_view subscription, F handler, HandlerSettings settings = {}) {
     Add(subscription, std::make_unique<internal::TypedHandler<F>>(std::move(handler)),
         std::move(settings));
   }
 
-  /// Checks all settings, then all resources, creates those that are missing, and opens the
-  /// subscriptions. Called once. Errors: INVALID_ARGUMENT for settings; those of the service.
+  /// Starts the consumer. It checks all settings, then checks the topics and subscriptions and
+  /// creates any that are missing (see HandlerSettings::topic), and then begins to receive. Call it
+  /// only once.
+  /// Errors: INVALID_ARGUMENT for invalid settings; FAILED_PRECONDITION if there is no handler or a
+  /// resource does not match the settings; any error from the service or from a start hook.
   Status Start();
-  /// Takes no more messages, and handles those that are held within the drain time. Does not wait.
+  /// Asks the consumer to stop, and returns without waiting. The consumer requests no more
+  /// messages, and has ConsumerOptions::drain to handle the messages that it already holds.
   void Stop();
-  /// Waits until the consumer has stopped. Errors: of a subscription, or of a handler that threw;
-  /// DEADLINE_EXCEEDED if handlers were still running at the drain limit.
+  /// Waits until the consumer has stopped.
+  /// Errors: the error that stopped the consumer, if a subscription failed or a handler threw an
+  /// exception; DEADLINE_EXCEEDED if handlers were still running after ConsumerOptions::drain and
+  /// ConsumerOptions::overtime.
   Status Wait();
-  /// Starts, and stops on SIGINT and SIGTERM. Returns the exit code of the process.
+  /// Starts the consumer, runs it until SIGINT, SIGTERM or an error, and returns the exit code for
+  /// the process. Errors are printed to standard error. After DEADLINE_EXCEEDED (see Wait), it ends
+  /// the process instead of returning, because the destructor would wait for the running handlers.
   int Main();
 
-  /// Returns the messages that wait for a handler, which costs each an attempt, and takes none
-  /// until Resume. Errors: NOT_FOUND.
+  /// Stops receiving from `subscription` until Resume is called. Messages that are waiting for a
+  /// handler go back to the service, which costs each of them an attempt.
+  /// Errors: NOT_FOUND if the subscription has no handler; FAILED_PRECONDITION if the consumer is
+  /// stopping.
   Status Pause(std::string_view subscription);
   Status Resume(std::string_view subscription);
 
   [[nodiscard]] State state() const;
-  /// How long all subscriptions have had their current streams: only during this time does the
-  /// absence of messages say something about them. Zero while one is reconnecting or paused.
+  /// Returns how long all subscriptions have been connected without interruption. Only during this
+  /// time does a lack of messages suggest that the subscriptions are empty. Returns zero while any
+  /// subscription is reconnecting or paused.
   [[nodiscard]] Duration StreamAge() const;
-  /// In Prometheus' text format (docs/reference/consumer.md).
+  /// Returns the consumer's metrics in Prometheus' text format. They are listed in
+  /// docs/reference/consumer.md.
   [[nodiscard]] std::string Metrics() const;
 
  private:

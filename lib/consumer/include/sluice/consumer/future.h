@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A result that arrives later. A thread, a coroutine (`co_await`) or a callback can wait for it.
+// A Future is a result that arrives later, and its Promise supplies that result. You can block on a
+// future with Get, await it in a coroutine with `co_await`, or attach a callback with Then.
 //
-// A handler's coroutine resumes on a thread of the consumer; any other coroutine resumes on the
-// thread that sets the value.
+// A handler's coroutine resumes on one of the consumer's threads. Any other coroutine resumes on
+// the thread that sets the value.
 //
-// Threading: the value may be set by any thread, once. The future has one reader.
-// Failure: a promise that is destroyed without a value ends the process, since its reader would
-// wait forever.
+// Threading: any thread may set the value, but only once. A future may have only one reader.
+// Failure: destroying a promise without setting its value ends the process, since the reader would
+// otherwise wait forever.
 
 #include <coroutine>
 #include <memory>
@@ -23,7 +24,8 @@ namespace sluice::consumer {
 
 namespace internal {
 
-/// Returns a function that resumes the coroutine on the caller's handler pool, or else inline.
+/// Returns a function that resumes the coroutine. If ResumeLater is called on a consumer's thread,
+/// the coroutine resumes on that consumer's threads. Otherwise it resumes inside the function.
 [[nodiscard]] absl::AnyInvocable<void()> ResumeLater(std::coroutine_handle<> coroutine);
 
 template <typename T>
@@ -32,10 +34,12 @@ struct FutureState {
   env::CondVar ready;
   std::optional<T> value ABSL_GUARDED_BY(mutex);
   absl::AnyInvocable<void()> on_ready ABSL_GUARDED_BY(mutex);
-  // Used only by the promise. It is here so that a callback can hold a promise without allocating.
+  // Only the promise uses this flag. It is stored here to keep Promise small enough for a callback
+  // to hold without allocating.
   bool is_set = false;
 
-  /// Needs no lock: the reader has seen the value under the lock, and it is set only once.
+  /// Moves the value out. This needs no lock, because the reader has already seen the value under
+  /// the lock, and the value is set only once.
   T Take() ABSL_NO_THREAD_SAFETY_ANALYSIS { return *std::move(value); }
 };
 
@@ -46,19 +50,20 @@ class Future {
  public:
   explicit Future(std::shared_ptr<internal::FutureState<T>> state) : state_(std::move(state)) {}
 
-  /// Blocks. In a coroutine, use `co_await` instead.
+  /// Blocks until the value is set, and returns it. In a coroutine, use `co_await` instead.
   T Get() && {
     const env::MutexLock lock(state_->mutex);
     while (!state_->value) state_->ready.Wait(state_->mutex);
     return state_->Take();
   }
-  /// Runs `function` with the value, on the thread that sets it, or now.
+  /// Calls `function` with the value, on the thread that sets the value. If the value is already
+  /// set, `function` runs immediately on the calling thread.
   void Then(absl::AnyInvocable<void(T)> function) && {
     auto state = state_;
     OnReady([state, function = std::move(function)]() mutable { function(state->Take()); });
   }
 
-  // For `co_await`.
+  // These functions make `co_await` work. Do not call them directly.
   [[nodiscard]] bool await_ready() const {
     const env::MutexLock lock(state_->mutex);
     return state_->value.has_value();
@@ -93,7 +98,7 @@ class Promise {
   Promise& operator=(Promise&&) = delete;
   ~Promise() { SLUICE_CHECK(state_ == nullptr || state_->is_set, "a promise has no value"); }
 
-  /// Called once.
+  /// Returns the future that receives the value. Call it only once.
   [[nodiscard]] Future<T> future() const { return Future<T>(state_); }
   void Set(T value) {
     state_->is_set = true;

@@ -1,22 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Which functions are handlers. Programs do not use this file directly, but through
-// Consumer::Handle.
+// Describes which functions can be passed to Consumer::Handle, and adapts them for the consumer.
+// Only this comment concerns users; the code below is internal.
 //
-//   R(T)   R(T, const Message&)               one message; T has a codec, or is const Message&
-//   R(std::vector<T>)   R(std::span<const Message>)   a batch
+// A handler has one of these signatures, where T is a type that has a codec (see codec.h):
 //
-// R, or Task<R> for a coroutine:
+//   R(T)                          takes the decoded data of one message
+//   R(T, const Message&)          takes the decoded data and the message itself
+//   R(const Message&)             takes one message without decoding it
+//   R(std::vector<T>)             takes the decoded data of a batch of messages
+//   R(std::span<const Message>)   takes a batch without decoding it
 //
-//   void                   acknowledged
-//   Outcome                as it says
-//   Status                 an error is treated as HandlerSettings::on_error says
-//   std::vector<Outcome>   of a batch: one for each message. Those without one are retried
-//   any other type         published to HandlerSettings::reply, then acknowledged
-//   StatusOr<R>            an error, or R
+// The return type R decides what happens to the message. A coroutine returns Task<R> instead.
 //
-// Threading: a handler is called from several threads at once if it has several workers.
+//   void                   The message is acknowledged.
+//   Outcome                The message is treated as the outcome says (see outcome.h).
+//   Status                 OK acknowledges the message. HandlerSettings::on_error decides what
+//                          happens after an error.
+//   std::vector<Outcome>   A batch handler returns one outcome for each message. If there are
+//                          too few outcomes, the remaining messages are retried.
+//   any other type         The value is published to the topic HandlerSettings::reply, and then
+//                          the message is acknowledged.
+//   StatusOr<R>            An error is treated like a Status, and a value like an R.
+//
+// Threading: a handler is called from several threads at once if HandlerSettings::workers is
+// greater than 1.
 
 #include <cstddef>
 #include <exception>
@@ -41,14 +50,15 @@ struct Result {
   enum class Kind : std::uint8_t { kOutcome, kReply, kError, kUndecodable, kException, kMissing };
   Kind kind = Kind::kMissing;
   Outcome outcome = {};
-  std::string text = {};  // the data of the reply, or the error
+  std::string text = {};  // the data of the reply, or the error message
 };
 
 /// One call of a handler.
 class Call {
  public:
   virtual ~Call() = default;
-  /// Called once, when all results are set. The call may be destroyed before it returns.
+  /// Must be called once, when all results are set. The Call may be destroyed before Finish
+  /// returns.
   virtual void Finish() = 0;
 
   absl::InlinedVector<Message, 1> messages;
@@ -59,11 +69,11 @@ class Call {
 class AnyHandler {
  public:
   virtual ~AnyHandler() = default;
-  /// Finishes the call, now or later.
+  /// Runs the handler and calls Call::Finish. For a coroutine, that may happen after Run returns.
   virtual void Run(Call& call) const = 0;
   [[nodiscard]] virtual bool takes_batches() const = 0;
   [[nodiscard]] virtual bool replies() const = 0;
-  /// Whether a call may end later, without a thread until then.
+  /// Returns whether the handler is a coroutine, whose calls can wait without occupying a thread.
   [[nodiscard]] virtual bool is_coroutine() const = 0;
 };
 
@@ -129,7 +139,8 @@ inline Result OutcomeResult(Outcome outcome) {
 inline Result StatusResult(const Status& status) {
   return status.ok() ? OutcomeResult(Ack()) : ErrorResult(Result::Kind::kError, status.ToString());
 }
-/// If the data itself is not the cause of the error, the message is retried.
+/// Returns the result for a message that could not be decoded. If the data itself is not at fault,
+/// the message is retried after a delay.
 inline Result UndecodableResult(const Status& status) {
   std::string text(sluice::Message(status));
   return absl::IsInvalidArgument(status)
@@ -164,7 +175,8 @@ struct ValueOf<StatusOr<R>> {
   }
 };
 
-/// Sets the same result for all messages at `places`.
+/// Stores the handler's return value as the result of the messages with the indexes `places`. A
+/// vector of outcomes has one result for each message; any other value applies to all of them.
 template <typename R>
 void SetResults(Call& call, std::span<const std::size_t> places, R value) {
   if constexpr (std::is_same_v<R, std::vector<Outcome>>) {
@@ -178,7 +190,8 @@ void SetResults(Call& call, std::span<const std::size_t> places, R value) {
   }
 }
 
-/// Runs `handle`, which may throw, and sets its results.
+/// Runs `handle`. If it throws, records the exception as the result of the messages with the
+/// indexes `places`.
 template <typename Handle>
 void CatchAll(Call& call, std::span<const std::size_t> places, const Handle& handle) {
   std::string what;
@@ -194,7 +207,7 @@ void CatchAll(Call& call, std::span<const std::size_t> places, const Handle& han
   }
 }
 
-/// A handler function with its types.
+/// Adapts a user's function to AnyHandler: decodes its arguments and converts its return value.
 template <typename F>
 class TypedHandler final : public AnyHandler {
  public:
@@ -238,7 +251,8 @@ class TypedHandler final : public AnyHandler {
   using Element = typename decltype(ElementType())::type;
   static constexpr bool kIsRaw = std::is_same_v<Element, Message>;
 
-  /// The decoded values, and their messages. Handlers of messages get those of the call.
+  /// The indexes of the messages that the handler gets, and their decoded values. `values` stays
+  /// empty for a handler that takes Message, because it reads the messages of the Call directly.
   struct Input {
     absl::InlinedVector<std::size_t, 1> places;
     std::vector<Element> values;
@@ -259,7 +273,7 @@ class TypedHandler final : public AnyHandler {
 
   static decltype(auto) Invoke(const F& function, Call& call, Input& input) {
     if constexpr (kIsBatch && kIsRaw) {
-      // Messages that middleware has settled are at the end.
+      // Messages whose outcome middleware has already decided were moved to the end.
       return function(std::span<const Message>(call.messages.data(), input.places.size()));
     } else if constexpr (kIsBatch) {
       return function(std::move(input.values));
@@ -281,7 +295,8 @@ class TypedHandler final : public AnyHandler {
     }
   }
 
-  /// `input` is a parameter, so that it lives as long as the task.
+  /// Runs a coroutine handler and finishes the call. `input` is passed by value so that it lives as
+  /// long as the task.
   static Detached Await(const F& function, Call& call, Input input) {
     std::exception_ptr exception;
     try {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Codecs of nlohmann::json and of all types that it converts:
+// The codecs for nlohmann::json and for every type that nlohmann::json can convert. With this
+// header included, a handler can take a type like the following, and a publisher can publish it:
 //
 //   struct Order {
 //     std::string id;
@@ -9,14 +10,16 @@
 //   };
 //   NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(Order, id, count)
 //
-// A type that has only from_json can be received, one that has only to_json can be published.
+// A type needs from_json to be received, and to_json to be published.
 //
 // Decoding rejects data that is not exactly one value in the expected format, text that is not
-// UTF-8, duplicate keys, and nesting deeper than kJsonDepthMax. Numbers that do not fit their field
-// are detected only for types with both functions; from_json alone truncates them.
+// UTF-8, duplicate keys, nesting deeper than kJsonDepthMax, and data larger than kJsonBytesMax. It
+// also rejects a number that does not fit its field, but only if the type has both from_json and
+// to_json. With from_json alone, such a number is silently truncated.
 //
-// Threading: any thread. Failure: INVALID_ARGUMENT names the field, also for exceptions of
-// from_json.
+// Threading: any thread may use these codecs.
+// Failure: bad data gives INVALID_ARGUMENT, and so does an exception from from_json. The error
+// names the offending field where possible.
 
 #include <concepts>
 #include <exception>
@@ -35,7 +38,8 @@ inline constexpr std::size_t kJsonDepthMax = 100;
 inline constexpr std::size_t kJsonBytesMax = std::size_t{20} << 20;
 
 StatusOr<nlohmann::json> ParseJson(std::string_view data, Format format);
-/// The data of a message, in `context.format` or in its schema's binary encoding.
+/// Parses the data of a message in `context.format`. If the message is in the binary encoding of
+/// its topic's schema, `context.schemas` decodes it instead.
 StatusOr<nlohmann::json> ReadJson(const Message& message, const DecodeContext& context);
 Status WriteJson(const nlohmann::json& value, Format format, std::string* data);
 
@@ -47,16 +51,19 @@ concept FromJson = requires(const nlohmann::json& json) {
 };
 template <typename T>
 concept ToJson = std::constructible_from<nlohmann::json, const T&>;
-/// Protocol Buffers have their own codec.
+/// Excludes Protocol Buffers messages, which have their own codec.
 template <typename T>
 concept IsProtobuf = std::derived_from<T, google::protobuf::Message>;
 
-/// Converts `json`, or throws.
+/// A function that converts `json` to the user's type, and throws if it cannot.
 using Conversion = std::function<void(const nlohmann::json& json)>;
-/// What is wrong with `json`, for which `convert` has thrown `what`.
+/// Returns an error that says what is wrong with `json`, after `convert` has thrown an exception
+/// with the text `what`. It calls `convert` again to find the offending field.
 Status ConversionError(const nlohmann::json& json, std::string_view what,
                        const Conversion& convert);
-/// Errors: a number in `json` has another value in `converted`, as if its high bits were missing.
+/// Detects numbers that did not fit their fields. `converted` is `json` after a round trip through
+/// the user's type.
+/// Errors: INVALID_ARGUMENT if a number has changed as if it had lost its high bits.
 Status CheckNumbers(const nlohmann::json& json, const nlohmann::json& converted);
 
 }  // namespace internal

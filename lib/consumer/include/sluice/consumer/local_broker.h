@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A messaging service inside the process, for tests of consumers. It is the state machine of the
-// server, in memory, at a time that the test advances. The consumer under test is the one that runs
-// in production, with another broker:
+// A messaging service that runs inside the process, for testing consumers. It uses the Sluice
+// server's own messaging logic, but keeps everything in memory and lets the test control the time.
+// You test the same consumer that runs in production, and only give it a different broker:
 //
 //   auto broker = std::make_shared<LocalBroker>();
 //   Consumer consumer(broker);
@@ -12,16 +12,16 @@
 //   broker->WaitUntilIdle();
 //   EXPECT_EQ(broker->Deliveries("orders-worker").size(), 1);
 //
-// Time is simulated. Only short timers of clients fire on their own
-// (LocalBrokerOptions::short_wait). Leases, delays, backoffs and timeouts expire when the test
-// calls Advance.
+// Time is simulated. Leases, delays, backoffs and timeouts expire when the test calls Advance. Only
+// short timers of consumers and publishers fire on their own (see LocalBrokerOptions::short_wait).
 //
-// Differences from the server: all messages stay in memory until the broker is destroyed, and push
-// endpoints get no requests.
+// Unlike the server, the broker keeps all messages in memory until it is destroyed, and it sends no
+// requests to push endpoints.
 //
-// Threading: any thread. Callbacks and timers run on one thread of the broker, never inside a call.
-// Advance, WaitUntilIdle and Receiver::Close must not be called there.
-// Failure: as for Broker, but it needs no Connect.
+// Threading: any thread may call the broker. Callbacks and timers run on a single thread of the
+// broker, never inside the call that caused them. They must not call Advance, WaitUntilIdle or
+// Receiver::Close.
+// Failure: errors are as described in broker.h, except that calls work without Connect.
 
 #include <google/pubsub/v1/pubsub.pb.h>
 #include <google/pubsub/v1/schema.pb.h>
@@ -39,31 +39,32 @@
 namespace sluice::consumer {
 
 struct LocalBrokerOptions {
-  /// The project of short names.
+  /// The project to which short names, such as "orders", belong.
   std::string project = "local";
-  /// Timers of clients that are set this far ahead run after the same real time, and the broker's
-  /// time moves with them: a publisher batches its messages as it does in production.
+  /// A timer that is set at most this far ahead fires after the same amount of real time, and moves
+  /// the broker's time forward with it. This lets a publisher batch its messages as it does in
+  /// production, without a call to Advance.
   Duration short_wait = absl::Milliseconds(100);
 };
 
-/// A message that a consumer has received.
+/// One delivery of a message to a consumer, and what the consumer did with it.
 struct LocalDelivery {
   enum class State : std::uint8_t {
     kHeld,          // not settled yet
-    kAcknowledged,  //
+    kAcknowledged,  // also if it was dropped, or the consumer published it as a dead letter
     kReturned,      // to be redelivered after `delay`
     kExpired,       // settled after its lease had ended
   };
   State state = State::kHeld;
   Duration delay = absl::ZeroDuration();
-  int attempt = 0;  // 0: the subscription does not count attempts
+  int attempt = 0;  // starts at 1; 0 if the subscription does not count attempts
   pubsub::PubsubMessage message;
 };
 
 class LocalBroker final : public Broker {
  public:
   explicit LocalBroker(LocalBrokerOptions options = {});
-  /// Runs the callbacks that are due, and drops the timers.
+  /// Runs the callbacks that are due, and discards the timers that have not fired.
   ~LocalBroker() override;
 
   [[nodiscard]] const std::string& project() const override;
@@ -76,31 +77,34 @@ class LocalBroker final : public Broker {
   StatusOr<pubsub::Subscription> UpdateSubscription(
       const pubsub::UpdateSubscriptionRequest& request) override;
   StatusOr<pubsub::Schema> GetSchema(const std::string& name) override;
-  /// Publishes before it returns; `timeout` has no effect.
+  /// Publishes the messages before it returns, so `timeout` has no effect.
   void Publish(const pubsub::PublishRequest& request, Duration timeout,
                Published published) override;
   std::unique_ptr<Receiver> Receive(ReceiverOptions options) override;
   [[nodiscard]] Timers& timers() override;
 
-  // --- For tests. A name may be short. ---
+  // --- Functions for tests. Names may be short, except in CreateSchema. ---
 
-  /// Creates a subscription, and its topic if it is missing.
+  /// Creates a subscription. Also creates the topic if it does not exist.
   Status Subscribe(std::string_view subscription, std::string_view topic);
   Status DeleteSubscription(std::string_view subscription);
-  /// `schema` has the full name, the type and the definition.
+  /// Creates a schema. `schema` must have its full name, its type and its definition.
   StatusOr<pubsub::Schema> CreateSchema(const pubsub::Schema& schema);
 
-  /// Advances the time. Events happen in order, and their callbacks finish before the time advances
-  /// further; handlers may still be running.
+  /// Advances the simulated time by `span`. Events happen in order, and the callbacks of each event
+  /// finish before the time advances further. Handlers may still be running when Advance returns.
   void Advance(Duration span);
-  /// Returns when nothing more can happen without a call, or before the time moves: no handler is
-  /// running, and no message is in flight to one. A coroutine that waits for another service is
-  /// not running. Errors: DEADLINE_EXCEEDED after `limit` of real time says what is left.
+  /// Waits until no handler is running and no message is on its way to a handler. Nothing more can
+  /// then happen until the test makes another call or advances the time. A coroutine that is
+  /// waiting for another service does not count as running.
+  /// Errors: DEADLINE_EXCEEDED after `limit` of real time. The error says what is still in
+  /// progress.
   Status WaitUntilIdle(Duration limit = absl::Seconds(10));
 
-  /// All messages of a topic, including dead letters, in order. Empty if there is no such topic.
+  /// Returns all messages that were published to a topic, in order, including messages that arrived
+  /// as dead letters. The result is empty if the topic does not exist.
   [[nodiscard]] std::vector<pubsub::PubsubMessage> Messages(std::string_view topic) const;
-  /// What consumers have received from a subscription, in this order.
+  /// Returns the deliveries from a subscription, in the order in which consumers received them.
   [[nodiscard]] std::vector<LocalDelivery> Deliveries(std::string_view subscription) const;
 
  private:

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Code that runs before and after a handler. Bundled middleware is in middlewares.h.
+// The interface for middleware, which is code that runs before and after a handler. The middleware
+// that comes with the library is in middlewares.h.
 //
-// The consumer calls `Before` in the order in which the middleware was added, those of the consumer
-// first, and `After` in the reverse order. In a batch, both are called for each message.
+// The consumer calls `Before` in the order in which the middleware is listed, first for
+// ConsumerOptions::middleware and then for HandlerSettings::middleware. It calls `After` in the
+// reverse order. For a batch, it calls both functions for each message.
 //
-// Threading: from several threads at once.
+// Threading: middleware is called from several threads at once.
 
 #include <optional>
 
@@ -16,24 +18,24 @@
 
 namespace sluice::consumer {
 
-/// What `Before` decides. By default, handling continues.
+/// The result of Middleware::Before. The default value lets handling continue immediately.
 struct Decision {
-  /// Handling continues after this delay, during which the message keeps its worker.
+  /// How long to wait before handling continues. The message occupies its worker during the wait.
   Duration wait = absl::ZeroDuration();
-  /// The message is settled like this, without the handler and without later middleware.
+  /// If set, the message gets this outcome, and neither later middleware nor the handler sees it.
   std::optional<Outcome> outcome = std::nullopt;
 };
 
 class Middleware {
  public:
   virtual ~Middleware() = default;
-  /// May change the message.
+  /// Called before the handler. It may change the message.
   virtual Decision Before(Message& message) {
     static_cast<void>(message);
     return {};
   }
-  /// Called once for each message for which `Before` was called. May change the outcome, which has
-  /// not been sent to the service yet.
+  /// Called once for each message for which `Before` was called. It may change the outcome, which
+  /// has not been sent to the service yet. `elapsed` is the duration of the handler call.
   virtual void After(const Message& message, Duration elapsed, Outcome& outcome) {
     static_cast<void>(message);
     static_cast<void>(elapsed);

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Middleware that many consumers need. Add it to HandlerSettings or ConsumerOptions.
+// Ready-made middleware for logging, rate limiting, deduplication and tracing. Add it to
+// HandlerSettings::middleware or ConsumerOptions::middleware.
 //
-// For `timers`, pass Broker::timers(), which must outlive the middleware.
+// Where a function takes `timers`, pass Broker::timers(). The timers must outlive the middleware.
 //
-// Threading: one object may serve several handlers, from several threads.
+// Threading: one middleware object may serve several handlers and several threads at once.
 
 #include <cstddef>
 #include <functional>
@@ -20,49 +21,55 @@
 namespace sluice::consumer {
 
 struct LogOptions {
-  /// Whether to log acknowledged messages too.
+  /// Whether to log acknowledged messages too. By default, only the other outcomes are logged.
   bool has_all = false;
-  /// Receives one line for each message. Unset: it goes to standard error.
+  /// Receives one line for each logged message. If it is unset, the lines go to standard error.
   std::function<void(std::string_view)> write = {};
 };
 [[nodiscard]] std::shared_ptr<Middleware> LogOutcomes(LogOptions options = {});
 
-/// Limits the rate of handler calls. After an idle period, up to `burst` calls start without delay.
-/// Requires: both are greater than zero.
+/// Returns middleware that limits the rate of handler calls. After an idle period, up to `burst`
+/// calls start without delay. Each message of a batch counts as one call.
+/// Requires: `calls_per_second` and `burst` are greater than zero.
 [[nodiscard]] std::shared_ptr<Middleware> Throttle(double calls_per_second, std::size_t burst,
                                                    Timers& timers);
 
 struct DeduplicateOptions {
-  /// Messages with the same value of this header are duplicates. Empty: those with the same id.
+  /// The header that identifies duplicates: messages with the same value are duplicates of each
+  /// other. If it is empty, the message id is used instead.
   std::string header = {};
-  /// Limits on the remembered messages. The oldest are evicted first.
+  /// The limits on how many messages are remembered, and for how long. The oldest messages are
+  /// forgotten first.
   std::size_t count_max = 100'000;
   Duration time_max = absl::Minutes(10);
-  /// The redelivery delay for a duplicate of a message that is being handled.
+  /// The redelivery delay for a duplicate that arrives while the original is still being handled.
   Duration busy_delay = absl::Seconds(30);
 };
-/// Acknowledges a message without calling its handler if this process has already acknowledged a
-/// duplicate of it. Other outcomes are not remembered.
+/// Returns middleware that acknowledges a message without calling the handler if this process has
+/// already acknowledged a duplicate from the same subscription. Messages with any other outcome are
+/// not remembered.
 [[nodiscard]] std::shared_ptr<Middleware> Deduplicate(DeduplicateOptions options, Timers& timers);
 
-/// The handling of one message. Identifiers are hexadecimal, as in W3C Trace Context.
+/// A tracing span that covers the handling of one message. The trace and span ids are hexadecimal,
+/// as in W3C Trace Context.
 struct Span {
   std::string trace_id;
   std::string span_id;
-  std::string parent_id;  // empty: the message had no trace
+  std::string parent_id;  // empty if the message was not part of a trace
   bool is_sampled = false;
   std::string subscription;
   std::string message_id;
   Time begin;
   Duration duration;
   Outcome::Kind outcome = Outcome::Kind::kAck;
-  std::string reason;  // of the outcome
+  std::string reason;  // the outcome's reason
 };
 inline constexpr std::string_view kTraceHeader = "traceparent";
 inline constexpr std::string_view kTraceStateHeader = "tracestate";
-/// Makes a span for each message, as a child of the one in its header `traceparent`. The new span
-/// replaces it there: a handler that publishes with the same header continues the trace.
-/// `export_span` receives each span at its end, and must not block.
+/// Returns middleware that creates a span for each message, as a child of the span in the message's
+/// `traceparent` header. It then puts the new span into that header, so a handler continues the
+/// trace by copying the header to the messages that it publishes. `export_span` receives each span
+/// when it ends, and must not block.
 [[nodiscard]] std::shared_ptr<Middleware> Trace(std::function<void(const Span&)> export_span);
 
 }  // namespace sluice::consumer

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How the handling of a message ended. The consumer tells the service (docs/reference/consumer.md).
+// The outcomes that a handler returns to say what should happen to its message. The consumer passes
+// the outcome on to the service. See docs/reference/consumer.md for details.
 //
-// Threading: values.
+// Threading: outcomes are plain values.
 
 #include <cstdint>
 #include <functional>
@@ -16,17 +17,23 @@ namespace sluice::consumer {
 
 struct Outcome {
   enum class Kind : std::uint8_t {
-    kAck,         // done: the message leaves the subscription
-    kRetry,       // redelivered after `delay`, and after the subscription's own backoff
-    kDrop,        // another attempt would not help: the message is acknowledged and counted
-    kDeadLetter,  // needs inspection: the message moves to the dead letter topic. Without
-                  // one, it is redelivered after `delay`
+    /// The message is done, and leaves the subscription.
+    kAck,
+    /// The message is redelivered after `delay` and the backoff of the subscription's retry policy.
+    kRetry,
+    /// Another attempt would not help, so the message is acknowledged, logged and counted as
+    /// dropped. On its last attempt, it becomes a dead letter instead.
+    kDrop,
+    /// Someone needs to inspect the message, so it moves to the dead letter topic. If there is no
+    /// such topic, the message is redelivered after `delay`.
+    kDeadLetter,
   };
 
   Kind kind = Kind::kAck;
   Duration delay = absl::ZeroDuration();
   std::string reason = {};
-  /// Runs once, after the service has the outcome. It does not run when that failed.
+  /// A function that runs once, after the service has received the outcome. It does not run if the
+  /// outcome could not be carried out or sent.
   std::function<void()> then = {};
 
   [[nodiscard]] Outcome Then(std::function<void()> function) && {
@@ -39,8 +46,10 @@ struct Outcome {
 [[nodiscard]] inline Outcome Retry(std::string reason = {}) {
   return {.kind = Outcome::Kind::kRetry, .reason = std::move(reason)};
 }
-/// A delayed message uses no worker and does not count as outstanding, but the
-/// later messages of its ordering key wait for it.
+/// Asks for the message to be redelivered after `delay`. While it waits, the message uses no worker
+/// and does not count towards HandlerSettings::messages_max, but later messages with the same
+/// ordering key wait for it. If `delay` exceeds HandlerSettings::lease_max, the message is
+/// redelivered immediately.
 [[nodiscard]] inline Outcome RetryAfter(Duration delay, std::string reason = {}) {
   return {.kind = Outcome::Kind::kRetry, .delay = delay, .reason = std::move(reason)};
 }

@@ -6,17 +6,22 @@
 //   Publisher publisher(broker);
 //   publisher.Publish("orders", order, {.key = order.customer}).Get();   // or co_await
 //
-// Before you build any other value within a `co_await` expression, see the note in task.h.
+// Before you build any other value within a `co_await` expression, read the note about g++ 12 in
+// task.h.
 //
-// The messages of an ordering key are sent in order, one request at a time. Transient failures are
-// retried. When a message fails permanently, those queued behind it with the same key fail too,
-// since they would overtake it; messages that are published later are sent.
+// Messages with the same ordering key are sent in order, one request at a time. Transient failures
+// are retried. When a message fails permanently, the messages queued behind it with the same key
+// fail too, since they would otherwise overtake it. Messages that you publish after the failure are
+// sent as usual.
 //
-// Threading: any thread. Publish may block (pending_bytes_max), so callbacks of the broker, such as
-// those of Future::Then, must not publish.
-// Ownership: shares the broker. The destructor closes without waiting.
-// Failure: INVALID_ARGUMENT at once for a message that is too long, empty or not UTF-8.
-// FAILED_PRECONDITION after Close. Other errors come from the service.
+// Threading: any thread may publish. Publish can block (see PublisherOptions::pending_bytes_max),
+// so do not publish from a callback that runs on the broker's thread, such as one passed to
+// Future::Then.
+// Ownership: the publisher shares ownership of the broker. The destructor does not wait for pending
+// messages, so call Close first.
+// Failure: a message fails immediately with INVALID_ARGUMENT if it is empty or too long, or if its
+// headers or ordering key are not UTF-8. After Close, messages fail with FAILED_PRECONDITION. Other
+// errors come from the service.
 
 #include <concepts>
 #include <memory>
@@ -42,7 +47,8 @@ class Publisher {
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;
 
-  /// Publishes a value of any type that has a codec.
+  /// Publishes a value of any type that has a codec (see codec.h). The future receives the id that
+  /// the service gave the message.
   template <typename T, std::convertible_to<PublishOptions> Options = PublishOptions>
   Future<StatusOr<MessageId>> Publish(std::string_view topic, const T& value, Options options) {
     pubsub::PubsubMessage message;
@@ -54,16 +60,18 @@ class Publisher {
   Future<StatusOr<MessageId>> Publish(std::string_view topic, const char* text, Options options) {
     return Publish(topic, std::string(text), std::move(options));
   }
-  /// Publishes a message as it is. The header kKeyHeader of `options` is the ordering key, unless
-  /// `options` or the message has one; kAttemptHeader is not sent.
+  /// Publishes a ready-made Pub/Sub message, without using a codec. The headers kKeyHeader and
+  /// kAttemptHeader are not sent. The value of kKeyHeader becomes the ordering key, unless
+  /// `options` or the message already has an ordering key.
   template <std::convertible_to<PublishOptions> Options = PublishOptions>
   Future<StatusOr<MessageId>> Send(std::string_view topic, pubsub::PubsubMessage message,
                                    Options options) {
     return Enqueue(topic, std::move(message), std::move(options));
   }
 
-  // The same, for options that are omitted or written in braces. These overloads are safe within
-  // `co_await`. The ones above are templates of `Options` only so that braces select these instead.
+  // These overloads are used when the options are omitted or written in braces. They are safe
+  // within a `co_await` expression. The overloads above have the template parameter `Options` only
+  // so that braces do not select them.
   template <typename T>
   Future<StatusOr<MessageId>> Publish(std::string_view topic, const T& value,
                                       internal::BracedPublishOptions options = {}) {
@@ -78,9 +86,11 @@ class Publisher {
     return Enqueue(topic, std::move(message), {options.key, options.headers});
   }
 
-  /// Sends incomplete batches and waits for all results. Errors: DEADLINE_EXCEEDED after `limit`.
+  /// Sends incomplete batches, and waits until all messages published so far have a result.
+  /// Errors: DEADLINE_EXCEEDED if that takes longer than `limit`.
   Status Flush(Duration limit) { return batches_.Flush(limit); }
-  /// Rejects new messages, then flushes. Messages left after `limit` fail with UNAVAILABLE.
+  /// Rejects new messages, and then flushes. Messages that have no result after `limit` fail with
+  /// UNAVAILABLE.
   Status Close(Duration limit = absl::Seconds(30)) { return batches_.Close(limit); }
 
  private:

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Consumers and publishers of Google Pub/Sub, of a Sluice server, or of an emulator.
+// Creates the broker that connects consumers and publishers to Google Pub/Sub, a Sluice server or
+// an emulator.
 //
 //   PubSub({.project = "demo"})                                              // Google's service
-//   PubSub({.project = "demo", .service = {.host_port = "127.0.0.1:8085"}})  // another one
+//   PubSub({.project = "demo", .service = {.host_port = "127.0.0.1:8085"}})  // another server
 //
-// Threading and failure: as Broker. Blocking calls are retried after transient failures.
-// Ownership: may be destroyed by any thread, even in a callback.
+// Threading and failure: as described in broker.h. Blocking calls are retried after transient
+// failures.
+// Ownership: any thread may destroy the broker, even from within a callback.
 
 #include <memory>
 #include <string>
@@ -19,19 +21,23 @@
 namespace sluice::consumer {
 
 struct PubSubOptions {
-  /// The project of short names. Empty: the first of the variables SLUICE_PROJECT,
-  /// GOOGLE_CLOUD_PROJECT and PUBSUB_PROJECT_ID that is set.
+  /// The project to which short names, such as "orders", belong. If it is empty, it comes from the
+  /// first of the environment variables SLUICE_PROJECT, GOOGLE_CLOUD_PROJECT and PUBSUB_PROJECT_ID
+  /// that is set.
   std::string project = {};
-  /// Without `host_port`: the emulator that PUBSUB_EMULATOR_HOST names, or else Google's service.
+  /// The address of the service and how to authenticate. If `host_port` is empty, the broker uses
+  /// the emulator that PUBSUB_EMULATOR_HOST names, or Google's service if that variable is not set.
   gcp::ServiceOptions service = {};
-  /// Connections that publishes are distributed over. Each carries about 100 calls at a time; more
-  /// are opened when they are full.
+  /// The number of connections over which publish requests are spread. Each connection carries
+  /// about 100 calls at a time, and more connections are opened when they are full.
   int channels = 1;
   /// How long blocking calls are retried while the service is unavailable.
   Duration retry_max = absl::Seconds(30);
 };
 
-/// Makes no connection, reads no file and starts no thread: Broker::Connect does.
+/// Returns a broker that is not connected yet. This function opens no connection, reads no file and
+/// starts no thread; that is left to Broker::Connect. Consumer::Start connects its broker, but a
+/// Publisher does not.
 std::shared_ptr<Broker> PubSub(const PubSubOptions& options = {});
 
 }  // namespace sluice::consumer

@@ -1,23 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A coroutine that handles messages. While it waits, it occupies its worker but no thread.
+// Task is the return type of a handler that is a coroutine. While such a handler waits, it still
+// counts towards HandlerSettings::workers, but it occupies no thread.
 //
 //   consumer.Handle("worker", [&](const Order& order) -> Task<Outcome> {
 //     const auto sent = co_await publisher.Publish("invoices", InvoiceOf(order));
 //     co_return sent.ok() ? Ack() : Retry();
 //   });
 //
-// Await a Future, or another Task. With a library that calls back, make a Promise, set it in the
-// callback, and await its future.
+// A task can await a Future or another Task. To wait for a library that uses callbacks, create a
+// Promise, set it in the callback, and await its future.
 //
-// Within a `co_await` expression, g++ 12 corrupts a struct that is built with braces, the captures
-// of a lambda, and the result of `?:`. Put such a value into a variable first. The options of
-// Publisher are safe if they are written without their type, as in `{.key = order.customer}`.
+// g++ 12 has a bug that corrupts some temporary values within a `co_await` expression: a struct
+// that is built with braces, the captures of a lambda, and the result of `?:`. Store such a value
+// in a variable first. The options of Publisher::Publish are safe if you write them without their
+// type, as in `{.key = order.customer}`.
 //
-// Threading: one thread at a time, not always the same.
-// Ownership: a task runs when it is awaited, and must be awaited at most once. The arguments of a
-// handler live until its task has ended.
+// Threading: a task runs on one thread at a time, but may resume on a different thread.
+// Ownership: a task starts when it is awaited, and may be awaited only once. The arguments of a
+// handler stay valid until its task has ended.
 
 #include <coroutine>
 #include <exception>
@@ -31,7 +33,7 @@ class Task;
 
 namespace internal {
 
-/// Resumes the coroutine that awaited this one.
+/// When a task ends, this resumes the coroutine that awaited the task.
 struct FinalAwaiter {
   [[nodiscard]] bool await_ready() const noexcept { return false; }
   template <typename P>
@@ -70,7 +72,7 @@ struct TaskPromise<void> : TaskPromiseBase {
   }
 };
 
-/// A coroutine that nobody awaits. It must not throw.
+/// The return type of a coroutine that nobody awaits. Such a coroutine must not throw.
 struct Detached {
   struct promise_type {
     [[nodiscard]] Detached get_return_object() const noexcept { return {}; }

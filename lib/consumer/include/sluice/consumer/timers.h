@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The time of a consumer. It comes from the broker, so that tests can advance it.
+// The clock and timers that consumers and publishers use. They come from the broker, so that a test
+// broker can simulate time.
 //
-// Threading: any thread. Functions run on a thread of the implementation, one at a time, and must
-// not block.
+// Threading: any thread may call the timers. Scheduled functions run one at a time on a thread of
+// the implementation, and must not block.
 
 #include "absl/functional/any_invocable.h"
 #include "sluice/env/monotonic_clock.h"
@@ -15,11 +16,12 @@ class Timers {
  public:
   virtual ~Timers() = default;
   [[nodiscard]] virtual env::MonotonicTime Now() const = 0;
-  /// Runs `function` once, not before `when`. Functions that are left when the timers are destroyed
-  /// do not run.
+  /// Runs `function` once, no earlier than `when`. Functions that are still scheduled when the
+  /// timers are destroyed never run.
   virtual void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) = 0;
-  /// Adds to the number of handlers and other functions that run on threads of consumers. Timers
-  /// that tests advance need it to know when nothing is in progress.
+  /// Adds `count`, which may be negative, to the number of handlers and other functions that are
+  /// queued or running on consumers' threads. Simulated timers use this number to tell when nothing
+  /// is in progress.
   virtual void AddWork(int /*count*/) {}
 };
 
