@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A key that this process runs. The lease is refreshed until the run is settled by exactly one of
-// Complete, Requeue and DeadLetter. A claim that is destroyed without one leaves the key in
-// progress; it runs again when its lease has expired.
+// A Claim is this process's right to run one key, as returned by WorkQueue::Start. The right is a
+// lease, which expires unless it is refreshed. The queue keeps refreshing the lease until you
+// settle the run by calling exactly one of Complete, Requeue and DeadLetter. If you destroy a claim
+// without settling it, the key stays in progress and runs again after its lease has expired.
 //
-// Threading: one thread; `ownership` may be used from any. Ownership: the queue must outlive it.
-// Failure: OK if another process has taken the key, and will settle it. After an
-// error of the store the call may be retried.
+// Threading: use a claim from one thread. Any thread may use the token that `ownership` returns.
+// Ownership: the queue must outlive the claim.
+// Failure: settling returns OK even if another process has taken the key, because that process will
+// settle it. After an error from the store, you may retry the call.
 
 #include <cstdint>
 #include <memory>
@@ -32,24 +34,26 @@ class Claim {
 
   [[nodiscard]] std::string_view key() const;
   [[nodiscard]] std::int64_t priority() const;
-  /// 1 in the first run.
+  /// Returns the number of this attempt, which is 1 in the first run.
   [[nodiscard]] std::int64_t attempts() const;
-  /// Differs in each run of the key. It is the generation of the key's object, and Cloud Storage
-  /// does not promise that generations increase: compare tokens for equality only.
+  /// Returns a number that differs in each run of the key. Compare tokens only for equality: the
+  /// token is the generation of the key's object, and Cloud Storage does not promise that
+  /// generations increase.
   [[nodiscard]] std::int64_t fencing_token() const;
-  /// Stop is requested when the key is lost. A run that ends within a second of that ends before
-  /// its lease expires.
+  /// Returns a token on which a stop is requested when this process loses the key (see
+  /// LeaseStatus). A run that ends within a second of the request ends before its lease expires.
   [[nodiscard]] std::stop_token ownership() const;
-  /// Why the key is lost: ABORTED if another process took it, DEADLINE_EXCEEDED if the lease could
-  /// not be refreshed in time. OK while it is held.
+  /// Returns OK while this process holds the key. Once the key is lost, returns ABORTED if another
+  /// process took it, or DEADLINE_EXCEEDED if the lease could not be refreshed in time.
   [[nodiscard]] Status LeaseStatus() const;
 
-  /// Removes the key, and its dead letter if `may_have_dead_letter`: otherwise it takes one
-  /// request.
+  /// Removes the key after a successful run, along with any dead letter from an earlier run. If you
+  /// know that the key has no dead letter, pass false, and the call takes only one request.
   [[nodiscard]] Status Complete(bool may_have_dead_letter = true);
   [[nodiscard]] StatusOr<Requeued> Requeue(const RequeueOptions& options = {});
   [[nodiscard]] Status DeadLetter();
-  /// DeadLetter, and keeps the start of `reason` in the metadata (kFailureReason).
+  /// Works like DeadLetter, and also stores the beginning of `reason` in the dead letter's
+  /// metadata, under kFailureReason.
   [[nodiscard]] Status DeadLetterWith(std::string_view reason);
 
  private:

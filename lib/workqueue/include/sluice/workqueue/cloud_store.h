@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A bucket of Cloud Storage as an object store, by its JSON API. The bucket must have neither
-// object versioning nor a retention policy: a deleted generation must be gone.
+// An object store that keeps a work queue in a Cloud Storage bucket, using the JSON API. The bucket
+// must have neither object versioning nor a retention policy, because the queue relies on a deleted
+// generation being gone.
 //
-// Requests are sent once; RetryingStore retries those that are idempotent.
+// Each request is sent only once. Wrap the store in a RetryingStore to retry the idempotent
+// requests.
 //
-// Threading: any thread, if the transport allows it. Ownership: transport and clock must outlive
-// the store. Failure: as ObjectStore; UNAUTHENTICATED and PERMISSION_DENIED; UNAVAILABLE also for
-// responses that do not come from the API.
+// Threading: any thread may call the store, provided that the transport is thread-safe.
+// Ownership: the transport and the clock must outlive the store.
+// Failure: calls return the errors listed in object_store.h, and also UNAUTHENTICATED and
+// PERMISSION_DENIED. A response that does not come from the API, such as a proxy's redirect, gives
+// UNAVAILABLE.
 
 #include <atomic>
 #include <string>
@@ -19,7 +23,8 @@
 
 namespace sluice::workqueue {
 
-/// Sends requests and waits for their responses. Adds the authorization.
+/// Sends the HTTP requests of a CloudStore and waits for their responses. The transport is
+/// responsible for adding authorization. CloudTransport is the standard implementation.
 class HttpTransport {
  public:
   struct Request {
@@ -30,22 +35,25 @@ class HttpTransport {
   };
   struct Response {
     int status = 0;
-    std::string date;  // the header Date; may be empty
+    std::string date;  // the value of the Date header; may be empty
     std::string body;
   };
 
   virtual ~HttpTransport() = default;
-  /// Errors: UNAVAILABLE and DEADLINE_EXCEEDED if the request may have arrived.
+  /// Errors: UNAVAILABLE or DEADLINE_EXCEEDED if there is no response, but the request may have
+  /// reached the service.
   [[nodiscard]] virtual StatusOr<Response> Send(const Request& request) = 0;
 };
 
 class CloudStore : public ObjectStore {
  public:
-  /// A null `clock` is the system's.
+  /// If `clock` is null, the system clock is used.
   CloudStore(std::string bucket, HttpTransport* transport, const env::Clock* clock = nullptr);
 
-  /// Errors: NOT_FOUND if the bucket does not exist; FAILED_PRECONDITION if it has versions or a
-  /// retention policy, and the account may read these settings.
+  /// Checks that the bucket is suitable for a work queue. If the account is not allowed to read the
+  /// bucket's settings, the check passes.
+  /// Errors: NOT_FOUND if the bucket does not exist; FAILED_PRECONDITION if it has object
+  /// versioning or a retention policy.
   [[nodiscard]] Status CheckBucket();
 
   StatusOr<ListPage> List(const ListRequest& request) override;
@@ -55,12 +63,12 @@ class CloudStore : public ObjectStore {
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
                          const MetadataChange& change) override;
   Status Delete(const std::string& name, ObjectVersion version) override;
-  /// Each takes some tens of milliseconds.
+  /// Concurrent calls pay off, because each call takes tens of milliseconds.
   [[nodiscard]] std::size_t calls_max() const override { return 16; }
-  /// An object can be changed about once a second.
+  /// Cloud Storage allows about one change per second to each object.
   [[nodiscard]] Duration ConflictPause() const override { return absl::Milliseconds(250); }
-  /// Follows the Date header of responses, so that a wrong local clock does not expire others'
-  /// leases.
+  /// Returns the local time, corrected by the Date header of responses, so that a wrong local clock
+  /// does not make this process expire the leases of other processes.
   [[nodiscard]] Time Now() const override;
 
  private:

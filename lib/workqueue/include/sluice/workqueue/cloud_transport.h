@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects a CloudStore to Google's service with application default credentials, or to an emulator
-// without any.
+// The HTTP transport for a CloudStore. It connects to Google's service with application default
+// credentials, or to an emulator without credentials.
 //
-// Threading: any thread; at most kRequestsMax requests are sent at the same time, and others wait.
-// Failure: as HttpTransport.
+// Threading: any thread may send. At most kRequestsMax requests are in flight at a time, and
+// further requests wait.
+// Failure: errors are as described for HttpTransport::Send.
 
 #include <cstddef>
 #include <memory>
@@ -23,8 +24,10 @@ class CloudTransport final : public HttpTransport {
  public:
   static constexpr std::size_t kRequestsMax = 64;
 
-  /// `emulator` is the value of STORAGE_EMULATOR_HOST: `host:port`, or a URL, whose path does not
-  /// matter. Empty: Google's service. Errors: those of gcp::RestClient::Make.
+  /// Creates a transport. To use Google's service, leave `emulator` empty. To use an emulator, pass
+  /// the value of STORAGE_EMULATOR_HOST, which is either `host:port` or a URL whose path is
+  /// ignored.
+  /// Errors: any error from gcp::RestClient::Make.
   static StatusOr<std::unique_ptr<CloudTransport>> Make(const std::string& emulator);
 
   ~CloudTransport() override;

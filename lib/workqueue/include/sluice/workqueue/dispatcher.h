@@ -1,20 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Runs the keys of a queue in this process, with a limited number at the same time.
+// A dispatcher takes keys from a work queue and calls a handler for each of them in this process,
+// with a limit on how many run at the same time.
 //
-// A pass lists in-progress/ to recover the keys of processes that died, reads hints, and looks at
-// the dead letters: three listings, whatever the backlog. Keys are claimed from a shortlist that
-// one page of queued/ after the other keeps up to date; the pages of a large queue are spread over
-// `sweep_round`, and are read at once when the shortlist runs low. A key of high priority that was
-// queued without a hint is therefore found within one round.
+// The dispatcher never needs the whole queue in memory. It claims keys from a shortlist of the keys
+// that should run next, and keeps the shortlist up to date by reading queued/ one page after
+// another. For a large queue, the reads are spread over `sweep_round`, but the next page is read
+// immediately when the shortlist runs low. A high-priority key is therefore found within one round,
+// or sooner if its producer left a hint (see QueueOptions::leaves_hints).
 //
-// While no key is ready, a store that bills requests gets fewer than one per `pass_interval`: the
-// dispatcher then reads one page and makes one of the three listings at a time.
+// Every `pass_interval`, the dispatcher also makes a pass, which takes three listings whatever the
+// size of the backlog. A pass lists in-progress/ to recover the keys of processes that died, reads
+// the hints, and looks at the dead letters.
 //
-// Threading: Run on one thread; it starts the threads of the runs. Ownership: the queue must
-// outlive it. Failure: errors of the store are reported to `on_error`, and retried in the next
-// pass. So are lost leases, and calls that the store has not responded to for 10 seconds.
+// If the store charges for requests, the dispatcher slows down while no key is ready, to fewer than
+// one request per `pass_interval`. Each poll then reads one page and makes only one of the three
+// listings.
+//
+// Threading: call Run from one thread. It starts the threads on which the handler runs.
+// Ownership: the queue must outlive the dispatcher.
+// Failure: errors from the store are reported to `on_error`, and the operation is retried in the
+// next pass. Lost leases are reported too, and so are calls to which the store has not responded
+// for 10 seconds.
 
 #include <cstddef>
 #include <cstdint>
@@ -29,51 +37,64 @@
 namespace sluice::workqueue {
 
 struct DispatcherOptions {
-  std::size_t concurrency = 1;        // runs of this process at the same time
-  std::size_t total_concurrency = 0;  // of all processes, approximately; 0: no limit
-  /// Of all processes with the identity of this queue, approximately; 0: no limit.
+  /// The maximum number of keys that this dispatcher runs at the same time.
+  std::size_t concurrency = 1;
+  /// The approximate limit on keys that run at the same time in all processes. 0 means no limit.
+  std::size_t total_concurrency = 0;
+  /// The approximate limit on keys that run at the same time in all processes that have the same
+  /// QueueOptions::identity as this one. 0 means no limit.
   std::size_t owner_concurrency = 0;
-  std::size_t batch_size = 0;       // runs that begin in one pass; 0: no limit
-  std::int64_t attempts_max = 100;  // a key becomes a dead letter after this many runs; 0: never
-  std::uint64_t runs_max = 0;       // Run returns after this many runs; 0: no limit
+  /// The maximum number of runs that start between one pass and the next. 0 means no limit.
+  std::size_t batch_size = 0;
+  /// The number of attempts after which a failing key becomes a dead letter. 0 means no limit.
+  std::int64_t attempts_max = 100;
+  /// The number of runs after which Dispatcher::Run returns. 0 means no limit.
+  std::uint64_t runs_max = 0;
   Duration pass_interval = absl::Seconds(1);
   Duration sweep_round = absl::Seconds(60);
   std::size_t shortlist_capacity = 2000;
-  /// The backoff after a failed run, by its attempt. Unset or zero: the backoff of the queue's
-  /// options.
+  /// Returns the delay before a key runs again after the given attempt has failed. If it is unset
+  /// or returns zero, the exponential backoff of QueueOptions::backoff_period applies.
   std::function<Duration(std::int64_t attempt)> backoff;
   std::function<void(const FailureEvent&)> on_failure;  // called from any thread
   std::function<void(const Status&)> on_error;          // called from any thread
-  /// Run returns when no key is in progress in any process, is due, or awaits another run. Dead
-  /// letters remain, and so do keys that were queued for a later time and have never run.
+  /// Whether Dispatcher::Run returns once the queue has no work left, which means that no key is
+  /// due, is in progress in any process, or is waiting to run again. Dead letters do not count as
+  /// work, and neither do keys that were queued for a later time and have never run.
   bool stops_when_empty = false;
-  /// With `stops_when_empty`: called from time to time with a key that an idle dispatcher waits
-  /// for, from one thread at a time.
+  /// With `stops_when_empty`, this is called from time to time with a key that keeps an idle
+  /// dispatcher from returning. It is called from one thread at a time.
   std::function<void(const KeyInfo&)> on_waiting = nullptr;
-  /// Receives the results of the runs. While it has paused, keys that have failed stay in the
-  /// queue, except for probes, and untried keys start at a limited rate, whatever their priority.
+  /// If set, the breaker receives the results of the runs, and pauses retries when many keys fail
+  /// in a row, so that an outage does not use up their attempts. During a pause, untried keys start
+  /// at a limited rate, whatever their priority. Keys that have failed stay in the queue, except
+  /// for an occasional retry that tests whether the outage is over.
   std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
 };
 
+/// Checks that a dispatcher can use `options` on a queue with the options `queue`.
 /// Errors: INVALID_ARGUMENT if `owner_concurrency` is set and the queue has no identity.
 [[nodiscard]] Status Validate(const DispatcherOptions& options, const QueueOptions& queue);
 
 class Dispatcher {
  public:
-  /// Requires: the options are valid.
+  /// Requires: `options` passes Validate.
   Dispatcher(WorkQueue* queue, Handler handler, DispatcherOptions options);
   ~Dispatcher();
 
-  /// Runs keys until a stop is requested or the options end it, and returns when the last run has
-  /// been settled. A stop request reaches the runs, too. Called once.
+  /// Runs keys until a stop is requested on `stop`, or until `runs_max` or `stops_when_empty` ends
+  /// the work. Returns once the outcome of the last run has been recorded. Running handlers see the
+  /// stop request through Run::stop. Call it only once.
   void Run(const std::stop_token& stop);
 
-  /// The steps of Run, for tests and for callers with threads of their own. Errors: of the first
-  /// listing that failed.
+  /// Makes one pass, as described above. Pass, ReadPage and RunNext are the steps of Run, for tests
+  /// and for callers that manage their own threads.
+  /// Errors: the error of the first listing that failed.
   Status Pass();
-  /// Reads the next page of the queue.
+  /// Reads the next page of the queue into the shortlist.
   Status ReadPage();
-  /// Runs the best key on this thread. False if none can run now.
+  /// Claims the next key of the shortlist and runs it on the calling thread. Returns false if no
+  /// key can run now.
   bool RunNext(const std::stop_token& stop);
 
  private:

@@ -1,22 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An object store in a folder, which several processes of one machine can use at the same time.
-// The folder has one SQLite file (docs/format/workqueue-folder.md): ordered pages of a large queue
-// need an ordered index, and conditions on two objects need transactions, which plain files lack.
+// An object store that keeps a work queue in a local folder. Several processes on one machine can
+// use the folder at the same time. The folder contains one SQLite database (see
+// docs/format/workqueue-folder.md), because plain files offer neither an ordered index for paging
+// through a large queue nor transactions for conditions on two objects.
 //
-// Created objects and changed metadata are on disk before their calls return; the changes of
-// concurrent callers share one commit. Copies and deletions, which move a key between its states,
-// are written at once, but reach the disk with the next of these or when SQLite moves its log into
-// the database. Changes reach the disk in their order. After a power failure some keys may
-// therefore be in an earlier state and run again; none is lost. A killed process loses nothing.
+// Create and Patch return only when their change is on disk, and concurrent callers share one
+// commit. Copy and Delete, which move a key between its states, take effect immediately but reach
+// the disk later: with the next Create, Patch or MakeDurable, or when SQLite moves its log into the
+// database. Changes always reach the disk in order. After a power failure, some keys may therefore
+// be back in an earlier state and run again, but no key is lost. If only the process is killed,
+// nothing is lost at all.
 //
-// On a full disk new objects are refused, while existing ones can still be moved and deleted. The
-// file shrinks when most of it is unused.
+// When the disk is full, new objects are refused, but existing objects can still be moved and
+// deleted. The file shrinks when most of it is unused.
 //
-// Threading: any thread; processes wait for each other's commits, and a process may open a folder
-// several times. Ownership: the clock must outlive the store. Failure: beside those of ObjectStore,
-// DATA_LOSS for a damaged file. A killed process leaves the file valid; no recovery is needed.
+// Threading: any thread may call the store. Processes wait for each other's commits, and one
+// process may open the same folder several times.
+// Ownership: the clock must outlive the store.
+// Failure: calls return the errors listed in object_store.h, or DATA_LOSS if the file is damaged. A
+// killed process leaves the file valid, so no recovery is needed.
 
 #include <memory>
 #include <string>
@@ -30,9 +34,10 @@ class FolderStore : public ObjectStore {
  public:
   enum class Missing : bool { kFail, kCreate };
 
-  /// Opens the store in `dir`. Creates the folder if it is missing and `missing` allows that; its
-  /// parent must exist. A null `clock` is the system's. Errors: NOT_FOUND; UNIMPLEMENTED for a
-  /// format of a later version.
+  /// Opens the store in `dir`. With Missing::kCreate, a missing folder is created, provided that
+  /// its parent exists. If `clock` is null, the system clock is used.
+  /// Errors: NOT_FOUND if the folder is missing and is not created; UNIMPLEMENTED if the store has
+  /// the format of a later version of Sluice.
   static StatusOr<std::unique_ptr<FolderStore>> Open(const std::string& dir, Missing missing,
                                                      const env::Clock* clock = nullptr);
   ~FolderStore() override;
@@ -40,7 +45,7 @@ class FolderStore : public ObjectStore {
   StatusOr<ListPage> List(const ListRequest& request) override;
   StatusOr<Object> Get(const std::string& name) override;
   StatusOr<Object> Create(const std::string& name, const Metadata& metadata) override;
-  /// In one commit.
+  /// Creates all objects in one commit.
   std::vector<StatusOr<Object>> CreateAll(std::span<const NewObject> objects) override;
   StatusOr<Object> Copy(const CopyRequest& request) override;
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,

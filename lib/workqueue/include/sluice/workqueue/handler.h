@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The function that runs a key, and its result.
+// The handler, which is the function that does the work for a key, with its argument and its
+// result. One call of the handler is a run.
 //
-// Threading: a handler is called from several threads at once, one for each run.
+// Threading: a handler is called from several threads at once, one for each run in progress.
 
 #include <cstdint>
 #include <functional>
@@ -20,23 +21,32 @@ struct Run {
   std::string key;
   std::int64_t priority = 0;
   std::int64_t attempt = 1;
-  std::int64_t attempts_max = 0;   // 0: no limit
-  std::int64_t fencing_token = 0;  // Claim::fencing_token
-  /// The run must end, because the key is lost or this process stops.
+  std::int64_t attempts_max = 0;   // 0 means no limit
+  std::int64_t fencing_token = 0;  // differs in each run; see Claim::fencing_token
+  /// Tells the handler to return early, because the key is lost or this process is stopping.
   std::stop_token stop = {};
-  /// The key is lost: another process has it, or may have it soon. The run must end within a
-  /// second, and its outcome does not matter.
+  /// Tells the handler that the key is lost: another process has it, or may have it soon. The
+  /// handler must return within a second, and its outcome does not matter.
   std::stop_token lost = {};
 };
 
 struct Outcome {
   enum class Kind : std::uint8_t {
-    kDone,        // the key is complete
-    kLater,       // nothing failed; the key runs again after `delay`, and its attempts are reset
-    kFailed,      // the key runs again after a backoff, or becomes a dead letter after its last run
-    kDropped,     // failed permanently: the key is removed
-    kDeadLetter,  // failed, and needs an operator's attention
-    kUnknown,     // the run may still be in progress: the key is left until its lease expires
+    /// The work is done, and the key is removed.
+    kDone,
+    /// Nothing failed, but the key should run again after `delay`. Its attempts are reset.
+    kLater,
+    /// The run failed. The key runs again after a backoff, or becomes a dead letter if this was its
+    /// last attempt.
+    kFailed,
+    /// The run failed permanently, and the key is removed. If this was its last attempt, it becomes
+    /// a dead letter instead.
+    kDropped,
+    /// The run failed and needs an operator's attention, so the key becomes a dead letter.
+    kDeadLetter,
+    /// The run may still be in progress elsewhere, so the key is left alone until its lease
+    /// expires.
+    kUnknown,
   };
 
   static Outcome Done() { return {}; }
@@ -57,34 +67,38 @@ struct Outcome {
   Kind kind = Kind::kDone;
   std::string reason = {};
   Duration delay = absl::ZeroDuration();
-  /// kLater: other requests for the key do not make it run earlier.
+  /// For kLater, whether `delay` is a minimum, so that queueing the key again does not make it run
+  /// earlier. Such a delay is limited to one hour.
   bool is_floor = false;
-  /// kDone: queued before the key is completed; if that fails, the key runs again.
+  /// For kDone, further keys to queue before this key is removed. If queueing any of them fails,
+  /// the run counts as failed, so this key runs again.
   std::vector<NewKey> next_keys = {};
-  /// A failure that is not the key's fault. It is reported, and changes nothing else.
+  /// Whether the failure is not the key's fault. This is only passed on in the FailureEvent, and
+  /// does not change what happens to the key.
   bool is_infrastructure = false;
-  /// A failure that Run::stop did not cause, so it counts even while the dispatcher shuts down.
-  /// Other failures then cost no attempt.
+  /// Whether the failure would also have happened without Run::stop. Set it to make the failure
+  /// count even while the dispatcher shuts down. Otherwise a run that fails during a shutdown is
+  /// treated as interrupted: its key is requeued with its attempts reset.
   bool is_unrelated_to_stop = false;
 };
 
 using Handler = std::function<Outcome(const Run&)>;
 
-/// A run that failed, for logs and alerts.
+/// Describes a failed run, for logs and alerts. See DispatcherOptions::on_failure.
 struct FailureEvent {
   enum class Action : std::uint8_t {
     kRequeued,
     kDeadLettered,
     kDropped,
     kLost,     // another process has the key, or its lease could not be refreshed
-    kUnknown,  // Outcome::Kind::kUnknown
+    kUnknown,  // the handler returned Outcome::Kind::kUnknown
   };
   std::string key;
   std::string error;
   std::int64_t attempts = 0;
   Action action = Action::kRequeued;
   bool is_no_retry = false;        // the handler reported a permanent failure
-  bool is_infrastructure = false;  // Outcome::is_infrastructure
+  bool is_infrastructure = false;  // the key was not at fault; see Outcome::is_infrastructure
 };
 
 }  // namespace sluice::workqueue

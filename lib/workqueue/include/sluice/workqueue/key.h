@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keys of a work queue and the names of their objects: the key, unchanged, after a prefix for its
-// state. Dispatchers and producers in Go use the same names.
+// The rules for valid keys, and the names of the objects that represent keys in the store. An
+// object's name is a prefix for the key's state, followed by the unchanged key. Chainguard's Go
+// work queue uses the same names.
 //
-// Pure functions; any thread.
+// Threading: these are pure functions, which any thread may call.
 
 #include <cstddef>
 #include <cstdint>
@@ -19,21 +20,26 @@ namespace sluice::workqueue {
 /// and a dead letter stays until the key succeeds.
 enum class KeyState : std::uint8_t { kQueued, kInProgress, kDeadLetter };
 
-/// With the longest prefix, a key of this size fits into an object name of Cloud Storage.
+/// The maximum size of a new key. It leaves room for the longest prefix in a Cloud Storage object
+/// name.
 inline constexpr std::size_t kKeyBytesMax = 1000;
 
-/// New keys are UTF-8 without control characters. Errors: INVALID_ARGUMENT.
+/// Checks a key that is about to be queued. The key must have 1 to kKeyBytesMax bytes of UTF-8,
+/// without control characters.
+/// Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status ValidateKey(std::string_view key);
 
-/// The Go queue accepts more: any key that gives a valid object name in `state`, which is UTF-8 of
-/// at most 1024 bytes without CR or LF. Such keys can be read, run and revived. Errors:
-/// INVALID_ARGUMENT.
+/// Checks a key that may already be in the store. This is more lenient than ValidateKey, because
+/// the Go work queue accepts any key that gives a valid object name in `state`. A valid name is
+/// UTF-8 of at most 1024 bytes, without CR or LF. Such keys can be read, run and revived.
+/// Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status ValidateStoredKey(KeyState state, std::string_view key);
 
-/// "queued/", "in-progress/" or "dead-letter/".
+/// Returns "queued/", "in-progress/" or "dead-letter/".
 [[nodiscard]] std::string_view PrefixOf(KeyState state);
 [[nodiscard]] std::string ObjectName(KeyState state, std::string_view key);
-/// The key in the name of an object in one of the three states. Valid as long as `object_name`.
+/// Returns the key in an object's name, by removing the prefix of its state. The result points into
+/// `object_name`.
 [[nodiscard]] std::string_view KeyOf(std::string_view object_name);
 
 }  // namespace sluice::workqueue

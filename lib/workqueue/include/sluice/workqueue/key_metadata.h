@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The state of a key in the metadata of its object. Names and formats are those of the Go queue,
-// so that both can use one bucket. Readers accept what any version wrote: a missing or malformed
-// value has the default that is named here. Entries that are not listed are preserved.
+// Reads a key's state, such as its priority and attempts, from the metadata of its object. The
+// names and formats of the entries are the same as in Chainguard's Go work queue, so that both
+// queues can share a bucket.
 //
-// Pure functions; any thread.
+// These functions accept what any version has written: if an entry is missing or malformed, they
+// return the default that is documented here. The queue preserves entries that are not listed here.
+//
+// Threading: these are pure functions, which any thread may call.
 
 #include <cstdint>
 #include <optional>
@@ -24,34 +27,39 @@ inline constexpr std::string_view kLastAttempted = "last-attempted";
 inline constexpr std::string_view kLeaseExpiration = "lease-expiration";
 inline constexpr std::string_view kOwner = "owner";
 inline constexpr std::string_view kFailedTime = "failed-time";
-/// Of a dead letter: one line that says why its last run failed. The Go queue does not write it.
+/// The entry in which a dead letter has one line that says why its last run failed. The Go work
+/// queue does not write it.
 inline constexpr std::string_view kFailureReason = "failure-reason";
-/// Random text of one claim, by which its owner recognises it when the reply was lost.
+/// The entry with a random id for each claim. If the store's response to a claim is lost, the
+/// process uses the id to find out whether its claim succeeded.
 inline constexpr std::string_view kClaimId = "claim-id";
 
-/// Year 1, the zero time of Go, which stands for "no time".
+/// Go's zero time, the start of year 1, which stands for "no time" in the metadata.
 inline constexpr std::int64_t kNoTimeUnixSeconds = -62135596800;
 [[nodiscard]] inline Time NoTime() { return absl::FromUnixSeconds(kNoTimeUnixSeconds); }
 
-/// Larger first. 0 by default.
+/// Returns the key's priority, or 0 by default. Keys with a larger priority run first.
 [[nodiscard]] std::int64_t PriorityOf(const Metadata& metadata);
-/// The time from which the key may run. NoTime() by default.
+/// Returns the earliest time at which the key may run, or NoTime() by default.
 [[nodiscard]] Time NotBeforeOf(const Metadata& metadata);
-/// Whether later requests cannot make the key run earlier than NotBeforeOf.
+/// Returns whether the time of NotBeforeOf is a floor, which means that queueing the key again
+/// cannot make it run earlier.
 [[nodiscard]] bool HasFloor(const Metadata& metadata);
-/// The number of runs that were started. 0 by default.
+/// Returns the number of runs that have started, or 0 by default.
 [[nodiscard]] std::int64_t AttemptsOf(const Metadata& metadata);
-/// When the key was last put back into the queue after a run.
+/// Returns the time at which the key was last put back into the queue after a run.
 [[nodiscard]] std::optional<Time> LastAttemptedOf(const Metadata& metadata);
 [[nodiscard]] std::optional<Time> LeaseOf(const Metadata& metadata);
-/// Empty by default.
+/// Returns the QueueOptions::identity of the process that runs the key, or "" by default.
 [[nodiscard]] std::string OwnerOf(const Metadata& metadata);
-/// When the key became a dead letter; the creation of the object by default.
+/// Returns the time at which the key became a dead letter, or the object's creation time by
+/// default.
 [[nodiscard]] Time FailedTimeOf(const Object& dead_letter);
 
-/// At least eight characters, such as 00000100, so that the text of non-negative priorities sorts.
+/// Pads a priority with zeros to at least eight characters, as in 00000100, so that non-negative
+/// priorities sort correctly as text.
 [[nodiscard]] std::string FormatPriority(std::int64_t priority);
-/// RFC 3339 in UTC, rounded down to whole seconds.
+/// Formats a time as RFC 3339 in UTC, rounded down to whole seconds.
 [[nodiscard]] std::string FormatWholeSeconds(Time time);
 
 }  // namespace sluice::workqueue

@@ -1,20 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Where a worker or a receiver listens.
+// The address and TLS settings with which a Worker or a Receiver listens for calls.
 //
-// Plain data.
+// Threading: the options are plain values.
 
 #include <string>
 
 namespace sluice::workqueue {
 
 struct ListenOptions {
-  std::string address = "127.0.0.1:8080";  // with port 0 the system chooses one
-  /// Serve other machines without TLS, as behind the proxy of Cloud Run. Loopback addresses always
-  /// serve both.
+  std::string address = "127.0.0.1:8080";  // with port 0, the system chooses a free port
+  /// Whether to serve other machines without TLS, for example behind Cloud Run's proxy. A loopback
+  /// address always accepts plaintext, even if TLS is configured.
   bool allow_plaintext_remote = false;
-  std::string tls_cert;  // PEM file; empty: no TLS
+  /// The PEM files with the certificate and its private key. Set both to use TLS, or neither.
+  std::string tls_cert;
   std::string tls_key;
 };
 

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An object store in the memory of one process, for tests and for queues that need not survive it.
+// An object store that keeps a work queue in the memory of one process. Use it for tests, and for
+// queues that need not survive the process.
 //
-// Threading: any thread; one lock. Ownership: the clock must outlive the store.
-// Failure: only the conditions of the calls.
+// Threading: any thread may call the store. One lock protects all objects.
+// Ownership: the clock must outlive the store.
+// Failure: a call fails only if its conditions do not hold (see object_store.h).
 
 #include <map>
 
@@ -16,7 +18,7 @@ namespace sluice::workqueue {
 
 class MemoryStore : public ObjectStore {
  public:
-  /// A null `clock` is the system's.
+  /// If `clock` is null, the system clock is used.
   explicit MemoryStore(const env::Clock* clock = nullptr);
 
   StatusOr<ListPage> List(const ListRequest& request) override;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The metrics of a work queue, in Prometheus' text format. Names, labels and buckets are those of
-// the Go queue (docs/reference/workqueue.md).
+// Collects the metrics of a work queue and writes them in Prometheus' text format. The names,
+// labels and buckets are the same as in Chainguard's Go work queue, and docs/reference/workqueue.md
+// lists the metrics.
 //
-// Threading: any thread; one lock. Failure: a name that is not in the table ends the process.
+// Threading: any thread may use the metrics. One lock protects them all.
+// Failure: passing a name that is not one of the work queue's metrics ends the process.
 
 #include <cstdint>
 #include <map>
@@ -23,7 +25,8 @@ class Metrics {
  public:
   using Labels = std::vector<std::pair<std::string_view, std::string>>;
 
-  /// `common` are labels of all series: service_name, revision_name, queue_name.
+  /// `common` has the labels that every series gets, normally service_name, revision_name and
+  /// queue_name.
   explicit Metrics(const Labels& common);
 
   void Add(std::string_view counter, const Labels& labels = {});
@@ -32,23 +35,25 @@ class Metrics {
   void Observe(std::string_view histogram, Duration value, const Labels& labels = {}) {
     Observe(histogram, absl::ToDoubleSeconds(value), labels);
   }
-  /// Removes all series of a gauge, so that those without a new value vanish.
+  /// Removes all series of a gauge, so that a series disappears unless it is set again.
   void Clear(std::string_view gauge);
-  /// Of a gauge with the one label `label`: replaces the series whose label value begins with
-  /// `prefix` by `values`, in one step.
+  /// Atomically replaces some series of a gauge whose only label is `label`. It removes every
+  /// series whose label value begins with `prefix`, and then sets one series for each entry of
+  /// `values`.
   void Replace(std::string_view gauge, std::string_view label, std::string_view prefix,
                const std::map<std::string, double>& values);
 
-  /// The value of a series; of a histogram the number of observations. 0 if it does not exist.
+  /// Returns the value of a series, or 0 if the series does not exist. For a histogram, it returns
+  /// the number of observations.
   [[nodiscard]] double Value(std::string_view name, const Labels& labels = {}) const;
   [[nodiscard]] std::string Text() const;
 
  private:
   using OwnedLabels = std::vector<std::pair<std::string, std::string>>;
   struct Series {
-    double value = 0;  // of a histogram: the sum
+    double value = 0;  // for a histogram, the sum of the observations
     std::uint64_t count = 0;
-    std::vector<std::uint64_t> buckets;  // not cumulative; one more than the bounds
+    std::vector<std::uint64_t> buckets;  // not cumulative; there is one more bucket than bounds
   };
   Series& Find(std::string_view name, const Labels& labels) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -57,7 +62,8 @@ class Metrics {
   std::map<std::string_view, std::map<OwnedLabels, Series>> families_ ABSL_GUARDED_BY(mutex_);
 };
 
-/// The label priority_class: hundreds of the priority, such as "10xx" for 1000 to 1099.
+/// Returns the value of the label priority_class, which groups priorities by hundreds. For example,
+/// priorities 1000 to 1099 give "10xx".
 [[nodiscard]] std::string PriorityClass(std::int64_t priority);
 
 }  // namespace sluice::workqueue

@@ -1,22 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The object store below a work queue: objects without content, whose state is in their metadata.
-// The operations and their conditions are those of Cloud Storage's JSON API. Every exclusive step
-// of the queue is one conditional operation, so that processes need no other means to agree.
+// The interface to the storage in which a work queue keeps its keys. FolderStore, CloudStore and
+// MemoryStore implement it. Objects have no content, and all their state is in their metadata.
 //
-// An object gets a new generation whenever it is written, and a new metageneration, which begins
-// at 1, whenever its metadata is patched. Generations of one name never repeat.
+// The operations and their conditions are those of Cloud Storage's JSON API. Every step that only
+// one process may take is a single conditional operation, so processes need no other way to
+// coordinate.
 //
-// Threading: any thread; calls block.
-// Failure: the same codes from all stores.
-//   NOT_FOUND            the object, or the wanted generation of it, does not exist
-//   ALREADY_EXISTS       Create: the name is taken
-//   FAILED_PRECONDITION  another condition of the call does not hold
-//   RESOURCE_EXHAUSTED   calls are too frequent, or the disk is full (IsStoreFull); nothing changed
-//   ABORTED              the call conflicted with another; nothing changed
-//   UNAVAILABLE, DEADLINE_EXCEEDED  no response: the operation may have happened, or still happen
-//   others               nothing changed, and a retry does not help
+// An object's version has two parts. The generation changes whenever the object is written, and
+// never repeats for the same name. The metageneration starts at 1, and changes whenever the
+// metadata is patched.
+//
+// Threading: any thread may call a store. Calls block.
+// Failure: all stores use the same error codes.
+//   NOT_FOUND            The object, or the requested generation of it, does not exist.
+//   ALREADY_EXISTS       Create found that the name is taken.
+//   FAILED_PRECONDITION  Another condition of the call does not hold.
+//   RESOURCE_EXHAUSTED   Calls are too frequent, or the disk is full (see IsStoreFull). Nothing
+//                        has changed.
+//   ABORTED              The call conflicted with another call. Nothing has changed.
+//   UNAVAILABLE,         There was no response. The operation may have happened, or may still
+//   DEADLINE_EXCEEDED    happen.
+//   any other code       Nothing has changed, and a retry will not help.
 
 #include <cstddef>
 #include <cstdint>
@@ -34,10 +40,12 @@
 namespace sluice::workqueue {
 
 using Metadata = std::map<std::string, std::string, std::less<>>;
-/// New values of entries; none removes the entry. Other entries stay.
+/// The metadata entries that a patch changes, with their new values. A value of nullopt removes the
+/// entry. Entries that are not listed stay as they are.
 using MetadataChange = std::map<std::string, std::optional<std::string>, std::less<>>;
 
-/// As a condition, zero matches every value.
+/// The version of an object. When a version is used as a condition, a field that is zero matches
+/// any value.
 struct ObjectVersion {
   std::int64_t generation = 0;
   std::int64_t metageneration = 0;
@@ -47,7 +55,7 @@ struct ObjectVersion {
 struct Object {
   std::string name;
   ObjectVersion version;
-  Time created;  // of this generation
+  Time created;  // the time at which this generation was written
   Metadata metadata;
 };
 
@@ -56,29 +64,34 @@ struct NewObject {
   Metadata metadata;
 };
 
-/// The largest page of a listing.
+/// The maximum number of objects in one page of a listing.
 inline constexpr std::size_t kPageMax = 1000;
-/// The largest sum of the bytes of an object's metadata, names included.
+/// The maximum total size of an object's metadata, counting both names and values.
 inline constexpr std::size_t kMetadataBytesMax = 8192;
 
 struct ListRequest {
   std::string prefix;
-  std::string after;  // only names above this one; empty: from the first
+  /// The listing has only names that sort after this name. Leave it empty for the first page.
+  std::string after;
   std::size_t limit = kPageMax;
-  bool has_names_only = false;  // cheaper; the other fields of the objects have no meaning
+  /// Whether only the names are needed, which is cheaper. The other fields of the listed objects
+  /// are then meaningless.
+  bool has_names_only = false;
 };
 
 struct ListPage {
   std::vector<Object> objects;  // sorted by the bytes of their names
-  bool has_more = false;        // implies at least one object
+  bool has_more = false;        // if true, `objects` is not empty
 };
 
 struct CopyRequest {
   std::string source;
   ObjectVersion source_version;
   std::string destination;
-  bool must_be_new = true;  // the destination; otherwise it is replaced
-  Metadata metadata;        // of the destination; nothing is inherited
+  /// Whether the copy fails if the destination exists. Otherwise the destination is replaced.
+  bool must_be_new = true;
+  /// The complete metadata of the destination. Nothing is inherited from the source.
+  Metadata metadata;
 };
 
 class ObjectStore {
@@ -88,46 +101,56 @@ class ObjectStore {
   [[nodiscard]] virtual StatusOr<ListPage> List(const ListRequest& request) = 0;
   [[nodiscard]] virtual StatusOr<Object> Get(const std::string& name) = 0;
 
-  /// Creates an object if none has the name. Errors: ALREADY_EXISTS.
+  /// Creates an object.
+  /// Errors: ALREADY_EXISTS if an object with this name exists.
   [[nodiscard]] virtual StatusOr<Object> Create(const std::string& name,
                                                 const Metadata& metadata) = 0;
-  /// Create for each object, with a result for each. In order, unless the store takes several calls
-  /// at once; it may also do it in fewer steps.
+  /// Creates several objects, and returns a result for each as Create would. The objects are
+  /// created in order, unless the store makes several calls at once (see calls_max). A store may
+  /// also combine them into fewer operations.
   [[nodiscard]] virtual std::vector<StatusOr<Object>> CreateAll(std::span<const NewObject> objects);
 
-  /// Errors: NOT_FOUND for the source or its generation; FAILED_PRECONDITION if the destination
-  /// exists or the source has another metageneration. The store does not tell these two apart.
+  /// Copies an object to another name, with new metadata.
+  /// Errors: NOT_FOUND if the source or the requested generation of it does not exist.
+  /// FAILED_PRECONDITION if `must_be_new` is set and the destination exists, or if the source has a
+  /// different metageneration; the store does not tell these two cases apart.
   [[nodiscard]] virtual StatusOr<Object> Copy(const CopyRequest& request) = 0;
 
-  /// Errors: NOT_FOUND, FAILED_PRECONDITION for another version.
+  /// Changes the metadata of an object, provided that the object matches `version`.
+  /// Errors: NOT_FOUND; FAILED_PRECONDITION if the object has a different version.
   [[nodiscard]] virtual StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
                                                const MetadataChange& change) = 0;
-  /// Errors: NOT_FOUND, FAILED_PRECONDITION for another version.
+  /// Deletes an object, provided that it matches `version`.
+  /// Errors: NOT_FOUND; FAILED_PRECONDITION if the object has a different version.
   [[nodiscard]] virtual Status Delete(const std::string& name, ObjectVersion version) = 0;
 
-  /// Makes all earlier changes survive a power failure, in a store that defers this for some.
+  /// Makes all earlier changes survive a power failure. Only a store that delays syncing some of
+  /// its changes, such as FolderStore, has anything to do here.
   [[nodiscard]] virtual Status MakeDurable() { return absl::OkStatus(); }
 
-  /// The useful number of concurrent calls for one operation on many keys.
+  /// Returns how many concurrent calls are worthwhile for an operation on many keys.
   [[nodiscard]] virtual std::size_t calls_max() const { return 1; }
 
-  /// The base of the backoff after a call conflicted with others for the same object.
+  /// Returns the base delay of the backoff after a call has conflicted with other calls for the
+  /// same object.
   [[nodiscard]] virtual Duration ConflictPause() const = 0;
 
-  /// How many billed requests one listing takes. An idle dispatcher polls less often unless it is
-  /// 0.
+  /// Returns how many billed requests one listing takes, or 0 if requests are free. An idle
+  /// dispatcher polls less often if they are not free.
   [[nodiscard]] virtual std::size_t requests_per_listing() const { return 1; }
 
-  /// The store's clock, which all processes of a queue share. Leases and delays are measured by it.
+  /// Returns the time on the store's clock, which all processes of a queue share. Leases and delays
+  /// are measured by this clock.
   [[nodiscard]] virtual Time Now() const = 0;
 };
 
-/// The RESOURCE_EXHAUSTED of a store that is out of space. Unlike a rate limit, it is not fixed by
-/// a retry. `where` begins the message.
+/// Returns the RESOURCE_EXHAUSTED error for a store that is out of space, with a message that
+/// begins with `where`. IsStoreFull tells this error from a rate limit, since a retry does not fix
+/// a full disk.
 [[nodiscard]] Status StoreFull(std::string_view where);
 [[nodiscard]] bool IsStoreFull(const Status& status);
 
-/// Whether an object in `version` meets the condition `wanted`.
+/// Returns whether an object that has `version` meets the condition `wanted`.
 [[nodiscard]] constexpr bool Matches(ObjectVersion version, ObjectVersion wanted) {
   return (wanted.generation == 0 || wanted.generation == version.generation) &&
          (wanted.metageneration == 0 || wanted.metageneration == version.metageneration);

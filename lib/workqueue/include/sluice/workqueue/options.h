@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Options of a work queue and of its operations.
+// The options of a work queue, and the options for queueing and requeueing a key.
 //
-// Plain data.
+// Threading: the options are plain values.
 
 #include <cstdint>
 #include <functional>
@@ -16,9 +16,10 @@
 namespace sluice::workqueue {
 
 struct EnqueueOptions {
-  std::int64_t priority = 0;  // larger first
+  std::int64_t priority = 0;  // keys with a larger priority run first
   std::optional<Time> not_before;
-  /// Later requests for the key cannot make it run before `not_before`, which must be set.
+  /// Whether `not_before` is a floor, which means that queueing the key again cannot make it run
+  /// earlier. A floor requires `not_before` to be set.
   bool is_floor = false;
 };
 
@@ -28,50 +29,65 @@ struct NewKey {
 };
 
 struct RequeueOptions {
-  std::int64_t priority = 0;  // 0: unchanged
-  /// If positive: nothing failed. The key runs again after this time, and its attempts are reset.
+  std::int64_t priority = 0;  // the key's new priority; 0 leaves it unchanged
+  /// If positive, the key runs again after this time, and its attempts are reset. Use it when
+  /// nothing has failed.
   Duration delay = absl::ZeroDuration();
-  /// If positive: the key runs again after this time, and its attempts are kept. Wins over `delay`.
+  /// If positive, the key runs again after this time, and keeps its attempts. It takes precedence
+  /// over `delay`.
   Duration backoff_delay = absl::ZeroDuration();
-  /// As in EnqueueOptions, for the time that the delay gives.
+  /// Whether the delay is a minimum, so that queueing the key again cannot make it run earlier.
   bool is_floor = false;
 };
 
-/// A key was claimed long after it became due. As in the Go queue the key is left out, so that logs
-/// can be aggregated.
+/// A warning that a key was claimed long after it became due. As in the Go work queue, the warning
+/// leaves out the key so that logs can be aggregated.
 struct ScheduledWaitWarning {
   Duration wait;
   Duration threshold;
-  std::string tenant;  // empty without QueueOptions::tenant_of
+  std::string tenant;  // empty if QueueOptions::tenant_of is not set
 };
 
 struct QueueOptions {
-  std::string name;      // the label queue_name of metrics
-  std::string identity;  // recorded as the owner of the keys that this process runs; may be empty
-  /// After this time without a refresh, other processes may run the key of an owner. It is
-  /// refreshed three times as often, and at least every 20 seconds. At least kLeaseMin.
+  /// The name of the queue, meant for the metrics label queue_name. The queue does not add that
+  /// label itself, so also pass it to the constructor of Metrics.
+  std::string name;
+  /// The name that is recorded as the owner of the keys that this process runs. It may be empty.
+  std::string identity;
+  /// How long a running key stays reserved for this process without a refresh. Once the lease has
+  /// expired, other processes may run the key. The queue refreshes the lease after a third of this
+  /// time, or after 20 seconds if that is sooner. The minimum is kLeaseMin.
   Duration lease = absl::Seconds(60);
-  /// A requeue without options delays keys with a priority by this for each attempt.
+  /// The base of the backoff, which grows up to `backoff_max`. After a failed run, a dispatcher
+  /// delays the key by this time, doubled for each further attempt, and then adds up to 50% jitter.
+  /// A requeue that specifies no delay waits for this time multiplied by the number of attempts, or
+  /// not at all if the key's priority is 0.
   Duration backoff_period = absl::Seconds(30);
   Duration backoff_max = absl::Minutes(10);
-  /// When a key that ran is put back and was queued meanwhile, the larger number of attempts is
-  /// kept, so that a key that is queued often still reaches its limit. The Go queue forgets them.
+  /// Whether a key that was queued again during its run keeps the larger number of attempts when
+  /// the run puts it back. This ensures that a failing key reaches its attempt limit even if it is
+  /// queued often. The Go work queue forgets the attempts in this case.
   bool keeps_attempts = true;
-  /// Leave hints for dispatchers when keys with a positive priority are queued. Without, a key that
-  /// is queued behind a large backlog is found within the dispatcher's sweep_round.
+  /// Whether to leave a hint when a key with a positive priority is queued. A hint is a note in the
+  /// store that makes dispatchers look at the key right away. Without hints, a key behind a large
+  /// backlog is found within DispatcherOptions::sweep_round.
   bool leaves_hints = false;
-  /// The tenant of a key. Keys of one priority are taken from all tenants in turn. Unset: one
-  /// tenant. Called from any thread.
+  /// Returns the tenant, such as the customer, to which a key belongs. Among keys of the same
+  /// priority, tenants take turns. If it is unset, all keys belong to one tenant. It may be called
+  /// from any thread.
   std::function<std::string(std::string_view key)> tenant_of;
-  /// If positive: `on_scheduled_wait_warning` is called for each key that is claimed at least this
-  /// long after it became due, on the thread of the claim.
+  /// If this threshold is positive, `on_scheduled_wait_warning` is called for each key that is
+  /// claimed at least this long after it became due. The callback runs on the thread that claims
+  /// the key.
   Duration scheduled_wait_warning_threshold = absl::ZeroDuration();
   std::function<void(const ScheduledWaitWarning&)> on_scheduled_wait_warning = {};
-  /// Keys with more attempts get a series of their own in workqueue_task_max_attempts.
+  /// A key with more attempts than this gets its own series in the metric
+  /// workqueue_task_max_attempts.
   std::int64_t task_attempts_threshold = 20;
 };
 
-/// Leases end at whole seconds, so shorter ones could expire almost immediately.
+/// The shortest lease allowed. Leases end at whole seconds, so a shorter lease could expire almost
+/// immediately.
 inline constexpr Duration kLeaseMin = absl::Seconds(3);
 
 }  // namespace sluice::workqueue

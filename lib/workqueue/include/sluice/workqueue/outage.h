@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps an outage from using up the attempts of all keys.
+// A wrapper for handlers that keeps an outage from using up the attempts of all keys.
 
 #include <memory>
 
@@ -10,9 +10,11 @@
 
 namespace sluice::workqueue {
 
-/// Returns a handler that reports the results of `handler` to `breaker`, and waits until that
-/// admits the run. A waiting key keeps its lease, and loses no attempt if the dispatcher stops. It
-/// also keeps its worker, so that retries can block untried keys. Prefer
+/// Returns a handler that waits until `breaker` admits the run, then calls `handler` and reports
+/// its outcome to `breaker`. A waiting key keeps its lease, and loses no attempt if the dispatcher
+/// stops.
+///
+/// A waiting key also occupies its worker, so retries can block untried keys. Therefore prefer
 /// DispatcherOptions::circuit_breaker, unless the dispatcher is in another process.
 [[nodiscard]] Handler PauseDuringOutages(Handler handler,
                                          std::shared_ptr<env::CircuitBreaker> breaker);

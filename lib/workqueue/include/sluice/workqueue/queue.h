@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A priority queue of keys whose only database is an object store. A key tells what to look at; it
-// has no payload. Producers queue keys, dispatchers (sluice/workqueue/dispatcher.h) run them.
+// A priority queue of keys that needs no server: its only database is an object store, such as a
+// folder or a bucket. A key is a string that names something to work on, and has no payload.
+// Producers queue keys, and dispatchers (see dispatcher.h) run a handler for each key.
 //
-// An accepted key runs at least once after it was accepted. Runs of one key do not overlap while
-// the clocks of all processes agree and a run ends when it is told so. A key may run more than
-// once. A key that is queued again while it waits stays one key; while it runs, it runs once more.
+// A key runs at least once after it was accepted, and may run more than once. Queueing a key that
+// is already waiting does not add a second entry. Queueing a key that is running makes it run once
+// more. Runs of the same key do not overlap, provided that the clocks of all processes agree and
+// that handlers return when they are told to stop.
 //
-// Threading: any thread; calls block. Ownership: the environment must outlive the queue, and the
-// queue its claims. Failure: those of ObjectStore; INVALID_ARGUMENT for bad keys and options.
+// Threading: any thread may call the queue. Calls block.
+// Ownership: everything that the Environment points to must outlive the queue, and the queue must
+// outlive its claims.
+// Failure: calls return the errors listed in object_store.h, or INVALID_ARGUMENT for invalid keys
+// and options.
 
 #include <cstdint>
 #include <functional>
@@ -36,7 +41,7 @@ class WatchedStore;
 
 struct Listing {
   std::vector<Object> in_progress;
-  std::vector<Object> queued;  // the first that may run, in the order in which they will
+  std::vector<Object> queued;  // the first keys that are due, in the order in which they will run
   std::vector<Object> dead_letters;
 };
 
@@ -47,78 +52,96 @@ struct KeyInfo {
 
 class WorkQueue {
  public:
-  /// The clock, the random source and `pause` default to the system's.
+  /// What the queue depends on. `store` and `metrics` are required. If `clock`, `random` or `pause`
+  /// is not set, the system's clock, random source or sleep is used.
   struct Environment {
     ObjectStore* store;
     const env::Clock* clock = nullptr;  // measures the intervals between lease refreshes
-    env::Random* random = nullptr;      // not shared with other objects, unless it is thread-safe
+    env::Random* random = nullptr;      // must be thread-safe if other objects use it too
     Metrics* metrics;
     /// Blocks the calling thread for the backoff before a retry.
     std::function<void(Duration)> pause = {};
-    /// How many leases are refreshed at the same time. 0: only by RefreshLeases.
+    /// The number of threads that refresh leases. With 0, leases are refreshed only when you call
+    /// RefreshLeases.
     int refresh_threads = 2;
   };
 
-  /// Errors: INVALID_ARGUMENT for a lease below kLeaseMin, or a warning threshold without a
-  /// callback.
+  /// Errors: INVALID_ARGUMENT if the lease is shorter than kLeaseMin, or if
+  /// `scheduled_wait_warning_threshold` is set without its callback.
   static StatusOr<std::unique_ptr<WorkQueue>> Make(const Environment& environment,
                                                    const QueueOptions& options);
   ~WorkQueue();
 
   [[nodiscard]] Status Enqueue(const std::string& key, const EnqueueOptions& options = {});
-  /// A result for each key. Keys that are new wait in this order, in a bucket approximately.
+  /// Queues several keys, and returns a result for each. Keys that were not queued yet wait in the
+  /// given order. In a bucket, that order is only approximate.
   [[nodiscard]] std::vector<Status> EnqueueAll(std::span<const NewKey> keys);
 
-  /// EnqueueAll for Outcome::next_keys. A worker may be written for the Go queue, so these keys
-  /// need only pass ValidateStoredKey and not be empty.
+  /// Works like EnqueueAll, but for the keys in Outcome::next_keys. They may come from a worker
+  /// that was written for the Go work queue, so they only need to be non-empty and to pass
+  /// ValidateStoredKey.
   [[nodiscard]] std::vector<Status> EnqueueNextKeys(std::span<const NewKey> keys);
 
-  /// Writes the buffered hints. The destructor does so, too.
+  /// Writes any buffered hints to the store (see QueueOptions::leaves_hints). The destructor also
+  /// does this.
   void FlushHints();
 
-  /// In progress wins over queued, and queued over dead-lettered. Errors: NOT_FOUND.
+  /// Looks up a key. If the key is in several states at once, the result is the first of these: in
+  /// progress, queued, dead letter.
+  /// Errors: NOT_FOUND.
   [[nodiscard]] StatusOr<KeyInfo> Get(const std::string& key);
 
-  /// The number of queued keys, delayed ones included, but at most `limit`, which must be positive.
-  /// A result equal to `limit` means at least as many. One request for each 1000 keys.
+  /// Counts the queued keys, including delayed keys, and stops at `limit`, which must be positive.
+  /// A result equal to `limit` means that there may be more. It takes one request for every 1000
+  /// keys.
   [[nodiscard]] StatusOr<std::size_t> QueuedDepth(std::size_t limit);
 
-  /// Lists all objects, with the first `queued_max` queued keys, and sets the gauges. The cost
-  /// grows with the queue: dispatchers do not use it.
+  /// Lists all keys in progress, all dead letters, and the first `queued_max` keys that are due. It
+  /// also updates the gauges in the metrics. This reads the whole queue, so its cost grows with the
+  /// backlog; dispatchers do not use it.
   [[nodiscard]] StatusOr<Listing> Enumerate(std::size_t queued_max);
 
-  /// Claims a key as it was listed. If another process was faster: NOT_FOUND when it is not queued
-  /// any more, ALREADY_EXISTS when it runs, FAILED_PRECONDITION when its object has changed.
+  /// Claims a key so that this process can run it. `queued` is the key's object from a listing.
+  /// Errors: if another process was faster (see IsLostClaim), NOT_FOUND means that the key is no
+  /// longer queued, ALREADY_EXISTS that it is running, and FAILED_PRECONDITION that its object has
+  /// changed since the listing.
   [[nodiscard]] StatusOr<Claim> Start(const Object& queued);
 
-  /// Whether the lease of an object in in-progress/ has certainly expired.
+  /// Returns whether the lease of a key in progress has expired, with a margin for differences
+  /// between clocks.
   [[nodiscard]] bool IsOrphaned(const Object& in_progress) const;
-  /// Both take a listed key in progress from its owner, which ends its run at the next refresh.
-  /// They change nothing if the owner has refreshed the lease or settled the run since it was
-  /// listed.
+  /// Takes a key in progress away from the process that runs it, and puts it back into the queue.
+  /// That process stops its run at the next lease refresh. `in_progress` is the key's object from a
+  /// listing. Nothing changes if the process has refreshed the lease or finished the run since
+  /// then.
   [[nodiscard]] StatusOr<Requeued> Requeue(const Object& in_progress);
-  /// False if nothing changed.
+  /// Works like Requeue, but makes the key a dead letter. Returns false if nothing changed.
   [[nodiscard]] StatusOr<bool> DeadLetter(const Object& in_progress);
-  /// DeadLetter, and keeps the start of `reason` in the metadata (kFailureReason).
+  /// Works like DeadLetter, and also stores the beginning of `reason` in the dead letter's
+  /// metadata, under kFailureReason.
   [[nodiscard]] StatusOr<bool> DeadLetterWith(const Object& in_progress, std::string_view reason);
 
-  /// Queues a dead-lettered key with its priority. The dead letter stays until the key succeeds.
-  /// False if the key is queued or runs. Errors: NOT_FOUND.
+  /// Queues a dead letter's key again, with the priority that it had. The dead letter stays until
+  /// the key succeeds. Returns false, and does nothing, if the key is already queued or running.
+  /// Errors: NOT_FOUND if the key has no dead letter.
   [[nodiscard]] StatusOr<bool> Revive(const std::string& key);
 
   /// What Delete does with a key whose lease has not expired.
   enum class IfLeased : std::uint8_t {
-    kFail,    // FAILED_PRECONDITION
-    kDelete,  // its owner ends the run at the next refresh, and does not put the key back
+    kFail,    // fail with FAILED_PRECONDITION
+    kDelete,  // delete it; its process stops the run at the next refresh and does not requeue it
   };
-  /// Durably removes a key in all its states. After an error or a crash, some may remain; call it
-  /// again. Errors: NOT_FOUND; ABORTED if the key keeps coming back.
+  /// Durably removes a key in all its states. After an error or a crash, the key may remain in some
+  /// of them, so call Delete again.
+  /// Errors: NOT_FOUND; ABORTED if other processes keep bringing the key back.
   [[nodiscard]] Status Delete(const std::string& key, IfLeased if_leased = IfLeased::kFail);
 
-  /// Sends the refreshes that are due, and returns the time until the next.
+  /// Refreshes the leases that are due for it, and returns the time until the next refresh is due.
+  /// You need to call this only if Environment::refresh_threads is 0.
   Duration RefreshLeases();
 
-  /// How long the oldest call in flight has been waiting for the store. Zero if there is none.
+  /// Returns how long the oldest call in flight has been waiting for the store, or zero if no call
+  /// is in flight.
   [[nodiscard]] Duration LongestStoreWait() const;
 
   [[nodiscard]] const QueueOptions& options() const;
@@ -136,7 +159,7 @@ class WorkQueue {
   const std::unique_ptr<LeaseKeeper> leases_;
 };
 
-/// Whether Start failed because another process was faster.
+/// Returns whether WorkQueue::Start failed because another process was faster.
 [[nodiscard]] inline bool IsLostClaim(const Status& status) {
   return absl::IsNotFound(status) || absl::IsAlreadyExists(status) ||
          absl::IsFailedPrecondition(status);

@@ -1,15 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Takes keys for a queue over gRPC: Process of chainguard.workqueue.WorkqueueService queues a key,
-// and GetKeyState returns its state. A key is in the store when its call returns OK.
+// A gRPC server through which producers in any language can queue keys. It implements
+// chainguard.workqueue.WorkqueueService, where Process queues a key and GetKeyState returns a key's
+// state. When Process returns OK, the key is in the store.
 //
-// Clients should retry after UNAVAILABLE and RESOURCE_EXHAUSTED: calls are idempotent. The
-// address also has gRPC health checks, and `/healthz` and `/metrics` over HTTP.
+// Both calls are idempotent, and clients should retry them after UNAVAILABLE and
+// RESOURCE_EXHAUSTED. The same address also serves gRPC health checks, and `/healthz` and
+// `/metrics` over HTTP.
 //
-// Threading: any thread. Ownership: the queue must outlive the receiver.
-// Failure: INVALID_ARGUMENT for an address or a TLS file; FAILED_PRECONDITION for an address that
-// would serve other machines in plain text; ALREADY_EXISTS for a port in use.
+// Threading: any thread may call the receiver.
+// Ownership: the queue must outlive the receiver.
+// Failure: Start returns INVALID_ARGUMENT for a bad address or TLS file, and ALREADY_EXISTS if the
+// port is in use. It returns FAILED_PRECONDITION if the address would serve other machines in
+// plaintext and ListenOptions does not allow that.
 
 #include <cstddef>
 #include <functional>
@@ -23,11 +27,14 @@ namespace sluice::workqueue {
 
 struct ReceiverOptions {
   ListenOptions listen;
-  std::size_t threads = 32;  // requests to the store at the same time
-  /// Requests for one key within this time are one write. Cloud Storage takes one change of an
-  /// object a second.
+  std::size_t threads = 32;  // the maximum number of concurrent requests to the store
+  /// The minimum time between two writes of the same key. Requests that arrive in between are
+  /// combined into one write, because Cloud Storage allows only one change per second to each
+  /// object.
   Duration write_interval = absl::Seconds(1);
-  std::function<std::string()> metrics;  // in Prometheus' text format; may be unset
+  /// Returns the content of `/metrics`, in Prometheus' text format. If it is unset, that page does
+  /// not exist.
+  std::function<std::string()> metrics;
 };
 
 class Receiver {
@@ -36,9 +43,10 @@ class Receiver {
                                                    const ReceiverOptions& options);
   ~Receiver();
 
-  /// With the port that the system chose for port 0.
+  /// Returns the address on which the receiver listens. If you asked for port 0, it has the port
+  /// that the system chose.
   [[nodiscard]] const std::string& address() const;
-  /// Accepts no more calls, and returns when those in flight have completed.
+  /// Stops accepting calls, and waits until the calls in flight have completed.
   void Stop();
 
  private:

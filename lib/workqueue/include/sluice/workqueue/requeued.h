@@ -3,7 +3,7 @@
 
 // The result of putting a key in progress back into the queue.
 //
-// Plain data.
+// Threading: the result is a plain value.
 
 #include <optional>
 
@@ -12,9 +12,10 @@
 namespace sluice::workqueue {
 
 struct Requeued {
-  /// False if the owner has settled the run or refreshed its lease, or another process has the key.
+  /// Whether this call put the key back. It is false if the process that ran the key has finished
+  /// the run or refreshed its lease, or if another process has taken the key.
   bool is_done = false;
-  std::optional<Object> queued;  // as it is now, if it was put back
+  std::optional<Object> queued;  // the key's object in queued/, if the key was put back
 };
 
 }  // namespace sluice::workqueue

@@ -1,21 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Retries calls of a remote store that got no response, as Cloud Storage recommends
-// (https://cloud.google.com/storage/docs/retry-strategy): only those that their conditions make
-// idempotent, with exponential backoff from one second and jitter. Rate-limited reads are retried,
-// too; the queue itself retries rate-limited writes.
+// Wraps a remote object store and retries calls that got no response. As Cloud Storage recommends
+// (https://cloud.google.com/storage/docs/retry-strategy), it retries only calls whose conditions
+// make them idempotent, using exponential backoff with jitter that starts at one second. It also
+// retries rate-limited reads. Rate-limited writes are retried by the queue itself.
 //
-// The result of a retry may reflect the first attempt. A copy whose destination exists by then
-// returns the error of the first attempt, so that its caller checks who owns the object; deleting a
-// generation that no longer exists succeeds; creating an object that exists is ALREADY_EXISTS.
+// An attempt that got no response may still have succeeded, which affects the result of the retry:
 //
-// Lease refreshes have no condition on the metageneration, so they are not retried: their caller
-// must know in time whether they succeeded.
+// - If a retried Copy finds that the destination exists, it returns the error of the first attempt,
+//   so that the caller checks who owns the object.
+// - If a retried Delete finds that the generation no longer exists, it succeeds.
+// - If a retried Create finds that the object exists, it returns ALREADY_EXISTS.
 //
-// Threading: any thread. Ownership: `random` outlives the store. Failure: that of the last attempt,
-// within 25 seconds if all attempts take equally long. After that, no call is retried until one
-// gets a response.
+// Lease refreshes are not retried, because they have no condition on the metageneration, and
+// because their caller must know in time whether they succeeded.
+//
+// Threading: any thread may call the store.
+// Ownership: `random` must outlive the store.
+// Failure: a call returns the error of its last attempt, within 25 seconds if all attempts take
+// equally long. Once a call has exhausted its retries, later calls are not retried until one of
+// them gets a response.
 
 #include <atomic>
 #include <functional>
@@ -30,18 +35,21 @@ namespace sluice::workqueue {
 
 class RetryingStore : public ObjectStore {
  public:
-  /// `sleep` blocks the calling thread. It and `random` default to the system's. `random` must not
-  /// be shared with other objects, unless it is thread-safe.
+  /// Wraps the store `below`. `sleep` must block the calling thread for the given time. If `random`
+  /// or `sleep` is not set, the system's random source or sleep is used. `random` must be
+  /// thread-safe if other objects use it too.
   explicit RetryingStore(std::unique_ptr<ObjectStore> below, env::Random* random = nullptr,
                          std::function<void(Duration)> sleep = {});
 
-  /// Retries another read of the same service in the same way.
+  /// Calls `read` and retries it like the store's own reads. Use it for other reads from the same
+  /// service, such as CloudStore::CheckBucket.
   [[nodiscard]] Status Read(const std::function<Status()>& read);
 
   StatusOr<ListPage> List(const ListRequest& request) override;
   StatusOr<Object> Get(const std::string& name) override;
   StatusOr<Object> Create(const std::string& name, const Metadata& metadata) override;
-  /// Up to calls_max at once. If one object gets no response, the later ones are not sent.
+  /// Creates up to calls_max objects at a time. If the store does not respond for one object, the
+  /// remaining objects are not sent, and fail with UNAVAILABLE.
   std::vector<StatusOr<Object>> CreateAll(std::span<const NewObject> objects) override;
   StatusOr<Object> Copy(const CopyRequest& request) override;
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
@@ -56,8 +64,8 @@ class RetryingStore : public ObjectStore {
   [[nodiscard]] Time Now() const override { return below_->Now(); }
 
  private:
-  /// Calls until `should_retry` is false for the status, or the budget is exhausted. Sets
-  /// `first_error` if there was a retry.
+  /// Repeats `call` until `should_retry` returns false for its status, or the time for retries is
+  /// used up. If there was a retry, `first_error` receives the error of the first attempt.
   template <typename Call, typename Condition>
   auto Retry(const Call& call, const Condition& should_retry, Status* first_error = nullptr);
 

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Several stores as one: each key has all its objects in the store that its hash selects. Programs
-// that share the stores must name them in the same order; another number of stores moves nearly
-// every key, so the queue must be empty before it changes.
+// Spreads one work queue over several object stores. The hash of a key selects the store that has
+// all objects of that key. All programs that share the stores must list them in the same order.
+// Change the number of stores only while the queue is empty, because a different number assigns
+// nearly every key to a different store.
 //
-// Listings are merged: a page costs one request to each store. Objects of no key, such as hints,
-// are in the first store.
+// Listings are merged, so each page costs one request to every store. Objects that belong to no
+// key, such as hints, are kept in the first store.
 //
-// Threading: as the stores. Failure: a listing fails if one of the stores does.
+// Threading: the store is thread-safe if the underlying stores are.
+// Failure: a listing fails if it fails in any of the stores.
 
 #include <cstddef>
 #include <functional>
@@ -21,28 +23,30 @@
 
 namespace sluice::workqueue {
 
-/// The index of the store with the objects of `key`: its FNV-1a hash of 32 bits modulo `count`, as
-/// in the sharded Go queue. Requires: `count` is positive.
+/// Returns the index of the store that has the objects of `key`. The index is the key's 32-bit
+/// FNV-1a hash modulo `count`, as in the sharded Go work queue.
+/// Requires: `count` is positive.
 [[nodiscard]] std::size_t ShardOf(std::string_view key, std::size_t count);
 
 class ShardedStore : public ObjectStore {
  public:
-  /// Gets the name of an object that a listing has found in the wrong store, and the index of that
-  /// store. Called from any thread, by every listing that finds the object.
+  /// A callback for an object that a listing has found in the wrong store. It receives the object's
+  /// name and the index of that store. Every listing that finds the object calls it, from any
+  /// thread.
   using OnMisplaced = std::function<void(std::string_view name, std::size_t found_in)>;
 
-  /// Requires: there is a store.
+  /// Requires: `shards` is not empty.
   explicit ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards);
-  /// A program that names other stores can leave a key where no request of ours reaches it. Such
-  /// objects go to `on_misplaced` instead of being listed, so that a dispatcher does not wait for a
-  /// key that it can never claim.
+  /// Also detects misplaced keys. A program with a different list of stores can put a key into a
+  /// store where this program never looks it up. Listings leave out such objects and report them to
+  /// `on_misplaced`, so that a dispatcher does not wait for a key that it can never claim.
   ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards, OnMisplaced on_misplaced);
 
   StatusOr<ListPage> List(const ListRequest& request) override;
   StatusOr<Object> Get(const std::string& name) override;
   StatusOr<Object> Create(const std::string& name, const Metadata& metadata) override;
   std::vector<StatusOr<Object>> CreateAll(std::span<const NewObject> objects) override;
-  /// Requires: both names are of one key.
+  /// Requires: the source and the destination belong to the same key.
   StatusOr<Object> Copy(const CopyRequest& request) override;
   StatusOr<Object> Patch(const std::string& name, ObjectVersion version,
                          const MetadataChange& change) override;

@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Runs the keys that dispatchers send: serves Process of chainguard.workqueue.WorkqueueService with
-// a handler. `sluice work dispatch` and dispatchers of the Go work queue can call it.
+// A gRPC server that runs a handler for the keys that a dispatcher in another process sends. It
+// implements the method Process of chainguard.workqueue.WorkqueueService, so both `sluice work
+// dispatch` and the dispatchers of Chainguard's Go work queue can call it.
 //
 //   const auto worker = Worker::Start(handler, {.listen = {.address = "0.0.0.0:8080"}});
 //   ...                   // until SIGTERM
 //   (*worker)->Drain();
 //
-// Run::stop and Run::lost are requested when the call is cancelled: the dispatcher has lost the key
-// or timed out, or its connection closed. The key may run elsewhere soon, so the handler must end.
-// An exception that leaves the handler is a failure.
+// If the dispatcher loses the key or times out, or its connection closes, the call is cancelled,
+// and a stop is requested on Run::stop and Run::lost. The handler must then return, because the key
+// may soon run elsewhere. If the handler throws an exception, the run counts as failed.
 //
-// The address also has gRPC health checks, and `/healthz` over HTTP.
+// The same address also serves gRPC health checks, and `/healthz` over HTTP.
 //
-// Threading: the handler runs on several threads at once; the rest from any thread.
-// Failure: of Start: INVALID_ARGUMENT for an address or a TLS file; FAILED_PRECONDITION for an
-// address that would serve other machines in plain text; ALREADY_EXISTS for a port in use.
+// Threading: the handler runs on several threads at once. Any thread may call the worker.
+// Failure: Start returns INVALID_ARGUMENT for a bad address or TLS file or a concurrency of 0, and
+// ALREADY_EXISTS if the port is in use. It returns FAILED_PRECONDITION if the address would serve
+// other machines in plaintext and ListenOptions does not allow that.
 
 #include <cstddef>
 #include <memory>
@@ -30,23 +32,26 @@ namespace sluice::workqueue {
 
 struct WorkerOptions {
   ListenOptions listen;
-  std::size_t concurrency = 16;  // runs at the same time; others wait
-  /// How long Drain waits for handlers before it responds in their place.
+  /// The maximum number of handler calls at the same time. Further keys wait for their turn.
+  std::size_t concurrency = 16;
+  /// How long Drain waits for running handlers before it responds to the dispatcher without them.
   Duration drain_limit = absl::Seconds(3);
 };
 
 class Worker {
  public:
   static StatusOr<std::unique_ptr<Worker>> Start(Handler handler, const WorkerOptions& options);
-  /// Waits for handlers that are still running after Drain.
+  /// Calls Drain, and then waits for any handlers that are still running.
   ~Worker();
 
-  /// With the port that the system chose for port 0.
+  /// Returns the address on which the worker listens. If you asked for port 0, it has the port that
+  /// the system chose.
   [[nodiscard]] const std::string& address() const;
 
-  /// Shuts down without costing any key an attempt: tells the handlers to stop, and returns when
-  /// all calls have a response. Keys whose handler failed meanwhile, is still running, or had not
-  /// started run again after 15 to 45 seconds. Idempotent.
+  /// Shuts the worker down without costing any key an attempt. It tells the handlers to stop, and
+  /// returns once every call has a response. A key runs again after 15 to 45 seconds if its handler
+  /// had not started, fails during the shutdown, or is still running after `drain_limit`. Calling
+  /// Drain again is harmless.
   void Drain();
 
  private:

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A handler for dispatchers that runs keys on another machine: it calls Process of a worker (see
-// worker.h), which may be behind a load balancer.
+// Lets a dispatcher run its keys on another machine. Call WorkerClient::Process from the
+// dispatcher's handler to send each key to a worker (see worker.h), which may be behind a load
+// balancer.
 //
-// The worker's response is the outcome. Without one:
+// Normally, the worker's response is the outcome of the run. These cases have no response:
 //
-// - No worker can be reached: the key waits here until one can, since it has not run yet; after
-//   `unreachable_max` the run has failed.
-// - The connection closes during the run, which may continue: the outcome is unknown.
-// - The run must stop: the call is cancelled after `grace`, or immediately if the key is
-//   lost. The worker tells its handler.
+// - If no worker can be reached, the key has not run yet, so Process keeps trying. After
+//   `unreachable_max`, the run counts as failed.
+// - If the connection closes during the run, the handler may still be running, so the outcome is
+//   Outcome::Kind::kUnknown.
+// - If the run is told to stop, the call is cancelled after `grace`, or immediately if the key is
+//   lost. The worker then tells its handler to stop.
 //
-// Threading: any thread; Process blocks. Ownership: the client outlives its runs.
+// Threading: any thread may call Process, which blocks.
+// Ownership: the client must outlive all calls to Process.
 
 #include <functional>
 #include <memory>
@@ -25,24 +28,31 @@
 namespace sluice::workqueue {
 
 struct WorkerClientOptions {
-  /// `https://HOST[:PORT]` or `http://HOST:PORT`. Calls over https have an ID token of the
-  /// application default credentials, as services on Cloud Run ask for.
+  /// The worker's address, as `https://HOST[:PORT]` or `http://HOST:PORT`. By default, calls over
+  /// https carry an ID token from the application default credentials, as Cloud Run requires.
   std::string url;
-  std::string audience;                         // of the ID tokens; empty: the URL
-  bool has_id_tokens = true;                    // over https
-  std::string tls_root_file;                    // trusted certificates, PEM; empty: the system's
-  Duration timeout = absl::InfiniteDuration();  // a run that takes longer has failed
+  /// The audience of the ID tokens. If it is empty, the URL is used.
+  std::string audience;
+  /// Whether calls over https carry ID tokens.
+  bool has_id_tokens = true;
+  /// A PEM file with the certificates to trust. If it is empty, the system's are trusted.
+  std::string tls_root_file;
+  /// The time limit for one run. A run that takes longer counts as failed.
+  Duration timeout = absl::InfiniteDuration();
   Duration grace = absl::Seconds(5);
   Duration unreachable_max = absl::Minutes(1);
-  /// The store's time, from which the delays of next keys are counted. Unset: the system's.
+  /// Returns the store's time, from which the delays of Outcome::next_keys are counted. If it is
+  /// unset, the system clock is used.
   std::function<Time()> now;
-  gcp::ClientIdentity identity = {};  // without ID tokens
+  /// The token or client certificate with which to authenticate when ID tokens are not used.
+  gcp::ClientIdentity identity = {};
 };
 
 class WorkerClient {
  public:
-  /// Does not connect. Errors: INVALID_ARGUMENT for the URL; FAILED_PRECONDITION without
-  /// credentials that have ID tokens; NOT_FOUND for `tls_root_file`.
+  /// Creates a client without connecting to the worker.
+  /// Errors: INVALID_ARGUMENT for a bad URL; FAILED_PRECONDITION if ID tokens are needed and no
+  /// credentials can provide them; NOT_FOUND if `tls_root_file` does not exist.
   static StatusOr<std::unique_ptr<WorkerClient>> Make(const WorkerClientOptions& options);
   ~WorkerClient();
 
