@@ -76,6 +76,10 @@ foreach(run "tasks;1500" "flows;200" "jobs;100" "messages;150" "both;50")
   set_tests_properties(${name}_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 
+# A last attempt gets a lease of two seconds just as an outage begins, and the lease ends before the owner notices the outage.
+add_test(NAME simulation_of_cluster_with_short_lease_in_outage COMMAND sluice_sim --cluster --clients messages --seed 3037)
+set_tests_properties(simulation_of_cluster_with_short_lease_in_outage PROPERTIES TIMEOUT 300 LABELS "simulation")
+
 # Each broken rule must be reported by the check that is meant for it. Each seed has its own process, because some fail
 # an assertion of the engine first. With sanitizers, these would only repeat what the tests above run.
 function(sluice_simulation_notices name arguments)

@@ -40,8 +40,10 @@ void SubscriptionRecord::Delivered(const TopicMessage& message, const ReceivedMe
   copy.owner = receiver.owner;
   copy.stream = receiver.stream;
   copy.is_lost = receiver.is_cut_off;
-  copy.leased_until = now - lease_loss_ + receiver.lease_min;
   copy.stored_until = now - answer_delay_ + receiver.lease_min;
+  // A very short lease can end before the owner notices an outage, and is then not extended.
+  const bool is_extended = receiver.lease_min > lease_loss_;
+  copy.leased_until = is_extended ? now - lease_loss_ + receiver.lease_min : copy.stored_until;
   copy.lease_ended_by = now + receiver.lease_max + kPushSlack;
   // A lease from before a suspend is stored with an end that does not include the suspend.
   copy.is_lease_stored = now - answer_delay_ >= std::max(stores_leases_from_, interrupted_at_);
