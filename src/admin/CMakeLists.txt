@@ -15,29 +15,40 @@ add_custom_command(
   VERBATIM)
 sluice_library(sluice_admin
   SOURCES "${openapi}"
-    cluster_api.cc cluster_recovery.cc dead_letter_groups.cc dead_letter_request.cc dead_letter_scan.cc dead_letters.cc delivery_guard.cc
-    explain/ended_task.cc explain/failure.cc explain/message_waits.cc explain/messages.cc explain/queue.cc
-    explain/queue_status.cc explain/stable_words.cc task_search.cc whoami.cc
-    explain/task.cc faults/injector.cc faults/queue_faults.cc faults/rule.cc handlers.cc http_api.cc idle_check.cc
-    idle_waits.cc issuer_api.cc json_response.cc overview.cc resource_history.cc resource_history_samples.cc routes.cc stats_scan.cc submit_all.cc task_list.cc virtual_time.cc
-    explain/job.cc explain/key.cc explain/response.cc job_handlers.cc queue_handlers.cc
-    explain/message_causes.cc explain/message_details.cc message_call.cc message_groups.cc message_handlers.cc
-    message_reading.cc message_redrive.cc message_removal.cc message_selection.cc
-    audit.cc bulk/redriven_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc history_handlers.cc task_selection.cc
-    webhook_ids.cc
-    id_search.cc keys/key_action.cc keys/key_action_request.cc keys/key_list.cc
-    shard_api.cc shard_calls.cc shard_check.cc shard_keys.cc shard_merge.cc shard_wait.cc
+    audit.cc delivery_guard.cc handlers.cc http_api.cc issuer_api.cc job_handlers.cc json_response.cc routes.cc
+    submit_all.cc virtual_time.cc whoami.cc
+    bulk/redriven_entries.cc bulk/replay.cc bulk/select.cc bulk/waiting_tasks.cc
+    cluster/cluster_api.cc cluster/cluster_recovery.cc
+    dead_letters/dead_letter_groups.cc dead_letters/dead_letter_request.cc dead_letters/dead_letter_scan.cc
+    dead_letters/dead_letters.cc
+    explain/ended_task.cc explain/failure.cc explain/job.cc explain/key.cc explain/message_causes.cc
+    explain/message_details.cc explain/message_waits.cc explain/messages.cc explain/queue.cc explain/queue_status.cc
+    explain/response.cc explain/stable_words.cc explain/task.cc
+    faults/injector.cc faults/queue_faults.cc faults/rule.cc
+    idle/idle_check.cc idle/idle_waits.cc
+    keys/key_action.cc keys/key_action_request.cc keys/key_list.cc
+    messages/message_call.cc messages/message_groups.cc messages/message_handlers.cc messages/message_reading.cc
+    messages/message_redrive.cc messages/message_removal.cc messages/message_selection.cc
+    overview/overview.cc overview/resource_history.cc overview/resource_history_samples.cc overview/stats_scan.cc
+    shards/shard_api.cc shards/shard_calls.cc shards/shard_check.cc shards/shard_keys.cc shards/shard_merge.cc
+    shards/shard_wait.cc
+    tasks/history_handlers.cc tasks/id_search.cc tasks/queue_handlers.cc tasks/task_list.cc tasks/task_search.cc
+    tasks/task_selection.cc tasks/webhook_ids.cc
   DEPS sluice_journal
     sluice_access sluice_api_pubsub sluice_config sluice_dispatch sluice_engine sluice_env sluice_front
     sluice_front_services sluice_listener sluice_telemetry nlohmann_json::nlohmann_json)
 
 sluice_test(admin_test
   SOURCES
-    explain/failure_test.cc explain/queue_status_test.cc failed_tasks_test.cc
-    explain/messages_test.cc faults/injector_test.cc faults/queue_faults_test.cc http_api_test.cc idle_waits_test.cc
-    issuer_api_test.cc overview_test.cc resource_history_test.cc routes_test.cc task_list_test.cc
-    explain/response_test.cc
-    message_calls_test.cc shard_merge_test.cc
+    http_api_test.cc issuer_api_test.cc routes_test.cc
+    dead_letters/failed_tasks_test.cc
+    explain/failure_test.cc explain/messages_test.cc explain/queue_status_test.cc explain/response_test.cc
+    faults/injector_test.cc faults/queue_faults_test.cc
+    idle/idle_waits_test.cc
+    messages/message_calls_test.cc
+    overview/overview_test.cc overview/resource_history_test.cc
+    shards/shard_merge_test.cc
+    tasks/task_list_test.cc
     ${config_tests} ${responses_tests} ${telemetry_tests}
   DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -19,9 +19,9 @@
 
 #include "admin/explain/messages.h"
 #include "admin/explain/response.h"
-#include "admin/idle_waits.h"
+#include "admin/idle/idle_waits.h"
 #include "admin/json_response.h"
-#include "admin/overview.h"
+#include "admin/overview/overview.h"
 #include "admin/submit_all.h"
 #include "dispatch/outbound_policy.h"
 #include "engine/engine.h"

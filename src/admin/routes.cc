@@ -3,14 +3,14 @@
 
 #include "access/permission.h"
 #include "admin/bulk/bulk_handlers.h"
-#include "admin/history_handlers.h"
-#include "admin/id_search.h"
 #include "admin/job_handlers.h"
 #include "admin/keys/key_handlers.h"
-#include "admin/message_handlers.h"
-#include "admin/queue_handlers.h"
-#include "admin/shard_check.h"
-#include "admin/webhook_ids.h"
+#include "admin/messages/message_handlers.h"
+#include "admin/shards/shard_check.h"
+#include "admin/tasks/history_handlers.h"
+#include "admin/tasks/id_search.h"
+#include "admin/tasks/queue_handlers.h"
+#include "admin/tasks/webhook_ids.h"
 
 namespace sluice::admin {
 

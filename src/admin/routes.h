@@ -14,7 +14,7 @@
 
 #include "access/route_rule.h"
 #include "admin/handlers.h"
-#include "admin/shard_api.h"
+#include "admin/shards/shard_api.h"
 
 namespace sluice::admin {
 

@@ -10,7 +10,7 @@
 #include <variant>
 
 #include "access/roles.h"
-#include "admin/cluster_api.h"
+#include "admin/cluster/cluster_api.h"
 
 namespace sluice::admin {
 namespace {

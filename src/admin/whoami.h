@@ -13,7 +13,7 @@
 
 #include "access/authenticator.h"
 #include "admin/json_response.h"
-#include "admin/overview.h"
+#include "admin/overview/overview.h"
 
 namespace sluice::admin {
 

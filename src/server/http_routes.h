@@ -21,9 +21,9 @@
 #include <string_view>
 #include <utility>
 
-#include "admin/cluster_api.h"
+#include "admin/cluster/cluster_api.h"
 #include "admin/http_api.h"
-#include "admin/idle_waits.h"
+#include "admin/idle/idle_waits.h"
 #include "admin/issuer_api.h"
 #include "admin/json_response.h"
 #include "admin/routes.h"

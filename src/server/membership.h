@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "admin/cluster_api.h"
+#include "admin/cluster/cluster_api.h"
 #include "config/config.h"
 #include "config/server_options.h"
 #include "engine/cluster/cluster_node.h"

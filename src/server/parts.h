@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "admin/cluster_api.h"
+#include "admin/cluster/cluster_api.h"
 #include "admin/faults/injector.h"
 #include "admin/http_api.h"
-#include "admin/resource_history.h"
+#include "admin/overview/resource_history.h"
 #include "base/compatibility.h"
 #include "config/queue_apply.h"
 #include "dispatch/client_certificate.h"

@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "admin/shard_check.h"
+#include "admin/shards/shard_check.h"
 #include "config/engine_call.h"
 #include "sluice/env/system.h"
 

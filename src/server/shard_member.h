@@ -19,8 +19,8 @@
 #include <string>
 #include <vector>
 
-#include "admin/shard_api.h"
-#include "admin/shard_keys.h"
+#include "admin/shards/shard_api.h"
+#include "admin/shards/shard_keys.h"
 #include "engine/engine.h"
 #include "env/thread_pool.h"
 #include "front/sharding/shard_links.h"

@@ -8,8 +8,8 @@
 #include "admin/bulk/batch.h"
 #include "admin/bulk/bulk_handlers.h"
 #include "admin/bulk/redriven_entries.h"
-#include "admin/dead_letter_request.h"
-#include "admin/task_selection.h"
+#include "admin/dead_letters/dead_letter_request.h"
+#include "admin/tasks/task_selection.h"
 #include "base/value_text.h"
 
 namespace sluice::admin::handlers {

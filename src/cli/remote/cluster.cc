@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "admin/cluster_api.h"
+#include "admin/cluster/cluster_api.h"
 #include "cli/common/admin_client.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"

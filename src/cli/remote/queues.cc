@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "admin/overview.h"
+#include "admin/overview/overview.h"
 #include "base/counted.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "admin/shard_api.h"
+#include "admin/shards/shard_api.h"
 #include "base/value_text.h"
 #include "cli/common/admin_client.h"
 #include "cli/common/flags.h"

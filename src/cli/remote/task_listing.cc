@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "absl/strings/ascii.h"
-#include "admin/task_list.h"
+#include "admin/tasks/task_list.h"
 #include "base/value_text.h"
 #include "cli/common/display.h"
 #include "cli/common/flags.h"

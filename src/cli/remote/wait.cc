@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 
-#include "admin/idle_check.h"
-#include "admin/idle_waits.h"
+#include "admin/idle/idle_check.h"
+#include "admin/idle/idle_waits.h"
 #include "base/counted.h"
 #include "base/value_text.h"
 #include "cli/common/admin_client.h"

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Implements POST /admin/v1/dead-letters:groups. It counts the dead letters of a queue by the cause
+// of their failure (see explain/failure.h), and then reads one example for each of the largest
+// groups.
+//
+// Threading: `respond` runs on the worker.
+// Ownership: the engine and the worker must stay alive until the response is sent.
+// Failure: errors are sent to the client as JSON responses.
+
+#include <cstddef>
+
+#include "admin/dead_letters/dead_letter_request.h"
+#include "admin/json_response.h"
+#include "engine/engine.h"
+#include "env/executor.h"
+
+namespace sluice::admin {
+
+/// The maximum number of groups in a response. Dead letters outside these groups are counted in
+/// `other_count`.
+inline constexpr std::size_t kDeadLetterGroupsMax = 50;
+/// The maximum number of distinct causes that a request tracks. Dead letters with further causes
+/// belong to no group.
+inline constexpr std::size_t kCausesCountedMax = 20'000;
+
+void GroupDeadLetters(DeadLetterRequest request, engine::Engine& engine, env::Executor& worker,
+                      const Respond& respond);
+
+}  // namespace sluice::admin

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/messages/message_call.h"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "admin/json_response.h"
+#include "admin/submit_all.h"
+#include "base/dead_letter_attributes.h"
+#include "base/text.h"
+
+namespace sluice::admin {
+
+void MessageCall::Submit(engine::MessageCommand command,
+                         std::function<void(const MessageReply&)> done) const {
+  SubmitAll(*engine_, *worker_, Commands(std::move(command)),
+            [then = std::move(done)](std::vector<engine::Reply> replies) {
+              if (!replies[0].ok()) return then(replies[0].status());
+              then(std::get<engine::MessageResult>(std::move(*replies[0])));
+            });
+}
+
+StatusOr<core::MessageId> ParseMessageId(std::string_view text) {
+  const auto id = ParseNumber<core::MessageId>(text);
+  if (!id) return InvalidArgument("\"{}\" is not a message id, which is a decimal number", text);
+  return *id;
+}
+
+StatusOr<SubscriptionName> SubscriptionMember(const nlohmann::json& request) {
+  const auto name = request.find("subscription");
+  if (name == request.end() || !name->is_string()) {
+    return InvalidArgument("subscription: is required, as a string");
+  }
+  return SubscriptionName::Parse(name->get<std::string>());
+}
+
+StatusOr<std::optional<core::MessageId>> AfterMember(const nlohmann::json& request) {
+  if (!request.contains("after")) return std::optional<core::MessageId>();
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(request, "after"));
+  SLUICE_ASSIGN_OR_RETURN(const core::MessageId id, ParseMessageId(text));
+  return std::optional(id);
+}
+
+// A short number occurs in most ids of 19 digits, so a search has to name the whole id. The short
+// ids of earlier releases are still found by any part.
+static bool MatchesMessageId(const TextFilter& filter, const core::BatchedMessage& message) {
+  const std::string id = fmt::to_string(message.id);
+  return message.id == message.sequence ? filter.Matches(id) : filter.text() == id;
+}
+
+bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message) {
+  const core::MessageView view = message.view();
+  bool is_found = filter.Matches(view.ordering_key()) || MatchesMessageId(filter, message) ||
+                  filter.Matches(view.data());
+  view.ForEachAttribute([&](std::string_view key, std::string_view value) {
+    is_found = is_found || filter.Matches(fmt::format("{}={}", key, value));
+  });
+  return is_found;
+}
+
+std::optional<SubscriptionName> SourceOfLetter(const core::MessageView& message) {
+  const auto project = message.FindAttribute(kDeadLetterProjectAttribute);
+  const auto id = message.FindAttribute(kDeadLetterSubscriptionAttribute);
+  if (!project || !id) return std::nullopt;
+  StatusOr<SubscriptionName> name =
+      SubscriptionName::Parse(fmt::format("projects/{}/subscriptions/{}", *project, *id));
+  if (!name.ok()) return std::nullopt;
+  return *std::move(name);
+}
+
+}  // namespace sluice::admin

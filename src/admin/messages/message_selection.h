@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// Goes through a backlog page by page, and picks the messages that a `messages:redrive` or
+// `messages:delete` request selects.
+//
+// Threading: only one thread at a time may use a selection.
+
+#include <cstddef>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <vector>
+
+#include "admin/messages/message_call.h"
+#include "admin/text_filter.h"
+#include "core/messages/explain_types.h"
+#include "engine/message_commands.h"
+
+namespace sluice::admin {
+
+inline constexpr std::size_t kMessageIdsMax = 1000;
+
+class MessageSelection {
+ public:
+  /// Errors: INVALID_ARGUMENT.
+  static StatusOr<MessageSelection> Parse(std::string_view body);
+
+  [[nodiscard]] const SubscriptionName& subscription() const { return subscription_; }
+  /// Returns the command that reads the next page, or nullopt after the last page.
+  [[nodiscard]] std::optional<engine::PeekMessages> NextRead() const;
+  /// Returns the selected messages of the page that NextRead asked for. Messages that are published
+  /// after the first page was read are never selected, so a redrive ends even if its messages fail
+  /// again.
+  std::vector<core::BatchedMessage> Choose(const core::MessagePage& page);
+  /// Returns the requested ids that should have been on the pages read so far, but were not.
+  [[nodiscard]] const std::set<core::MessageId>& missing() const { return missing_; }
+
+ private:
+  [[nodiscard]] bool Selects(const core::BatchedMessage& message) const;
+
+  SubscriptionName subscription_;
+  std::optional<std::set<core::MessageId>> ids_;  // The requested ids that are still to be read.
+  std::optional<SubscriptionName> source_;
+  TextFilter filter_;
+
+  core::MessageId after_ = 0;
+  std::optional<core::MessageId> end_;  // The end of the topic when the first page was read.
+  bool is_finished_ = false;
+  std::set<core::MessageId> missing_;
+};
+
+}  // namespace sluice::admin

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/overview/overview.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "admin/explain/messages.h"
+#include "admin/explain/queue.h"
+#include "admin/explain/queue_status.h"
+#include "admin/submit_all.h"
+#include "base/text.h"
+#include "base/value_text.h"
+#include "responses/overview.h"
+
+namespace sluice::admin {
+namespace {
+
+using Json = nlohmann::json;
+using RowKind = OverviewRequest::Kind;
+using Order = OverviewRequest::Order;
+using core::SubscriptionStats;
+using engine::NamedStats;
+
+constexpr std::string_view kKinds = "queues|subscriptions";
+constexpr std::string_view kOrders = "name|backlog|oldest|rate|dead_letters|status";
+constexpr std::size_t kProjectsMax = 1000;
+constexpr std::size_t kLossesListedMax = 20;
+constexpr std::size_t kSourcesMax = 10;  // subscriptions whose dead letters one row holds
+
+const std::string& ProjectOf(const NamedStats& row) { return row.name.location.project; }
+const std::string& ProjectOf(const SubscriptionStats& row) { return row.name.project; }
+const std::string& IdOf(const NamedStats& row) { return row.name.queue_id; }
+const std::string& IdOf(const SubscriptionStats& row) { return row.name.id; }
+
+/// Rows with a smaller rank come first; an unknown time comes last.
+using Rank = std::uint64_t;
+
+Rank RankOf(const std::optional<Time>& time) {
+  return time ? static_cast<Rank>(ToMicros(*time)) : std::numeric_limits<Rank>::max();
+}
+
+Rank RankOf(Order order, const NamedStats& row, Time now) {
+  switch (order) {
+    case Order::kName:
+      break;
+    case Order::kBacklog:
+      return ~row.stats.task_count;
+    case Order::kOldest:
+      return RankOf(row.stats.next_schedule_time);
+    case Order::kRate:
+      return ~row.stats.executed_last_minute;
+    case Order::kDeadLetters:
+      return ~row.stats.dead_letter_count;
+    case Order::kStatus: {
+      constexpr int kBacklogBits = 56;
+      const QueueStatus found = StatusOfQueue(row.state, row.stats, now);
+      const auto status =
+          static_cast<Rank>(found == QueueStatus::kStalled ? QueueStatus::kFailing : found);
+      return status << kBacklogBits | (~row.stats.task_count & ((Rank{1} << kBacklogBits) - 1));
+    }
+  }
+  return 0;
+}
+
+Rank RankOf(Order order, const SubscriptionStats& row, Time /*now*/) {
+  if (order == Order::kBacklog) return ~row.backlog;
+  return order == Order::kOldest ? RankOf(row.oldest_unacked) : 0;
+}
+
+/// The rows on the requested page, and totals over all matching rows.
+template <typename Row>
+struct Selection {
+  std::vector<const Row*> page;
+  std::vector<Rank> ranks;  // of the page, if the request asks for them
+  std::size_t count = 0;
+  std::vector<std::string> projects;
+};
+
+template <typename Row, typename Visit>
+Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows, Time now,
+                      const Visit& is_wanted) {
+  Selection<Row> selection;
+  // Rows are in name order, so comparing their addresses breaks ties by name.
+  std::vector<std::pair<Rank, const Row*>> wanted;
+  const std::string* last_project = nullptr;
+  for (const Row& row : rows) {
+    const std::string& project = ProjectOf(row);
+    // Filter first: the caller may have no role on other projects.
+    if (!request.project.empty() && request.project != project) continue;
+    if ((last_project == nullptr || *last_project != project) &&
+        selection.projects.size() < kProjectsMax) {
+      selection.projects.push_back(project);
+    }
+    last_project = &project;
+    if (!request.filter.Matches(IdOf(row))) continue;
+    if (is_wanted(row)) wanted.emplace_back(RankOf(request.order, row, now), &row);
+  }
+  selection.count = wanted.size();
+  const std::size_t begin = std::min(request.offset, wanted.size());
+  const std::size_t end = std::min(begin + request.page_size, wanted.size());
+  std::partial_sort(wanted.begin(), wanted.begin() + static_cast<std::ptrdiff_t>(end),
+                    wanted.end());
+  for (std::size_t i = begin; i < end; ++i) {
+    selection.page.push_back(wanted[i].second);
+    if (request.has_ranks) selection.ranks.push_back(wanted[i].first);
+  }
+  return selection;
+}
+
+std::string NamePrefixOf(const OverviewRequest& request) {
+  return request.project.empty() ? "" : "projects/" + request.project + "/";
+}
+
+std::vector<responses::Loss> LossesOf(const OverviewRequest& request,
+                                      const telemetry::RemovalLog& removals) {
+  const std::string prefix = NamePrefixOf(request);
+  std::vector<responses::Loss> losses;
+  for (const auto& [removal, last_time] : removals.RecentLosses()) {
+    const core::RemovalDescription cause = core::DescribeRemoval(removal.cause);
+    const bool is_of_queue =
+        cause.kind == core::WorkKind::kTask || cause.kind == core::WorkKind::kDeadLetter;
+    if (is_of_queue != (request.kind == RowKind::kQueues) || !removal.resource.starts_with(prefix))
+      continue;
+    losses.push_back({.resource = removal.resource,
+                      .kind = std::string(cause.kind_name()),
+                      .reason = std::string(cause.reason),
+                      .count = removal.count,
+                      .last_time = TimeText(last_time)});
+    if (losses.size() == kLossesListedMax) break;
+  }
+  return losses;
+}
+
+std::vector<responses::SpaceHolder> SpaceOf(const OverviewRequest& request,
+                                            const engine::SpaceUse& use) {
+  using Kind = engine::SpaceHolder::Kind;
+  const std::string prefix = NamePrefixOf(request);
+  std::vector<responses::SpaceHolder> rows;
+  for (const engine::SpaceHolder& holder : use.holders) {
+    const bool is_topic = holder.kind == Kind::kTopic;
+    if (is_topic == (request.kind == RowKind::kQueues) || !holder.resource.starts_with(prefix))
+      continue;
+    rows.push_back({.kind = "history", .bytes = holder.bytes});
+    if (holder.kind == Kind::kHistory) continue;
+    rows.back().kind = is_topic ? "topic" : "queue";
+    rows.back().resource = holder.resource;
+    if (!holder.held_by.empty() && holder.held_by.starts_with(prefix))
+      rows.back().held_by = holder.held_by;
+  }
+  return rows;
+}
+
+/// Sets the fields that both kinds of overview have.
+template <typename Row, typename Page>
+void SetHead(const OverviewRequest& request, Selection<Row>& selection,
+             const engine::Engine& engine, const telemetry::RemovalLog* removals, Page* page) {
+  page->now = TimeText(engine.now());
+  page->space = SpaceOf(request, engine.Metrics().space);
+  page->count = selection.count;
+  page->projects = std::move(selection.projects);
+  page->losses =
+      removals == nullptr ? std::vector<responses::Loss>() : LossesOf(request, *removals);
+  const std::size_t end = request.offset + selection.page.size();
+  if (end < selection.count) page->next_page_token = std::to_string(end);
+}
+
+template <typename Row>
+void SetRank(const OverviewRequest& request, const std::vector<Rank>& ranks, std::size_t index,
+             Row* row) {
+  if (!request.has_ranks) return;
+  row->rank = ranks[index];
+  row->position = request.offset + index;
+}
+
+/// Names of the subscriptions that send dead letters to each topic.
+using Sources = std::map<TopicName, std::vector<std::string>>;
+
+Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
+  Sources sources;
+  for (const SubscriptionStats& row : rows) {
+    if (!row.dead_letter_topic) continue;
+    std::vector<std::string>& names = sources[*row.dead_letter_topic];
+    if (names.size() < kSourcesMax) names.push_back(row.name.ToString());
+  }
+  return sources;
+}
+
+template <typename Choice>
+Status ReadChoice(const Json& json, const char* key, std::string_view choices, Choice* out) {
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
+  if (text.empty()) return absl::OkStatus();
+  const StatusOr<std::size_t> index = ParseChoice(text, choices);
+  if (!index.ok()) return InvalidArgument("{}: {}", key, Message(index.status()));
+  *out = static_cast<Choice>(*index);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(
+      const Json json,
+      ParseObject(body, {"kind", "order_by", "project", "filter", "has_dead_letters", "page_size",
+                         "page_token", "allow_partial"}));
+  OverviewRequest request;
+  SLUICE_RETURN_IF_ERROR(ReadChoice(json, "kind", kKinds, &request.kind));
+  SLUICE_RETURN_IF_ERROR(ReadChoice(json, "order_by", kOrders, &request.order));
+  if (request.kind == RowKind::kSubscriptions &&
+      (request.order == Order::kRate || request.order == Order::kDeadLetters ||
+       request.order == Order::kStatus)) {
+    return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
+  }
+  SLUICE_ASSIGN_OR_RETURN(request.project, OptionalText(json, "project"));
+  SLUICE_ASSIGN_OR_RETURN(const std::string filter, OptionalText(json, "filter"));
+  request.filter = TextFilter(filter.substr(filter.rfind('/') + 1));
+  SLUICE_ASSIGN_OR_RETURN(request.has_dead_letters, OptionalFlag(json, "has_dead_letters"));
+  SLUICE_ASSIGN_OR_RETURN(request.allows_partial, OptionalFlag(json, "allow_partial"));
+  SLUICE_ASSIGN_OR_RETURN(request.page_size,
+                          PageSize(json, kOverviewPageDefault, kOverviewPageMax));
+  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
+  if (!token.empty()) {
+    const auto offset = ParseNumber<std::uint32_t>(token);
+    if (!offset) {
+      return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
+    }
+    request.offset = *offset;
+  }
+  return request;
+}
+
+void Overview::Show(std::string_view body, const Respond& respond, ResponseAccess responses,
+                    bool has_ranks) {
+  StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
+  if (!request.ok()) return respond(ErrorResponse(request.status()));
+  request->responses = responses;
+  request->has_ranks = has_ranks;
+  if (request->kind == RowKind::kQueues) {
+    queues_.Run([this, request = *std::move(request),
+                 respond](const StatusOr<StatsScan<NamedStats>::Rows>& rows) {
+      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+      ShowQueues(request, **rows, respond);
+    });
+  } else {
+    subscriptions_.Run([this, request = *std::move(request),
+                        respond](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+      ShowSubscriptions(request, **rows, respond);
+    });
+  }
+}
+
+void Overview::ListProjects(
+    const std::function<void(const StatusOr<std::set<std::string>>&)>& done) {
+  queues_.Run([this, done](const StatusOr<StatsScan<NamedStats>::Rows>& queues) {
+    if (!queues.ok()) return done(queues.status());
+    subscriptions_.Run(
+        [this, done, queues](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+          if (!rows.ok()) return done(rows.status());
+          std::set<std::string> projects;
+          for (const NamedStats& row : **queues) projects.insert(ProjectOf(row));
+          for (const SubscriptionStats& row : **rows) projects.insert(ProjectOf(row));
+          SubmitAll(engine_, worker_,
+                    Commands(engine::JobCommand(engine::OneJobPerLocation("")),
+                             engine::MessageCommand(engine::ListTopics{"", "", SIZE_MAX})),
+                    [done, projects](const std::vector<engine::Reply>& replies) mutable {
+                      for (const engine::Reply& reply : replies) {
+                        if (!reply.ok()) return done(reply.status());
+                      }
+                      const auto& topics = std::get<engine::MessageResult>(*replies[1]);
+                      for (const core::Topic& topic : std::get<std::vector<core::Topic>>(topics))
+                        projects.insert(topic.name.project);
+                      for (const core::Job& job : std::get<std::vector<core::Job>>(*replies[0]))
+                        projects.insert(JobName::Parse(job.name)->location.project);
+                      done(projects);
+                    });
+        });
+  });
+}
+
+void Overview::ShowQueues(const OverviewRequest& request, const std::vector<NamedStats>& rows,
+                          const Respond& respond) {
+  responses::QueueOverview page;
+  Selection<NamedStats> selection =
+      Select(request, rows, engine_.now(), [&](const NamedStats& row) {
+        if (request.has_dead_letters && row.stats.dead_letter_count == 0) return false;
+        page.tasks += row.stats.task_count;
+        page.in_flight += row.stats.in_flight;
+        page.executed_last_minute += row.stats.executed_last_minute;
+        page.dead_letters += row.stats.dead_letter_count;
+        return true;
+      });
+  SetHead(request, selection, engine_, removals_, &page);
+  std::vector<engine::Command> commands;
+  std::vector<core::QueueStats> stats;
+  for (const NamedStats* row : selection.page) {
+    commands.emplace_back(engine::GetQueue{row->name});
+    stats.push_back(row->stats);
+  }
+  SubmitAll(engine_, worker_, std::move(commands),
+            [this, request, page = std::move(page), stats = std::move(stats),
+             ranks = std::move(selection.ranks),
+             respond](const std::vector<engine::Reply>& replies) mutable {
+              for (std::size_t i = 0; i < replies.size(); ++i) {
+                if (!replies[i].ok()) continue;  // deleted meanwhile
+                page.queues.push_back(QueueResponse(std::get<core::Queue>(*replies[i]), stats[i],
+                                                    engine_.now(), request.responses));
+                SetRank(request, ranks, i, &page.queues.back());
+              }
+              respond(OkResponse(page));
+            });
+}
+
+void Overview::ShowSubscriptions(const OverviewRequest& request,
+                                 const std::vector<SubscriptionStats>& rows,
+                                 const Respond& respond) {
+  Sources sources = DeadLetterSources(rows);
+  responses::SubscriptionOverview page;
+  Selection<SubscriptionStats> selection =
+      Select(request, rows, engine_.now(), [&](const SubscriptionStats& row) {
+        if (request.has_dead_letters && (row.backlog == 0 || !sources.contains(row.topic))) {
+          return false;
+        }
+        page.backlog += row.backlog;
+        page.leased += row.leased;
+        return true;
+      });
+  SetHead(request, selection, engine_, removals_, &page);
+  std::vector<engine::Command> commands;
+  std::vector<TopicName> topics;
+  for (const SubscriptionStats* row : selection.page) {
+    topics.push_back(row->topic);
+    commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
+  }
+  SubmitAll(engine_, worker_, std::move(commands),
+            [this, request, page = std::move(page), sources = std::move(sources),
+             topics = std::move(topics), ranks = std::move(selection.ranks),
+             respond](const std::vector<engine::Reply>& replies) mutable {
+              for (std::size_t i = 0; i < replies.size(); ++i) {
+                if (!replies[i].ok()) continue;  // deleted meanwhile
+                const auto& explanation = std::get<core::SubscriptionExplanation>(
+                    std::get<engine::MessageResult>(*replies[i]));
+                responses::Subscription row =
+                    SubscriptionResponse(explanation, engine_.now(), request.responses);
+                row.receivers.reset();
+                const auto source = sources.find(topics[i]);
+                if (source != sources.end()) row.dead_letters_of = source->second;
+                SetRank(request, ranks, i, &row);
+                page.subscriptions.push_back(std::move(row));
+              }
+              respond(OkResponse(page));
+            });
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/shards/shard_check.h"
+
+#include <algorithm>
+
+#include "admin/json_response.h"
+#include "admin/shards/shard_api.h"
+#include "admin/submit_all.h"
+#include "base/status.h"
+#include "responses/server.h"
+#include "shards/shard_state.h"
+
+namespace sluice::admin {
+namespace {
+
+/// An address cannot be tested before a node listens on it, so a complete change only gets a
+/// warning.
+responses::ShardListCheck WarningsAbout(const shards::ShardList& current,
+                                        const shards::ShardList& next) {
+  responses::ShardListCheck check;
+  for (const shards::Shard& shard : current.shards) {
+    const shards::Shard* const listed = next.Find(shard.name);
+    if (listed == nullptr ||
+        std::ranges::find_first_of(shard.addresses, listed->addresses) != shard.addresses.end())
+      continue;
+    check.warnings.push_back(fmt::format(
+        "shard {} keeps none of its addresses, and is unreachable until it listens on a new one",
+        shard.name));
+  }
+  return check;
+}
+
+}  // namespace
+
+std::vector<engine::Command> ResourceListings() {
+  return Commands(engine::CollectStats{}, engine::MessageCommand(engine::ListResourceNames{}),
+                  engine::JobCommand(engine::ListJobs{}));
+}
+
+void AddResourceNames(const engine::Result& result, std::vector<std::string>* names) {
+  if (const auto* queues = std::get_if<std::vector<engine::NamedStats>>(&result)) {
+    for (const engine::NamedStats& queue : *queues) names->push_back(queue.name.ToString());
+  } else if (const auto* jobs = std::get_if<std::vector<core::Job>>(&result)) {
+    for (const core::Job& job : *jobs) names->push_back(job.name);
+  } else {
+    const auto& more = std::get<std::vector<std::string>>(std::get<engine::MessageResult>(result));
+    names->insert(names->end(), more.begin(), more.end());
+  }
+}
+
+void handlers::CheckShardList(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<nlohmann::json> json = ParseObject(request.body, {"version", "shards"});
+  const StatusOr<shards::ShardList> list =
+      json.ok() ? shards::DecodeList(request.body) : json.status();
+  if (!list.ok()) return respond(ErrorResponse(list.status()));
+  const shards::ShardState current = api.parts.shards != nullptr
+                                         ? *api.parts.shards->state()
+                                         : shards::ShardState{.shard = list->shards.back().name};
+  SubmitAll(*api.parts.engine, *api.parts.worker, ResourceListings(),
+            [current, next = *list, respond](const std::vector<engine::Reply>& replies) {
+              Status status = shards::WithList(current, next).status();
+              std::vector<std::string> names;
+              for (const engine::Reply& reply : replies)
+                reply.ok() ? AddResourceNames(*reply, &names) : status.Update(reply.status());
+              status.Update(shards::CheckKept(next, current.shard, names));
+              respond(status.ok() ? OkResponse(WarningsAbout(current.list, next))
+                                  : ErrorResponse(status));
+            });
+}
+
+}  // namespace sluice::admin

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/tasks/queue_handlers.h"
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/audit.h"
+#include "admin/submit_all.h"
+#include "base/text.h"
+#include "base/value_text.h"
+
+namespace sluice::admin::handlers {
+namespace {
+
+StatusOr<engine::PurgeQueue> ParsePurgeQueue(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
+                          ParseObject(body, {"queue", "cancel_attempts"}));
+  engine::PurgeQueue purge;
+  SLUICE_ASSIGN_OR_RETURN(purge.name, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(purge.cancels_attempts, OptionalFlag(json, "cancel_attempts"));
+  return purge;
+}
+
+StatusOr<engine::RedriveDeadLetters> ParseFreeName(std::string_view body) {
+  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"queue", "id"}));
+  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(const std::string id, OptionalText(json, "id"));
+  const auto sequence = ParseNumber<core::Sequence>(id);
+  if (!sequence) return InvalidArgument("id: must be the id of a dead letter");
+  return engine::RedriveDeadLetters{queue, {.sequences = {*sequence}, .only_frees_names = true}};
+}
+
+}  // namespace
+
+void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<nlohmann::json> json = ParseObject(request.body, {"queue"});
+  const StatusOr<QueueName> name = json.ok() ? QueueIn(*json) : json.status();
+  if (!name.ok()) return respond(ErrorResponse(name.status()));
+  SubmitAll(*api.parts.engine, *api.parts.worker,
+            Commands(engine::DeleteQueue{*name, /*requires_empty=*/true}),
+            [respond, deleted = responses::QueueDeleted{name->ToString()}](
+                const std::vector<engine::Reply>& replies) {
+              respond(replies[0].ok() ? OkResponse(deleted) : ErrorResponse(replies[0].status()));
+            });
+}
+
+void FreeDeadLetterName(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<engine::RedriveDeadLetters> command = ParseFreeName(request.body);
+  if (!command.ok()) return respond(ErrorResponse(command.status()));
+  SubmitOne<core::DeadLetterStep>(
+      api, *command, respond, [respond](const core::DeadLetterStep& step) {
+        if (!step.not_found.empty())
+          return respond(ErrorResponse(NotFound("the dead letter is gone")));
+        respond(step.taken.empty() ? JsonResponse(200, nlohmann::json::object())
+                                   : ErrorResponse(AlreadyExists("another task has its name now")));
+      });
+}
+
+void PurgeQueue(Context& api, const Request& request, const Respond& respond) {
+  const StatusOr<engine::PurgeQueue> purge = ParsePurgeQueue(request.body);
+  if (!purge.ok()) return respond(ErrorResponse(purge.status()));
+  SubmitAll(*api.parts.engine, *api.parts.worker, Commands(*purge),
+            [respond](const std::vector<engine::Reply>& replies) {
+              if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
+              const auto& queue = std::get<core::Queue>(*replies[0]);
+              respond(WithWorkCount(
+                  WorkChange::kRemoved, replies[0]->removed,
+                  OkResponse(responses::QueuePurged{.name = queue.name.ToString(),
+                                                    .purge_time = TimeText(*queue.purge_time)})));
+            });
+}
+
+}  // namespace sluice::admin::handlers

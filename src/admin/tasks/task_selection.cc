@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/tasks/task_selection.h"
+
+#include <nlohmann/json.hpp>
+
+#include "admin/explain/ended_task.h"
+#include "admin/json_response.h"
+#include "base/text.h"
+#include "base/value_text.h"
+#include "core/tasks/flows/task_key.h"
+
+namespace sluice::admin {
+
+StatusOr<TaskSelection> TaskSelection::Parse(const nlohmann::json& json) {
+  TaskSelection selection;
+  SLUICE_ASSIGN_OR_RETURN(selection.queue, QueueIn(json));
+  SLUICE_ASSIGN_OR_RETURN(selection.key, OptionalText(json, "key"));
+  SLUICE_ASSIGN_OR_RETURN(selection.page_token, OptionalText(json, "page_token"));
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> from, OptionalTime(json, "from"));
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> before, OptionalTime(json, "before"));
+  selection.from = from.value_or(selection.from);
+  selection.before = before.value_or(selection.before);
+  if (selection.from > selection.before) {
+    return InvalidArgument("the time range ends at {}, which is before its start at {}",
+                           TimeText(selection.before), TimeText(selection.from));
+  }
+  SLUICE_ASSIGN_OR_RETURN(const std::string outcome, OptionalText(json, "outcome"));
+  if (outcome.empty()) return selection;
+  const StatusOr<std::size_t> index = ParseChoice(outcome, kTaskOutcomes);
+  if (!index.ok()) return InvalidArgument("outcome: {}", Message(index.status()));
+  selection.outcome = static_cast<core::TaskEnd>(*index);
+  return selection;
+}
+
+bool TaskSelection::Selects(const core::TaskBody& task, const core::QueueTargets& targets,
+                            Time time) const {
+  if (time < from || time >= before) return false;
+  return key.empty() || core::NamedKeyOf(task.request, targets) == key;
+}
+
+StatusOr<std::uint64_t> TaskSelection::Position(std::uint64_t initial) const {
+  if (page_token.empty()) return initial;
+  if (const auto position = ParseNumber<std::uint64_t>(page_token)) return *position;
+  return InvalidArgument("page_token: \"{}\" was not issued by this server", page_token);
+}
+
+StatusOr<engine::HistoryQuery> TaskSelection::ToHistoryQuery(std::size_t count_max) const {
+  SLUICE_ASSIGN_OR_RETURN(const engine::HistoryNumber first, Position(engine::kHistoryNumberMax));
+  return engine::HistoryQuery{.queues = {queue},
+                              .key = key,
+                              .end = outcome,
+                              .from = from,
+                              .before = before,
+                              .first = first,
+                              .count_max = count_max};
+}
+
+}  // namespace sluice::admin
