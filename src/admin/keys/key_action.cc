@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "access/act_as.h"
@@ -24,23 +25,13 @@ constexpr std::size_t kRowsPerKeyStep = 256;
 /// Keeps a call well below the time that a shard waits for another.
 constexpr int kKeyStepsPerCall = 100;
 
-enum class KeyPhase : std::uint8_t {
-  kEarlierCopies,
-  kDeadLetters,
-  kTasks,
-  kUnattributedTasks,
-  kHistory,
-  kRecord
-};
-
-/// A task may move on to the dead letters and the history at any time, so an erasure follows it.
-std::vector<KeyPhase> PhasesOf(const KeyActionRequest& request) {
-  using enum KeyPhase;
-  if (request.action == KeyAction::kErase)
-    return {kTasks, kUnattributedTasks, kDeadLetters, kHistory, kRecord};
-  if (request.action == KeyAction::kRetry)
-    return {kEarlierCopies, kDeadLetters, kTasks, kUnattributedTasks};
-  return request.patch.url || request.patch.sign ? std::vector{kTasks} : std::vector<KeyPhase>();
+/// Returns the phases that the request needs. An update examines tasks only if it changes their URL
+/// or secret.
+std::vector<KeyPhase> NeededPhases(const KeyActionRequest& request) {
+  const bool is_needed = request.action == KeyAction::kErase ||
+                         request.action == KeyAction::kRetry || request.patch.url ||
+                         request.patch.sign;
+  return is_needed ? PhasesOf(request.action) : std::vector<KeyPhase>();
 }
 
 /// The route has checked the first permission of each action.
@@ -107,7 +98,7 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
   RunningKeyAction(const Context& api, KeyActionRequest request, Respond respond)
       : api_(api),
         request_(std::move(request)),
-        phases_(PhasesOf(request_)),
+        phases_(NeededPhases(request_)),
         progress_(request_.progress.value_or(KeyProgress{.began = api.parts.engine->now()})),
         respond_(std::move(respond)) {}
 
@@ -118,6 +109,12 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
 
  private:
   [[nodiscard]] bool is_erasure() const { return request_.action == KeyAction::kErase; }
+
+  /// Returns the position within the current phase, or `start` if the phase has just begun.
+  template <typename Cursor>
+  [[nodiscard]] Cursor CursorOr(Cursor start) const {
+    return progress_.after ? std::get<Cursor>(*progress_.after) : start;
+  }
 
   void OnUpdated(const core::KeyUpdate& update) {
     result_.notes = NotesOnUpdate(request_, update);
@@ -141,28 +138,27 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
       case KeyPhase::kUnattributedTasks:
         return Submit(
             engine::ScanKey{request_.name, phase == KeyPhase::kUnattributedTasks,
-                            progress_.after.value_or(core::ScheduleKey{absl::InfinitePast(), 0}),
-                            kRowsPerKeyStep},
+                            CursorOr(core::ScheduleKey{absl::InfinitePast(), 0}), kRowsPerKeyStep},
             &RunningKeyAction::OnSchedule);
       case KeyPhase::kDeadLetters:
         return Submit(DeadLetterCommand(), &RunningKeyAction::OnDeadLetters);
       case KeyPhase::kEarlierCopies:
       case KeyPhase::kHistory:
-        return Submit(engine::ReadHistory{{.queues = {request_.name.queue},
-                                           .key = request_.name.key,
-                                           .first = progress_.after ? progress_.after->sequence
-                                                                    : engine::kHistoryNumberMax,
-                                           .count_max = 4 * kRowsPerKeyStep,
-                                           .erases = is_erasure(),
-                                           .notes_copies = !is_erasure()}},
-                      &RunningKeyAction::OnHistory);
+        return Submit(
+            engine::ReadHistory{{.queues = {request_.name.queue},
+                                 .key = request_.name.key,
+                                 .first = CursorOr(HistoryCursor{engine::kHistoryNumberMax}).next,
+                                 .count_max = 4 * kRowsPerKeyStep,
+                                 .erases = is_erasure(),
+                                 .notes_copies = !is_erasure()}},
+            &RunningKeyAction::OnHistory);
       case KeyPhase::kRecord:
         return Submit(engine::ForgetKey{request_.name}, &RunningKeyAction::OnForgotten);
     }
   }
 
   /// Continues the phase, or begins the next one if `after` is unset.
-  void Continue(std::optional<core::ScheduleKey> after) {
+  void Continue(std::optional<KeyCursor> after) {
     progress_.after = after;
     if (!after) ++progress_.phase;
     Step();
@@ -193,7 +189,7 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
 
   [[nodiscard]] engine::Command DeadLetterCommand() const {
     core::DeadLetterSelection selection{.count_max = kRowsPerKeyStep, .key = request_.name.key};
-    if (progress_.after) selection.after = {progress_.after->time, progress_.after->sequence};
+    if (progress_.after) selection.after = std::get<core::DeadLetterCursor>(*progress_.after);
     if (is_erasure()) return engine::DeleteDeadLetters{request_.name.queue, std::move(selection)};
     selection.sequence_before = progress_.sequence_end;
     selection.skips_copied = true;
@@ -206,14 +202,13 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
     result_.redriven += step.sent.size();
     result_.name_taken += step.taken.size();
     result_.already_replayed += step.skipped_copied;
-    if (!step.next) return Continue(std::nullopt);
-    Continue(core::ScheduleKey{step.next->end_time, step.next->sequence});
+    Continue(step.next);
   }
 
   void OnHistory(const engine::HistoryPage& page) {
     if (is_erasure()) result_.erased_history += page.rows.size();
     if (page.next == 0) return Continue(std::nullopt);
-    Continue(core::ScheduleKey{absl::UnixEpoch(), page.next});
+    Continue(HistoryCursor{page.next});
   }
 
   void OnForgotten(const std::monostate& /*nothing*/) {
@@ -266,7 +261,8 @@ void ActOnKey(Context& api, const Request& request, const Respond& respond) {
                          [action, respond, caller = front::CallerFrom(request.caller),
                           sets_url = !parsed->patch.url->empty()](const core::Queue& queue) {
                            const Status allowed = CheckMayRedirect(caller.get(), queue, sets_url);
-                           allowed.ok() ? action->Begin() : respond(ErrorResponse(allowed));
+                           if (!allowed.ok()) return respond(ErrorResponse(allowed));
+                           action->Begin();
                          });
 }
 

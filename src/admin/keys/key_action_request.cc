@@ -20,7 +20,26 @@ namespace {
 constexpr std::string_view kKeyActions = "update|pause|resume|retry|erase";
 constexpr std::string_view kKeySettingNames = "url|sign|rate|burst|concurrency";
 
-StatusOr<KeyProgress> ParseKeyProgress(const std::string& token) {
+/// A page token has two numbers for every kind of cursor. The history needs only the second.
+std::string CursorText(const KeyCursor& cursor) {
+  const auto text = [](std::int64_t micros, std::uint64_t number) {
+    return fmt::format("{},{}", micros, static_cast<std::int64_t>(number));
+  };
+  if (const auto* task = std::get_if<core::ScheduleKey>(&cursor))
+    return text(ToMicros(task->time), task->sequence);
+  if (const auto* letter = std::get_if<core::DeadLetterCursor>(&cursor))
+    return text(ToMicros(letter->end_time), letter->sequence);
+  return text(0, std::get<HistoryCursor>(cursor).next);
+}
+
+KeyCursor CursorOfPhase(KeyPhase phase, std::int64_t micros, std::uint64_t number) {
+  if (phase == KeyPhase::kHistory || phase == KeyPhase::kEarlierCopies)
+    return HistoryCursor{number};
+  if (phase == KeyPhase::kDeadLetters) return core::DeadLetterCursor{FromMicros(micros), number};
+  return core::ScheduleKey{FromMicros(micros), number};
+}
+
+StatusOr<KeyProgress> ParseKeyProgress(const std::string& token, KeyAction action) {
   const std::vector<std::string> parts = absl::StrSplit(token, ',');
   std::vector<std::int64_t> numbers;
   for (const std::string& part : parts) {
@@ -31,8 +50,11 @@ StatusOr<KeyProgress> ParseKeyProgress(const std::string& token) {
   KeyProgress progress{.phase = static_cast<std::size_t>(numbers[0]),
                        .began = FromMicros(numbers[1]),
                        .sequence_end = static_cast<core::Sequence>(numbers[2])};
-  if (numbers.size() == 5)
-    progress.after = {FromMicros(numbers[3]), static_cast<core::Sequence>(numbers[4])};
+  const std::vector<KeyPhase> phases = PhasesOf(action);
+  if (numbers.size() == 5 && progress.phase < phases.size()) {
+    progress.after =
+        CursorOfPhase(phases[progress.phase], numbers[3], static_cast<std::uint64_t>(numbers[4]));
+  }
   return progress;
 }
 
@@ -93,11 +115,19 @@ StatusOr<core::KeyPatch> ParseKeyPatch(const nlohmann::json& json) {
 
 }  // namespace
 
+std::vector<KeyPhase> PhasesOf(KeyAction action) {
+  using enum KeyPhase;
+  // A task may move on to the dead letters and the history at any time, so an erasure follows it.
+  if (action == KeyAction::kErase)
+    return {kTasks, kUnattributedTasks, kDeadLetters, kHistory, kRecord};
+  if (action == KeyAction::kRetry)
+    return {kEarlierCopies, kDeadLetters, kTasks, kUnattributedTasks};
+  return {kTasks};
+}
+
 std::string KeyProgress::ToToken() const {
   const std::string token = fmt::format("{},{},{}", phase, ToMicros(began), sequence_end);
-  return after ? fmt::format("{},{},{}", token, ToMicros(after->time),
-                             static_cast<std::int64_t>(after->sequence))
-               : token;
+  return after ? fmt::format("{},{}", token, CursorText(*after)) : token;
 }
 
 StatusOr<KeyActionRequest> KeyActionRequest::Parse(std::string_view verb, std::string_view body,
@@ -116,7 +146,7 @@ StatusOr<KeyActionRequest> KeyActionRequest::Parse(std::string_view verb, std::s
   SLUICE_RETURN_IF_ERROR(core::CheckKey("key", request.name.key));
   SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
   if (!token.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(request.progress, ParseKeyProgress(token));
+    SLUICE_ASSIGN_OR_RETURN(request.progress, ParseKeyProgress(token, request.action));
   }
   core::KeyPatch& patch = request.patch;
   if (is_update) {

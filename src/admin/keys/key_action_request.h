@@ -10,14 +10,37 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
 
 #include "core/tasks/flows/key_status.h"
+#include "core/tasks/types.h"
 #include "dispatch/outbound_policy.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
 
 enum class KeyAction : std::uint8_t { kUpdate, kPause, kResume, kRetry, kErase };
+
+enum class KeyPhase : std::uint8_t {
+  kEarlierCopies,
+  kDeadLetters,
+  kTasks,
+  kUnattributedTasks,
+  kHistory,
+  kRecord
+};
+
+/// Returns the phases that an action can have, in order.
+[[nodiscard]] std::vector<KeyPhase> PhasesOf(KeyAction action);
+
+/// The number of the history entry at which a scan continues.
+struct HistoryCursor {
+  std::uint64_t next = 0;
+};
+
+/// A position in the tasks, the dead letters or the history, depending on the phase.
+using KeyCursor = std::variant<core::ScheduleKey, core::DeadLetterCursor, HistoryCursor>;
 
 /// The position at which an unfinished action continues. The client receives it as the page token.
 struct KeyProgress {
@@ -26,7 +49,7 @@ struct KeyProgress {
   /// Tasks from this sequence number on are newer than the action, which creates tasks itself when
   /// it redrives. Zero means that the number is not known yet.
   core::Sequence sequence_end = 0;
-  std::optional<core::ScheduleKey> after;  // The position within the current phase.
+  std::optional<KeyCursor> after;  // The position within the current phase.
 
   [[nodiscard]] std::string ToToken() const;
 };
