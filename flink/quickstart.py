@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the commands of the quick start in docs/reference/flink.md, in a new folder with the jar and Flink.
+"""Runs the commands of the quick start in docs/clients/flink.md, in a new folder with the jar and Flink.
 
 Only the addresses of the servers differ from those that a user types.
 """
@@ -17,7 +17,7 @@ import distribution
 import examples
 import maven
 
-PAGE = maven.FLINK.parent / "docs/reference/flink.md"
+PAGE = maven.FLINK.parent / "docs/clients/flink.md"
 QUEUE = "projects/local/locations/local/queues/orders"
 RECORDS = 1000
 SECONDS = 300

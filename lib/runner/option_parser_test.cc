@@ -285,7 +285,7 @@ TEST(Options, KeysAreUnique) {
 }
 
 TEST(Options, TheReferencePageHasEachKey) {
-  std::ifstream page(SLUICE_SOURCE_DIR "/docs/reference/sink.md");
+  std::ifstream page(SLUICE_SOURCE_DIR "/docs/clients/sink.md");
   const std::string text(std::istreambuf_iterator<char>(page), {});
   for (const Option& option : Options()) {
     EXPECT_THAT(text, HasSubstr(fmt::format("| `{}` |", option.key)));

@@ -26,7 +26,7 @@ void Checker::Fail(std::string failure) {
 
 void Checker::OnDrainOver() { ++drains_over_; }
 
-// The exceptions are those of docs/reference/consumer.md.
+// The exceptions are those of docs/clients/consumer.md.
 int Checker::ExcusedAttempts(std::size_t message) const {
   int excused = fault_attempts_;
   const consumer::HandlerSettings& settings = scenario_.settings;
