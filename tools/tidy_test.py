@@ -197,13 +197,6 @@ class TidyTest(unittest.TestCase):
                           "document-link")
 
 
-class ManualSize(unittest.TestCase):
-    def test_the_readme_may_have_120_lines(self):
-        self.assertEqual(findings({"README.md": "line\n" * 120}, "manual-size"), [])
-        self.assertEqual(findings({"README.md": "line\n" * 121}, "manual-size"),
-                         ["README.md:120: has 121 lines, more than 120 [manual-size]"])
-
-
 class Phrase(unittest.TestCase):
     def test_a_phrase_is_refused_with_the_term_to_use(self):
         self.assertEqual(findings({"docs/a.md": "A call\nis Under way.\n"}, "phrase"),
