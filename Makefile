@@ -30,7 +30,7 @@ toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest build-unit build-sanitized prepare
 .PHONY: test-all test-rest test-sanitizers soak-simulations soak-tests soak-sanitizers
-.PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench format lint clean
+.PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -175,6 +175,10 @@ soak-sanitizers: test-asan-ubsan ## test-asan-ubsan, and then each fuzzer
 bench: benchmarks ## run the benchmarks and compare with similar servers
 	@tools/bootstrap bench
 	@exec bench/run --build build $(ARGS)
+
+manual: ## build the manual as a web site; leaves build/manual/index.html
+	@tools/bootstrap demo
+	@.deps/venv/bin/python -B -m mkdocs build
 
 format: ## format the C++ and Java files
 	@tools/format

@@ -96,6 +96,7 @@ RULES = [
     Rule("reverse_proxy", f"{TRANSPORT} docs/examples lib/gcp src/admin src/pages"),
     Rule("package_.*", "cmake src/sluice", "all"),
     Rule("packaging.*", "packaging"),
+    Rule("manual_site", "*.md mkdocs.yml tools/mkdocs_links.py"),
     Rule("manual_.*", "README.md docs/examples docs/guides docs/operations/shards.md", "all"),
 
     Rule("api_published", "proto", "sluice_proto_interop_messages"),

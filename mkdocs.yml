@@ -1,0 +1,111 @@
+# Builds the manual as a web site. `make manual` writes it to build/manual; any warning fails the build.
+site_name: Sluice
+site_dir: build/manual
+strict: true
+use_directory_urls: false # so that the site also works from a folder
+theme:
+  name: readthedocs
+  highlightjs: false # it would be loaded from another site
+plugins:
+  - search
+hooks:
+  - tools/mkdocs_links.py
+markdown_extensions:
+  - pymdownx.superfences
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify { kwds: { case: lower } } # the same anchors as on GitHub
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+not_in_nav: |
+  /adr/0*.md
+nav:
+  - Start:
+      - Overview: README.md
+      - concepts.md
+  - Guides:
+      - guides/webhooks.md
+      - guides/customer-webhooks.md
+      - guides/webhooks-in-production.md
+      - guides/sending-again.md
+      - guides/reliable-messaging.md
+      - guides/pushes.md
+      - guides/worker.md
+      - guides/sink.md
+      - guides/outbox.md
+      - guides/connect.md
+      - guides/testing.md
+      - guides/migrate.md
+      - guides/move-tasks.md
+      - guides/production.md
+  - Operations:
+      - operations/README.md
+      - operations/troubleshooting.md
+      - operations/upgrading.md
+      - operations/packages.md
+      - operations/backups.md
+      - operations/pages.md
+      - operations/deliveries.md
+      - operations/proxy.md
+      - operations/terraform.md
+      - operations/cluster.md
+      - operations/shards.md
+      - operations/kubernetes.md
+      - operations/capacity.md
+      - operations/performance.md
+  - Reference:
+      - reference/configuration.md
+      - reference/cli.md
+      - reference/keys.md
+      - reference/signatures.md
+      - reference/history.md
+      - reference/jobs.md
+      - reference/access.md
+      - reference/admin-api.md
+      - reference/rest.md
+      - reference/metrics.md
+      - reference/log-events.md
+      - reference/errors.md
+      - reference/differences-tasks.md
+      - reference/fields-tasks.md
+      - reference/pubsub.md
+      - reference/fields-pubsub.md
+      - reference/postgresql.md
+      - reference/kafka.md
+      - examples/pubsub/README.md
+  - Clients:
+      - clients/sink.md
+      - clients/outbox.md
+      - operations/sink-recovery.md
+      - clients/flink.md
+      - clients/flink-operations.md
+      - clients/consumer.md
+      - clients/workqueue.md
+      - C++ libraries: repository/lib/README.md
+  - Internals:
+      - repository/ARCHITECTURE.md
+      - repository/CONTRIBUTING.md
+      - glossary.md
+      - internals/scheduler.md
+      - internals/failover.md
+      - internals/benchmarks.md
+      - dependencies.md
+      - releasing.md
+      - adr/README.md
+      - Formats:
+          - format/bucket.md
+          - format/checkpoint.md
+          - format/committer-state.md
+          - format/frame.md
+          - format/history.md
+          - format/journal.md
+          - format/log.md
+          - format/records.md
+          - format/shard-state.md
+          - format/signing-keys.md
+          - format/sink-bridge.md
+          - format/store.md
+          - format/workqueue-folder.md
