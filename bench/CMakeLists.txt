@@ -21,7 +21,6 @@ if(NOT SLUICE_CORE_ONLY)
   if(SLUICE_JEMALLOC_LIBRARY)  # the allocator of the server
     target_link_libraries(sluice_bench_signature PRIVATE "${SLUICE_JEMALLOC_LIBRARY}")
   endif()
-  sluice_executable(sluice_bench_dispatch SOURCES dispatch_alone.cc DEPS sluice_dispatch)
   find_package(CLI11 REQUIRED)
   sluice_executable(sluice_bench_create_load
     SOURCES create_load.cc DEPS sluice_proto_pubsub CLI11::CLI11 fmt::fmt)
@@ -35,9 +34,6 @@ if(NOT SLUICE_CORE_ONLY)
     SOURCES rest_load.cc DEPS CLI11::CLI11 fmt::fmt absl::strings absl::time)
   sluice_executable(sluice_bench_echo SOURCES echo_server.cc DEPS sluice_proto CLI11::CLI11)
   sluice_link_archives(sluice_bench_echo GRPC)  # linked like the server, for comparable results
-  sluice_executable(sluice_bench_net_echo
-    SOURCES net_echo_server.cc DEPS sluice_net sluice_net_testing sluice_proto_messages CLI11::CLI11)
-  sluice_link_archives(sluice_bench_net_echo)
   sluice_executable(sluice_bench_net_client
     SOURCES net_client_load.cc DEPS sluice_net_client sluice_proto_messages CLI11::CLI11)
   sluice_link_archives(sluice_bench_net_client)

@@ -56,7 +56,7 @@ sluice_library(sluice_net_http_client
   DEPS sluice_net_client sluice_llhttp)
 sluice_package_libraries(sluice_llhttp sluice_net sluice_net_client sluice_net_http_client)
 
-# Servers on loopback ports, and clients that send what they like; also for benchmarks.
+# Servers on loopback ports, and clients that send what they like.
 sluice_test_library(sluice_net_testing
   SOURCES
     testing/connection_host.cc testing/http_endpoint.cc testing/loopback.cc testing/name_server.cc
