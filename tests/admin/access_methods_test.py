@@ -6,16 +6,14 @@ what docs/reference/access.md says. The methods are those that the server itself
 import json
 import pathlib
 import re
-import subprocess
 import unittest
-import urllib.error
-import urllib.request
 
 import grpc
 from google.api import annotations_pb2
 from google.protobuf import descriptor_pool
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
 
+from calls import create_token, send_request
 from options import BINARY
 from server import Server, scratch
 
@@ -74,8 +72,7 @@ class Methods(unittest.TestCase):
         cls.scratch = scratch()
         data = cls.scratch.__enter__()
         tokens, config = pathlib.Path(data + ".tokens"), pathlib.Path(data + ".yaml")
-        cls.tokens = {role: subprocess.run([BINARY, "token", "create", role, "--file", str(tokens)], check=True,
-                                           capture_output=True, text=True).stdout.strip() for role in ROLES}
+        cls.tokens = {role: create_token(BINARY, role, tokens) for role in ROLES}
         bindings = [{"role": role, "members": f"serviceAccount:{role}"} for role in ROLES]
         config.write_text(json.dumps({"access": {"tokens": str(tokens), "bindings": bindings}}))
         cls.server = Server(BINARY, data, "--config", str(config), "--enable-fault-injection", "--virtual-time").start()
@@ -103,16 +100,8 @@ class Methods(unittest.TestCase):
 
     def request(self, verb, path, role, body=None):
         """The HTTP status of a request."""
-        headers = {"Content-Type": "application/json"}
-        if role:
-            headers["Authorization"] = f"Bearer {self.tokens[role]}"
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(f"http://{self.server.address}{path}", method=verb, headers=headers, data=data)
-        try:
-            with urllib.request.urlopen(request, timeout=SOON) as reply:
-                return reply.status
-        except urllib.error.HTTPError as error:
-            return error.code
+        return send_request(self.server.address, verb, path, body, status=None, token=self.tokens[role] if role else None,
+                            headers={"Content-Type": "application/json"}).status
 
     def test_each_method_over_grpc(self):
         self.assertGreaterEqual(len(self.methods), 90)

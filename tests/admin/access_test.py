@@ -6,12 +6,9 @@ import json
 import pathlib
 import signal
 import ssl
-import subprocess
 import threading
 import time
 import unittest
-import urllib.error
-import urllib.request
 
 import grpc
 from google.api_core import exceptions
@@ -25,6 +22,7 @@ from google.pubsub_v1 import PublisherClient, SubscriberClient
 from google.pubsub_v1.services.publisher.transports import PublisherGrpcTransport
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
 
+from calls import create_token, run_program, send_request
 from certificates import Authority
 from options import BINARY
 from server import Server, Target, scratch, wait_until
@@ -50,7 +48,7 @@ access:
 
 
 def openssl(*arguments):
-    return subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True).stdout
+    return run_program("openssl", *arguments, text=False).stdout
 
 
 class Access(unittest.TestCase):
@@ -83,9 +81,7 @@ class Access(unittest.TestCase):
 
     @classmethod
     def make_token(cls, name):
-        made = subprocess.run([BINARY, "token", "create", name, "--file", str(cls.token_file)],
-                              check=True, capture_output=True, text=True)
-        return made.stdout.strip()
+        return create_token(BINARY, name, cls.token_file)
 
     @staticmethod
     def write_keys(path, private_key, key_id):
@@ -126,18 +122,10 @@ class Access(unittest.TestCase):
 
     def http(self, path, who=None, method="GET", body=None):
         """The status and the headers of a request."""
-        headers = {"Content-Type": "application/json"}
-        if who:
-            headers["Authorization"] = f"Bearer {self.tokens.get(who, who)}"
-        request = urllib.request.Request(
-            f"https://localhost:{self.server.port}{path}", method=method, headers=headers,
-            data=None if body is None else json.dumps(body).encode())
         context = ssl.create_default_context(cafile=self.authority.certificate)
-        try:
-            with urllib.request.urlopen(request, context=context, timeout=SOON) as reply:
-                return reply.status, reply.headers
-        except urllib.error.HTTPError as error:
-            return error.code, error.headers
+        response = send_request(f"localhost:{self.server.port}", method, path, body, status=None, token=self.tokens.get(who, who),
+                                headers={"Content-Type": "application/json"}, tls=context)
+        return response.status, response.headers
 
     def signed(self, key=None, **claims):
         now = int(time.time())
@@ -293,11 +281,8 @@ class Access(unittest.TestCase):
 
     def test_refusals_are_counted_and_logged(self):
         self.http("/metrics")
-        request = urllib.request.Request(f"https://localhost:{self.server.port}/metrics",
-                                         headers={"Authorization": f"Bearer {self.tokens['root']}"})
         context = ssl.create_default_context(cafile=self.authority.certificate)
-        with urllib.request.urlopen(request, context=context, timeout=SOON) as reply:
-            text = reply.read().decode()
+        text = send_request(f"localhost:{self.server.port}", "GET", "/metrics", token=self.tokens["root"], tls=context).text
         counts = [line for line in text.splitlines() if line.startswith("sluice_access_refused_total")]
         self.assertEqual(len(counts), 2)
         self.assertNotIn('reason="unauthenticated"} 0', text)
@@ -308,13 +293,7 @@ class RotatedKeys(unittest.TestCase):
     """An issuer whose keys are at a URL."""
 
     def status(self, server, token):
-        request = urllib.request.Request(f"http://{server.address}/metrics",
-                                         headers={"Authorization": f"Bearer {token}"})
-        try:
-            with urllib.request.urlopen(request, timeout=SOON) as reply:
-                return reply.status
-        except urllib.error.HTTPError as error:
-            return error.code
+        return send_request(server.address, "GET", "/metrics", status=None, token=token).status
 
     def test_new_keys_are_read(self):
         documents = []
@@ -366,8 +345,7 @@ class OwnServer(unittest.TestCase):
 
     def make_tokens(self, *names):
         for name in names:
-            self.tokens[name] = subprocess.run([BINARY, "token", "create", name, "--file", self.folder / "tokens"],
-                                               check=True, capture_output=True, text=True).stdout.strip()
+            self.tokens[name] = create_token(BINARY, name, self.folder / "tokens")
         return str(self.folder / "tokens")
 
     def start(self, config):
@@ -380,14 +358,9 @@ class OwnServer(unittest.TestCase):
 
     def call(self, who, method, path, body=None):
         """The status and the text of the response."""
-        request = urllib.request.Request(
-            f"http://{self.server.address}{path}", None if body is None else json.dumps(body).encode(),
-            {"Content-Type": "application/json", "Authorization": f"Bearer {self.tokens.get(who, who)}"}, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=SOON) as reply:
-                return reply.status, reply.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+        response = send_request(self.server.address, method, path, body, status=None, token=self.tokens.get(who, who),
+                                headers={"Content-Type": "application/json"})
+        return response.status, response.text
 
     def expect(self, status, *call):
         got, text = self.call(*call)
@@ -778,16 +751,12 @@ class Settings(unittest.TestCase):
     def test_settings_that_would_have_no_effect_are_refused(self):
         for flags, message in ((["--access-require-act-as"], "access.bindings"),
                                (["--access-trusted-email-issuers", "https://typo"], "not an issuer in access.issuers")):
-            done = subprocess.run([BINARY, "serve", "--in-memory", "--listen", "127.0.0.1:0", *flags],
-                                  capture_output=True, text=True, timeout=SOON, check=False)
-            self.assertEqual(done.returncode, 2, done.stderr)
+            done = run_program(BINARY, "serve", "--in-memory", "--listen", "127.0.0.1:0", *flags, code=2, timeout=SOON)
             self.assertIn(message, done.stderr)
 
     def test_a_start_without_bindings_is_refused(self):
         with scratch() as data:
             tokens = pathlib.Path(data).parent / "tokens"
             tokens.touch()
-            done = subprocess.run([BINARY, "serve", "--in-memory", "--listen", "127.0.0.1:0", "--access-tokens",
-                                   str(tokens)], capture_output=True, text=True, timeout=SOON, check=False)
-        self.assertEqual(done.returncode, 2, done.stderr)
+            done = run_program(BINARY, "serve", "--in-memory", "--listen", "127.0.0.1:0", "--access-tokens", tokens, code=2, timeout=SOON)
         self.assertIn("access.bindings", done.stderr)

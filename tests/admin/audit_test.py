@@ -8,9 +8,9 @@ import signal
 import time
 
 import grpc
-import requests
 from google.cloud import tasks_v2
 
+from calls import send_request
 from certificates import Authority
 from commands import NOWHERE, QUEUES, CommandTest
 from pubsub import SOON, metric
@@ -30,8 +30,7 @@ class Audit(CommandTest):
         self.environment["SLUICE_TOKEN_FILE"] = str(self.write("token", self.tokens["admin"]))
 
     def send(self, role, path, body=None):
-        return requests.request("GET" if body is None else "POST", f"http://{self.server.address}{path}", json=body, timeout=SOON,
-                                headers={"Authorization": f"Bearer {self.tokens[role]}"})
+        return send_request(self.server.address, "GET" if body is None else "POST", path, body, status=None, token=self.tokens[role])
 
     def fill(self, ids, queue="hooks"):
         for each in ids:
@@ -50,7 +49,7 @@ class Audit(CommandTest):
         self.sluice("tasks", "bulk", "expedite", "hooks", "--all", "--yes")
         self.sluice("tasks", "delete", "hooks/a")
         self.send("admin", f"/v2beta3/{HOOKS}/tasks:batchDelete", {"names": [f"{HOOKS}/tasks/{each}" for each in "abc"]})
-        self.assertEqual(self.send("reader", f"/v2/{HOOKS}:purge", {}).status_code, 403)
+        self.assertEqual(self.send("reader", f"/v2/{HOOKS}:purge", {}).status, 403)
         with grpc.insecure_channel(self.server.address) as channel:
             purge = channel.unary_unary("/google.cloud.tasks.v2.CloudTasks/PurgeQueue", tasks_v2.PurgeQueueRequest.serialize)
             purge(tasks_v2.PurgeQueueRequest(name=HOOKS), metadata=[("authorization", f"Bearer {self.tokens['admin']}")])
@@ -83,9 +82,9 @@ class Audit(CommandTest):
         for each in "ab":
             self.assertEqual([len(self.send(role, "/admin/v1/tasks:find", {"id": each}).json()["tasks"]) for role in self.tokens], [2, 1, 0])
         for verb in "replay", "delete", "expedite":
-            self.assertEqual(self.send("reader", f"/admin/v1/tasks:{verb}", {"queue": HOOKS, "ids": ["1"]}).status_code, 403)
+            self.assertEqual(self.send("reader", f"/admin/v1/tasks:{verb}", {"queue": HOOKS, "ids": ["1"]}).status, 403)
         paths = "/metrics", "/healthz", f"/v2/{HOOKS}", f"/admin/v1/explain/{HOOKS}"
-        self.assertEqual([self.send("monitor", path).status_code for path in paths], [200, 200, 403, 403])
+        self.assertEqual([self.send("monitor", path).status for path in paths], [200, 200, 403, 403])
 
     def test_a_damaged_token_file_shows_in_the_metrics(self):
         self.write("tokens", "nonsense")

@@ -11,6 +11,7 @@ from unittest import mock
 
 import examples
 import maven
+from calls import create_token, run_program
 from certificates import Authority
 from options import BINARY, BUILD, DEPS, SOAK
 from server import Server, scratch, wait_until
@@ -44,9 +45,7 @@ class ClientIdentity(unittest.TestCase):
         certificate, key = cls.authority.sign("server")
         tokens = cls.folder / "tokens"
         for name in ("root", "shop", "worker"):
-            made = subprocess.run([BINARY, "token", "create", name, "--file", str(tokens)],
-                                  check=True, capture_output=True, text=True)
-            (cls.folder / f"{name}.token").write_text(made.stdout)
+            (cls.folder / f"{name}.token").write_text(create_token(BINARY, name, tokens) + "\n")
         (cls.folder / "config.yaml").write_text(CONFIG)
         cls.server = Server(BINARY, data, "--config", str(cls.folder / "config.yaml"), "--tls-cert", str(certificate),
                             "--tls-key", str(key), "--access-tokens", str(tokens),
@@ -71,8 +70,7 @@ class ClientIdentity(unittest.TestCase):
 
     @classmethod
     def run_as(cls, who, *arguments, is_allowed=True):
-        done = subprocess.run([BINARY, *arguments], env=cls.environment(who), capture_output=True, text=True,
-                              timeout=60, check=False)
+        done = run_program(BINARY, *arguments, env=cls.environment(who), code=None)
         assert (done.returncode == 0) == is_allowed, done.stderr
         return done.stdout if is_allowed else done.stderr
 
@@ -92,8 +90,7 @@ class ClientIdentity(unittest.TestCase):
         certificate, key = self.authority.sign("checked", "DNS:localhost")
         for member, sources, warns in ("serviceAccount:root", {}, True), ("serviceAccount:root", authority, False), ("allUsers", {}, False):
             config.write_text(json.dumps({"access": {"bindings": [{"role": "admin", "members": [member], "resources": ["*"]}], **sources}}))
-            done = subprocess.run([BINARY, "serve", "--check", "--in-memory", "--config", config, "--tls-cert", certificate, "--tls-key", key],
-                                  check=True, capture_output=True, text=True)
+            done = run_program(BINARY, "serve", "--check", "--in-memory", "--config", config, "--tls-cert", certificate, "--tls-key", key)
             self.assertEqual("authentication_missing" in done.stderr, warns, done.stderr)
 
     def test_commands_with_a_certificate(self):
@@ -122,7 +119,7 @@ class ClientIdentity(unittest.TestCase):
         flink = maven.Sink("2", BUILD, DEPS / "flink/repository")
         classpath = flink.classpath(is_sql=True)
         certificate, key = self.authority.sign("shop", "DNS:shop")
-        subprocess.run(["openssl", "ec", "-in", key, "-out", key], check=True, capture_output=True)  # not PKCS #8
+        run_program("openssl", "ec", "-in", key, "-out", key)  # not PKCS #8
         certified = {"SLUICE_CLIENT_CERTIFICATE": str(certificate), "SLUICE_CLIENT_KEY": str(key)}
         statements = self.folder / "job.sql"
         runs = (("shop", "exactly-once"), (certified, "at-least-once"))

@@ -15,6 +15,7 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import send_request
 from options import BINARY, CLOCK_SHIFT
 from pubsub import SOON, Clients, http_call
 from server import Server, Target, scratch, wait_until
@@ -186,9 +187,7 @@ class VirtualClock(ClockTest):
     ARGUMENTS = ("--virtual-time",)
 
     def move(self, **how):
-        status, response = http_call(self.server, "POST", "/admin/v1/time:advance", how)
-        self.assertEqual(status, 200, response)
-        return response["now"]
+        return send_request(self.server.address, "POST", "/admin/v1/time:advance", how).json()["now"]
 
     def test_a_restart_and_a_move_to_about_the_same_time_expire_nothing(self):
         then = moment(self.move(by="20d"))

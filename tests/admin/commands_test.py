@@ -6,7 +6,6 @@ import json
 import os
 import pathlib
 import socket
-import subprocess
 import tempfile
 import unittest
 
@@ -15,6 +14,7 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import run_program
 from certificates import Authority
 from options import BINARY
 from server import Server, Target, scratch, wait_until
@@ -60,9 +60,7 @@ class Commands(unittest.TestCase):
 
     def sluice(self, *arguments, warns=False, code=OK, server=None):
         """Runs the command, which must exit with `code`. Returns standard output and error."""
-        run = subprocess.run([str(BINARY), *arguments, "--server", server or self.server.address],
-                             capture_output=True, text=True, timeout=60)
-        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
+        run = run_program(BINARY, *arguments, "--server", server or self.server.address, code=code)
         self.assertEqual(run.stderr == "", code == OK and not warns, run.stderr)
         return run.stdout, run.stderr
 
@@ -79,11 +77,8 @@ class Commands(unittest.TestCase):
         elsewhere = {**os.environ, "SLUICE_SERVER": self.nobody}
         for command in (["queues", "pause", self.queue], ["queues", "list", self.parent],
                         ["tasks", "list", self.queue], ["tasks", "dead-letters", "list", self.queue]):
-            run = [str(BINARY), *command]
-            subprocess.run([*run, "--server", f"http://{self.server.address}/"], env=elsewhere, check=True,
-                           capture_output=True, timeout=60)
-            refused = subprocess.run(run, env=elsewhere, capture_output=True, text=True, timeout=60)
-            self.assertEqual(refused.returncode, FAILED, refused.stdout)
+            run_program(BINARY, *command, "--server", f"http://{self.server.address}/", env=elsewhere)
+            refused = run_program(BINARY, *command, env=elsewhere, code=FAILED)
             self.assertIn(self.nobody, refused.stderr)
         self.assertEqual(self.state(self.queue), "PAUSED")
 
@@ -184,9 +179,7 @@ class Commands(unittest.TestCase):
         head, *rows = self.sluice("tasks", "list", self.queue)[0].splitlines()
         self.assertEqual({row[head.index("NAME"):] for row in rows}, names)
         with open("/dev/full", "wb") as full:
-            run = subprocess.run([str(BINARY), "tasks", "list", self.queue, "--server", self.server.address],
-                                 stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
-        self.assertEqual(run.returncode, FAILED, run.stderr)
+            run = run_program(BINARY, "tasks", "list", self.queue, "--server", self.server.address, stdout=full, code=FAILED)
         self.assertIn("sluice: standard output: ", run.stderr)
 
     def test_a_task_is_shown_with_its_body(self):
@@ -234,8 +227,7 @@ class Commands(unittest.TestCase):
         self.assertIn("did you mean list?", self.sluice("queues", "lsit", self.parent, code=USAGE)[1])
         self.assertIn("did you mean --limit?", self.sluice("queues", "list", self.parent, "--limt", "1",
                                                            code=USAGE)[1])
-        sink = subprocess.run([str(BINARY), "sink", "--form", "x"], capture_output=True, text=True, timeout=60)
-        self.assertEqual(sink.returncode, USAGE)
+        sink = run_program(BINARY, "sink", "--form", "x", code=USAGE)
         self.assertIn("did you mean from?", sink.stderr)
 
     def test_a_queue_is_explained(self):
@@ -272,8 +264,7 @@ class ServerWithTls(unittest.TestCase):
             url = f"https://{server.address}"
 
             def backup(address, **environment):
-                run = subprocess.run([str(BINARY), "backup", f"{folder}/copy", "--server", address],
-                                     env={**os.environ, **environment}, capture_output=True, text=True, timeout=60)
+                run = run_program(BINARY, "backup", f"{folder}/copy", "--server", address, env={**os.environ, **environment}, code=None)
                 return run.returncode, run.stderr
             code, error = backup(server.address)
             self.assertEqual(code, FAILED)

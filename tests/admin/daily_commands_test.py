@@ -11,6 +11,7 @@ import socket
 import subprocess
 import unittest
 
+from calls import run_program
 from options import BINARY
 from server import Server, Target, end_with_the_test, scratch, wait_until
 
@@ -32,9 +33,8 @@ class DailyCommands(unittest.TestCase):
     def sluice(self, *arguments, code=0, text=None, **environment):
         """Runs the command, which must exit with `code`. Returns standard output, or the errors of a failure, which has
         no other output."""
-        run = subprocess.run([str(BINARY), *arguments], capture_output=True, input=text, timeout=60, env={
+        run = run_program(BINARY, *arguments, code=code, input=text, text=False, env={
             **os.environ, "SLUICE_SERVER": self.server.address, "SLUICE_PROJECT": self.project, **environment})
-        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
         if code:
             self.assertEqual(run.stdout, b"")
         return (run.stderr if code else run.stdout).decode()
@@ -76,8 +76,8 @@ class DailyCommands(unittest.TestCase):
     def test_lines_keep_their_bytes_and_latin_1_is_reported(self):
         self.sluice("topics", "create", "top")
         self.sluice("subscriptions", "create", "sub", "--topic", "top")
-        run = subprocess.run([str(BINARY), "publish", "top", "-", "--server", self.server.address, "--project", self.project],
-                             input=b" a \r\n   \nb\rM\xfcller\nK\xf6ln", capture_output=True, timeout=60, check=True)
+        run = run_program(BINARY, "publish", "top", "-", "--server", self.server.address, "--project", self.project,
+                          input=b" a \r\n   \nb\rM\xfcller\nK\xf6ln", text=False)
         (warning,) = run.stderr.decode().splitlines()
         self.assertIn("line 4 of standard input is not UTF-8", warning)
         self.assertEqual([base64.b64decode(each["message"]["data"]) for each in self.objects("pull", "sub")],

@@ -5,17 +5,15 @@ kill -9, with the command line and the admin API.
 
 import json
 import pathlib
-import subprocess
 import tempfile
 import threading
 import unittest
-import urllib.error
-import urllib.request
 
 import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import run_program, send_request
 from options import BINARY
 from server import Server, Target, wait_until
 
@@ -57,23 +55,15 @@ class DeadLetters(unittest.TestCase):
         return self.client().create_task(parent=QUEUE, task=task).name
 
     def sluice(self, *arguments, code=0):
-        run = subprocess.run([str(BINARY), "tasks", "dead-letters", *arguments, "--server",
-                              self.server.address], capture_output=True, text=True, timeout=60)
-        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
+        run = run_program(BINARY, "tasks", "dead-letters", *arguments, "--server", self.server.address, code=code)
         return run.stdout + run.stderr
 
     def letters(self, *filters):
         return [json.loads(line) for line in self.sluice("list", QUEUE, "--json", *filters).splitlines()]
 
     def call(self, verb, body):
-        request = urllib.request.Request(
-            f"http://{self.server.address}/admin/v1/dead-letters:{verb}", json.dumps(body).encode(),
-            {"Content-Type": "application/json"})
-        try:
-            with urllib.request.urlopen(request, timeout=60) as response:
-                return response.status, json.load(response)
-        except urllib.error.HTTPError as error:
-            return error.code, json.load(error)
+        response = send_request(self.server.address, "POST", f"/admin/v1/dead-letters:{verb}", body, status=None, timeout=60)
+        return response.status, response.json()
 
     def kill_tasks(self, *names):
         for name in names:
@@ -146,8 +136,7 @@ class DeadLetters(unittest.TestCase):
     def test_dead_letters_can_be_redriven_from_a_backup(self):
         self.kill_tasks("order-17")
         backup = pathlib.Path(self.scratch.name) / "backup"
-        subprocess.run([str(BINARY), "backup", str(backup), "--server", self.server.address],
-                       check=True, capture_output=True, timeout=60)
+        run_program(BINARY, "backup", backup, "--server", self.server.address)
         # The copy is independent of the original.
         self.sluice("delete", QUEUE, "--all")
         self.server.stop()
@@ -185,9 +174,7 @@ class DeadLetters(unittest.TestCase):
         self.create("a")
 
         def advance(duration):
-            urllib.request.urlopen(urllib.request.Request(
-                f"http://{self.server.address}/admin/v1/time:advance", json.dumps({"by": duration}).encode(),
-                {"Content-Type": "application/json"})).close()
+            send_request(self.server.address, "POST", "/admin/v1/time:advance", {"by": duration}, timeout=60)
         wait_until(lambda: advance("1s") or self.letters(), 30, lambda: "the task is not a dead letter")
         (letter,) = self.letters()
         self.client().pause_queue(name=QUEUE)

@@ -10,7 +10,6 @@ import re
 import shutil
 import socket
 import ssl
-import subprocess
 import tempfile
 import unittest
 from unittest import mock
@@ -18,11 +17,12 @@ from unittest import mock
 import google.auth.transport.requests
 import google.oauth2.id_token
 
+from calls import run_program, send_request
 from certificates import Authority
 from options import BINARY
 from ports import free_ports
 from proxy import TunnelProxy
-from pubsub import SOON, http_call, metric
+from pubsub import SOON, metric
 from server import Server, Target, wait_until
 
 QUEUE = "projects/local/locations/local/queues/q"
@@ -49,9 +49,7 @@ class DeliveryTest(unittest.TestCase):
         return target
 
     def call(self, server, method, path, body=None):
-        status, response = http_call(server, method, path, body)
-        self.assertEqual(status, 200, response)
-        return response
+        return send_request(server.address, method, path, body).json()
 
     def create_task(self, server, url, body=b""):
         request = {"url": url, "headers": {"Content-Type": "application/json"}, "body": base64.b64encode(body).decode()}
@@ -67,8 +65,7 @@ class DeliveryTest(unittest.TestCase):
 
     def assert_explained(self, server, name, text):
         def explanation():
-            return subprocess.run([self.BINARY, "explain", name, "--server", server.address],
-                                  capture_output=True, text=True, timeout=SOON, check=False).stdout
+            return run_program(self.BINARY, "explain", name, "--server", server.address, code=None, timeout=SOON).stdout
 
         wait_until(lambda: text in explanation(), SOON, explanation)
 

@@ -5,9 +5,9 @@ import json
 import os
 import pathlib
 import re
-import subprocess
 import unittest
 
+from calls import create_token, run_program
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 
@@ -25,9 +25,8 @@ class FailureCommands(unittest.TestCase):
 
     def sluice(self, line, *more, code=0, text=None, **environment):
         """Runs the words of `line` and `more`, which must exit with `code`. Returns the output and the errors."""
-        run = subprocess.run([str(BINARY), *line.split(), *more], capture_output=True, text=True, input=text, timeout=60,
-                             env={**os.environ, "SLUICE_SERVER": self.server.address, **environment})
-        self.assertEqual(run.returncode, code, run.stdout + run.stderr)
+        run = run_program(BINARY, *line.split(), *more, code=code, input=text,
+                          env={**os.environ, "SLUICE_SERVER": self.server.address, **environment})
         return run.stdout + run.stderr
 
     def objects(self, line, *more):
@@ -160,9 +159,7 @@ class FailureCommands(unittest.TestCase):
         folder = pathlib.Path(self.data).parent
         roles = {"root": "admin", "viewer": "roles/cloudtasks.viewer"}
         for name in roles:
-            made = subprocess.run([str(BINARY), "token", "create", name, "--file", str(folder / "tokens")],
-                                  capture_output=True, check=True, timeout=60)
-            (folder / name).write_bytes(made.stdout)
+            (folder / name).write_text(create_token(BINARY, name, folder / "tokens") + "\n")
         (folder / "wrong").write_text("nonsense\n")
         (folder / "config").write_text(json.dumps({"access": {"tokens": str(folder / "tokens"), "bindings": [
             {"role": role, "members": [f"serviceAccount:{name}"]} for name, role in roles.items()]}}))

@@ -7,7 +7,6 @@ import shutil
 import signal
 import socket
 import threading
-import urllib.request
 
 import grpc
 from google.api_core import exceptions
@@ -16,6 +15,7 @@ from google.cloud import scheduler_v1
 from google.cloud.scheduler_v1.services.cloud_scheduler import transports
 from standardwebhooks import Webhook
 
+from calls import send_request
 from commands import CommandTest
 from pubsub import SOON, http_call, metric
 from server import Server, Target, wait_until
@@ -54,7 +54,7 @@ class JobTest(CommandTest):
         return self.rows("explain", f"jobs/{name}")[0]
 
     def fetch(self, path):
-        return self.enterContext(urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.server.address}{path}"))
+        return send_request(self.server.address, "GET", path)
 
     def jobs(self):
         return self.call("GET", f"/v1/{PARENT}/jobs").get("jobs", [])
@@ -180,7 +180,7 @@ class Runs(JobTest):
         self.serve()
         self.assertEqual([(each["reason"], each["count"]) for each in self.explain()["skips"]], [("MISSED", 57599), ("OVERLAP", 4)])
         self.assertRegex(self.sluice("explain", "jobs/j").stdout, "(?s)57603 skipped.*because the server was down")
-        self.assertIn(f'sluice_job_runs_skipped_total{{name="{JOB}",reason="missed"}} 57599', self.fetch("/metrics").read().decode())
+        self.assertIn(f'sluice_job_runs_skipped_total{{name="{JOB}",reason="missed"}} 57599', self.fetch("/metrics").text)
 
     def test_a_paused_job_runs_only_on_request_and_shows_what_it_skips(self):
         self.serve("--virtual-time")

@@ -4,11 +4,11 @@
 import copy
 import datetime
 import json
-import subprocess
 import sys
 
 import pytest
 
+from calls import run_program
 from commands import QUEUES, CommandTest
 from pubsub import SOON, http_call
 from server import Target
@@ -91,9 +91,7 @@ class OpenApi(CommandTest):
         (self.folder / "generator.json").write_text('{"post_hooks": []}')
 
         def python(*arguments):
-            done = subprocess.run([sys.executable, *arguments], cwd=self.folder, capture_output=True, text=True, timeout=4 * SOON, check=False)
-            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-            return done.stdout
+            return run_program(sys.executable, *arguments, cwd=self.folder, timeout=4 * SOON).stdout
 
         python("-m", "openapi_python_client", "generate", "--path=openapi.json", "--config=generator.json", "--meta=none", "--output-path=admin", "--fail-on-warning")
         self.assertEqual(python("-c", CLIENT, f"http://{self.server.address}", QUEUE).split(), ["True", "NOT_FOUND"])

@@ -5,18 +5,16 @@ HTTP. Also tests how soon a message is redelivered after its lease.
 
 import json
 import re
-import subprocess
 import time
 
+from calls import run_program, send_request
 from pubsub import SOON, PubsubTest, http_call, texts
 from server import Target, wait_until
 
 
 class Explain(PubsubTest):
     def run_sluice(self, *arguments, code=0):
-        ended = subprocess.run([self.BINARY, *arguments, "--server", self.server.address],
-                               capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
+        ended = run_program(self.BINARY, *arguments, "--server", self.server.address, code=code)
         return ended.stdout + ended.stderr
 
     def metric(self, name, labels):
@@ -106,9 +104,7 @@ class Explain(PubsubTest):
         wait_until(lambda: explain()["backlog"] == 0, SOON, lambda: str(explain()))
 
     def admin(self, verb, **body):
-        status, response = http_call(self.server, "POST", f"/admin/v1/messages:{verb}", body)
-        self.assertEqual(status, 200, response)
-        return response
+        return send_request(self.server.address, "POST", f"/admin/v1/messages:{verb}", body).json()
 
     def test_a_redirected_push_is_reported_with_its_location(self):
         target = Target(lambda request: (302, {"Location": "/login"}))

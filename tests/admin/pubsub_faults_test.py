@@ -10,6 +10,7 @@ import time
 from google import pubsub_v1
 from google.api_core import exceptions
 
+from calls import send_request
 from pubsub import PubsubTest, http_call, ids, texts
 
 
@@ -22,10 +23,8 @@ class Faults(PubsubTest):
         self.addCleanup(http_call, self.server, "DELETE", "/admin/v1/faults")
 
     def fault(self, method, when, action, **more):
-        status, rule = http_call(self.server, "POST", "/admin/v1/faults", {
-            "method": method, "when": when, "action": action, "count": 1, **more})
-        self.assertEqual(status, 200, rule)
-        return rule["id"]
+        rule = {"method": method, "when": when, "action": action, "count": 1, **more}
+        return send_request(self.server.address, "POST", "/admin/v1/faults", rule).json()["id"]
 
     def hits(self, rule):
         faults = http_call(self.server, "GET", "/admin/v1/faults")[1]["faults"]

@@ -11,15 +11,14 @@ from google.pubsub_v1 import SubscriberClient
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
 from google.pubsub_v1.types import StreamingPullRequest
 
-from pubsub import SOON, HandWritten, PubsubTest, google_info, http_call, texts
+from calls import send_request
+from pubsub import SOON, HandWritten, PubsubTest, google_info, texts
 from server import Target, assert_can_take_less_than, wait_until
 
 
 class Settings(PubsubTest):
     def explain(self, name=None):
-        status, response = http_call(self.server, "GET", f"/admin/v1/explain/{name or self.subscription}")
-        self.assertEqual(status, 200, response)
-        return response
+        return send_request(self.server.address, "GET", f"/admin/v1/explain/{name or self.subscription}").json()
 
     def wait_reason(self, reason):
         wait_until(lambda: self.explain()["waits"][0]["reason"] == reason, SOON, lambda: str(self.explain()))

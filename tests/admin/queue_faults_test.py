@@ -3,15 +3,14 @@
 found after a long idle time.
 """
 
-import json
 import unittest
-import urllib.request
 
 import grpc
 from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import send_request
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 
@@ -36,10 +35,7 @@ class QueueFaults(unittest.TestCase):
             self.client.create_queue(parent=PARENT, queue={"name": name})
 
     def admin(self, path, body):
-        request = urllib.request.Request(f"http://{self.server.address}/admin/v1/{path}",
-                                         json.dumps(body).encode(), {"Content-Type": "application/json"})
-        with urllib.request.urlopen(request, timeout=60) as response:
-            return json.load(response)
+        return send_request(self.server.address, "POST", f"/admin/v1/{path}", body, timeout=60).json()
 
     def create(self, queue, path):
         return self.client.create_task(parent=queue, task={"http_request": {"url": self.target.url + path}})

@@ -4,8 +4,8 @@
 import collections
 import pathlib
 import re
-import urllib.request
 
+from calls import send_request
 from commands import NOWHERE, QUEUES, CommandTest
 from pubsub import SOON
 from server import wait_until
@@ -16,8 +16,8 @@ MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/README.m
 
 class Removals(CommandTest):
     def series(self):
-        with urllib.request.urlopen(f"http://{self.server.address}/metrics", timeout=SOON) as page:
-            return re.findall(r'sluice_work_removed_total\{kind="(\w+)",reason="(\w+)",requested="(\w+)"\} (\d+)', page.read().decode())
+        page = send_request(self.server.address, "GET", "/metrics").text
+        return re.findall(r'sluice_work_removed_total\{kind="(\w+)",reason="(\w+)",requested="(\w+)"\} (\d+)', page)
 
     def counted(self):
         return {f"{kind} {reason}": int(count) for kind, reason, _, count in self.series() if count != "0"}

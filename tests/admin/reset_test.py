@@ -17,6 +17,7 @@ import urllib.error
 from unittest import mock
 
 import sluice
+from calls import create_token, run_program, send_request
 from options import BINARY, SIZE
 from server import READY_SECONDS, Target, end_with_the_test, wait_until
 
@@ -62,11 +63,8 @@ class Case(unittest.TestCase):
         return connection
 
     def call(self, method, path, body=None, **headers):
-        connection = self.send(method, path, body, **headers)
-        response = connection.getresponse()
-        result = response.status, json.load(response)
-        connection.close()
-        return result
+        response = send_request(f"127.0.0.1:{self.port}", method, path, body, status=None, headers=headers)
+        return response.status, response.json()
 
     def ok(self, method, path, body=None, **headers):
         status, response = self.call(method, path, body, **headers)
@@ -79,10 +77,7 @@ class Case(unittest.TestCase):
         self.assertIn(words, response["error"]["message"])
 
     def command(self, *arguments, code=0, **variables):
-        done = subprocess.run([BINARY, *arguments], env={**os.environ, **self.server.environment, **variables},
-                              capture_output=True, text=True, timeout=SOON, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done
+        return run_program(BINARY, *arguments, code=code, env={**os.environ, **self.server.environment, **variables}, timeout=SOON)
 
     def target(self, answer=lambda request: 200):
         target = Target(answer)
@@ -251,9 +246,9 @@ class Refusals(Case):
         tokens, config = self.folder / "tokens", self.folder / "config.yaml"
         bearer = {}
         for name in ("root", "operator", "reader", "shop"):
-            made = subprocess.run([BINARY, "token", "create", name, "--file", tokens], check=True, capture_output=True)
-            (self.folder / name).write_bytes(made.stdout)
-            bearer[name] = {"Authorization": f"Bearer {made.stdout.decode().strip()}"}
+            token = create_token(BINARY, name, tokens)
+            (self.folder / name).write_text(token + "\n")
+            bearer[name] = {"Authorization": f"Bearer {token}"}
         config.write_text(f"""
 access:
   iam_policies: true

@@ -3,10 +3,10 @@
 
 import concurrent.futures
 import pathlib
-import subprocess
 import unittest
 
 import sink
+from calls import run_program
 from cluster import Cluster
 from kafka_fake import DESCRIBE_CONFIGS, INVALID_REQUEST, NOT_ENOUGH_REPLICAS_AFTER_APPEND, TOPIC, FakeBrokers
 from options import BINARY
@@ -39,10 +39,8 @@ class BrokersTest(unittest.TestCase):
                    cluster.output)
 
     def refusal(self, node):
-        done = subprocess.run([self.binary, "serve", "--listen", node.address, "--data-dir", node.data_dir,
-                               *node.arguments], capture_output=True, text=True, timeout=90)
-        self.assertEqual(done.returncode, 2, done.stderr)
-        return done.stderr
+        return run_program(self.binary, "serve", "--listen", node.address, "--data-dir", node.data_dir, *node.arguments,
+                           code=2, timeout=90).stderr
 
     def test_nodes_leave_a_leader_that_is_cut_from_its_peers(self):
         brokers = self.new_brokers()

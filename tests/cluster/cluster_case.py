@@ -4,12 +4,12 @@
 import itertools
 import json
 import pathlib
-import subprocess
 import unittest
 
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import run_program
 from cluster import Cluster
 from kafka import shared_brokers
 from options import BINARY
@@ -62,7 +62,7 @@ class NodeCase(unittest.TestCase):
         return cluster
 
     def command(self, node, *arguments, code=0):
-        done = subprocess.run([self.binary, *arguments, "--server", node.address], capture_output=True, text=True, timeout=120)
+        done = run_program(self.binary, *arguments, "--server", node.address, code=None, timeout=120)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr + node.output())
         return done
 
@@ -88,9 +88,8 @@ class NodeCase(unittest.TestCase):
 
     def assert_refused(self, node, *words, code=4, launcher=()):
         """The node ends by itself, by default with the exit code for data that cannot be used. Returns its output."""
-        done = subprocess.run([*launcher, self.binary, "serve", "--listen", f"127.0.0.1:{node.port or 0}", "--data-dir",
-                               node.data_dir, *node.arguments], capture_output=True, text=True, timeout=60)
-        self.assertEqual(done.returncode, code, done.stderr)
+        done = run_program(*launcher, self.binary, "serve", "--listen", f"127.0.0.1:{node.port or 0}", "--data-dir",
+                           node.data_dir, *node.arguments, code=code)
         for each in words:
             self.assertIn(each, done.stderr)
         return done.stdout + done.stderr

@@ -8,7 +8,6 @@ import os
 import pathlib
 import re
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
@@ -21,6 +20,7 @@ from google.api_core import exceptions
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import create_token, run_program
 from certificates import Authority
 from cluster import Cluster
 from kafka import shared_brokers
@@ -58,9 +58,7 @@ class ClusterTest(unittest.TestCase):
         return cluster
 
     def sluice(self, node, *arguments, code=0, **variables):
-        done = subprocess.run([self.BINARY, *arguments], env={**os.environ, "SLUICE_SERVER": node.address, **variables},
-                              capture_output=True, text=True, timeout=90, check=False)
-        self.assertEqual(done.returncode, code, done.stderr)
+        done = run_program(self.BINARY, *arguments, code=code, env={**os.environ, "SLUICE_SERVER": node.address, **variables}, timeout=90)
         return done.stderr if code else done.stdout
 
     def clients(self, node):
@@ -242,8 +240,7 @@ class Access(ClusterTest):
         folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="sluice-test-")))
         cls.authority = Authority(folder, "authority")
         certificate, key = cls.authority.sign("node")
-        cls.tokens = {name: subprocess.check_output([cls.BINARY, "token", "create", name, "--file", folder / "tokens"],
-                                                    text=True).strip() for name in ("root", "console", "viewer")}
+        cls.tokens = {name: create_token(cls.BINARY, name, folder / "tokens") for name in ("root", "console", "viewer")}
         cls.cluster = cls.new_cluster(
             "--tls-cert", certificate, "--tls-key", key, "--cluster-ca", cls.authority.certificate,
             "--access-tokens", folder / "tokens", "--access-client-ca", cls.authority.certificate,

@@ -2,9 +2,9 @@
 """A node refuses a database that cannot keep its promises, and says what to do. It connects with TLS and a password."""
 
 import pathlib
-import subprocess
 import tempfile
 
+from calls import run_program
 from certificates import Authority
 from cluster_case import NodeClients, PostgresCase
 from postgres import PASSWORD_USER
@@ -25,8 +25,7 @@ class PostgresStartTest(PostgresCase):
         return self.assert_refused(self.node(url, *arguments), code=SETTINGS)
 
     def check(self, url, *arguments):
-        done = subprocess.run([self.binary, "serve", "--check", "--data-dir", self.folder / "data", "--journal", url,
-                               *arguments], capture_output=True, text=True, timeout=60)
+        done = run_program(self.binary, "serve", "--check", "--data-dir", self.folder / "data", "--journal", url, *arguments, code=None)
         return done.returncode, done.stdout + done.stderr
 
     def test_check_and_start_refuse_the_same_settings_and_print_no_password(self):

@@ -6,11 +6,11 @@ import hmac
 import json
 import pathlib
 import re
-import subprocess
 import unittest
 
 import grpc
 
+from calls import run_program
 from cluster import Cluster
 from kafka_fake import FakeBrokers
 from options import BINARY
@@ -43,7 +43,7 @@ class SecretTest(unittest.TestCase):
         self.folder = pathlib.Path(self.cluster.folder)
 
     def sluice(self, *arguments):
-        return subprocess.run([self.binary, *arguments], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
+        return run_program(self.binary, *arguments).stdout.strip()
 
     def first_secret(self):
         return SECRET_IN_CONFIG.search(self.brokers.batches[0][1])[1]

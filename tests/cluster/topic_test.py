@@ -2,11 +2,11 @@
 """A node refuses a topic that cannot keep its promises and says what to do. It reaches brokers with TLS and SASL."""
 
 import pathlib
-import subprocess
 import tempfile
 import time
 import unittest
 
+from calls import run_program
 from certificates import Authority
 from cluster import Cluster
 from kafka import PASSWORD, shared_brokers
@@ -26,8 +26,8 @@ class TopicTest(unittest.TestCase):
 
     def refusal(self, url, *arguments):
         address = f"127.0.0.1:{free_ports(1)[0]}"
-        done = subprocess.run([self.binary, "serve", "--listen", address, "--data-dir", self.folder / "data",
-                               "--journal", url, *arguments], capture_output=True, text=True, timeout=60)
+        done = run_program(self.binary, "serve", "--listen", address, "--data-dir", self.folder / "data", "--journal", url,
+                           *arguments, code=None)
         self.assertGreater(done.returncode, 0, done.stderr)
         self.assertNotIn(PASSWORD, done.stdout + done.stderr)
         return done.stderr

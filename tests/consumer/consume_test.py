@@ -2,14 +2,13 @@
 """Tests `sluice consume` with a real server: exit codes, input, signals, restarts, order, leases, bad usage."""
 
 import collections
-import json
 import pathlib
 import signal
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
+from calls import run_program, send_request
 from options import BINARY
 from server import Server, wait_until
 from terminal import Terminal
@@ -35,10 +34,7 @@ class ConsumeTest(unittest.TestCase):
 
     def sluice(self, *arguments, code=0):
         """Runs a command and returns its standard output."""
-        done = subprocess.run([BINARY, *arguments, "--server", self.server.address], capture_output=True, text=True,
-                              timeout=60)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done.stdout
+        return run_program(BINARY, *arguments, "--server", self.server.address, code=code).stdout
 
     def subscribe(self, *arguments):
         self.sluice("topics", "create", self.name)
@@ -52,9 +48,9 @@ class ConsumeTest(unittest.TestCase):
 
     def metric(self, name):
         """The server's value for the test's subscription."""
-        with urllib.request.urlopen(f"http://{self.server.address}/metrics", timeout=30) as response:
-            series = f'sluice_subscription_{name}{{subscription="projects/local/subscriptions/{self.name}"}} '
-            [line] = [line for line in response.read().decode().splitlines() if line.startswith(series)]
+        page = send_request(self.server.address, "GET", "/metrics", timeout=30).text
+        series = f'sluice_subscription_{name}{{subscription="projects/local/subscriptions/{self.name}"}} '
+        [line] = [line for line in page.splitlines() if line.startswith(series)]
         return int(line.removeprefix(series))
 
     def wait_for_metric(self, name, value):
@@ -221,10 +217,8 @@ class ConsumeTest(unittest.TestCase):
     def test_without_permission_to_read_the_policy_nothing_is_dropped(self):
         self.subscribe_with_dead_letters()
         fault = {"method": "GetSubscription", "when": "before_commit", "action": "fail", "code": "PERMISSION_DENIED"}
-        faults = f"http://{self.server.address}/admin/v1/faults"
-        urllib.request.urlopen(urllib.request.Request(faults, json.dumps(fault).encode(),
-                                                      {"Content-Type": "application/json"}), timeout=30).close()
-        self.addCleanup(lambda: urllib.request.urlopen(urllib.request.Request(faults, method="DELETE")).close())
+        send_request(self.server.address, "POST", "/admin/v1/faults", fault, timeout=30)
+        self.addCleanup(send_request, self.server.address, "DELETE", "/admin/v1/faults")
         declared = ("--dead-letter", f"{self.name}-dead", "--max-attempts", "5")
         for count, arguments in enumerate([(), declared], 1):
             self.sluice("publish", self.name, "x")
@@ -249,9 +243,7 @@ class ConsumeTest(unittest.TestCase):
     def test_until_empty_waits_for_the_retry_policy_of_the_subscription(self):
         self.sluice("topics", "create", self.name)
         subscription = {"topic": f"projects/local/topics/{self.name}", "retryPolicy": {"minimumBackoff": "3s"}}
-        urllib.request.urlopen(urllib.request.Request(
-            f"http://{self.server.address}/v1/projects/local/subscriptions/{self.name}",
-            json.dumps(subscription).encode(), {"Content-Type": "application/json"}, method="PUT"), timeout=30).close()
+        send_request(self.server.address, "PUT", f"/v1/projects/local/subscriptions/{self.name}", subscription, timeout=30)
         self.sluice("publish", self.name, "x")
         process = self.consume(f"! mkdir {self.name}.failed 2>/dev/null", *UNTIL_EMPTY, *FAST)
         self.assertRegex(process.communicate(timeout=30)[1], ": 1 done, 1 failed attempt\n$")
@@ -282,10 +274,7 @@ class ConsumeTest(unittest.TestCase):
 
     def test_wrong_usage(self):
         def errors(*arguments, code):
-            done = subprocess.run([BINARY, "consume", "--server", self.server.address, *arguments],
-                                  capture_output=True, text=True, timeout=60)
-            self.assertEqual(done.returncode, code, done.stderr)
-            return done.stderr
+            return run_program(BINARY, "consume", "--server", self.server.address, *arguments, code=code).stderr
 
         self.assertIn("no such program", errors("worker", "--", "no-such-program", code=2))
         errors("worker", code=2)

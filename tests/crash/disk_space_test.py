@@ -5,12 +5,12 @@ The server flushes its store every 30 s, so most of these tests take a minute.
 """
 
 import base64
-import http.client
 import json
 import os
 import time
 import unittest
 
+from calls import send_request
 from options import BINARY, SIZE
 from server import Server, scratch, wait_until
 
@@ -42,16 +42,7 @@ class DiskSpace(unittest.TestCase):
         self.addCleanup(self.server.kill)
 
     def call(self, method, path, body=None):
-        connection = http.client.HTTPConnection(self.server.address, timeout=PATIENCE)
-        try:
-            text = body if body is None or isinstance(body, str) else json.dumps(body)
-            connection.request(method, path, text, {"Content-Type": "application/json"})
-            response = connection.getresponse()
-            text = response.read().decode()
-        finally:
-            connection.close()
-        self.assertEqual(response.status, 200, text)
-        return text
+        return send_request(self.server.address, method, path, body, timeout=PATIENCE).text
 
     def restart(self):
         """Flushes the store."""

@@ -7,13 +7,11 @@ the killed one end by themselves. In the end the job is stopped: each record up 
 SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it.
 """
 
-import json
 import os
 import pathlib
 import random
 import signal
 import time
-import urllib.request
 
 import pytest
 
@@ -21,6 +19,7 @@ import distribution
 import examples
 import maven
 import sink
+from calls import send_request
 from options import BINARY, BUILD, DEPS, SEED
 from server import scratch, wait_until
 
@@ -84,8 +83,7 @@ def is_running(pid):
 
 def job(cluster):
     """The id and the state of the only job."""
-    with urllib.request.urlopen(f"http://{cluster.web}/jobs/overview") as answer:
-        jobs = json.load(answer)["jobs"]
+    jobs = send_request(cluster.web, "GET", "/jobs/overview", timeout=SECONDS).json()["jobs"]
     return (jobs[0]["jid"], jobs[0]["state"]) if jobs else ("", "not there")
 
 
@@ -99,8 +97,8 @@ def newest_logs(cluster):
 
 def count_tasks(server, queue):
     """From the statistics of the queue: a listing would take longer with each round."""
-    with urllib.request.urlopen(f"http://{server.address}/v2beta3/{queue}?readMask=stats") as answer:
-        return int(json.load(answer)["stats"].get("tasksCount", 0))
+    stats = send_request(server.address, "GET", f"/v2beta3/{queue}?readMask=stats", timeout=SECONDS).json()["stats"]
+    return int(stats.get("tasksCount", 0))
 
 
 def run(flink, cluster, server, folder, rounds, delivery, random_time):

@@ -15,6 +15,7 @@ import grpc
 import pytest
 from google.api_core import exceptions
 
+from calls import run_program
 from options import NAMESPACE_FOLDER
 from pubsub import SOON, PubsubTest, http_call, metric, texts
 from server import Server, wait_until
@@ -158,9 +159,7 @@ class FullDisk(PubsubTest):
         self.assertEqual(self.server.process.returncode, 1, self.server.output())
         self.assertIn("FATAL", self.server.output())
         self.leave_free(0)
-        again = subprocess.run([self.BINARY, "serve", "--data-dir", self.disk, "--listen", "127.0.0.1:0"],
-                               capture_output=True, text=True, timeout=SOON, check=False)
-        self.assertEqual(again.returncode, 1, again.stderr)
+        again = run_program(self.BINARY, "serve", "--data-dir", self.disk, "--listen", "127.0.0.1:0", code=1, timeout=SOON)
         self.assertIn("is full", again.stderr)
         self.ballast.unlink()
         type(self).start()

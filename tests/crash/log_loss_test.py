@@ -6,7 +6,8 @@ server continues with the remaining tasks and messages.
 import pathlib
 import re
 
-from pubsub import SOON, PubsubTest, http_call, texts
+from calls import send_request
+from pubsub import SOON, PubsubTest, texts
 from server import Target, wait_until
 
 QUEUES = "/v2/projects/p/locations/l/queues"
@@ -60,5 +61,4 @@ class LogLoss(PubsubTest):
         self.assertEqual(texts(self.pull_until(1)), ["new"])
 
     def call(self, method, path, body=None):
-        status, answer = http_call(self.server, method, path, body or {})
-        self.assertEqual(status, 200, answer)
+        send_request(self.server.address, method, path, body or {})

@@ -17,6 +17,7 @@ import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import run_program
 from options import BUILD, DEPS
 from server import Server, Target, scratch, wait_until
 
@@ -43,11 +44,7 @@ int main() {
 
 def run(*command: typing.Any) -> str:
     """The output of a command, which must succeed."""
-    done = subprocess.run([str(word) for word in command], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                          text=True, check=False)
-    if done.returncode != 0:
-        raise AssertionError(f"{' '.join(map(str, command))} failed:\n{done.stdout[-8000:]}")
-    return done.stdout
+    return run_program(*command, stderr=subprocess.STDOUT, timeout=None).stdout
 
 
 class Package(unittest.TestCase):

@@ -6,7 +6,6 @@ paths are replaced.
 """
 
 import contextlib
-import http.client
 import json
 import os
 import pathlib
@@ -20,6 +19,7 @@ import unittest
 
 import pytest
 
+from calls import create_token, run_program, try_request
 from certificates import Authority
 from kafka_fake import FakeBrokers
 from options import BINARY, DEPS
@@ -54,11 +54,7 @@ def setUpModule():
 
 def helm(*arguments, values):
     """Runs without the user's kubeconfig."""
-    done = subprocess.run([HELM, *arguments, "--namespace", "jobs", "--values", "-"], input=values, text=True,
-                          env={"HOME": SCRATCH.name}, capture_output=True, timeout=60, check=False)
-    if done.returncode != 0:
-        raise AssertionError(done.stdout + done.stderr)
-    return done.stdout
+    return run_program(HELM, *arguments, "--namespace", "jobs", "--values", "-", input=values, env={"HOME": SCRATCH.name}).stdout
 
 
 def parse_yaml(*documents):
@@ -304,16 +300,7 @@ class Pod:
 
     def http(self, method, path, body=None, headers=None):
         """Status and text of the response. The status is None if there is none."""
-        address = f"127.0.0.1:{self.port}"
-        connection = (http.client.HTTPSConnection(address, timeout=20, context=self.tls) if self.tls
-                      else http.client.HTTPConnection(address, timeout=20))
-        with contextlib.closing(connection):
-            try:
-                connection.request(method, path, body and json.dumps(body), headers or {})
-                response = connection.getresponse()
-                return response.status, response.read().decode()
-            except (OSError, http.client.HTTPException) as error:
-                return None, str(error)
+        return try_request(f"127.0.0.1:{self.port}", method, path, body, headers=headers, tls=self.tls)
 
     def passes(self, kind):
         assert self.process.poll() is None, f"exited with {self.process.returncode}:\n{self.output()}"
@@ -339,8 +326,7 @@ class Nodes(unittest.TestCase):
         files = (*authority.sign("pods"), authority.certificate)
         self.secrets["tls"] = {key: file.read_text() for key, file in zip(("tls.crt", "tls.key", "ca.crt"), files)}
         self.tls = ssl.create_default_context(cafile=authority.certificate)
-        token = subprocess.run([BINARY, "token", "create", "app", "--file", self.folder / "tokens"],
-                               capture_output=True, text=True, check=True).stdout.strip()
+        token = create_token(BINARY, "app", self.folder / "tokens")
         self.secrets["tokens"] = {"tokens": (self.folder / "tokens").read_text()}
         self.headers["Authorization"] = f"Bearer {token}"
         access = {"bindings": [{"role": "operator", "members": ["serviceAccount:app"]}]}

@@ -5,7 +5,6 @@ The image is entered by chroot, in namespaces with their own process ids and no 
 listen on all addresses, and on the ports of the emulators.
 """
 
-import http.client
 import json
 import os
 import pathlib
@@ -18,6 +17,7 @@ import unittest
 
 import pytest
 
+from calls import send_request
 from options import DIST, NAMESPACE_FOLDER
 from server import READY_SECONDS, Target, wait_until
 from unpacking import run, unpack_image
@@ -46,13 +46,9 @@ def execute(*words, **variables):
 
 
 def request(port, path="/", method="GET", body=None, host="127.0.0.1"):
-    connection = http.client.HTTPConnection(host, port, timeout=READY_SECONDS)
-    try:
-        connection.request(method, path, body and json.dumps(body), {"Content-Type": "application/json"})
-        response = connection.getresponse()
-        return response.status, response.read().decode()
-    finally:
-        connection.close()
+    response = send_request(f"{host}:{port}", method, path, body, status=None, headers={"Content-Type": "application/json"},
+                            timeout=READY_SECONDS)
+    return response.status, response.text
 
 
 def is_open(host, port):

@@ -18,6 +18,7 @@ import tempfile
 import unittest
 import urllib.request
 
+from calls import run_program
 from options import BINARY, DEPS, DIST
 from server import wait_until
 
@@ -67,10 +68,7 @@ class Npm(unittest.TestCase):
 
     @classmethod
     def run_command(cls, *command, code=0):
-        done = subprocess.run([str(word) for word in command], cwd=cls.project, env=cls.environment, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=240)
-        assert done.returncode == code, f"{command} exited with {done.returncode}:\n{done.stdout}"
-        return done.stdout
+        return run_program(*command, code=code, cwd=cls.project, env=cls.environment, stderr=subprocess.STDOUT, timeout=240).stdout
 
     def tool(self, source, name, *arguments):
         return self.run_command(DEPS / source / "node_modules" / ".bin" / name, *arguments)

@@ -10,9 +10,9 @@ import tarfile
 import tempfile
 import time
 import unittest
-import urllib.request
 import zipfile
 
+from calls import send_request
 from certificates import Authority
 from options import BINARY, DEPS
 from server import Server, end_with_the_test, wait_until
@@ -187,8 +187,7 @@ def test_virtual_time(sluice_server):
         run(BINARY, "publish", "orders", "hello", "--server", server.address)
         run(BINARY, "jobs", "create", "tick", "--schedule", "0 3 * * *", "--topic", "orders", "--message", "x", "--server", server.address)
         run(BINARY, "tasks", "create", "mail", "http://127.0.0.1:9/", "--delay", "1h", "--server", server.address)
-        with urllib.request.urlopen(f"http://{server.address}/metrics") as response:
-            page = response.read().decode()
+        page = send_request(server.address, "GET", "/metrics").text
         server.stop()
         samples = {}
         for name, labels in re.findall(r"^(\w+)(?:{(.*)})? ", page, re.M):

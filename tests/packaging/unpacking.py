@@ -5,14 +5,13 @@ import hashlib
 import json
 import os
 import re
-import subprocess
 import tarfile
+
+from calls import run_program
 
 
 def run(*command, timeout=600, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=timeout, **options)
-    assert done.returncode == 0, f"{command}: {done.stdout}{done.stderr}"
-    return done.stdout
+    return run_program(*command, timeout=timeout, **options).stdout
 
 
 def elf_files(folder):

@@ -3,9 +3,6 @@
 
 import contextlib
 import hashlib
-import json
-import urllib.error
-import urllib.request
 
 import grpc
 from google.cloud import tasks_v2beta3 as beta
@@ -17,6 +14,7 @@ from google.pubsub_v1.services.publisher.transports import PublisherGrpcTranspor
 from google.pubsub_v1.services.schema_service.transports import SchemaServiceGrpcTransport
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
 
+from calls import send_request
 from server import wait_until
 
 PROJECT = "projects/released"
@@ -50,14 +48,8 @@ class Api:
         self.schemas = SchemaServiceClient(transport=SchemaServiceGrpcTransport(channel=channel))
 
     def http(self, method, path, body=None):
-        data = None if body is None else json.dumps(body).encode()
-        request = urllib.request.Request(f"http://{self.address}{path}", data=data, method=method,
-                                         headers={"Content-Type": "application/json"})
-        try:
-            with urllib.request.urlopen(request, timeout=60) as answer:
-                return json.loads(answer.read() or b"{}")
-        except urllib.error.HTTPError as error:
-            raise AssertionError(f"{method} {path}: {error.read().decode()}") from None
+        response = send_request(self.address, method, path, body, headers={"Content-Type": "application/json"}, timeout=60)
+        return response.json() if response.body else {}
 
     def advance(self, **how):
         return self.http("POST", "/admin/v1/time:advance", how)

@@ -15,6 +15,7 @@ import tarfile
 import tempfile
 from typing import Any
 
+from calls import run_program
 from clock_shift import day_after
 from options import BINARY, CLOCK_SHIFT
 from server import end_with_the_test
@@ -32,7 +33,7 @@ class Queue:
         return [self.binary, "work", name, "--store", str(self.folder / "queue"), *arguments]
 
     def work(self, name: str, *arguments: str) -> str:
-        return subprocess.run(self.command(name, *arguments), check=True, stdout=subprocess.PIPE, text=True).stdout
+        return run_program(*self.command(name, *arguments)).stdout
 
     def rows(self) -> list[dict[str, Any]]:
         return [json.loads(line) for line in self.work("ls", "--json").splitlines()]

@@ -6,8 +6,8 @@ must arrive at its function. See also src/front/rest/firebase_rest_test.cc.
 import base64
 import json
 import unittest
-import urllib.request
 
+from calls import send_request
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 
@@ -27,12 +27,9 @@ class Firebase(unittest.TestCase):
         task = {"httpRequest": {"url": "", "body": base64.b64encode(json.dumps(data).encode()).decode(),
                                 "oidcToken": {"serviceAccountEmail": "emulated-service-acct@email.com"},
                                 "headers": {"Content-Type": "application/json"}}}
-        request = urllib.request.Request(
-            f"http://{server.address}/{TASKS}", json.dumps({"task": task}).encode(),
-            {"Content-Type": "application/json", "Authorization": "Bearer owner",
-             "X-Firebase-Client": "fire-admin-node/13.10.0"})
-        with urllib.request.urlopen(request, timeout=30) as answer:
-            self.assertTrue(json.load(answer)["task"]["name"].startswith(f"/{TASKS}/"))
+        created = send_request(server.address, "POST", f"/{TASKS}", {"task": task}, token="owner",
+                               headers={"X-Firebase-Client": "fire-admin-node/13.10.0"}, timeout=30).json()
+        self.assertTrue(created["task"]["name"].startswith(f"/{TASKS}/"))
         wait_until(lambda: functions.count() == 1, 30, lambda: "the task did not arrive")
         arrived = functions.requests[0]
         self.assertEqual((arrived.method, arrived.path), ("POST", "/shop-dev/us-central1/sendMail"))

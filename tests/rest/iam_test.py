@@ -3,11 +3,9 @@
 
 import json
 import pathlib
-import subprocess
 import unittest
-import urllib.error
-import urllib.request
 
+from calls import create_token, send_request
 from options import BINARY
 from server import Server, scratch
 
@@ -21,8 +19,7 @@ class Iam(unittest.TestCase):
     def setUp(self):
         self.data = self.enterContext(scratch())
         tokens, self.config = self.data + ".tokens", self.data + ".yaml"
-        self.tokens = {name: subprocess.run([BINARY, "token", "create", name, "--file", tokens], check=True,
-                                            capture_output=True, text=True).stdout.strip() for name in ("root", "guest")}
+        self.tokens = {name: create_token(BINARY, name, tokens) for name in ("root", "guest")}
         bindings = [{"role": "admin", "members": ["serviceAccount:root"]},
                     {"role": "reader", "members": ["serviceAccount:guest"], "resources": ["projects/other"]}]
         pathlib.Path(self.config).write_text(
@@ -35,19 +32,7 @@ class Iam(unittest.TestCase):
         self.server = Server(BINARY, self.data, "--config", self.config, "--strict").start()
 
     def call(self, method, path, body=None, caller="root", status=200):
-        headers = {"Content-Type": "application/json"}
-        if caller:
-            headers["Authorization"] = "Bearer " + self.tokens[caller]
-        request = urllib.request.Request(f"http://{self.server.address}{path}", method=method, headers=headers,
-                                         data=None if body is None else json.dumps(body).encode())
-        try:
-            response = urllib.request.urlopen(request, timeout=20)
-        except urllib.error.HTTPError as error:
-            response = error
-        with response:
-            result = json.load(response)
-        self.assertEqual(response.status, status, result)
-        return result
+        return send_request(self.server.address, method, path, body, status=status, token=self.tokens[caller] if caller else None).json()
 
     def test_a_project_has_a_fixed_number(self):
         # 0xE3069283, the check value of CRC-32C.

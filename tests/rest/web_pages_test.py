@@ -3,11 +3,11 @@
 allowed pages.
 """
 
-import http.client
 import json
 import os
 import unittest
 
+from calls import send_request
 from options import BINARY
 from server import Server, Target, scratch
 
@@ -29,16 +29,8 @@ class WebPages(unittest.TestCase):
 
     def ask(self, server, method, path, body=None, **headers):
         """Sends JSON and returns the response. Names of `headers` have _ in place of -."""
-        connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=30)
-        self.addCleanup(connection.close)
         named = {name.replace("_", "-"): value for name, value in headers.items()}
-        if body is not None:
-            named["Content-Type"] = "application/json"
-            body = json.dumps(body)
-        connection.request(method, path, body, named)
-        answer = connection.getresponse()
-        answer.text = answer.read().decode()
-        return answer
+        return send_request(f"127.0.0.1:{server.port}", method, path, body, status=None, headers=named, timeout=30)
 
     def with_queue(self, server):
         self.assertEqual(self.ask(server, "POST", LOCATION + "/queues", {"name": QUEUE[4:]}).status, 200)
@@ -67,7 +59,7 @@ class WebPages(unittest.TestCase):
                 error = json.loads(answer.text)["error"]
                 self.assertEqual(error["status"], "PERMISSION_DENIED")
                 self.assertIn(setting, error["message"])
-                self.assertIsNone(answer.getheader("Access-Control-Allow-Origin"))
+                self.assertIsNone(answer.header("Access-Control-Allow-Origin"))
         self.assertEqual(self.ask(server, "GET", QUEUE).status, 200)
         self.assertNotIn("tasks", json.loads(self.ask(server, "GET", QUEUE + "/tasks").text))
         self.assertFalse(os.path.exists(server.data_dir + ".stolen"))
@@ -106,10 +98,10 @@ class WebPages(unittest.TestCase):
         asking = self.ask(server, "OPTIONS", TOPIC, Origin=PAGE, Access_Control_Request_Method="PUT",
                           Access_Control_Request_Headers="authorization,content-type")
         self.assertEqual(asking.status, 200)
-        self.assertEqual(asking.getheader("Access-Control-Allow-Origin"), PAGE)
-        self.assertIn("PUT", asking.getheader("Access-Control-Allow-Methods"))
-        self.assertEqual(asking.getheader("Access-Control-Allow-Headers"), "authorization,content-type")
-        self.assertEqual(set(asking.getheader("Vary").split(", ")), {"Access-Control-Request-Headers", "Origin"})
+        self.assertEqual(asking.header("Access-Control-Allow-Origin"), PAGE)
+        self.assertIn("PUT", asking.header("Access-Control-Allow-Methods"))
+        self.assertEqual(asking.header("Access-Control-Allow-Headers"), "authorization,content-type")
+        self.assertEqual(set(asking.header("Vary").split(", ")), {"Access-Control-Request-Headers", "Origin"})
 
         # A browser sends no Content-Type with a request that has no body.
         for method, path, body, status in (
@@ -117,5 +109,5 @@ class WebPages(unittest.TestCase):
                 ("GET", TOPIC, None, 404), ("GET", "/healthz", None, 200)):
             answer = self.ask(server, method, path, body, Origin=PAGE)
             self.assertEqual(answer.status, status, f"{method} {path}: {answer.text}")
-            self.assertEqual(answer.getheader("Access-Control-Allow-Origin"), PAGE, method)
-            self.assertEqual(answer.getheader("Vary"), "Origin")
+            self.assertEqual(answer.header("Access-Control-Allow-Origin"), PAGE, method)
+            self.assertEqual(answer.header("Vary"), "Origin")

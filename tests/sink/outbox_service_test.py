@@ -14,10 +14,9 @@ import re
 import signal
 import time
 import unittest
-import urllib.error
-import urllib.request
 
 import sink
+from calls import send_request
 from outbox_case import ROUNDS, OutboxTestCase
 from server import READY_SECONDS, wait_until
 
@@ -34,11 +33,8 @@ class ServiceTest(OutboxTestCase):
         return process
 
     def get(self, path):
-        try:
-            with urllib.request.urlopen(f"http://{self.address}{path}", timeout=READY_SECONDS) as response:
-                return response.status, response.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+        response = send_request(self.address, "GET", path, status=None, timeout=READY_SECONDS)
+        return response.status, response.text
 
     def await_metric(self, name, is_reached):
         wait_until(lambda: is_reached(float(re.search(rf"^sluice_sink_{name}\S* (\S+)", self.get("/metrics")[1], re.M)[1])), READY_SECONDS,
@@ -148,10 +144,7 @@ class ServiceTest(OutboxTestCase):
 
     def test_a_dead_letter_topic_is_waited_for_and_gets_the_whole_row(self):
         def call(method, path, body):
-            request = urllib.request.Request(f"http://{self.server.address}/v1/projects/p/{path}", body if body is None else json.dumps(body).encode(),
-                                             {"Content-Type": "application/json"}, method=method)
-            with urllib.request.urlopen(request, timeout=READY_SECONDS) as response:
-                return json.load(response)
+            return send_request(self.server.address, method, f"/v1/projects/p/{path}", body, timeout=READY_SECONDS).json()
 
         call("PUT", "topics/failed", {})
         sink.add_fault(self.server, method="Publish", resource="projects/p/topics/failed", when="before_commit", action="fail", code="UNAVAILABLE")

@@ -3,13 +3,10 @@
 
 import datetime
 import pathlib
-import subprocess
+
+from calls import run_program
 
 KEY = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2"]
-
-
-def _openssl(*arguments):
-    subprocess.run(["openssl", *arguments], check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
 class Authority:
@@ -19,17 +16,17 @@ class Authority:
         self.folder = pathlib.Path(folder)
         self.certificate = self.folder / f"{name}.pem"
         self._key = self.folder / f"{name}.key"
-        _openssl("req", "-x509", *KEY, "-subj", f"/CN={name}", "-keyout", self._key, "-out", self.certificate,
-                 "-addext", "keyUsage=critical,keyCertSign")  # Python 3.13 requires it
+        run_program("openssl", "req", "-x509", *KEY, "-subj", f"/CN={name}", "-keyout", self._key, "-out", self.certificate,
+                    "-addext", "keyUsage=critical,keyCertSign")  # Python 3.13 requires it
 
     def sign(self, name, alternatives="DNS:localhost,IP:127.0.0.1"):
         """Creates a server certificate. Returns the paths of certificate and key."""
         certificate, key = self.folder / f"{name}.pem", self.folder / f"{name}.key"
         request, extensions = self.folder / f"{name}.csr", self.folder / f"{name}.ext"
         extensions.write_text(f"subjectAltName={alternatives}\n")
-        _openssl("req", "-new", *KEY[:-2], "-subj", f"/CN={name}", "-keyout", key, "-out", request)
-        _openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self._key,
-                 "-CAcreateserial", "-days", "2", "-extfile", extensions, "-out", certificate)
+        run_program("openssl", "req", "-new", *KEY[:-2], "-subj", f"/CN={name}", "-keyout", key, "-out", request)
+        run_program("openssl", "x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self._key,
+                    "-CAcreateserial", "-days", "2", "-extfile", extensions, "-out", certificate)
         return certificate, key
 
     def set_expiry(self, certificate, unix_time):

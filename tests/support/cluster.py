@@ -6,13 +6,13 @@
         cluster.owner()  # waits for the next one
 """
 
-import http.client
 import json
 import os
 import signal
 import socket
 import tempfile
 
+from calls import try_request
 from server import READY_SECONDS, Server, wait_until
 
 
@@ -54,17 +54,8 @@ class Node(Server):
 
     def http(self, method, path, body=None, headers=None):
         """Returns status and text of the response; the status is None if the node does not answer."""
-        identity = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-        connection = http.client.HTTPConnection(self.address, timeout=20)
-        try:
-            connection.request(method, path, None if body is None else json.dumps(body),
-                               {"Content-Type": "application/json", **identity, **(headers or {})})
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-        except (OSError, http.client.HTTPException) as error:
-            return None, str(error)
-        finally:
-            connection.close()
+        return try_request(self.address, method, path, body, token=self.token or None,
+                           headers={"Content-Type": "application/json", **(headers or {})})
 
     def is_ready(self):
         return self.is_running and not self.is_frozen and self.http("GET", "/healthz")[0] == 200

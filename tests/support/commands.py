@@ -10,6 +10,7 @@ import subprocess
 import tempfile
 import unittest
 
+from calls import run_program
 from options import BINARY
 from pubsub import SOON, http_call
 from server import Server, wait_until
@@ -39,10 +40,7 @@ class CommandTest(unittest.TestCase):
         self.environment["SLUICE_SERVER"] = self.server.address
 
     def sluice(self, *words, text="", code=0):
-        done = subprocess.run([self.binary, *map(str, words)], input=text, cwd=self.folder, env=self.environment,
-                              capture_output=True, text=True, timeout=4 * SOON, check=False)
-        self.assertEqual(done.returncode, code, done.stderr[-2000:])
-        return done
+        return run_program(self.binary, *words, code=code, input=text, cwd=self.folder, env=self.environment, timeout=4 * SOON)
 
     def rows(self, *words):
         return [json.loads(line) for line in self.sluice(*words, "--json").stdout.splitlines()]

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Helpers for Pub/Sub tests: a server, Google's generated and hand-written Python clients, and streams."""
 
-import http.client
 import json
 import os
 import queue
@@ -19,6 +18,7 @@ from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransp
 from google.pubsub_v1.types import StreamingPullRequest
 from google.rpc import error_details_pb2
 
+from calls import send_request
 from options import BINARY
 from server import Server, scratch, wait_until
 
@@ -262,16 +262,9 @@ def google_info(error):
 
 def http_call(server, method, path, body=None):
     """Sends an HTTP request. Returns the status and the parsed JSON."""
-    connection = http.client.HTTPConnection("127.0.0.1", server.port, timeout=SOON)
-    try:
-        text = body if body is None or isinstance(body, str) else json.dumps(body)
-        connection.request(method, path, text, {"Content-Type": "application/json"} if text is not None else {})
-        reply = connection.getresponse()
-        answer = reply.read().decode()
-        is_json = reply.getheader("Content-Type", "").startswith("application/json")
-        return reply.status, json.loads(answer) if is_json and answer else answer
-    finally:
-        connection.close()
+    response = send_request(f"127.0.0.1:{server.port}", method, path, body, status=None, timeout=SOON)
+    is_json = response.headers.get("Content-Type", "").startswith("application/json")
+    return response.status, json.loads(response.text) if is_json and response.body else response.text
 
 
 def metric(server, name, label=None):

@@ -2,7 +2,6 @@
 """Google's emulator for Pub/Sub, where gcloud has it. It needs Java."""
 
 import contextlib
-import http.client
 import pathlib
 import shutil
 import socket
@@ -10,6 +9,7 @@ import subprocess
 import time
 import typing
 
+from calls import try_request
 from server import end_with_the_test, wait_until
 
 START_SECONDS_MAX = 60
@@ -39,11 +39,7 @@ def free_port() -> int:
 
 def answers(port: int) -> bool:
     """Whether a server lists its topics."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=START_SECONDS_MAX)
-    with contextlib.closing(connection), contextlib.suppress(OSError, http.client.HTTPException):
-        connection.request("GET", "/v1/projects/p/topics")
-        return connection.getresponse().status == 200
-    return False
+    return try_request(f"127.0.0.1:{port}", "GET", "/v1/projects/p/topics", timeout=START_SECONDS_MAX)[0] == 200
 
 
 @contextlib.contextmanager

@@ -15,6 +15,7 @@ import tempfile
 from collections.abc import Mapping, Sequence
 from typing import Any, Optional
 
+from calls import run_program
 from cluster import Node
 from server import READY_SECONDS
 
@@ -39,13 +40,12 @@ class ShardNode(Node):  # type: ignore[misc]  # cluster.py has no annotations
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """A command for this node."""
-        return subprocess.run([self.binary, *arguments, "--server", self.address], capture_output=True, text=True,
-                              timeout=2 * READY_SECONDS, check=False)
+        return run_program(self.binary, *arguments, "--server", self.address, code=None, timeout=2 * READY_SECONDS)
 
     def refusal(self) -> subprocess.CompletedProcess[str]:
         """The result of a start that is expected to fail."""
-        return subprocess.run([self.binary, "serve", "--listen", self.address, "--data-dir", self.data_dir,
-                               *self.arguments], capture_output=True, text=True, timeout=READY_SECONDS, check=False)
+        return run_program(self.binary, "serve", "--listen", self.address, "--data-dir", self.data_dir, *self.arguments,
+                           code=None, timeout=READY_SECONDS)
 
 
 class Shards:

@@ -10,12 +10,12 @@ import shutil
 import subprocess
 import tempfile
 import unittest
-import urllib.request
 
 import grpc
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import run_program, send_request
 from options import BINARY
 from server import Server, scratch
 
@@ -66,15 +66,11 @@ def write_records(path, count):
 
 
 def add_fault(server, **rule):
-    request = urllib.request.Request(
-        f"http://{server.address}/admin/v1/faults", data=json.dumps(rule).encode(),
-        headers={"Content-Type": "application/json"}, method="POST")
-    urllib.request.urlopen(request, timeout=30).read()
+    send_request(server.address, "POST", "/admin/v1/faults", rule, timeout=30)
 
 
 def clear_faults(server):
-    request = urllib.request.Request(f"http://{server.address}/admin/v1/faults", method="DELETE")
-    urllib.request.urlopen(request, timeout=30).read()
+    send_request(server.address, "DELETE", "/admin/v1/faults", timeout=30)
 
 
 def start_sink(binary, *arguments, stdin=None):
@@ -84,8 +80,7 @@ def start_sink(binary, *arguments, stdin=None):
 
 def run_sink(binary, *arguments, stdin_text=None, seconds=60, env=None):
     """Returns the exit code and the output."""
-    done = subprocess.run([str(binary), "sink", *arguments], input=stdin_text, text=True, env=env,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=seconds, check=False)
+    done = run_program(binary, "sink", *arguments, input=stdin_text, env=env, stderr=subprocess.STDOUT, code=None, timeout=seconds)
     return done.returncode, done.stdout
 
 

@@ -8,6 +8,8 @@ import subprocess
 import grpc
 from google.protobuf import descriptor_pool, message_factory
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
+
+from calls import run_program
 from server import end_with_the_test, stop_gracefully
 
 SERVICE = "chainguard.workqueue.WorkqueueService"
@@ -87,8 +89,7 @@ class Deployment:
 
     def work(self, command, *arguments):
         """The standard output of a command of `sluice work`."""
-        return subprocess.run([self.sluice, "work", command, "--store", self.store, *arguments], check=True,
-                              capture_output=True, text=True).stdout
+        return run_program(self.sluice, "work", command, "--store", self.store, *arguments, timeout=None).stdout
 
     def rows(self):
         return [json.loads(line) for line in self.work("ls", "--json").splitlines()]

@@ -13,10 +13,10 @@ import shutil
 import socket
 import subprocess
 import unittest
-import urllib.request
 
 import pytest
 
+from calls import run_program, send_request
 from loopback import ONLY_LOOPBACK, enable_loopback
 from options import BINARY, DEPS
 from server import Server, scratch
@@ -72,10 +72,8 @@ class Terraform(unittest.TestCase):
     def tofu(self, *arguments, changed=False, code=0):
         environment = {"PATH": os.defpath, "HOME": str(self.folder), "CHECKPOINT_DISABLE": "1", "TF_INPUT": "0",
                        "TF_CLI_ARGS": "-no-color", "TF_VAR_changed": json.dumps(changed)}
-        done = subprocess.run([TOFU / "bin/tofu", *arguments], cwd=self.folder, env=environment, text=True,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=COMMAND_SECONDS)
-        self.assertEqual(done.returncode, code, f"tofu {' '.join(arguments)}:\n{done.stdout}")
-        return done.stdout
+        return run_program(TOFU / "bin/tofu", *arguments, code=code, cwd=self.folder, env=environment,
+                           stderr=subprocess.STDOUT, timeout=COMMAND_SECONDS).stdout
 
     def converge(self, summary, changed=False):
         """Applies the configuration with that summary, after which the plan must be empty."""
@@ -84,8 +82,7 @@ class Terraform(unittest.TestCase):
         self.tofu("plan", "-detailed-exitcode", changed=changed)
 
     def get(self, path):
-        with urllib.request.urlopen(f"http://{self.server.address}/{path}", timeout=20) as response:
-            return json.load(response)
+        return send_request(self.server.address, "GET", f"/{path}").json()
 
     def names_on_server(self):
         return {each["name"] for collection, parent in COLLECTIONS.items()

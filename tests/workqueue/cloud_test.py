@@ -16,6 +16,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from calls import run_program
 from options import BINARY, BUILD, DEPS
 from server import end_with_the_test, wait_until
 
@@ -32,9 +33,8 @@ class Commands(unittest.TestCase):
     store = f"gs://{BUCKET}"
 
     def work(self, command: str, *arguments: str, code: int = 0, text: str | None = None) -> str:
-        done = subprocess.run([BINARY, "work", command, "--store", self.store, *arguments], input=text,
-                              capture_output=True, text=True, timeout=120, env=os.environ | self.environment)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = run_program(BINARY, "work", command, "--store", self.store, *arguments, code=code, input=text,
+                           env=os.environ | self.environment, timeout=120)
         self.errors = done.stderr
         return done.stdout
 

@@ -6,8 +6,8 @@ all conditions they must pass.
 """
 
 import os
-import subprocess
 
+from calls import run_program
 from options import BUILD
 
 NOTICED_BY = {
@@ -26,8 +26,7 @@ NOTICED_BY = {
 
 
 def passes(binary: str, test: str, dropped: str) -> bool:
-    done = subprocess.run([binary, f"--gtest_filter={test}"], capture_output=True, text=True, timeout=60,
-                          env=os.environ | {"SLUICE_DROPPED_CONDITION": dropped})
+    done = run_program(binary, f"--gtest_filter={test}", code=None, env=os.environ | {"SLUICE_DROPPED_CONDITION": dropped})
     assert "Running 1 test " in done.stdout, f"there is no {test}"
     return done.returncode == 0
 

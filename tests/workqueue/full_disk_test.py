@@ -14,6 +14,7 @@ import unittest
 
 import pytest
 
+from calls import run_program
 from options import BINARY, NAMESPACE_FOLDER
 from server import wait_until
 
@@ -44,9 +45,7 @@ class FullDiskTest(unittest.TestCase):
                 filler.write(bytes(4096))
 
     def work(self, command, *arguments, code=0, text=None):
-        done = subprocess.run([BINARY, "work", command, "--store", self.store, *arguments], input=text,
-                              capture_output=True, text=True, timeout=60)
-        self.assertEqual(done.returncode, code, done.stderr[:2000])
+        done = run_program(BINARY, "work", command, "--store", self.store, *arguments, code=code, input=text)
         self.errors = done.stderr
         return done.stdout
 

@@ -15,6 +15,7 @@ import tempfile
 
 import pytest
 
+from calls import run_program
 from options import BINARY, BUILD, SEED
 from server import end_with_the_test, stop_gracefully, wait_until
 
@@ -72,8 +73,7 @@ class Queue:
         return (self.folder / name).read_text().split()
 
     def rows(self):
-        listed = subprocess.run([self.binary, "work", "ls", "--store", self.store, "--json"], check=True,
-                                capture_output=True, text=True, env=self.environment)
+        listed = run_program(self.binary, "work", "ls", "--store", self.store, "--json", env=self.environment, timeout=None)
         return [json.loads(line) for line in listed.stdout.splitlines()]
 
 

@@ -12,9 +12,7 @@ import tempfile
 import threading
 import time
 import unittest
-import urllib.error
 import urllib.parse
-import urllib.request
 from concurrent import futures
 
 import grpc
@@ -22,6 +20,7 @@ from google.protobuf import any_pb2
 from google.rpc import error_details_pb2, status_pb2
 from grpc_status import rpc_status
 
+from calls import run_program, send_request
 from certificates import Authority
 from options import BINARY, BUILD
 from server import wait_until
@@ -32,11 +31,8 @@ SOON = 30  # seconds, for busy machines
 
 def page(address, path):
     """Status and text of a page."""
-    try:
-        with urllib.request.urlopen(f"http://{address}{path}", timeout=SOON) as response:
-            return response.status, response.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+    response = send_request(address, "GET", path, status=None, timeout=SOON)
+    return response.status, response.text
 
 
 class JsonEndpoint:
@@ -130,8 +126,7 @@ class ServicesTest(unittest.TestCase):
                           ["dispatch", *store, "--target", "http://127.0.0.1:1", "--owner-concurrency", "1"],
                           ["receive", *store, "--listen", "nowhere"],
                           ["receive", *store, "--listen", "127.0.0.1:0", "--tls-cert", "a.pem"]):
-            done = subprocess.run([BINARY, "work", *arguments], capture_output=True, text=True, timeout=SOON)
-            self.assertEqual(done.returncode, 2, f"{arguments}: {done.stdout}{done.stderr}")
+            run_program(BINARY, "work", *arguments, code=2, timeout=SOON)
 
     def test_https_worker_gets_an_id_token(self):
         """As on Cloud Run: the token is for the URL of the service, and comes from Google's endpoint, which is
@@ -151,8 +146,7 @@ class ServicesTest(unittest.TestCase):
         port = self.serve_python_worker(process, grpc.ssl_server_credentials(
             [(key.read_bytes(), certificate.read_bytes())]))
         login = self.folder / "login.json"
-        account_key = subprocess.run(["openssl", "genpkey", "-algorithm", "RSA"], check=True, capture_output=True,
-                                     text=True).stdout
+        account_key = run_program("openssl", "genpkey", "-algorithm", "RSA").stdout
         login.write_text(json.dumps({"type": "service_account", "client_email": "a@example.com",
                                      "private_key_id": "1", "private_key": account_key,
                                      "token_uri": endpoint.url}))

@@ -10,6 +10,7 @@ import tempfile
 import time
 import unittest
 
+from calls import run_program
 from options import BINARY
 from server import wait_until
 from terminal import Terminal
@@ -35,9 +36,7 @@ class WorkTest(unittest.TestCase):
     def work(self, *arguments, code=0, text=None, timeout=60):
         """Runs a command and returns its standard output; `arguments` begin with the subcommand."""
         command, *rest = arguments
-        done = subprocess.run([BINARY, "work", command, "--store", str(self.store), *rest], input=text,
-                              capture_output=True, text=True, timeout=timeout)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        done = run_program(BINARY, "work", command, "--store", self.store, *rest, code=code, input=text, timeout=timeout)
         self.errors = done.stderr
         return done.stdout
 

@@ -12,6 +12,7 @@ import subprocess
 
 import pytest
 
+from calls import run_program
 from cluster_case import QUEUE, ClusterCase, NodeClients
 from options import BINARY
 
@@ -47,8 +48,7 @@ class UpgradeTest(ClusterCase):
         self.check_every_node()
 
     def sluice(self, *arguments):
-        return subprocess.run([self.binary, *arguments, "--server", self.cluster.owner().address],
-                              capture_output=True, text=True, timeout=90)
+        return run_program(self.binary, *arguments, "--server", self.cluster.owner().address, code=None, timeout=90)
 
     def command(self, *arguments):
         return self.sluice("cluster", *arguments)

@@ -13,6 +13,7 @@ import unittest
 
 import pytest
 
+from calls import run_program
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 
@@ -54,9 +55,8 @@ class Gcloud(unittest.TestCase):
         self.addCleanup(self.target.close)
 
     def run_gcloud(self, *words, group="tasks"):
-        return subprocess.run(
-            ["gcloud", *self.release, group, *words, "--format=json", "--quiet"],
-            env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+        return run_program("gcloud", *self.release, group, *words, "--format=json", "--quiet",
+                           env=self.environment, stdin=subprocess.DEVNULL, code=None, timeout=None)
 
     def gcloud(self, *words, group="tasks"):
         """Runs a command, which must succeed, and returns its output."""

@@ -5,11 +5,11 @@ Its test cases are described in https://github.com/grpc/grpc/blob/master/doc/int
 out are those about credentials, load balancing and backend metrics, which do not concern a server's transport.
 """
 
-import subprocess
 import unittest
 
 import pytest
 
+from calls import run_program
 from options import BUILD, DEPS
 from transport import transport_server
 
@@ -32,7 +32,4 @@ class Interop(unittest.TestCase):
                     self.run_case(port, case)
 
     def run_case(self, port, case):
-        done = subprocess.run(
-            [CLIENT, "--server_host=127.0.0.1", f"--server_port={port}", f"--test_case={case}"],
-            capture_output=True, text=True, timeout=60, check=False)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        run_program(CLIENT, "--server_host=127.0.0.1", f"--server_port={port}", f"--test_case={case}")

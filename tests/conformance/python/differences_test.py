@@ -9,10 +9,7 @@ the behaviour of Sluice, which the test verifies. After a change:
 """
 
 import contextlib
-import json
 import unittest
-import urllib.error
-import urllib.request
 from concurrent import futures
 
 import grpc
@@ -24,6 +21,7 @@ from google.cloud.tasks_v2beta3.services.cloud_tasks.transports import (
 from google.iam.v1 import policy_pb2
 from google.protobuf import field_mask_pb2
 
+from calls import send_request
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 from tokens import claims_of
@@ -80,12 +78,8 @@ class Difference(unittest.TestCase):
 
     def rest(self, path, query=""):
         """Status and JSON of a GET."""
-        try:
-            with urllib.request.urlopen(f"http://{self.server.address}{path}?{query}", timeout=SOON) as reply:
-                return reply.status, json.load(reply)
-        except urllib.error.HTTPError as error:
-            with error:
-                return error.code, json.load(error)
+        response = send_request(self.server.address, "GET", f"{path}?{query}", status=None)
+        return response.status, response.json()
 
 
 class Queues(Difference):
@@ -118,9 +112,7 @@ class Queues(Difference):
         """
         with other_server("--virtual-time") as (server, client):
             self.create_queue(client)
-            advance = urllib.request.Request(f"http://{server.address}/admin/v1/time:advance",
-                                             b'{"by": "31d"}', {"Content-Type": "application/json"})
-            urllib.request.urlopen(advance, timeout=SOON).close()
+            send_request(server.address, "POST", "/admin/v1/time:advance", {"by": "31d"})
             self.create(client)
             self.wait_for(1)
 
@@ -233,11 +225,8 @@ class Tasks(Difference):
         self.wait_for(1)
         wait_until(lambda: not list(self.client.list_tasks(parent=self.queue)), SOON,
                    lambda: f"{name} is still there")
-        ask = urllib.request.Request(f"http://{self.server.address}/admin/v1/dead-letters:list",
-                                     json.dumps({"queue": self.queue}).encode(),
-                                     {"Content-Type": "application/json"})
-        with urllib.request.urlopen(ask, timeout=SOON) as reply:
-            self.assertEqual([letter["name"] for letter in json.load(reply)["dead_letters"]], [name])
+        listed = send_request(self.server.address, "POST", "/admin/v1/dead-letters:list", {"queue": self.queue}).json()
+        self.assertEqual([letter["name"] for letter in listed["dead_letters"]], [name])
 
     def test_unknown_service_accounts(self):
         """A token for a service account that does not exist
@@ -394,13 +383,9 @@ class Rest(Difference):
         """
         page = "http://localhost:4200"
 
-        def ask(server):
-            with urllib.request.urlopen(urllib.request.Request(
-                    f"http://{server.address}/v2/{PARENT}/queues", headers={"Origin": page})) as answer:
-                return answer.headers["Access-Control-Allow-Origin"]
+        def ask(server, status):
+            return send_request(server.address, "GET", f"/v2/{PARENT}/queues", status=status, headers={"Origin": page})
 
-        with self.assertRaises(urllib.error.HTTPError) as refused:
-            ask(self.server)
-        self.assertEqual(json.load(refused.exception)["error"]["status"], "PERMISSION_DENIED")
+        self.assertEqual(ask(self.server, 403).json()["error"]["status"], "PERMISSION_DENIED")
         with other_server("--http-allowed-origins", page) as (server, _):
-            self.assertEqual(ask(server), page)
+            self.assertEqual(ask(server, 200).headers["Access-Control-Allow-Origin"], page)

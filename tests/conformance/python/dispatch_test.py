@@ -1,13 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests requests, tokens and throttling with Google's Python client and a real HTTP target."""
 
-import json
 import os
 import pathlib
 import stat
 import unittest
-import urllib.error
-import urllib.request
 
 import grpc
 from google.cloud import tasks_v2, tasks_v2beta3
@@ -16,6 +13,7 @@ from google.cloud.tasks_v2beta3.services.cloud_tasks.transports import (
     CloudTasksGrpcTransport as BetaGrpcTransport)
 from google.protobuf import duration_pb2, field_mask_pb2
 
+from calls import send_request
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 from tokens import claims_of, fetch
@@ -173,14 +171,8 @@ class Dispatch(unittest.TestCase):
     def buffer(self, verb, task_id="", body=b"", queue=None):
         """Calls BufferTask, which only exists in REST. Returns the status and the JSON."""
         path = f"/v2/{queue or self.queue}/tasks{'/' + task_id if task_id else ''}:buffer"
-        request = urllib.request.Request(f"http://{self.server.address}{path}", method=verb,
-                                         data=body or None, headers={"Content-Type": "text/x-order"})
-        try:
-            with urllib.request.urlopen(request, timeout=SOON) as reply:
-                return reply.status, json.load(reply)
-        except urllib.error.HTTPError as error:
-            with error:
-                return error.code, json.load(error)
+        response = send_request(self.server.address, verb, path, body or None, status=None, headers={"Content-Type": "text/x-order"})
+        return response.status, response.json()
 
     def test_buffered_tasks(self):
         self.create_queue()
@@ -230,10 +222,8 @@ class Dispatch(unittest.TestCase):
         self.client.pause_queue(name=self.queue)
         task = {"http_request": {"url": self.target.url + "/"}}
         self.client.create_task(parent=self.queue, task=task, metadata=[("traceparent", trace)])
-        body = json.dumps({"task": {"httpRequest": task["http_request"]}}).encode()
-        urllib.request.urlopen(urllib.request.Request(  # the same over REST
-            f"http://{self.server.address}/v2/{self.queue}/tasks", data=body,
-            headers={"Content-Type": "application/json", "traceparent": trace})).close()
+        body = {"task": {"httpRequest": task["http_request"]}}
+        send_request(self.server.address, "POST", f"/v2/{self.queue}/tasks", body, headers={"traceparent": trace})  # the same over REST
         self.server.kill()
         self.server.start()
         type(self).connect()

@@ -8,7 +8,8 @@ from google.iam.v1 import iam_policy_pb2, policy_pb2
 from google.protobuf import duration_pb2
 from google.pubsub_v1.types import PushConfig
 
-from pubsub import PROJECT, PubsubTest, http_call, texts
+from calls import send_request
+from pubsub import PROJECT, PubsubTest, texts
 
 DAY = 86400
 STRICT = os.environ.get("SLUICE_STRICT") == "true"
@@ -339,9 +340,7 @@ class InactiveSettings(PubsubTest):
     ARGUMENTS = ("--pubsub-accept-exports",)
 
     def ok(self, method, path, body=None):
-        status, response = http_call(self.server, method, path, body)
-        self.assertEqual(status, 200, response)
-        return response
+        return send_request(self.server.address, method, path, body).json()
 
     def warnings(self, name):
         return [each["reason"] for each in self.ok("GET", f"/admin/v1/explain/{name}")["warnings"]]
