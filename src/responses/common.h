@@ -12,20 +12,55 @@ namespace sluice::responses {
 
 /// A reason why work waits, or a warning.
 struct Reason {
+  /// A code for the reason. Later releases may add codes. A task or a key has one of these:
+  /// - SCHEDULED: the first attempt is not due yet.
+  /// - BACKOFF: an attempt has failed, and the next one is not due yet.
+  /// - QUEUE_PAUSED: the queue is paused.
+  /// - QUEUE_DISABLED: the queue is disabled.
+  /// - RATE: the queue is at its rate limit.
+  /// - THROTTLED: the queue has slowed down, because its target responded with 429 or 503 or failed
+  ///   most attempts.
+  /// - CONCURRENCY: the queue has as many attempts in flight as it allows.
+  /// - SERVER_CAPACITY: the server has as many attempts in flight as it allows.
+  /// - IN_FLIGHT: an attempt is in flight.
+  /// - BEHIND: earlier tasks come first.
+  /// - LOADING: the task is being read from disk.
+  /// - KEY_RATE: the key is at its rate limit.
+  /// - KEY_THROTTLED: the key has slowed down, because its receiver or its host is overloaded or
+  ///   failing.
+  /// - KEY_CONCURRENCY: the key has as many attempts in flight as it allows.
+  /// - KEY_UNRESPONSIVE: the remaining capacity is reserved for keys whose receivers respond.
+  /// - KEY_ORDER: the key is ordered, and its oldest task has not ended.
+  /// - KEY_PAUSED: the key is paused.
+  /// - TURN: the key could send, but other keys of the queue come first.
+  /// - HELD: the server runs with --hold-deliveries, or leaves the task to the next owner of its
+  ///   cluster.
   std::string reason;
+  /// The reason in words, for people to read.
   std::string text;
+  /// When the wait ends, if that is known.
   std::optional<std::string> until;
   SLUICE_RESPONSE_FIELDS(reason, text, until);
 };
 
 /// The start of a target's response to a failed attempt or push, or the reason why it is withheld.
 struct TargetResponse {
+  /// The start of the response's body, in base64.
   std::optional<std::string> body;
+  /// The same bytes as UTF-8 text, or a note if the body is compressed.
   std::optional<std::string> text;
+  /// Whether the body was longer than the part that the server kept.
   std::optional<bool> truncated;
+  /// The response's Content-Type header.
   std::optional<std::string> content_type;
+  /// The response's Location header.
   std::optional<std::string> location;
+  /// Why the response is not shown:
+  /// - PERMISSION: the caller lacks the permission sluice.responses.get.
+  /// - PRIVATE_TARGET: the server did not keep it, because the target has a private address and any
+  ///   client may read this server.
   std::optional<std::string> withheld;
+  /// Why the response is withheld, in words.
   std::optional<std::string> explanation;
   SLUICE_RESPONSE_FIELDS(body, text, truncated, content_type, location, withheld, explanation);
 };

@@ -14,7 +14,9 @@
 namespace sluice::responses {
 
 struct UnavailableShard {
+  /// The name of the shard.
   std::string name;
+  /// Why its response is missing, in words.
   std::string reason;
   SLUICE_RESPONSE_FIELDS(name, reason);
 };

@@ -15,47 +15,76 @@
 namespace sluice::responses {
 
 struct FailedAttempt {
+  /// When the attempt began.
   std::string dispatch_time;
+  /// How long the attempt took.
   double latency_seconds = 0;
+  /// The result as a google.rpc.Code, such as 4 (DEADLINE_EXCEEDED) or 14 (UNAVAILABLE).
   std::int64_t code = 0;
+  /// The status of the response. It is missing if there was no response.
   std::optional<std::int64_t> http_status;
+  /// The start of the response, if the server has kept it.
   std::optional<TargetResponse> response;
+  /// True if the response is left out because it equals that of the previous attempt.
   std::optional<bool> same_response;
   SLUICE_RESPONSE_FIELDS(dispatch_time, latency_seconds, code, http_status, response,
                          same_response);
 };
 
 struct AttemptStatus {
+  /// The result as a google.rpc.Code, where 0 means success.
   std::int64_t code = 0;
+  /// The result in words.
   std::string message;
   SLUICE_RESPONSE_FIELDS(code, message);
 };
 
 struct LastAttempt {
+  /// When the attempt was due.
   std::string schedule_time;
+  /// When the attempt began.
   std::string dispatch_time;
+  /// When the attempt ended. It is missing while the attempt is in flight.
   std::optional<std::string> response_time;
+  /// How the attempt ended. It is missing while the attempt is in flight.
   std::optional<AttemptStatus> response_status;
   SLUICE_RESPONSE_FIELDS(schedule_time, dispatch_time, response_time, response_status);
 };
 
 struct DeadLetter {
+  /// The id of the dead letter, for the field ids of the dead-letters calls. It is not the task id.
   std::string id;
+  /// The full name of the task: projects/P/locations/L/queues/Q/tasks/T.
   std::string name;
+  /// When the task was created.
   std::string create_time;
+  /// When the task became a dead letter.
   std::string end_time;
+  /// The number of attempts that were sent, whether or not they got a response.
   std::int64_t dispatch_count = 0;
+  /// The number of attempts that got a response. As in Cloud Tasks, a 5xx response counts only if
+  /// it came from App Engine.
   std::int64_t response_count = 0;
+  /// The HTTP method of the task, such as POST.
   std::string method;
+  /// The URL with which the task was created.
   std::string url;
+  /// The most recent failed attempts, oldest first.
   std::vector<FailedAttempt> attempts;
+  /// Identifies the group of dead letters that failed in the same way, as in dead-letters:groups.
   Added<std::string> cause;
+  /// The last failure in words, with the start of the response if the caller may read it.
   Added<std::string> text;
+  /// The status message of the last attempt, or the reason why there is none.
   Added<std::string> last_message;
-  // The remaining fields belong to the full view.
+  /// The headers of the task, by name. Only the view FULL has them.
   std::optional<std::map<std::string, std::string>> headers;
+  /// Whether the task is sent with an OIDC or OAuth token. Only the view FULL has it.
   std::optional<bool> has_token;
+  /// How long an attempt may take, such as 600s. Only the view FULL has it.
   std::optional<std::string> dispatch_deadline;
+  /// The body of the task, in base64. Only the view FULL has it.
+  /// @schema "format": "byte"
   std::optional<std::string> body;
   SLUICE_RESPONSE_FIELDS(id, name, create_time, end_time, dispatch_count, response_count, method,
                          url, attempts, cause, text, last_message, headers, has_token,
@@ -63,46 +92,82 @@ struct DeadLetter {
 };
 
 struct KeySettings {
+  /// Whether the key is paused.
   bool paused = false;
+  /// The URL that replaces those of the key's tasks.
   std::optional<std::string> url;
+  /// The signing secret, as in the header Sluice-Sign.
   std::optional<std::string> sign;
+  /// The rate limit, such as 5/s, 30/m or 10/h.
   std::optional<std::string> rate;
+  /// How many attempts may start at once.
   std::optional<std::int64_t> burst;
+  /// The maximum number of attempts in flight.
   std::optional<std::int64_t> concurrency;
   SLUICE_RESPONSE_FIELDS(paused, url, sign, rate, burst, concurrency);
 };
 
 struct KeyError {
+  /// When the attempt failed.
   std::string time;
+  /// The failure in words, such as HTTP 503.
   std::string text;
+  /// The status of the response. It is missing if there was no response.
   std::optional<std::int64_t> http_status;
   SLUICE_RESPONSE_FIELDS(time, text, http_status);
 };
 
 struct KeyHealth {
+  /// Whether the key's attempts have failed for ten minutes without a success. It is false while
+  /// the key is paused.
   bool failing = false;
-  std::optional<std::string> failing_since;  // also before the ten minutes have passed
+  /// When the current run of failures began. It is set from the first failure on, and is missing if
+  /// the last attempt succeeded.
+  std::optional<std::string> failing_since;
+  /// If the key is ordered and its oldest task has failed, the time of that task's first attempt.
   std::optional<std::string> blocked_since;
+  /// When an attempt last succeeded, if the server knows.
   std::optional<std::string> last_success;
+  /// The most recent failure, even if an attempt has succeeded since.
   std::optional<KeyError> last_error;
   SLUICE_RESPONSE_FIELDS(failing, failing_since, blocked_since, last_success, last_error);
 };
 
 /// A row of `keys:list`.
 struct Key {
+  /// The Sluice-Key of the tasks, or HOST:PORT of the destination for tasks without one.
   std::string key;
+  /// The number of tasks that have not ended.
   std::uint64_t tasks = 0;
+  /// The number of attempts in flight.
   std::int64_t in_flight = 0;
+  /// The average age of the attempts in flight.
   double in_flight_seconds = 0;
+  /// The rate limit that applies to the key, in attempts per second.
   double configured_rate = 0;
+  /// The attempts per second that the key may start now. It is below configured_rate while the key
+  /// is throttled.
   double effective_rate = 0;
+  /// How many attempts may start at once.
   std::int64_t burst = 0;
+  /// The maximum number of attempts in flight.
   std::int64_t concurrency = 0;
+  /// Whether the key's tasks are sent one at a time, in the order of their creation.
   bool ordered = false;
+  /// The main reason why the key is not sending. The list is empty if nothing holds it back.
   std::vector<Reason> waits;
+  /// The first of these that applies:
+  /// - PAUSED: the key is paused.
+  /// - FAILING: its attempts have failed for ten minutes without a success.
+  /// - BLOCKED: it is ordered, and other tasks wait behind its oldest one, which has failed.
+  /// - ERRORS: its last attempt has failed.
+  /// - HEALTHY: none of the above.
   Added<std::string> status;
+  /// The number of dead letters.
   Added<std::uint64_t> dead_letters;
+  /// What has been set with keys:update and keys:pause.
   Added<KeySettings> settings;
+  /// The recent successes and failures.
   Added<KeyHealth> health;
   SLUICE_RESPONSE_FIELDS(key, tasks, in_flight, in_flight_seconds, configured_rate, effective_rate,
                          burst, concurrency, ordered, waits, status, dead_letters, settings,
@@ -111,29 +176,48 @@ struct Key {
 
 /// `keys:list`
 struct KeyPage {
+  /// The server's time, to which the other times refer.
   std::string now;
+  /// Whether flow control is in effect for the queue.
   bool flow_control = false;
+  /// The keys of this page, in the order of their names.
   std::vector<Key> keys;
+  /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
+  /// The number of failing keys in the whole queue.
   Added<std::uint64_t> failing_count;
+  /// The number of tasks in the queue that the server has not assigned to a key. The settings of
+  /// keys do not apply to them.
   Added<std::uint64_t> unattributed;
   SLUICE_RESPONSE_FIELDS(now, flow_control, keys, next_page_token, failing_count, unattributed);
 };
 
 /// `keys:update`, `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`
 struct KeyChanged {
+  /// The server's time, to which the other times refer.
   std::string now;
+  /// The key after this call.
   Key key;
+  /// The number of tasks in backoff that keys:retry has made due in this call.
   std::uint64_t made_due = 0;
+  /// The number of dead letters that keys:retry has returned to the queue in this call.
   std::uint64_t redriven = 0;
+  /// The number of tasks that keys:erase has removed in this call.
   std::uint64_t erased_tasks = 0;
+  /// The number of dead letters that keys:erase has removed in this call.
   std::uint64_t erased_dead_letters = 0;
+  /// The number of history entries that keys:erase has removed in this call.
   std::uint64_t erased_history = 0;
-  // What the action has left out.
+  /// The number of dead letters that keys:retry left out because another task has their name.
   std::uint64_t name_taken = 0;
+  /// The number of dead letters that keys:retry left out because a replay has copied them.
   std::uint64_t already_replayed = 0;
+  /// The number of tasks and dead letters that the action left out because their key is not known.
   std::uint64_t unattributed = 0;
+  /// Effects of the action that you might not expect, in words.
   std::vector<std::string> notes;
+  /// If it is present, the action is unfinished. Repeat the call with it as page_token, and add up
+  /// the counts.
   std::optional<std::string> next_page_token;
   SLUICE_RESPONSE_FIELDS(now, key, made_due, redriven, erased_tasks, erased_dead_letters,
                          erased_history, name_taken, already_replayed, unattributed, notes,
@@ -155,40 +239,82 @@ struct QueueDeleted {
 
 /// The request of a finished task, as it was created.
 struct KeptRequest {
+  /// The headers of the task, by name.
   std::map<std::string, std::string> headers;
+  /// The body of the task, in base64.
+  /// @schema "format": "byte"
   std::string body;
   SLUICE_RESPONSE_FIELDS(headers, body);
 };
 
 /// `explain` of a task, and a row of `tasks:list`.
 struct Task {
+  /// The full name of the task: projects/P/locations/L/queues/Q/tasks/T. The history entry of a
+  /// purge has the name of the queue instead.
   std::string name;
+  /// Why the task is waiting, or how it ended, in words.
   std::string summary;
+  /// The reasons why the task is waiting. The list is empty if it has ended or is about to be sent.
   std::vector<Reason> waits;
+  /// The number of attempts that were sent, whether or not they got a response.
   std::int64_t dispatch_count = 0;
+  /// Where the task is in its life:
+  /// - SCHEDULED: its first attempt is due later.
+  /// - DUE: its first attempt is due, but has not begun.
+  /// - IN_FLIGHT: an attempt is in flight.
+  /// - RETRYING: an attempt has failed, and the task waits for the next one.
+  /// - COMPLETED: an attempt has succeeded.
+  /// - DELETED: it was deleted.
+  /// - PURGED: this entry stands for all tasks that one purge removed.
+  /// - EXPIRED: it outlived the queue's task_ttl.
+  /// - EXHAUSTED: its last permitted attempt has failed.
+  /// - DEAD_LETTER: it has failed permanently, and is known only from its dead letter. If the
+  /// history
+  ///   also has the task, the state is EXHAUSTED or EXPIRED, and dead_letter is set.
   Added<std::string> state;
+  /// The HTTP method, such as POST. It is empty if the history has not kept the request.
   Added<std::string> method;
+  /// The URL of the task. It is empty if the history has not kept the request.
   Added<std::string> url;
+  /// When the task was created.
   Added<std::string> create_time;
+  /// The most recent failed attempts, oldest first. The list is empty in a history entry.
   Added<std::vector<FailedAttempt>> attempts;
+  /// The server's time, to which the other times refer.
   std::optional<std::string> now;
+  /// When the next attempt is due, or when the current or last one was.
   std::optional<std::string> schedule_time;
+  /// The number of attempts that got a response. As in Cloud Tasks, a 5xx response counts only if
+  /// it came from App Engine.
   std::optional<std::int64_t> response_count;
+  /// How long an attempt may take, such as 10m.
   std::optional<std::string> dispatch_deadline;
+  /// When the first attempt began.
   std::optional<std::string> first_dispatch_time;
+  /// The most recent attempt, which may be in flight.
   std::optional<LastAttempt> last_attempt;
+  /// The Sluice-Key of the task, or HOST:PORT of its destination if it has none.
   std::optional<std::string> key;
-  // The remaining fields describe how the task has ended.
+  /// When the task ended.
   std::optional<std::string> end_time;
+  /// How long the last attempt of a finished task took.
   std::optional<double> latency_seconds;
+  /// The status of the response to the last attempt of a finished task.
   std::optional<std::int64_t> http_status;
+  /// The dead letter of the task, if there is one and the caller may list dead letters.
   std::optional<DeadLetter> dead_letter;
-  // These come from the history. The entry of a purge has the name of the queue.
+  /// The id of the task's history entry, for the field ids of tasks:replay.
   std::optional<std::string> history_id;
+  /// HOST:PORT of the destination of a finished task.
   std::optional<std::string> destination;
+  /// Whether the history has kept the request, so that tasks:replay can send it again.
   std::optional<bool> replayable;
+  /// In the history entry of a purge, the number of tasks that it removed.
   std::optional<std::uint64_t> purged_tasks;
+  /// The webhook-id header of a finished task that was signed or had its own.
   std::optional<std::string> webhook_id;
+  /// The headers and body of a finished task. Only tasks:find returns them, if the history has kept
+  /// them and the caller has the permission cloudtasks.tasks.fullView.
   std::optional<KeptRequest> request;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
@@ -213,45 +339,70 @@ struct WebhookIds {
 
 /// `tasks:history`
 struct TaskHistory {
+  /// The server's time, to which the other times refer.
   std::string now;
+  /// Whether the server keeps a history. If not, an empty page says nothing about what was sent.
   bool enabled = false;
+  /// The finished tasks of this page, newest first.
   std::vector<Task> tasks;
+  /// When the history begins: no entry is older. It is missing if the history is empty.
   std::optional<std::string> kept_since;
+  /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
   SLUICE_RESPONSE_FIELDS(now, enabled, tasks, kept_since, next_page_token);
 };
 
 /// `tasks:find`
 struct FoundTasks {
+  /// The server's time, to which the other times refer.
   std::string now;
+  /// The latest task with this id in each queue whose tasks the caller may list.
   std::vector<Task> tasks;
+  /// The shards that could not be searched.
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
-  Added<std::vector<Task>> copies;  // oldest first
+  /// The tasks that a replay or a redrive has created from them under another id, oldest first.
+  Added<std::vector<Task>> copies;
+  /// Whether the server keeps a history, in which finished tasks can be found.
   std::optional<bool> history_enabled;
+  /// When the history begins. Tasks that ended earlier are found only if they are dead letters.
   std::optional<std::string> kept_since;
   SLUICE_RESPONSE_FIELDS(now, tasks, unavailable_shards, copies, history_enabled, kept_since);
 };
 
 /// `tasks:select`
 struct SelectedTasks {
+  /// Up to 500 ids to pass to the call of the action. They are task ids for a delete or an
+  /// expedite, ids of dead letters for a redrive, and values of history_id for a replay.
   std::vector<std::string> ids;
-  // Tasks that match, but that a replay leaves out.
+  /// The number of matching tasks that a replay leaves out because the history has not kept their
+  /// request.
   std::uint64_t without_request = 0;
+  /// The number of matching tasks that a replay leaves out because an earlier replay created them.
   std::uint64_t earlier_replays = 0;
+  /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
-  std::optional<std::uint64_t> failed;    // exhausted or expired, without an `outcome`
-  std::optional<std::string> kept_since;  // if the history begins within the range
-  // Tasks among the `ids`.
+  /// The number of exhausted or expired tasks that a replay leaves out because it selects completed
+  /// tasks, as it does without an outcome.
+  std::optional<std::uint64_t> failed;
+  /// For a replay, when the history begins, if that is after the start of the time range.
+  std::optional<std::string> kept_since;
+  /// How many of the ids the action will skip: dead letters whose task name is in use, or tasks
+  /// that were already replayed with this replay_id.
   std::optional<std::uint64_t> will_be_skipped;
-  std::optional<std::uint64_t> never_attempted;  // of an expedite
+  /// For an expedite, how many of the ids are tasks that wait for their first attempt.
+  std::optional<std::uint64_t> never_attempted;
   SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token, failed, kept_since,
                          will_be_skipped, never_attempted);
 };
 
 /// `tasks:delete`, `tasks:expedite` and `tasks:replay`
 struct TasksChanged {
+  /// The number of tasks that were deleted, made due or replayed.
   std::uint64_t changed = 0;
+  /// The number of tasks that had already ended or, for a replay, were already replayed with this
+  /// replay_id.
   std::uint64_t skipped = 0;
+  /// For a replay, the number of ids whose entry or request is no longer in the history.
   std::uint64_t missing = 0;
   SLUICE_RESPONSE_FIELDS(changed, skipped, missing);
 };
@@ -303,50 +454,73 @@ struct Queue {
 
 /// `dead-letters:list`
 struct DeadLetterPage {
+  /// The dead letters of this page, in the order in which their tasks ended.
   std::vector<DeadLetter> dead_letters;
+  /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
+  /// The values of the request's ids or tasks for which there is no dead letter. It is present only
+  /// if the listing has a single page.
   std::optional<std::vector<std::string>> not_found;
   SLUICE_RESPONSE_FIELDS(dead_letters, next_page_token, not_found);
 };
 
 struct DeadLetterGroup {
+  /// Identifies the group. Pass it as cause to select the group's dead letters.
   std::string cause;
+  /// The last failure of the example, in words.
   std::string text;
+  /// The number of dead letters in the group.
   std::uint64_t count = 0;
+  /// When the oldest of them became a dead letter.
   std::string first_end_time;
+  /// When the newest of them became a dead letter.
   std::string last_end_time;
+  /// The newest dead letter of the group.
   DeadLetter example;
+  /// The status of the last response. It is missing if there was no response.
   std::optional<std::int64_t> http_status;
   SLUICE_RESPONSE_FIELDS(cause, text, count, first_end_time, last_end_time, example, http_status);
 };
 
 /// `dead-letters:groups`
 struct DeadLetterGroups {
+  /// The number of dead letters that match the request.
   std::uint64_t count = 0;
+  /// The 50 largest groups, largest first.
   std::vector<DeadLetterGroup> groups;
+  /// The number of matching dead letters that are in none of these groups.
   std::optional<std::uint64_t> other_count;
   SLUICE_RESPONSE_FIELDS(count, groups, other_count);
 };
 
 struct RedrivenTask {
+  /// The id that the dead letter had.
   std::string id;
+  /// The full name of the new task. It differs from the old name if that was generated.
   std::string name;
   SLUICE_RESPONSE_FIELDS(id, name);
 };
 
 /// `dead-letters:redrive`
 struct DeadLettersRedriven {
+  /// The number of dead letters that were returned to the queue.
   std::uint64_t redriven = 0;
+  /// The ids of the dead letters that remain because another task has their name.
   std::vector<std::string> name_taken;
+  /// The first 1,000 tasks that were created.
   std::vector<RedrivenTask> tasks;
+  /// The values of the request's ids or tasks for which there is no dead letter.
   std::optional<std::vector<std::string>> not_found;
   SLUICE_RESPONSE_FIELDS(redriven, name_taken, tasks, not_found);
 };
 
 /// `dead-letters:delete`
 struct DeadLettersDeleted {
+  /// The number of dead letters that were deleted.
   std::uint64_t deleted = 0;
+  /// The full task names of the first 1,000 of them.
   Added<std::vector<std::string>> deleted_tasks;
+  /// The values of the request's ids or tasks for which there is no dead letter.
   std::optional<std::vector<std::string>> not_found;
   SLUICE_RESPONSE_FIELDS(deleted, deleted_tasks, not_found);
 };
