@@ -33,7 +33,8 @@ std::string AuditAction(const net::HttpRequest& request) {
 std::string AuditedKey(const net::HttpRequest& request) {
   if (!request.path.starts_with("/admin/v1/keys:")) return {};
   const StatusOr<nlohmann::json> json = ParseBody(request.body);
-  return json.ok() && json->is_object() ? OptionalText(*json, "key").value_or("") : "";
+  const bool has_key = json.ok() && json->contains("key") && json->at("key").is_string();
+  return has_key ? json->at("key").get<std::string>() : "";
 }
 
 class AuditedResponse final : public net::HttpResponder::Target {

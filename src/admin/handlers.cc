@@ -82,8 +82,9 @@ StatusOr<std::string> BackupDirectory(const Request& request) {
         "a backup can only be requested from the server's own machine, through a loopback address "
         "and without a proxy");
   }
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(request.body, {"dir"}));
-  std::string dir = OptionalText(json, "dir").value_or("");
+  requests::WriteBackup fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  std::string dir = TextOrEmpty(fields.dir);
   if (!(dir.starts_with('/') || BucketUrl::IsMeant(dir)) || dir.find('\0') != std::string::npos) {
     return InvalidArgument("dir: must be an absolute path");
   }

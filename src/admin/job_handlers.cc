@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/job_handlers.h"
 
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "admin/explain/job.h"
@@ -13,17 +12,17 @@ namespace sluice::admin::handlers {
 namespace {
 
 StatusOr<engine::ListJobs> ParseJobQuery(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const auto json,
-                          ParseObject(body, {"project", "filter", "failing", "page_token"}));
+  requests::ListJobs fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   engine::ListJobs query{.count_max = kJobsPerPage};
-  SLUICE_ASSIGN_OR_RETURN(query.prefix, OptionalText(json, "project"));
+  query.prefix = fields.project.value_or("");
   if (!query.prefix.empty()) {
     if (!query.prefix.starts_with("projects/")) query.prefix.insert(0, "projects/");
     query.prefix += '/';
   }
-  SLUICE_ASSIGN_OR_RETURN(query.after, OptionalText(json, "page_token"));
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "filter"));
-  SLUICE_ASSIGN_OR_RETURN(const bool only_failing, OptionalFlag(json, "failing"));
+  query.after = fields.page_token.value_or("");
+  const std::string text = fields.filter.value_or("");
+  const bool only_failing = fields.failing.value_or(false);
   query.filter = [filter = TextFilter(text), only_failing](const core::Job& job, core::JobTime) {
     return (!only_failing || job.is_failing()) &&
            (filter.Matches(job.name) || filter.Matches(job.definition->settings.description));
@@ -32,19 +31,20 @@ StatusOr<engine::ListJobs> ParseJobQuery(std::string_view body) {
 }
 
 StatusOr<responses::JobPreview> Preview(std::string_view body, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(const auto json, ParseObject(body, {"schedule", "time_zone"}));
+  requests::PreviewJob fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   core::JobDefinition job;
-  SLUICE_ASSIGN_OR_RETURN(job.settings.schedule, OptionalText(json, "schedule"));
-  SLUICE_ASSIGN_OR_RETURN(job.settings.time_zone, OptionalText(json, "time_zone"));
+  job.settings.schedule = fields.schedule;
+  job.settings.time_zone = fields.time_zone.value_or("");
   SLUICE_RETURN_IF_ERROR(api::DecodeJobSchedule(now, {}, &job));
   return PreviewOf(job, now);
 }
 
 StatusOr<engine::RunJob> ParseRunJob(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const auto json, ParseObject(body, {"job"}));
-  SLUICE_ASSIGN_OR_RETURN(std::string name, OptionalText(json, "job"));
-  SLUICE_RETURN_IF_ERROR(JobName::Parse(name).status());
-  return engine::RunJob{std::move(name), /*ignores_pause=*/true};
+  requests::RunJob fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_RETURN_IF_ERROR(JobName::Parse(fields.job).status());
+  return engine::RunJob{std::move(fields.job), /*ignores_pause=*/true};
 }
 
 }  // namespace

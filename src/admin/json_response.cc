@@ -23,6 +23,35 @@ net::HttpResponse HttpError(int http_status, std::string_view name, std::string_
                                       {"status", std::string(name)}}}});
 }
 
+Status ReadField(std::string_view name, const Json& value, std::string* field) {
+  if (!value.is_string()) return InvalidArgument("{}: must be a string", name);
+  value.get_to(*field);
+  return {};
+}
+
+Status ReadField(std::string_view name, const Json& value, bool* field) {
+  if (!value.is_boolean()) return InvalidArgument("{}: must be true or false", name);
+  value.get_to(*field);
+  return {};
+}
+
+Status ReadField(std::string_view name, const Json& value, std::vector<std::string>* field) {
+  if (!value.is_array() || !std::ranges::all_of(value, &Json::is_string))
+    return InvalidArgument("{}: must be a list of strings", name);
+  value.get_to(*field);
+  return {};
+}
+
+Status ReadField(std::string_view /*name*/, const Json& value, requests::UncheckedValue* field) {
+  field->json = value;
+  return {};
+}
+
+template <typename T>
+Status ReadField(std::string_view name, const Json& value, std::optional<T>* field) {
+  return ReadField(name, value, &field->emplace());
+}
+
 }  // namespace
 
 net::HttpResponse JsonResponse(int http_status, const Json& body) {
@@ -75,49 +104,43 @@ StatusOr<Json> ParseBody(std::string_view body) {
   return json;
 }
 
-StatusOr<Json> ParseObject(std::string_view body, std::initializer_list<std::string_view> known) {
-  SLUICE_ASSIGN_OR_RETURN(Json json, ParseBody(body));
+Status ReadRequestFields(const Json& json, std::string_view names,
+                         std::initializer_list<RequestField> fields) {
   if (!json.is_object()) return InvalidArgument("the request body must be a JSON object");
+  std::vector<std::string_view> known;
+  while (!names.empty()) known.push_back(responses::TakeFieldName(&names));
   for (const auto& [member, value] : json.items()) {
-    if (std::find(known.begin(), known.end(), member) != known.end()) continue;
-    const std::string_view nearest = Nearest(member, known);
-    return InvalidArgument("{}: unknown member{}", member,
-                           nearest.empty() ? "" : fmt::format("; did you mean {}?", nearest));
+    if (std::ranges::find(known, member) == known.end())
+      return InvalidArgument("{}: unknown member{}", member, DidYouMean(member, known));
   }
-  return json;
+  for (std::size_t i = 0; i < known.size(); ++i) {
+    const auto value = json.find(std::string(known[i]));
+    if (value == json.end()) continue;
+    const auto read = [&](auto* field) { return ReadField(known[i], *value, field); };
+    SLUICE_RETURN_IF_ERROR(std::visit(read, std::data(fields)[i]));
+  }
+  return {};
 }
 
-StatusOr<std::string> OptionalText(const Json& json, const char* key) {
-  if (!json.contains(key)) return std::string();
-  if (!json[key].is_string()) return InvalidArgument("{}: must be a string", key);
-  return json[key].get<std::string>();
+std::string TextOrEmpty(const requests::UncheckedValue& field) {
+  return field.json.is_string() ? field.json.get<std::string>() : "";
 }
 
-StatusOr<bool> OptionalFlag(const Json& json, const char* key) {
-  if (!json.contains(key)) return false;
-  if (!json[key].is_boolean()) return InvalidArgument("{}: must be true or false", key);
-  return json[key].get<bool>();
+StatusOr<std::optional<Time>> OptionalTime(std::string_view name,
+                                           const std::optional<std::string>& field) {
+  if (!field || field->empty()) return std::nullopt;
+  if (Time time; absl::ParseTime(absl::RFC3339_full, *field, &time, nullptr)) return time;
+  return InvalidArgument("{}: \"{}\" is not a time such as 2030-01-31T10:00:00Z", name, *field);
 }
 
-StatusOr<std::size_t> PageSize(const Json& json, std::size_t fallback, std::size_t max) {
-  if (!json.contains("page_size")) return fallback;
-  const Json& size = json["page_size"];
+StatusOr<std::size_t> PageSize(const requests::UncheckedValue& field, std::size_t fallback,
+                               std::size_t max) {
+  if (!field.is_set()) return fallback;
+  const Json& size = field.json;
   if (!size.is_number_integer() || size < 1 || size > max) {
     return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), max);
   }
   return size.get<std::size_t>();
-}
-
-StatusOr<std::optional<Time>> OptionalTime(const nlohmann::json& json, const char* key) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
-  if (text.empty()) return std::nullopt;
-  if (Time time; absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) return time;
-  return InvalidArgument("{}: \"{}\" is not a time such as 2030-01-31T10:00:00Z", key, text);
-}
-
-StatusOr<QueueName> QueueIn(const nlohmann::json& json) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
-  return QueueName::Parse(queue);
 }
 
 }  // namespace sluice::admin

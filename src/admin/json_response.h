@@ -14,12 +14,15 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
 
 #include "access/route_rule.h"
 #include "base/names.h"
 #include "base/time.h"
 #include "net/http.h"
 #include "responses/json.h"
+#include "responses/requests.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -52,19 +55,43 @@ StatusOr<std::string> DecodeName(std::string_view name);
 
 /// Errors: INVALID_ARGUMENT.
 StatusOr<nlohmann::json> ParseBody(std::string_view body);
-/// Parses a request body that must be a JSON object with no members other than those in `known`.
-/// Errors: INVALID_ARGUMENT.
-StatusOr<nlohmann::json> ParseObject(std::string_view body,
-                                     std::initializer_list<std::string_view> known);
-// The next four functions each read an optional member of a request. If the member is missing, they
-// return an empty string, false, nullopt and `fallback` respectively.
-// Errors: INVALID_ARGUMENT.
-StatusOr<std::string> OptionalText(const nlohmann::json& json, const char* key);
-StatusOr<bool> OptionalFlag(const nlohmann::json& json, const char* key);
-StatusOr<std::optional<Time>> OptionalTime(const nlohmann::json& json, const char* key);
-StatusOr<std::size_t> PageSize(const nlohmann::json& json, std::size_t fallback, std::size_t max);
 
-/// Parses the required member `queue` as the full name of a queue. Errors: INVALID_ARGUMENT.
-StatusOr<QueueName> QueueIn(const nlohmann::json& json);
+/// Points to a field of a request. These are all the types that such a field can have.
+using RequestField =
+    std::variant<std::string*, std::optional<std::string>*, std::optional<bool>*,
+                 std::optional<std::vector<std::string>>*, requests::UncheckedValue*>;
+/// The part of ReadRequest that is the same for all requests. `names` is a list such as "a, b".
+Status ReadRequestFields(const nlohmann::json& json, std::string_view names,
+                         std::initializer_list<RequestField> fields);
+
+/// Fills in a struct of responses/requests.h. A missing field keeps its empty value, so the handler
+/// has to check the fields that it requires.
+/// Errors: INVALID_ARGUMENT if `json` is not an object, or if a member is unknown or has the wrong
+/// type. Ignoring such a member would be dangerous: a misspelt filter would widen a delete.
+template <typename Request>
+Status ReadRequest(const nlohmann::json& json, Request* request) {
+  Status status;
+  request->VisitFields([&](std::string_view names, auto&... fields) {
+    status = ReadRequestFields(json, names, {&fields...});
+  });
+  return status;
+}
+
+/// Like ReadRequest, for the text of a request body.
+template <typename Request>
+Status ParseRequest(std::string_view body, Request* request) {
+  const StatusOr<nlohmann::json> json = ParseBody(body);
+  return json.ok() ? ReadRequest(*json, request) : json.status();
+}
+
+/// Returns the value of a field if it is a string, and an empty string otherwise.
+[[nodiscard]] std::string TextOrEmpty(const requests::UncheckedValue& field);
+/// Parses the field `name` as a time. Returns nullopt if it is unset or empty.
+/// Errors: INVALID_ARGUMENT.
+StatusOr<std::optional<Time>> OptionalTime(std::string_view name,
+                                           const std::optional<std::string>& field);
+/// Returns `fallback` if the field is unset. Errors: INVALID_ARGUMENT unless it is 1 to `max`.
+StatusOr<std::size_t> PageSize(const requests::UncheckedValue& field, std::size_t fallback,
+                               std::size_t max);
 
 }  // namespace sluice::admin

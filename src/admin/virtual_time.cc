@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/virtual_time.h"
 
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "admin/json_response.h"
@@ -11,8 +10,6 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
-
 struct Move {
   Duration by;
   std::optional<Time> to;
@@ -20,19 +17,18 @@ struct Move {
 
 /// Parses and checks a request.
 StatusOr<Move> MoveOf(std::string_view body, Time now) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"by", "to"}));
-  if (json.size() != 1) {
+  requests::AdvanceTime fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  if (fields.by.has_value() == fields.to.has_value()) {
     return InvalidArgument(
         R"(give either "by", such as "10s", or "to", such as "2030-01-31T10:00:00Z")");
   }
-  if (json.contains("by")) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "by"));
-    const auto by = ParseDuration(text, absl::ZeroDuration(), kAdvanceMax);
+  if (fields.by) {
+    const auto by = ParseDuration(*fields.by, absl::ZeroDuration(), kAdvanceMax);
     if (!by.ok()) return InvalidArgument("by: {}", Message(by.status()));
     return Move{*by, std::nullopt};
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "to"));
-  const auto to = ParseTime(text);
+  const auto to = ParseTime(*fields.to);
   if (!to.ok()) return InvalidArgument("to: {}", Message(to.status()));
   if (*to < now) {
     return FailedPrecondition("to: {} is before now, {}; time only moves forward", TimeText(*to),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What the definition of a response needs. README.md has the rules.
+// What the definition of a request or a response needs. README.md has the rules.
 
 #include <memory>
 #include <nlohmann/json_fwd.hpp>
@@ -22,8 +22,8 @@ const T& OrEmpty(const std::optional<T>& field) {
 
 }  // namespace sluice::responses
 
-/// Ends the definition of a response, and lists its fields for json.h. Fields of a later release
-/// are kept in `unknown_fields`, so that `--json` still prints them.
+/// Ends the definition of a request or a response, and lists its fields for json.h. A response
+/// keeps the fields of a later release in `unknown_fields`, so that `--json` still prints them.
 #define SLUICE_RESPONSE_FIELDS(...)                                               \
   void VisitFields(const auto& visit) { visit(#__VA_ARGS__, __VA_ARGS__); }       \
   void VisitFields(const auto& visit) const { visit(#__VA_ARGS__, __VA_ARGS__); } \

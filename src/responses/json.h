@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Converts responses to and from JSON.
+// Converts responses to and from JSON, and requests to JSON.
 //
 // Pure functions; any thread. They throw no exceptions of the JSON library.
 
@@ -23,6 +23,14 @@ namespace sluice::responses {
 template <typename T>
 concept Response = requires(T response) { response.unknown_fields; };
 
+/// Removes the first name from a list such as "a, b". A trailing underscore is not part of a name.
+inline std::string_view TakeFieldName(std::string_view* names) {
+  std::string_view name = names->substr(0, names->find(','));
+  names->remove_prefix(std::min(names->size(), names->find_first_not_of(", ", name.size())));
+  if (name.ends_with('_')) name.remove_suffix(1);
+  return name;
+}
+
 namespace detail {
 
 using Json = nlohmann::json;
@@ -33,23 +41,19 @@ template <typename T>
 concept List = std::is_same_v<T, std::vector<typename T::value_type>>;
 template <typename T>
 concept Map = std::is_same_v<T, std::map<std::string, typename T::mapped_type>>;
-
-/// Removes the first name from a list such as "a, b". A trailing underscore is not part of a name.
-inline std::string TakeName(std::string_view* names) {
-  std::string_view name = names->substr(0, names->find(','));
-  names->remove_prefix(std::min(names->size(), names->find_first_not_of(", ", name.size())));
-  if (name.ends_with('_')) name.remove_suffix(1);
-  return std::string(name);
-}
+template <typename T>
+concept Unchecked = requires(T field) { field.json.is_discarded(); };
 
 template <typename T>
 void Write(const T& value, Json* json);
 
 template <typename T>
 void WriteField(const T& field, std::string_view* names, Json* object) {
-  std::string name = TakeName(names);
+  std::string name(TakeFieldName(names));
   if constexpr (Optional<T>) {
     if (!field) return;
+  } else if constexpr (Unchecked<T>) {
+    if (!field.is_set()) return;
   }
   Write(field, &(*object)[std::move(name)]);
 }
@@ -69,6 +73,8 @@ void Write(const T& value, Json* json) {
   } else if constexpr (Map<T>) {
     *json = Json::object();
     for (const auto& [key, element] : value) Write(element, &(*json)[key]);
+  } else if constexpr (Unchecked<T>) {
+    *json = value.json;
   } else {
     *json = value;
   }
@@ -90,7 +96,7 @@ bool Read(Json& json, T* value, std::string* path);
 
 template <typename T>
 bool ReadField(Json& object, std::string_view* names, T* field, std::string* path) {
-  const std::string name = TakeName(names);
+  const std::string name(TakeFieldName(names));
   const bool is_valid = Read(object[name], field, path);
   if (!is_valid) path->insert(0, path->empty() ? name : name + ".");
   object.erase(name);
@@ -123,7 +129,7 @@ bool Read(Json& json, T* value, std::string* path) {
 
 }  // namespace detail
 
-/// `value` is a response or a list of them.
+/// `value` is a request, a response or a list of responses. Unset fields are left out.
 template <typename T>
 [[nodiscard]] nlohmann::json ToJson(const T& value) {
   nlohmann::json json;

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "responses/requests.h"
 #include "responses/server.h"
 #include "responses/test_controls.h"
 
@@ -37,6 +38,14 @@ TEST(ResponseJson, AMissingOrMistypedFieldIsNamed) {
 
 TEST(ResponseJson, AKeywordCanBeAFieldName) {
   EXPECT_EQ(ToJson(ServerTime{"noon", true}), Json::parse(R"({"now": "noon", "virtual": true})"));
+}
+
+// An older server would refuse a field that it does not know, even if its value were empty.
+TEST(RequestJson, OnlyUnsetFieldsAreLeftOut) {
+  EXPECT_EQ(ToJson(requests::WaitUntilIdle{}), Json::object());
+  EXPECT_EQ(ToJson(requests::ListKeys{.queue = "q"}), Json::parse(R"({"queue": "q"})"));
+  EXPECT_EQ(ToJson(requests::ListKeys{.key = "", .idle = false, .page_size = 0}),
+            Json::parse(R"({"queue": "", "key": "", "idle": false, "page_size": 0})"));
 }
 
 }  // namespace

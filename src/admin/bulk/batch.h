@@ -21,10 +21,10 @@ inline constexpr std::size_t kBatchIdsMax = 500;
 inline constexpr std::size_t kBatchIdBytesMax = kAdminBodyBytesMax * 3 / 4;
 using core::kReplayMark;
 
-/// Returns the member `ids` of a request.
-/// Errors: INVALID_ARGUMENT unless the member is a list of 1 to kBatchIdsMax strings.
-inline StatusOr<std::vector<std::string>> BatchIdsIn(const nlohmann::json& json) {
-  const nlohmann::json ids = json.value("ids", nlohmann::json());
+/// Returns the field `ids` of a request.
+/// Errors: INVALID_ARGUMENT unless the field is a list of 1 to kBatchIdsMax strings.
+inline StatusOr<std::vector<std::string>> BatchIds(const requests::UncheckedValue& field) {
+  const nlohmann::json& ids = field.json;
   if (!ids.is_array() || ids.empty() || ids.size() > kBatchIdsMax ||
       !std::ranges::all_of(ids, &nlohmann::json::is_string)) {
     return InvalidArgument("ids: must be a list of 1 to {} strings", kBatchIdsMax);

@@ -26,18 +26,16 @@ struct ReplayRequest {
   std::set<engine::HistoryNumber> numbers;
 };
 
-StatusOr<ReplayRequest> ParseReplayRequest(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
-                          ParseObject(body, {"queue", "ids", "replay_id"}));
+StatusOr<ReplayRequest> CheckReplayRequest(const requests::ReplayTasks& fields) {
   ReplayRequest request;
-  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(request.replay_id, OptionalText(json, "replay_id"));
+  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(fields.queue));
+  request.replay_id = fields.replay_id;
   if (request.replay_id.size() > kReplayIdBytesMax ||
       !TaskName::Parse(request.queue.ToString() + "/tasks/" + request.replay_id).ok()) {
     return InvalidArgument("replay_id: must have 1 to {} letters, digits, hyphens or underscores",
                            kReplayIdBytesMax);
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIdsIn(json));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIds(fields.ids));
   for (const std::string& id : ids) {
     const auto number = ParseNumber<engine::HistoryNumber>(id);
     if (!number) return InvalidArgument("ids: \"{}\" is not the id of a history entry", id);
@@ -113,7 +111,8 @@ class Replay : public std::enable_shared_from_this<Replay> {
       ++(outcome.ok() ? result_.changed : result_.skipped);
       if (!absl::IsAlreadyExists(outcome)) error.Update(outcome);
     }
-    error.ok() ? Step() : Finish(ErrorResponse(error));
+    if (!error.ok()) return Finish(ErrorResponse(error));
+    Step();
   }
 
   void Finish(Response response) const {
@@ -140,14 +139,16 @@ class Replay : public std::enable_shared_from_this<Replay> {
 void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
                          const std::vector<std::string>& ids, const Respond& respond,
                          std::function<void(std::uint64_t)> then) {
-  const nlohmann::json body = {{"queue", queue.ToString()}, {"replay_id", replay_id}, {"ids", ids}};
-  StatusOr<ReplayRequest> parsed = ParseReplayRequest(body.dump());
+  StatusOr<ReplayRequest> parsed =
+      CheckReplayRequest({.queue = queue.ToString(), .ids = ids, .replay_id = replay_id});
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
   std::make_shared<Replay>(api, *std::move(parsed), respond, std::move(then))->Step();
 }
 
 void ReplayTasks(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<ReplayRequest> parsed = ParseReplayRequest(request.body);
+  requests::ReplayTasks fields;
+  const Status status = ParseRequest(request.body, &fields);
+  StatusOr<ReplayRequest> parsed = status.ok() ? CheckReplayRequest(fields) : status;
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
   std::make_shared<Replay>(api, *std::move(parsed), respond)->Step();
 }

@@ -148,21 +148,20 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
       api, engine::ReadHistory{query}, respond, [=, &api](const engine::HistoryPage& page) {
         const bool can_repeat =
             query.end == core::TaskEnd::kExhausted || query.end == core::TaskEnd::kExpired;
-        can_repeat ? KeepLatestEntries(api, query, page, respond, on_page) : on_page(page);
+        if (!can_repeat) return on_page(page);
+        KeepLatestEntries(api, query, page, respond, on_page);
       });
   return {};
 }
 
 Status BeginSelection(const Context& api, const Request& request, const Respond& respond) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
-                          ParseObject(request.body, {"queue", "action", "key", "outcome", "from",
-                                                     "before", "page_token", "replay_id"}));
-  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(json));
-  SLUICE_ASSIGN_OR_RETURN(const std::string name, OptionalText(json, "action"));
-  const StatusOr<std::size_t> index = ParseChoice(name, kBulkActions);
+  requests::SelectTasks fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
+  const StatusOr<std::size_t> index = ParseChoice(fields.action, kBulkActions);
   if (!index.ok()) return InvalidArgument("action: {}", Message(index.status()));
   const auto action = static_cast<BulkAction>(*index);
-  SLUICE_ASSIGN_OR_RETURN(const std::string replay_id, OptionalText(json, "replay_id"));
+  const std::string replay_id = fields.replay_id.value_or("");
   if (action == BulkAction::kReplay) return SelectFinished(api, selection, replay_id, respond);
   if (!replay_id.empty()) return InvalidArgument("replay_id: only a replay has one");
   if (selection.outcome) return InvalidArgument("outcome: only a replay selects by outcome");

@@ -13,9 +13,10 @@ namespace {
 /// The first command checks that the queue exists, and each of the others changes a task.
 template <typename TaskCommand>
 StatusOr<std::vector<engine::Command>> CommandsForIds(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"queue", "ids"}));
-  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIdsIn(json));
+  requests::ChangeTasks fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueName::Parse(fields.queue));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIds(fields.ids));
   std::vector<engine::Command> commands = Commands(engine::GetQueue{queue});
   for (const std::string& id : ids) {
     SLUICE_ASSIGN_OR_RETURN(TaskName name, TaskName::Parse(queue.ToString() + "/tasks/" + id));

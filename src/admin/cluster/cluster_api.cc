@@ -157,11 +157,12 @@ void ClusterApi::Show(const net::HttpRequest& request, const Respond& respond) c
 }
 
 StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"to"}));
-  if (json.contains("to") && !json["to"].is_string()) {
+  requests::HandOver fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  if (fields.to.is_set() && !fields.to.json.is_string()) {
     return InvalidArgument("to: must be the address of a standby");
   }
-  std::string to = json.value("to", "");
+  std::string to = TextOrEmpty(fields.to);
   SLUICE_RETURN_IF_ERROR(CheckReady());
   SLUICE_RETURN_IF_ERROR(front::cluster::CheckFollowing(parts_.node->view()));
   if (to == parts_.router->link().self().address) {
@@ -187,8 +188,9 @@ void ClusterApi::HandOver(std::string_view body, env::Executor& worker,
 }
 
 StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"format"}));
-  const Json wanted = json.value("format", Json(journal::kFormatNewest));
+  requests::RaiseFormat fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  const Json wanted = fields.format.is_set() ? fields.format.json : Json(journal::kFormatNewest);
   if (!wanted.is_number_unsigned()) return InvalidArgument("format: must be a positive integer");
   SLUICE_RETURN_IF_ERROR(CheckReady());
   const NodeInfo& self = parts_.router->link().self();
@@ -216,9 +218,10 @@ void ClusterApi::Recover(const net::HttpRequest& request, env::Executor& worker,
                          const Respond& respond) const {
   responses::ClusterRecovery choices = DescribeRecovery(parts_.node->repair_state());
   if (request.method != "POST") return respond(OkResponse(choices));
-  const StatusOr<Json> json = ParseObject(request.body, {"from"});
-  if (!json.ok()) return respond(ErrorResponse(json.status()));
-  const std::string from = OptionalText(*json, "from").value_or("");
+  requests::RecoverCluster fields;
+  if (const Status status = ParseRequest(request.body, &fields); !status.ok())
+    return respond(ErrorResponse(status));
+  const std::string from = TextOrEmpty(fields.from);
   if (from.empty())
     return respond(
         ErrorResponse(InvalidArgument("from: must be the address of a node, or \"journal\"")));

@@ -18,9 +18,9 @@ namespace {
 using Json = nlohmann::json;
 using Verb = DeadLetterRequest::Verb;
 
-Status ReadIds(const Json& json, std::vector<core::Sequence>* ids) {
-  if (!json.contains("ids")) return absl::OkStatus();
-  const Json& list = json["ids"];
+Status ReadIds(const requests::UncheckedValue& field, std::vector<core::Sequence>* ids) {
+  if (!field.is_set()) return absl::OkStatus();
+  const Json& list = field.json;
   if (!list.is_array() || list.empty() || list.size() > kDeadLetterIdsMax) {
     return InvalidArgument("ids: must be a list of 1 to {} ids", kDeadLetterIdsMax);
   }
@@ -36,9 +36,9 @@ Status ReadIds(const Json& json, std::vector<core::Sequence>* ids) {
   return absl::OkStatus();
 }
 
-Status ReadTaskIds(const Json& json, DeadLetterRequest* request) {
-  if (!json.contains("tasks")) return absl::OkStatus();
-  const Json& list = json["tasks"];
+Status ReadTaskIds(const requests::UncheckedValue& field, DeadLetterRequest* request) {
+  if (!field.is_set()) return absl::OkStatus();
+  const Json& list = field.json;
   if (!list.is_array() || list.empty() || list.size() > kDeadLetterIdsMax) {
     return InvalidArgument("tasks: must be a list of 1 to {} task ids", kDeadLetterIdsMax);
   }
@@ -55,23 +55,25 @@ Status ReadTaskIds(const Json& json, DeadLetterRequest* request) {
   return absl::OkStatus();
 }
 
-Status ReadFilters(const Json& json, DeadLetterRequest* request) {
+/// Reads the queue and the filters that all verbs have.
+template <typename Fields>
+Status ReadFilters(const Fields& fields, DeadLetterRequest* request) {
+  SLUICE_ASSIGN_OR_RETURN(request->queue, QueueName::Parse(fields.queue));
   core::DeadLetterSelection& selection = request->selection;
-  SLUICE_ASSIGN_OR_RETURN(selection.ended_from, OptionalTime(json, "ended_from"));
-  SLUICE_ASSIGN_OR_RETURN(selection.ended_before, OptionalTime(json, "ended_before"));
-  if (json.contains("last_status")) {
-    const Json& status = json["last_status"];
+  SLUICE_ASSIGN_OR_RETURN(selection.ended_from, OptionalTime("ended_from", fields.ended_from));
+  SLUICE_ASSIGN_OR_RETURN(selection.ended_before,
+                          OptionalTime("ended_before", fields.ended_before));
+  if (fields.last_status.is_set()) {
+    const Json& status = fields.last_status.json;
     if (!status.is_number_integer() || status < 0 || status > 999) {
       return InvalidArgument("last_status: {} is neither an HTTP status nor 0 for no response",
                              status.dump());
     }
     selection.last_status = status.get<std::int32_t>();
   }
-  SLUICE_ASSIGN_OR_RETURN(selection.key, OptionalText(json, "key"));
-  SLUICE_RETURN_IF_ERROR(ReadTaskIds(json, request));
-  SLUICE_ASSIGN_OR_RETURN(std::string filter, OptionalText(json, "filter"));
-  request->filter = TextFilter(std::move(filter));
-  SLUICE_ASSIGN_OR_RETURN(request->cause, OptionalText(json, "cause"));
+  SLUICE_RETURN_IF_ERROR(ReadTaskIds(fields.tasks, request));
+  request->filter = TextFilter(fields.filter.value_or(""));
+  request->cause = fields.cause.value_or("");
   const std::string& cause = request->cause;
   const bool is_key = cause.size() == kCauseKeyDigits &&
                       cause.find_first_not_of("0123456789abcdef") == std::string::npos;
@@ -80,14 +82,14 @@ Status ReadFilters(const Json& json, DeadLetterRequest* request) {
                          cause, kCauseKeyDigits);
 }
 
-Status ReadPage(const Json& json, DeadLetterRequest* request) {
+Status ReadPage(const requests::ListDeadLetters& fields, DeadLetterRequest* request) {
   SLUICE_ASSIGN_OR_RETURN(request->selection.count_max,
-                          PageSize(json, kDeadLettersPageDefault, kDeadLettersPageMax));
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
+                          PageSize(fields.page_size, kDeadLettersPageDefault, kDeadLettersPageMax));
+  const std::string token = fields.page_token.value_or("");
   if (!token.empty()) {
     SLUICE_ASSIGN_OR_RETURN(request->selection.after, ParseDeadLetterCursor(token));
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string view, OptionalText(json, "view"));
+  const std::string view = fields.view.value_or("");
   if (!view.empty() && view != "BASIC" && view != "FULL") {
     return InvalidArgument("view: \"{}\" is neither BASIC nor FULL", view);
   }
@@ -103,17 +105,44 @@ StatusOr<Verb> ParseLetterVerb(std::string_view verb) {
   return NotFound("dead-letters:{}: list, groups, redrive and delete exist", verb);
 }
 
-StatusOr<Json> ParseLetterMembers(Verb verb, std::string_view body) {
-  if (verb == Verb::kGroups) {
-    return ParseObject(
-        body, {"queue", "ended_from", "ended_before", "last_status", "tasks", "filter", "cause"});
+bool HasLetterFilter(const DeadLetterRequest& request) {
+  const core::DeadLetterSelection& selection = request.selection;
+  return selection.ended_from || selection.ended_before || selection.last_status ||
+         !selection.key.empty() || request.selects_by_content();
+}
+
+Status CheckIdsAreAlone(const DeadLetterRequest& request, bool has_page) {
+  if (request.selection.sequences.empty() || !(HasLetterFilter(request) || has_page)) return {};
+  return InvalidArgument("ids: cannot be combined with a filter or paging");
+}
+
+Status ParseLetterListing(std::string_view body, DeadLetterRequest* request) {
+  requests::ListDeadLetters fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_RETURN_IF_ERROR(ReadFilters(fields, request));
+  request->selection.key = fields.key.value_or("");
+  SLUICE_RETURN_IF_ERROR(ReadIds(fields.ids, &request->selection.sequences));
+  SLUICE_RETURN_IF_ERROR(
+      CheckIdsAreAlone(*request, fields.page_size.is_set() || fields.page_token));
+  return ReadPage(fields, request);
+}
+
+Status ParseLetterGrouping(std::string_view body, DeadLetterRequest* request) {
+  requests::GroupDeadLetters fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  return ReadFilters(fields, request);
+}
+
+Status ParseLetterChange(std::string_view body, DeadLetterRequest* request) {
+  requests::ChangeDeadLetters fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_RETURN_IF_ERROR(ReadFilters(fields, request));
+  SLUICE_RETURN_IF_ERROR(ReadIds(fields.ids, &request->selection.sequences));
+  SLUICE_RETURN_IF_ERROR(CheckIdsAreAlone(*request, /*has_page=*/false));
+  if (fields.all.value_or(false) == (HasLetterFilter(*request) || fields.ids.is_set())) {
+    return InvalidArgument("select dead letters with exactly one of ids, a filter, or all");
   }
-  if (verb == Verb::kList) {
-    return ParseObject(body, {"queue", "ids", "ended_from", "ended_before", "last_status", "tasks",
-                              "filter", "cause", "key", "page_size", "page_token", "view"});
-  }
-  return ParseObject(body, {"queue", "ids", "ended_from", "ended_before", "last_status", "tasks",
-                            "filter", "cause", "all"});
+  return {};
 }
 
 bool LetterHasText(const core::DeadLetter& letter, const TextFilter& filter,
@@ -146,26 +175,12 @@ bool DeadLetterRequest::Selects(const core::DeadLetter& letter) const {
 StatusOr<DeadLetterRequest> ParseDeadLetterRequest(std::string_view verb, std::string_view body) {
   DeadLetterRequest request;
   SLUICE_ASSIGN_OR_RETURN(request.verb, ParseLetterVerb(verb));
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseLetterMembers(request.verb, body));
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
-  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(queue));
-  core::DeadLetterSelection& selection = request.selection;
-  SLUICE_RETURN_IF_ERROR(ReadIds(json, &selection.sequences));
-  SLUICE_RETURN_IF_ERROR(ReadFilters(json, &request));
-  const bool has_filter = selection.ended_from || selection.ended_before || selection.last_status ||
-                          !selection.key.empty() || request.selects_by_content();
-  const bool has_page = json.contains("page_size") || json.contains("page_token");
-  if (!selection.sequences.empty() && (has_filter || has_page)) {
-    return InvalidArgument("ids: cannot be combined with a filter or paging");
-  }
-  if (request.verb == Verb::kGroups) return request;
   if (request.verb == Verb::kList) {
-    SLUICE_RETURN_IF_ERROR(ReadPage(json, &request));
-    return request;
-  }
-  SLUICE_ASSIGN_OR_RETURN(const bool is_all, OptionalFlag(json, "all"));
-  if (is_all == (has_filter || !selection.sequences.empty())) {
-    return InvalidArgument("select dead letters with exactly one of ids, a filter, or all");
+    SLUICE_RETURN_IF_ERROR(ParseLetterListing(body, &request));
+  } else if (request.verb == Verb::kGroups) {
+    SLUICE_RETURN_IF_ERROR(ParseLetterGrouping(body, &request));
+  } else {
+    SLUICE_RETURN_IF_ERROR(ParseLetterChange(body, &request));
   }
   return request;
 }

@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/faults/queue_faults.h"
 
-#include <nlohmann/json.hpp>
-
 #include "admin/json_response.h"
 #include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 FaultRule IdleRule(const QueueFault& fault) {
   FaultRule rule;
@@ -26,28 +22,33 @@ FaultRule IdleRule(const QueueFault& fault) {
   return rule;
 }
 
+StatusOr<QueueName> FaultyQueue(const requests::UncheckedValue& field) {
+  if (!field.json.is_string()) return InvalidArgument("queue: required, the name of one queue");
+  StatusOr<QueueName> name = QueueName::Parse(TextOrEmpty(field));
+  if (!name.ok()) return InvalidArgument("queue: {}", Message(name.status()));
+  return name;
+}
+
 }  // namespace
 
 StatusOr<QueueFault> QueueFault::Parse(std::string_view verb, std::string_view body) {
   QueueFault fault;
-  if (verb == "idle-queue") {
-    fault.kind = Kind::kIdle;
-  } else if (verb != "disable-queue") {
+  if (verb == "disable-queue") {
+    requests::DisableQueue fields;
+    SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+    SLUICE_ASSIGN_OR_RETURN(fault.queue, FaultyQueue(fields.queue));
+    return fault;
+  }
+  if (verb != "idle-queue") {
     return NotFound("faults:{}: there are faults:disable-queue and faults:idle-queue", verb);
   }
-  const bool is_idle = fault.kind == Kind::kIdle;
-  SLUICE_ASSIGN_OR_RETURN(const Json json, is_idle ? ParseObject(body, {"queue", "lasts"})
-                                                   : ParseObject(body, {"queue"}));
-  if (!json.contains("queue") || !json["queue"].is_string()) {
-    return InvalidArgument("queue: required, the name of one queue");
-  }
-  const StatusOr<QueueName> name = QueueName::Parse(json["queue"].get<std::string>());
-  if (!name.ok()) return InvalidArgument("queue: {}", Message(name.status()));
-  fault.queue = *name;
-  if (json.contains("lasts")) {
-    if (!json["lasts"].is_string()) return InvalidArgument("lasts: must be a string");
+  fault.kind = Kind::kIdle;
+  requests::IdleQueue fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(fault.queue, FaultyQueue(fields.queue));
+  if (fields.lasts) {
     const StatusOr<Duration> lasts =
-        ParseDuration(json["lasts"].get<std::string>(), absl::Microseconds(1), kFaultLastsMax);
+        ParseDuration(*fields.lasts, absl::Microseconds(1), kFaultLastsMax);
     if (!lasts.ok()) return InvalidArgument("lasts: {}", Message(lasts.status()));
     fault.lasts = *lasts;
   }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/faults/rule.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "base/nearest.h"
+#include "admin/json_response.h"
 #include "base/value_text.h"
 
 namespace sluice::admin {
@@ -61,16 +60,9 @@ std::string_view NameIn(const Choices<Value>& names, Value value) {
   return "";
 }
 
-StatusOr<std::string> RequiredText(const Json& json, std::string_view member) {
-  const Json& value = json.at(std::string(member));
-  if (!value.is_string()) return InvalidArgument("{}: must be a string", member);
-  return value.get<std::string>();
-}
-
 template <class Value>
-StatusOr<Value> RequiredChoice(const Json& json, std::string_view member,
-                               const Choices<Value>& names) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, RequiredText(json, member));
+StatusOr<Value> ChoiceNamed(std::string_view member, const std::string& text,
+                            const Choices<Value>& names) {
   std::string allowed;
   for (const auto& [name, value] : names) {
     if (name == text) return value;
@@ -79,95 +71,79 @@ StatusOr<Value> RequiredChoice(const Json& json, std::string_view member,
   return InvalidArgument("{}: \"{}\" is not one of {}", member, text, allowed);
 }
 
-Status CheckMembers(const Json& json) {
-  static const std::vector<std::string_view> known = {
-      "method",  "when",     "action",      "resource", "code",
-      "message", "duration", "probability", "count",    "lasts"};
-  for (const auto& [member, value] : json.items()) {
-    if (std::find(known.begin(), known.end(), member) != known.end()) continue;
-    const std::string_view nearest = Nearest(member, known);
-    return InvalidArgument("{}: unknown member{}", member,
-                           nearest.empty() ? "" : fmt::format("; did you mean {}?", nearest));
-  }
-  for (const std::string_view required : {"method", "when", "action"}) {
-    if (!json.contains(std::string(required))) return InvalidArgument("{}: required", required);
-  }
-  return {};
-}
-
 /// Rejects members that have no effect with this action.
-Status CheckFits(const Json& json, const FaultRule& rule) {
+Status CheckFits(const requests::AddFault& fields, const FaultRule& rule) {
   const auto refuse = [&](std::string_view member) {
     return InvalidArgument("{}: not allowed with action {}", member,
                            NameIn(ActionNames(), rule.action));
   };
   if (rule.action != FaultRule::Action::kFail) {
-    if (json.contains("code")) return refuse("code");
-    if (json.contains("message")) return refuse("message");
-  } else if (json.contains("duration")) {
+    if (fields.code) return refuse("code");
+    if (fields.message) return refuse("message");
+  } else if (fields.duration) {
     return refuse("duration");
   }
-  if (rule.action == FaultRule::Action::kDelay && !json.contains("duration")) {
+  if (rule.action == FaultRule::Action::kDelay && !fields.duration) {
     return InvalidArgument("duration: required with action delay");
   }
   return {};
 }
 
-/// `member` as a duration, or `otherwise` if it is unset.
-StatusOr<Duration> Span(const Json& json, std::string_view member, Duration min, Duration max,
-                        Duration otherwise) {
-  if (!json.contains(std::string(member))) return otherwise;
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, RequiredText(json, member));
+/// Parses the text of `member` as a duration.
+StatusOr<Duration> Span(std::string_view member, const std::string& text, Duration min,
+                        Duration max) {
   const StatusOr<Duration> span = ParseDuration(text, min, max);
   if (!span.ok()) return InvalidArgument("{}: {}", member, Message(span.status()));
   return *span;
 }
 
 /// Reads what happens to a call.
-Status ReadAction(const Json& json, FaultRule* rule) {
-  if (json.contains("code")) {
-    SLUICE_ASSIGN_OR_RETURN(rule->code, RequiredChoice(json, "code", CodeNames()));
+Status ReadAction(const requests::AddFault& fields, FaultRule* rule) {
+  if (fields.code) {
+    SLUICE_ASSIGN_OR_RETURN(rule->code, ChoiceNamed("code", *fields.code, CodeNames()));
   }
-  if (json.contains("message")) {
-    SLUICE_ASSIGN_OR_RETURN(rule->message, RequiredText(json, "message"));
+  if (fields.message) {
+    rule->message = *fields.message;
     if (rule->message.size() > kFaultMessageBytesMax) {
       return InvalidArgument("message: {} bytes; at most {}", rule->message.size(),
                              kFaultMessageBytesMax);
     }
   }
-  SLUICE_ASSIGN_OR_RETURN(rule->duration, Span(json, "duration", absl::ZeroDuration(),
-                                               kFaultDurationMax, rule->duration));
+  if (fields.duration) {
+    SLUICE_ASSIGN_OR_RETURN(rule->duration, Span("duration", *fields.duration, absl::ZeroDuration(),
+                                                 kFaultDurationMax));
+  }
   return {};
 }
 
 /// Reads which calls the rule applies to.
-Status ReadScope(const Json& json, FaultRule* rule) {
-  if (json.contains("resource")) {
-    SLUICE_ASSIGN_OR_RETURN(rule->resource, RequiredText(json, "resource"));
+Status ReadScope(const requests::AddFault& fields, FaultRule* rule) {
+  if (fields.resource) {
+    rule->resource = *fields.resource;
     if (!rule->resource.starts_with("projects/") || rule->resource.ends_with('/')) {
       return InvalidArgument(
           "resource: \"{}\" is not a resource name such as projects/P/locations/L/queues/Q",
           rule->resource);
     }
   }
-  if (json.contains("probability")) {
-    const Json& value = json["probability"];
+  if (fields.probability.is_set()) {
+    const Json& value = fields.probability.json;
     // This form of the condition also rejects NaN.
     if (!value.is_number() || !(value.get<double>() >= 0 && value.get<double>() <= 1)) {
       return InvalidArgument("probability: must be a number from 0 to 1");
     }
     rule->probability = value.get<double>();
   }
-  if (json.contains("count")) {
-    const Json& value = json["count"];
+  if (fields.count.is_set()) {
+    const Json& value = fields.count.json;
     if (!value.is_number_unsigned() || value.get<std::uint64_t>() == 0) {
       return InvalidArgument("count: must be a whole number above 0");
     }
     rule->count = value.get<std::uint64_t>();
   }
-  if (json.contains("lasts")) {
+  if (fields.lasts) {
     SLUICE_ASSIGN_OR_RETURN(rule->lasts,
-                            Span(json, "lasts", absl::Microseconds(1), kFaultLastsMax, {}));
+                            Span("lasts", *fields.lasts, absl::Microseconds(1), kFaultLastsMax));
   }
   return {};
 }
@@ -176,16 +152,20 @@ Status ReadScope(const Json& json, FaultRule* rule) {
 
 StatusOr<FaultRule> FaultRuleFromJson(const Json& json) {
   if (!json.is_object()) return InvalidArgument("a fault rule must be a JSON object");
-  SLUICE_RETURN_IF_ERROR(CheckMembers(json));
+  requests::AddFault fields;
+  SLUICE_RETURN_IF_ERROR(ReadRequest(json, &fields));
+  if (!fields.method) return InvalidArgument("method: required");
+  if (!fields.when) return InvalidArgument("when: required");
+  if (!fields.action) return InvalidArgument("action: required");
   FaultRule rule;
-  SLUICE_ASSIGN_OR_RETURN(rule.method, RequiredText(json, "method"));
-  SLUICE_ASSIGN_OR_RETURN(rule.when, RequiredChoice(json, "when", WhenNames()));
-  SLUICE_ASSIGN_OR_RETURN(rule.action, RequiredChoice(json, "action", ActionNames()));
-  SLUICE_RETURN_IF_ERROR(CheckFits(json, rule));
+  rule.method = *fields.method;
+  SLUICE_ASSIGN_OR_RETURN(rule.when, ChoiceNamed("when", *fields.when, WhenNames()));
+  SLUICE_ASSIGN_OR_RETURN(rule.action, ChoiceNamed("action", *fields.action, ActionNames()));
+  SLUICE_RETURN_IF_ERROR(CheckFits(fields, rule));
   if (rule.action == FaultRule::Action::kDropReply) rule.duration = kDropHoldDefault;
   rule.message = "a fault was injected";
-  SLUICE_RETURN_IF_ERROR(ReadAction(json, &rule));
-  SLUICE_RETURN_IF_ERROR(ReadScope(json, &rule));
+  SLUICE_RETURN_IF_ERROR(ReadAction(fields, &rule));
+  SLUICE_RETURN_IF_ERROR(ReadScope(fields, &rule));
   return rule;
 }
 

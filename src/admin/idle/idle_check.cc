@@ -2,7 +2,6 @@
 #include "admin/idle/idle_check.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -18,7 +17,6 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
 using SubscriptionRows = std::vector<core::SubscriptionStats>;
 
 /// Subscriptions whose backlog one step looks at.
@@ -87,25 +85,26 @@ const T& MessageResultIn(const engine::Reply& reply) {
 }  // namespace
 
 StatusOr<IdleQuery> IdleQuery::Parse(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json,
-                          ParseObject(body, {"names", "project", "ignore_scheduled", "timeout"}));
+  requests::WaitUntilIdle fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  return FromFields(fields);
+}
+
+StatusOr<IdleQuery> IdleQuery::FromFields(const requests::WaitUntilIdle& fields) {
   IdleQuery query;
-  SLUICE_ASSIGN_OR_RETURN(query.project, OptionalText(json, "project"));
+  query.project = fields.project.value_or("");
   constexpr std::string_view kPrefix = "projects/";
   if (query.project == kPrefix) return InvalidArgument("project: the id is missing");
   if (query.project.starts_with(kPrefix)) query.project.erase(0, kPrefix.size());
-  SLUICE_ASSIGN_OR_RETURN(query.ignores_scheduled, OptionalFlag(json, "ignore_scheduled"));
-  if (json.contains("timeout")) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "timeout"));
-    const StatusOr<Duration> span = ParseDuration(text, absl::ZeroDuration(), kIdleTimeoutMax);
+  query.ignores_scheduled = fields.ignore_scheduled.value_or(false);
+  if (fields.timeout) {
+    const StatusOr<Duration> span =
+        ParseDuration(*fields.timeout, absl::ZeroDuration(), kIdleTimeoutMax);
     if (!span.ok()) return InvalidArgument("timeout: {}", Message(span.status()));
     query.timeout = *span;
   }
-  const Json names = json.value("names", Json::array());
-  if (!names.is_array()) return InvalidArgument("names: must be a list of strings");
-  for (const Json& name : names) {
-    if (!name.is_string()) return InvalidArgument("names: must be a list of strings");
-    SLUICE_RETURN_IF_ERROR(AddIdleName(name.get<std::string>(), &query));
+  for (const std::string& name : responses::OrEmpty(fields.names)) {
+    SLUICE_RETURN_IF_ERROR(AddIdleName(name, &query));
   }
   return query;
 }

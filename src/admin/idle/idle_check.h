@@ -28,6 +28,7 @@
 #include "engine/engine.h"
 #include "env/executor.h"
 #include "responses/overview.h"
+#include "responses/requests.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -43,6 +44,7 @@ inline constexpr std::size_t kBusyListedMax = 100;
 struct IdleQuery {
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<IdleQuery> Parse(std::string_view body);
+  static StatusOr<IdleQuery> FromFields(const requests::WaitUntilIdle& fields);
 
   /// Whether the query names specific queues or subscriptions. If not, it covers all queues,
   /// subscriptions and jobs of `project`.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/keys/key_action_request.h"
 
+#include <array>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -85,32 +86,50 @@ Status SetKeySetting(const std::string& name, const std::string& value, core::Ke
   return {};
 }
 
-StatusOr<core::KeyPatch> ParseKeyPatch(const nlohmann::json& json) {
+StatusOr<core::KeyPatch> ParseKeyPatch(const requests::UpdateKey& fields) {
+  const std::vector<std::string_view> names = ChoiceNames(kKeySettingNames);
+  // The values are in the order of `names`.
+  const std::array<const requests::UncheckedValue*, 5> values = {
+      &fields.url, &fields.sign, &fields.rate, &fields.burst, &fields.concurrency};
   core::KeyPatch patch;
-  const nlohmann::json cleared = json.value("clear", nlohmann::json::array());
+  const nlohmann::json cleared =
+      fields.clear.is_set() ? fields.clear.json : nlohmann::json::array();
   if (!cleared.is_array()) return InvalidArgument("clear: must be a list of strings");
   for (const nlohmann::json& each : cleared) {
-    const std::string text = each.is_string() ? each.get<std::string>() : each.dump();
-    const StatusOr<std::size_t> index = ParseChoice(text, kKeySettingNames);
+    const std::string name = each.is_string() ? each.get<std::string>() : each.dump();
+    const StatusOr<std::size_t> index = ParseChoice(name, kKeySettingNames);
     if (!index.ok()) return InvalidArgument("clear: {}", Message(index.status()));
-    const std::string name(ChoiceNames(kKeySettingNames)[*index]);
-    if (json.contains(name)) return InvalidArgument("{}: it cannot be both set and cleared", name);
+    if (values[*index]->is_set())
+      return InvalidArgument("{}: it cannot be both set and cleared", name);
     SLUICE_RETURN_IF_ERROR(SetKeySetting(name, "", &patch));
   }
   bool is_empty = cleared.empty();
-  for (const auto& choice : ChoiceNames(kKeySettingNames)) {
-    const std::string name(choice);
-    if (!json.contains(name)) continue;
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (!values[i]->is_set()) continue;
     is_empty = false;
-    const nlohmann::json& value = json[name];
-    const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
-    if (text.empty() || !(value.is_string() || value.is_number()))
+    const std::string name(names[i]);
+    const nlohmann::json& value = values[i]->json;
+    const std::string text = value.is_number() ? value.dump() : TextOrEmpty(*values[i]);
+    if (text.empty())
       return InvalidArgument("{}: the value is missing; use clear to remove a setting", name);
     SLUICE_RETURN_IF_ERROR(SetKeySetting(name, text, &patch));
   }
   if (is_empty)
     return InvalidArgument("name a setting to change: url, sign, rate, burst or concurrency");
   return patch;
+}
+
+/// Parses the body into `fields`, and reads the fields that all actions have into `request`.
+template <typename Fields>
+Status ParseKeyFields(std::string_view body, Fields* fields, KeyActionRequest* request) {
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, fields));
+  SLUICE_ASSIGN_OR_RETURN(request->name.queue, QueueName::Parse(fields->queue));
+  SLUICE_RETURN_IF_ERROR(core::CheckKey("key", fields->key));
+  request->name.key = fields->key;
+  const std::string token = fields->page_token.value_or("");
+  if (token.empty()) return {};
+  SLUICE_ASSIGN_OR_RETURN(request->progress, ParseKeyProgress(token, request->action));
+  return {};
 }
 
 }  // namespace
@@ -135,24 +154,17 @@ StatusOr<KeyActionRequest> KeyActionRequest::Parse(std::string_view verb, std::s
   KeyActionRequest request;
   SLUICE_ASSIGN_OR_RETURN(const std::size_t index, ParseChoice(verb, kKeyActions));
   request.action = static_cast<KeyAction>(index);
-  const bool is_update = request.action == KeyAction::kUpdate;
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
-                          is_update
-                              ? ParseObject(body, {"queue", "key", "page_token", "url", "sign",
-                                                   "rate", "burst", "concurrency", "clear"})
-                              : ParseObject(body, {"queue", "key", "page_token"}));
-  SLUICE_ASSIGN_OR_RETURN(request.name.queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(request.name.key, OptionalText(json, "key"));
-  SLUICE_RETURN_IF_ERROR(core::CheckKey("key", request.name.key));
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
-  if (!token.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(request.progress, ParseKeyProgress(token, request.action));
-  }
   core::KeyPatch& patch = request.patch;
-  if (is_update) {
-    SLUICE_ASSIGN_OR_RETURN(patch, ParseKeyPatch(json));
+  if (request.action == KeyAction::kUpdate) {
+    requests::UpdateKey fields;
+    SLUICE_RETURN_IF_ERROR(ParseKeyFields(body, &fields, &request));
+    SLUICE_ASSIGN_OR_RETURN(patch, ParseKeyPatch(fields));
     if (!patch.url.value_or("").empty()) SLUICE_RETURN_IF_ERROR(CheckKeyUrl(*patch.url, policy));
-  } else if (request.action != KeyAction::kRetry) {
+    return request;
+  }
+  requests::ActOnKey fields;
+  SLUICE_RETURN_IF_ERROR(ParseKeyFields(body, &fields, &request));
+  if (request.action != KeyAction::kRetry) {
     // An erasure pauses the key first, so that nothing is sent while its tasks are removed.
     patch.is_paused = request.action != KeyAction::kResume;
   }

@@ -13,17 +13,16 @@ constexpr std::size_t kKeyPageDefault = 50;
 constexpr std::size_t kKeyPageMax = 1000;
 
 StatusOr<engine::ListKeys> ParseListKeys(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(
-      const nlohmann::json json,
-      ParseObject(body, {"queue", "key", "failing", "idle", "page_size", "page_token"}));
+  requests::ListKeys fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   engine::ListKeys list;
-  SLUICE_ASSIGN_OR_RETURN(list.queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.key, OptionalText(json, "key"));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.after, OptionalText(json, "page_token"));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.count_max, PageSize(json, kKeyPageDefault, kKeyPageMax));
-  SLUICE_ASSIGN_OR_RETURN(list.selection.only_failing, OptionalFlag(json, "failing"));
-  SLUICE_ASSIGN_OR_RETURN(const bool has_idle, OptionalFlag(json, "idle"));
-  list.selection.has_idle = has_idle || list.selection.only_failing;
+  SLUICE_ASSIGN_OR_RETURN(list.queue, QueueName::Parse(fields.queue));
+  list.selection.key = fields.key.value_or("");
+  list.selection.after = fields.page_token.value_or("");
+  SLUICE_ASSIGN_OR_RETURN(list.selection.count_max,
+                          PageSize(fields.page_size, kKeyPageDefault, kKeyPageMax));
+  list.selection.only_failing = fields.failing.value_or(false);
+  list.selection.has_idle = fields.idle.value_or(false) || list.selection.only_failing;
   if (!list.selection.key.empty() && !list.selection.after.empty()) {
     return InvalidArgument("page_token cannot be combined with key");
   }

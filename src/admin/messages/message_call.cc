@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -30,18 +29,14 @@ StatusOr<core::MessageId> ParseMessageId(std::string_view text) {
   return *id;
 }
 
-StatusOr<SubscriptionName> SubscriptionMember(const nlohmann::json& request) {
-  const auto name = request.find("subscription");
-  if (name == request.end() || !name->is_string()) {
-    return InvalidArgument("subscription: is required, as a string");
-  }
-  return SubscriptionName::Parse(name->get<std::string>());
+StatusOr<SubscriptionName> ParseSubscription(const requests::SubscriptionField& field) {
+  if (!field.json.is_string()) return InvalidArgument("subscription: is required, as a string");
+  return SubscriptionName::Parse(TextOrEmpty(field));
 }
 
-StatusOr<std::optional<core::MessageId>> AfterMember(const nlohmann::json& request) {
-  if (!request.contains("after")) return std::optional<core::MessageId>();
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(request, "after"));
-  SLUICE_ASSIGN_OR_RETURN(const core::MessageId id, ParseMessageId(text));
+StatusOr<std::optional<core::MessageId>> ParseAfter(const requests::AfterMessage& field) {
+  if (!field) return std::optional<core::MessageId>();
+  SLUICE_ASSIGN_OR_RETURN(const core::MessageId id, ParseMessageId(*field));
   return std::optional(id);
 }
 

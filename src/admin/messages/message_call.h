@@ -10,7 +10,6 @@
 
 #include <cstddef>
 #include <functional>
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,6 +19,7 @@
 #include "core/messages/batch.h"
 #include "engine/engine.h"
 #include "env/executor.h"
+#include "responses/requests.h"
 
 namespace sluice::admin {
 
@@ -41,10 +41,10 @@ class MessageCall {
 };
 
 StatusOr<core::MessageId> ParseMessageId(std::string_view text);
-/// Parses the required member `subscription`.
-StatusOr<SubscriptionName> SubscriptionMember(const nlohmann::json& request);
-/// Parses the optional member `after`, which is a message id.
-StatusOr<std::optional<core::MessageId>> AfterMember(const nlohmann::json& request);
+/// Parses the required field `subscription`.
+StatusOr<SubscriptionName> ParseSubscription(const requests::SubscriptionField& field);
+/// Parses the optional field `after`, which is a message id.
+StatusOr<std::optional<core::MessageId>> ParseAfter(const requests::AfterMessage& field);
 
 /// Whether the filter's text occurs in the message's data, in its ordering key, or in an attribute
 /// written as `KEY=VALUE`, or equals the message's id. The short ids that earlier releases assigned

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 #include <variant>
@@ -17,8 +16,6 @@
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
  public:
@@ -107,9 +104,10 @@ class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
 };
 
 Status StartGrouping(std::string_view body, const MessageCall& call, const Respond& respond) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"subscription", "filter"}));
-  SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, SubscriptionMember(json));
-  SLUICE_ASSIGN_OR_RETURN(std::string filter, OptionalText(json, "filter"));
+  requests::GroupMessages fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
+  std::string filter = fields.filter.value_or("");
   std::make_shared<BacklogGrouping>(std::move(name), std::move(filter), call, respond)->Read(0);
   return absl::OkStatus();
 }

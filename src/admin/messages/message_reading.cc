@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
 #include <variant>
@@ -14,8 +13,6 @@
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 /// What a response has room for. The first message always fits.
 class MessagePageRoom {
@@ -43,11 +40,13 @@ struct MessageQuery {
   std::size_t page_size = 0;
   std::string filter;
 
-  static StatusOr<MessageQuery> Parse(const Json& json, std::size_t page_size_default) {
+  template <typename Fields>
+  static StatusOr<MessageQuery> Parse(const Fields& fields, std::size_t page_size_default) {
     MessageQuery query;
-    SLUICE_ASSIGN_OR_RETURN(query.after, AfterMember(json));
-    SLUICE_ASSIGN_OR_RETURN(query.page_size, PageSize(json, page_size_default, kPeekPageMax));
-    SLUICE_ASSIGN_OR_RETURN(query.filter, OptionalText(json, "filter"));
+    SLUICE_ASSIGN_OR_RETURN(query.after, ParseAfter(fields.after));
+    SLUICE_ASSIGN_OR_RETURN(query.page_size,
+                            PageSize(fields.page_size, page_size_default, kPeekPageMax));
+    query.filter = fields.filter.value_or("");
     return query;
   }
   [[nodiscard]] std::size_t step() const { return filter.empty() ? page_size : kMessagesPerStep; }
@@ -108,10 +107,10 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
 };
 
 Status StartPeek(std::string_view body, const MessageCall& call, const Respond& respond) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json,
-                          ParseObject(body, {"subscription", "after", "page_size", "filter"}));
-  SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, SubscriptionMember(json));
-  SLUICE_ASSIGN_OR_RETURN(const MessageQuery query, MessageQuery::Parse(json, kPeekPageDefault));
+  requests::PeekMessages fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
+  SLUICE_ASSIGN_OR_RETURN(const MessageQuery query, MessageQuery::Parse(fields, kPeekPageDefault));
   std::make_shared<BacklogSearch>(std::move(name), query, call, respond)
       ->Read(query.after.value_or(0));
   return absl::OkStatus();
@@ -145,12 +144,11 @@ responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query)
 }
 
 Status StartTail(std::string_view body, const MessageCall& call, const Respond& respond) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json,
-                          ParseObject(body, {"topic", "after", "page_size", "filter"}));
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, "topic"));
-  if (text.empty()) return InvalidArgument("topic: is required, as a string");
-  SLUICE_ASSIGN_OR_RETURN(TopicName name, TopicName::Parse(text));
-  SLUICE_ASSIGN_OR_RETURN(const MessageQuery query, MessageQuery::Parse(json, kTailPageDefault));
+  requests::TailMessages fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  if (fields.topic.empty()) return InvalidArgument("topic: is required, as a string");
+  SLUICE_ASSIGN_OR_RETURN(TopicName name, TopicName::Parse(fields.topic));
+  SLUICE_ASSIGN_OR_RETURN(const MessageQuery query, MessageQuery::Parse(fields, kTailPageDefault));
   call.Submit(engine::TailMessages{std::move(name), query.after, query.step()},
               [query, respond](const MessageReply& reply) {
                 if (!reply.ok()) return respond(ErrorResponse(reply.status()));

@@ -27,22 +27,21 @@ StatusOr<std::set<core::MessageId>> ParseMessageIds(const nlohmann::json& list) 
 }  // namespace
 
 StatusOr<MessageSelection> MessageSelection::Parse(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
-                          ParseObject(body, {"subscription", "ids", "source", "filter", "all"}));
+  requests::ChangeMessages fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   MessageSelection selection;
-  SLUICE_ASSIGN_OR_RETURN(selection.subscription_, SubscriptionMember(json));
-  SLUICE_ASSIGN_OR_RETURN(const bool is_all, OptionalFlag(json, "all"));
-  SLUICE_ASSIGN_OR_RETURN(const std::string filter, OptionalText(json, "filter"));
+  SLUICE_ASSIGN_OR_RETURN(selection.subscription_, ParseSubscription(fields.subscription));
+  const bool is_all = fields.all.value_or(false);
+  const std::string filter = fields.filter.value_or("");
   selection.filter_ = TextFilter(filter);
-  if (json.contains("source")) {
-    SLUICE_ASSIGN_OR_RETURN(const std::string source, OptionalText(json, "source"));
-    if (source.empty()) {
+  if (fields.source) {
+    if (fields.source->empty()) {
       return InvalidArgument("source: is empty; select messages without a source by ids or filter");
     }
-    SLUICE_ASSIGN_OR_RETURN(selection.source_, SubscriptionName::Parse(source));
+    SLUICE_ASSIGN_OR_RETURN(selection.source_, SubscriptionName::Parse(*fields.source));
   }
-  if (json.contains("ids")) {
-    SLUICE_ASSIGN_OR_RETURN(selection.ids_, ParseMessageIds(json["ids"]));
+  if (fields.ids.is_set()) {
+    SLUICE_ASSIGN_OR_RETURN(selection.ids_, ParseMessageIds(fields.ids.json));
   }
   const bool is_filtered = selection.source_ || !filter.empty();
   if (int{is_all} + int{is_filtered} + int{selection.ids_.has_value()} != 1) {

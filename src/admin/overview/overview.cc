@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <limits>
 #include <map>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -20,7 +19,6 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
 using RowKind = OverviewRequest::Kind;
 using Order = OverviewRequest::Order;
 using core::SubscriptionStats;
@@ -191,10 +189,10 @@ Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
 }
 
 template <typename Choice>
-Status ReadChoice(const Json& json, const char* key, std::string_view choices, Choice* out) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, OptionalText(json, key));
-  if (text.empty()) return absl::OkStatus();
-  const StatusOr<std::size_t> index = ParseChoice(text, choices);
+Status ReadChoice(const char* key, const std::optional<std::string>& field,
+                  std::string_view choices, Choice* out) {
+  if (!field || field->empty()) return absl::OkStatus();
+  const StatusOr<std::size_t> index = ParseChoice(*field, choices);
   if (!index.ok()) return InvalidArgument("{}: {}", key, Message(index.status()));
   *out = static_cast<Choice>(*index);
   return absl::OkStatus();
@@ -203,26 +201,28 @@ Status ReadChoice(const Json& json, const char* key, std::string_view choices, C
 }  // namespace
 
 StatusOr<OverviewRequest> OverviewRequest::Parse(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(
-      const Json json,
-      ParseObject(body, {"kind", "order_by", "project", "filter", "has_dead_letters", "page_size",
-                         "page_token", "allow_partial"}));
+  requests::GetOverview fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  return FromFields(fields);
+}
+
+StatusOr<OverviewRequest> OverviewRequest::FromFields(const requests::GetOverview& fields) {
   OverviewRequest request;
-  SLUICE_RETURN_IF_ERROR(ReadChoice(json, "kind", kKinds, &request.kind));
-  SLUICE_RETURN_IF_ERROR(ReadChoice(json, "order_by", kOrders, &request.order));
+  SLUICE_RETURN_IF_ERROR(ReadChoice("kind", fields.kind, kKinds, &request.kind));
+  SLUICE_RETURN_IF_ERROR(ReadChoice("order_by", fields.order_by, kOrders, &request.order));
   if (request.kind == RowKind::kSubscriptions &&
       (request.order == Order::kRate || request.order == Order::kDeadLetters ||
        request.order == Order::kStatus)) {
     return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
   }
-  SLUICE_ASSIGN_OR_RETURN(request.project, OptionalText(json, "project"));
-  SLUICE_ASSIGN_OR_RETURN(const std::string filter, OptionalText(json, "filter"));
+  request.project = fields.project.value_or("");
+  const std::string filter = fields.filter.value_or("");
   request.filter = TextFilter(filter.substr(filter.rfind('/') + 1));
-  SLUICE_ASSIGN_OR_RETURN(request.has_dead_letters, OptionalFlag(json, "has_dead_letters"));
-  SLUICE_ASSIGN_OR_RETURN(request.allows_partial, OptionalFlag(json, "allow_partial"));
+  request.has_dead_letters = fields.has_dead_letters.value_or(false);
+  request.allows_partial = fields.allow_partial.value_or(false);
   SLUICE_ASSIGN_OR_RETURN(request.page_size,
-                          PageSize(json, kOverviewPageDefault, kOverviewPageMax));
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
+                          PageSize(fields.page_size, kOverviewPageDefault, kOverviewPageMax));
+  const std::string token = fields.page_token.value_or("");
   if (!token.empty()) {
     const auto offset = ParseNumber<std::uint32_t>(token);
     if (!offset) {

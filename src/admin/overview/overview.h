@@ -50,6 +50,7 @@ struct OverviewRequest {
 
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<OverviewRequest> Parse(std::string_view body);
+  static StatusOr<OverviewRequest> FromFields(const requests::GetOverview& fields);
 };
 
 class Overview {

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <nlohmann/json.hpp>
 #include <numeric>
 #include <string>
 #include <utility>
@@ -90,9 +89,10 @@ struct HistoryRequest {
 };
 
 StatusOr<HistoryRequest> ParseHistoryRequest(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"name", "span"}));
-  SLUICE_ASSIGN_OR_RETURN(const std::string name, OptionalText(json, "name"));
-  SLUICE_ASSIGN_OR_RETURN(const std::string span, OptionalText(json, "span"));
+  requests::GetResourceHistory fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  const std::string& name = fields.name;
+  const std::string span = fields.span.value_or("");
   HistoryRequest request;
   if (const auto queue = QueueName::Parse(name); queue.ok()) {
     request.name = *queue;

@@ -66,7 +66,8 @@ void StatsScan<Row>::OnReply(engine::Reply reply) {
   const bool is_last = found.size() < kStatsPerStep;
   rows_.insert(rows_.end(), std::make_move_iterator(found.begin()),
                std::make_move_iterator(found.end()));
-  is_last ? Finish(absl::OkStatus()) : Step();
+  if (is_last) return Finish(absl::OkStatus());
+  Step();
 }
 
 template <typename Row>

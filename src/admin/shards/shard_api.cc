@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/shards/shard_api.h"
 
-#include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "admin/overview/overview.h"
@@ -13,7 +13,6 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
 using shards::NodeReport;
 
 responses::ShardNode ShardNodeOf(const NodeReport& report) {
@@ -93,16 +92,14 @@ net::HttpResponse ShardApi::Show() const {
 }
 
 void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& respond) const {
-  Json body = ParseBody(request.body).value_or(Json());  // OverviewRequest reports the error
-  StatusOr<ShardOffsets> offsets = ShardOffsets();
-  const bool has_token = body.is_object() && body.value("page_token", Json()).is_string();
-  if (has_token) {
-    offsets = ParseShardOffsets(body["page_token"].get<std::string>());
-    body.erase("page_token");
-  }
+  requests::GetOverview fields;
+  if (const Status status = ParseRequest(request.body, &fields); !status.ok())
+    return respond(ErrorResponse(status));
+  // The client's token has an offset for each shard, and each shard gets only its own.
+  const std::optional<std::string> token = std::exchange(fields.page_token, std::nullopt);
+  StatusOr<ShardOffsets> offsets = token ? ParseShardOffsets(*token) : ShardOffsets();
   const StatusOr<OverviewRequest> parsed =
-      offsets.ok() ? OverviewRequest::Parse(has_token ? body.dump() : request.body)
-                   : offsets.status();
+      offsets.ok() ? OverviewRequest::FromFields(fields) : offsets.status();
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
 
   const bool is_queues = parsed->kind == OverviewRequest::Kind::kQueues;
@@ -114,8 +111,8 @@ void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& resp
   if (!homes.ok()) return respond(ErrorResponse(homes.status()));
   ShardRequests requests = SameRequestTo(*homes, request);
   for (auto& [shard, each] : requests) {
-    body["page_token"] = std::to_string((*offsets)[shard]);
-    each.body = body.dump();
+    fields.page_token = std::to_string((*offsets)[shard]);
+    each.body = responses::ToJson(fields).dump();
   }
   calls_.Send(std::move(requests), kShardRequestTimeout,
               [respond, is_queues, query = *parsed, offsets = *offsets](const ShardResponses& all) {

@@ -49,9 +49,9 @@ void AddResourceNames(const engine::Result& result, std::vector<std::string>* na
 }
 
 void handlers::CheckShardList(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<nlohmann::json> json = ParseObject(request.body, {"version", "shards"});
-  const StatusOr<shards::ShardList> list =
-      json.ok() ? shards::DecodeList(request.body) : json.status();
+  requests::CheckShardList fields;
+  const Status parsed = ParseRequest(request.body, &fields);
+  const StatusOr<shards::ShardList> list = parsed.ok() ? shards::DecodeList(request.body) : parsed;
   if (!list.ok()) return respond(ErrorResponse(list.status()));
   const shards::ShardState current = api.parts.shards != nullptr
                                          ? *api.parts.shards->state()
@@ -60,8 +60,10 @@ void handlers::CheckShardList(Context& api, const Request& request, const Respon
             [current, next = *list, respond](const std::vector<engine::Reply>& replies) {
               Status status = shards::WithList(current, next).status();
               std::vector<std::string> names;
-              for (const engine::Reply& reply : replies)
-                reply.ok() ? AddResourceNames(*reply, &names) : status.Update(reply.status());
+              for (const engine::Reply& reply : replies) {
+                status.Update(reply.status());
+                if (reply.ok()) AddResourceNames(*reply, &names);
+              }
               status.Update(shards::CheckKept(next, current.shard, names));
               respond(status.ok() ? OkResponse(WarningsAbout(current.list, next))
                                   : ErrorResponse(status));

@@ -19,8 +19,7 @@
 namespace sluice::admin {
 namespace {
 
-using Json = nlohmann::json;
-using BodiesByShard = std::map<std::string, Json>;
+using BodiesByShard = std::map<std::string, requests::WaitUntilIdle>;
 
 /// For the last check of a shard, after the timeout.
 constexpr Duration kShardWaitGrace = absl::Seconds(15);
@@ -28,13 +27,13 @@ constexpr Duration kShardWaitGrace = absl::Seconds(15);
 /// The request for each shard that has a part in the query.
 StatusOr<BodiesByShard> SplitQuery(const shards::ShardState& state,
                                    const front::sharding::ShardLinks& links, const IdleQuery& query,
-                                   Json body) {
+                                   requests::WaitUntilIdle body) {
   BodiesByShard bodies;
-  const Json names = body.value("names", Json::array());
-  body.erase("names");
-  for (const Json& name : names) {
-    const std::string home = links.HomeOf(state, name.get<std::string>());
-    bodies.try_emplace(home, body).first->second["names"].push_back(name);
+  const auto names = std::exchange(body.names, std::nullopt);
+  for (const std::string& name : responses::OrEmpty(names)) {
+    auto& part = bodies.try_emplace(links.HomeOf(state, name), body).first->second;
+    if (!part.names) part.names.emplace();
+    part.names->push_back(name);
   }
   if (query.has_names()) return bodies;
   const std::string parent = query.project.empty() ? "" : "projects/" + query.project;
@@ -64,8 +63,8 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
   void Ask(Duration timeout, bool is_second_check) {
     ShardRequests requests;
     for (auto [shard, body] : bodies_) {
-      body["timeout"] = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
-      (requests[shard] = request_).body = body.dump();
+      body.timeout = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
+      (requests[shard] = request_).body = responses::ToJson(body).dump();
     }
     const env::MutexLock lock(mutex_);
     open_ = calls_.Send(
@@ -81,7 +80,7 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
     // A project without resources is an error, but it need not have some on every shard.
     const bool is_on_others = !responses.bodies.empty() || !responses.unavailable.empty();
     if (responses.refusal && responses.refusal->status == 404 && is_on_others &&
-        !bodies_.begin()->second.contains("names")) {
+        !bodies_.begin()->second.names) {
       responses.refusal.reset();
     }
     if (auto failure = responses.FirstFailure()) return responder_.Send(*std::move(failure));
@@ -122,10 +121,11 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
 
 void WaitForShards(const shards::ShardState& state, const ShardCalls& calls,
                    const net::HttpRequest& request, net::HttpResponder responder) {
-  const StatusOr<IdleQuery> query = IdleQuery::Parse(request.body);
+  requests::WaitUntilIdle fields;
+  const Status status = ParseRequest(request.body, &fields);
+  const StatusOr<IdleQuery> query = status.ok() ? IdleQuery::FromFields(fields) : status;
   if (!query.ok()) return responder.Send(ErrorResponse(query.status()));
-  StatusOr<BodiesByShard> bodies =
-      SplitQuery(state, *calls.links, *query, Json::parse(request.body));
+  StatusOr<BodiesByShard> bodies = SplitQuery(state, *calls.links, *query, std::move(fields));
   if (!bodies.ok()) return responder.Send(ErrorResponse(bodies.status()));
   std::make_shared<ShardWait>(calls, request, *std::move(bodies), std::move(responder))
       ->Begin(query->timeout);

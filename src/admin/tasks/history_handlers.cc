@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/tasks/history_handlers.h"
 
-#include <nlohmann/json.hpp>
-
 #include "admin/explain/ended_task.h"
 #include "admin/submit_all.h"
 #include "admin/tasks/task_selection.h"
@@ -15,12 +13,11 @@ constexpr std::size_t kHistoryPageDefault = 50;
 constexpr std::size_t kHistoryPageMax = 1000;
 
 StatusOr<engine::HistoryQuery> ParseHistoryRequest(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(
-      const nlohmann::json json,
-      ParseObject(body, {"queue", "key", "outcome", "from", "before", "page_size", "page_token"}));
-  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(json));
+  requests::ListHistory fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
   SLUICE_ASSIGN_OR_RETURN(const std::size_t size,
-                          PageSize(json, kHistoryPageDefault, kHistoryPageMax));
+                          PageSize(fields.page_size, kHistoryPageDefault, kHistoryPageMax));
   return selection.ToHistoryQuery(size);
 }
 

@@ -2,7 +2,6 @@
 #include "admin/tasks/id_search.h"
 
 #include <map>
-#include <nlohmann/json.hpp>
 #include <set>
 
 #include "admin/explain/ended_task.h"
@@ -15,9 +14,9 @@ namespace {
 constexpr std::size_t kQueuesPerSearchStep = 200;
 
 StatusOr<std::string> ParseFindRequest(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"id"}));
-  SLUICE_ASSIGN_OR_RETURN(std::string id, OptionalText(json, "id"));
-  if (TaskName::Parse("projects/p/locations/l/queues/q/tasks/" + id).ok()) return id;
+  requests::FindTasks fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  if (TaskName::Parse("projects/p/locations/l/queues/q/tasks/" + fields.id).ok()) return fields.id;
   return InvalidArgument("id: a task id has 1 to {} letters, digits, hyphens or underscores",
                          kTaskIdLengthMax);
 }
@@ -152,7 +151,8 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
     SubmitAll(*api_.parts.engine, *api_.parts.worker, std::move(commands),
               [self = shared_from_this(), next](const Replies& replies) {
                 const Status error = FirstErrorExceptNotFound(replies);
-                error.ok() ? (*self.*next)(replies) : self->respond_(ErrorResponse(error));
+                if (!error.ok()) return self->respond_(ErrorResponse(error));
+                (*self.*next)(replies);
               });
   }
 

@@ -15,19 +15,19 @@ namespace sluice::admin::handlers {
 namespace {
 
 StatusOr<engine::PurgeQueue> ParsePurgeQueue(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json,
-                          ParseObject(body, {"queue", "cancel_attempts"}));
+  requests::PurgeQueue fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   engine::PurgeQueue purge;
-  SLUICE_ASSIGN_OR_RETURN(purge.name, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(purge.cancels_attempts, OptionalFlag(json, "cancel_attempts"));
+  SLUICE_ASSIGN_OR_RETURN(purge.name, QueueName::Parse(fields.queue));
+  purge.cancels_attempts = fields.cancel_attempts.value_or(false);
   return purge;
 }
 
 StatusOr<engine::RedriveDeadLetters> ParseFreeName(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"queue", "id"}));
-  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(const std::string id, OptionalText(json, "id"));
-  const auto sequence = ParseNumber<core::Sequence>(id);
+  requests::UnlockDeadLetter fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueName::Parse(fields.queue));
+  const auto sequence = ParseNumber<core::Sequence>(fields.id);
   if (!sequence) return InvalidArgument("id: must be the id of a dead letter");
   return engine::RedriveDeadLetters{queue, {.sequences = {*sequence}, .only_frees_names = true}};
 }
@@ -35,8 +35,9 @@ StatusOr<engine::RedriveDeadLetters> ParseFreeName(std::string_view body) {
 }  // namespace
 
 void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<nlohmann::json> json = ParseObject(request.body, {"queue"});
-  const StatusOr<QueueName> name = json.ok() ? QueueIn(*json) : json.status();
+  requests::DeleteEmptyQueue fields;
+  const Status status = ParseRequest(request.body, &fields);
+  const StatusOr<QueueName> name = status.ok() ? QueueName::Parse(fields.queue) : status;
   if (!name.ok()) return respond(ErrorResponse(name.status()));
   SubmitAll(*api.parts.engine, *api.parts.worker,
             Commands(engine::DeleteQueue{*name, /*requires_empty=*/true}),

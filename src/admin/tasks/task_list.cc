@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <nlohmann/json.hpp>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -16,8 +15,6 @@
 
 namespace sluice::admin {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr std::size_t kTasksPerStep = 500;
 
@@ -133,22 +130,21 @@ class RunningList : public std::enable_shared_from_this<RunningList> {
 }  // namespace
 
 StatusOr<TaskListRequest> TaskListRequest::Parse(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const Json json, ParseObject(body, {"queue", "filter", "key", "state",
-                                                              "page_size", "page_token"}));
+  requests::ListTasks fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   TaskListRequest request;
-  SLUICE_ASSIGN_OR_RETURN(const std::string queue, OptionalText(json, "queue"));
-  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(queue));
-  SLUICE_ASSIGN_OR_RETURN(std::string filter, OptionalText(json, "filter"));
-  request.filter = TextFilter(std::move(filter));
-  SLUICE_ASSIGN_OR_RETURN(request.key, OptionalText(json, "key"));
-  SLUICE_ASSIGN_OR_RETURN(const std::string state, OptionalText(json, "state"));
+  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(fields.queue));
+  request.filter = TextFilter(fields.filter.value_or(""));
+  request.key = fields.key.value_or("");
+  const std::string state = fields.state.value_or("");
   if (!state.empty()) {
     const StatusOr<std::size_t> index = ParseChoice(state, kTaskStates);
     if (!index.ok()) return InvalidArgument("state: {}", Message(index.status()));
     request.state = static_cast<TaskState>(*index);
   }
-  SLUICE_ASSIGN_OR_RETURN(request.page_size, PageSize(json, kTaskPageDefault, kTaskPageMax));
-  SLUICE_ASSIGN_OR_RETURN(const std::string token, OptionalText(json, "page_token"));
+  SLUICE_ASSIGN_OR_RETURN(request.page_size,
+                          PageSize(fields.page_size, kTaskPageDefault, kTaskPageMax));
+  const std::string token = fields.page_token.value_or("");
   if (!token.empty()) {
     const auto after = ParseNumber<core::Sequence>(token);
     if (!after) return InvalidArgument("page_token: \"{}\" was not issued by this server", token);

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/tasks/task_selection.h"
 
-#include <nlohmann/json.hpp>
-
 #include "admin/explain/ended_task.h"
 #include "admin/json_response.h"
 #include "base/text.h"
@@ -10,26 +8,38 @@
 #include "core/tasks/flows/task_key.h"
 
 namespace sluice::admin {
+namespace {
 
-StatusOr<TaskSelection> TaskSelection::Parse(const nlohmann::json& json) {
+template <typename Fields>
+StatusOr<TaskSelection> ReadTaskSelection(const Fields& fields) {
   TaskSelection selection;
-  SLUICE_ASSIGN_OR_RETURN(selection.queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(selection.key, OptionalText(json, "key"));
-  SLUICE_ASSIGN_OR_RETURN(selection.page_token, OptionalText(json, "page_token"));
-  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> from, OptionalTime(json, "from"));
-  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> before, OptionalTime(json, "before"));
+  SLUICE_ASSIGN_OR_RETURN(selection.queue, QueueName::Parse(fields.queue));
+  selection.key = fields.key.value_or("");
+  selection.page_token = fields.page_token.value_or("");
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> from, OptionalTime("from", fields.from));
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> before, OptionalTime("before", fields.before));
   selection.from = from.value_or(selection.from);
   selection.before = before.value_or(selection.before);
   if (selection.from > selection.before) {
     return InvalidArgument("the time range ends at {}, which is before its start at {}",
                            TimeText(selection.before), TimeText(selection.from));
   }
-  SLUICE_ASSIGN_OR_RETURN(const std::string outcome, OptionalText(json, "outcome"));
+  const std::string outcome = fields.outcome.value_or("");
   if (outcome.empty()) return selection;
   const StatusOr<std::size_t> index = ParseChoice(outcome, kTaskOutcomes);
   if (!index.ok()) return InvalidArgument("outcome: {}", Message(index.status()));
   selection.outcome = static_cast<core::TaskEnd>(*index);
   return selection;
+}
+
+}  // namespace
+
+StatusOr<TaskSelection> TaskSelection::Parse(const requests::ListHistory& fields) {
+  return ReadTaskSelection(fields);
+}
+
+StatusOr<TaskSelection> TaskSelection::Parse(const requests::SelectTasks& fields) {
+  return ReadTaskSelection(fields);
 }
 
 bool TaskSelection::Selects(const core::TaskBody& task, const core::QueueTargets& targets,

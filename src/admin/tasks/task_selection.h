@@ -5,11 +5,11 @@
 //
 // Threading: these are plain values, which any thread may use.
 
-#include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
 
 #include "engine/history_query.h"
+#include "responses/requests.h"
 #include "sluice/status.h"
 
 namespace sluice::admin {
@@ -23,7 +23,8 @@ struct TaskSelection {
   std::string page_token;
 
   /// Errors: INVALID_ARGUMENT.
-  static StatusOr<TaskSelection> Parse(const nlohmann::json& json);
+  static StatusOr<TaskSelection> Parse(const requests::ListHistory& fields);
+  static StatusOr<TaskSelection> Parse(const requests::SelectTasks& fields);
 
   /// Whether `task` matches `key`, and `time` is in the range [from, before).
   [[nodiscard]] bool Selects(const core::TaskBody& task, const core::QueueTargets& targets,

@@ -52,9 +52,10 @@ Response WebhookIdsResponse(const std::vector<engine::Reply>& replies) {
 }
 
 StatusOr<std::vector<engine::Command>> ParseWebhookIdsRequest(std::string_view body) {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json json, ParseObject(body, {"queue", "ids"}));
-  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueIn(json));
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIdsIn(json));
+  requests::GetWebhookIds fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(const QueueName queue, QueueName::Parse(fields.queue));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, BatchIds(fields.ids));
   std::vector<engine::Command> commands = Commands(engine::GetQueue{queue});
   for (const std::string& id : ids) commands.emplace_back(engine::ExplainTask{{queue, id}});
   return commands;

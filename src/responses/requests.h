@@ -1,0 +1,494 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The request bodies of the admin API. The commands fill them in, the handlers read them, and
+// openapi.py describes them. README.md explains how to add a field.
+
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "responses/fields.h"
+
+namespace sluice::requests {
+
+/// The value of an Unchecked field, exactly as the client sent it.
+struct UncheckedValue {
+  /// If the field is unset, this is a discarded value, which has none of the JSON types.
+  nlohmann::json json = nlohmann::json::value_t::discarded;
+
+  [[nodiscard]] bool is_set() const { return !json.is_discarded(); }
+};
+
+/// An optional field whose type the handler checks, instead of the parser. Use it if the error
+/// message has to state a limit or quote the value, or if the handler accepts other types besides
+/// `T`. Commands and the OpenAPI document treat the field as a `T`.
+template <typename T>
+struct Unchecked : UncheckedValue {
+  Unchecked() = default;
+  // NOLINTNEXTLINE(google-explicit-constructor): a command assigns a plain value
+  Unchecked(const T& value) { json = value; }
+};
+
+/// Marks an optional or unchecked field without which the handler refuses the request.
+template <typename Field>
+using Required = Field;
+
+// Fields that several requests have. A field without a comment gets the description of its alias.
+
+/// The full name of the queue: projects/P/locations/L/queues/Q.
+using QueueField = std::string;
+/// The full name of the subscription: projects/P/subscriptions/S.
+using SubscriptionField = Required<Unchecked<std::string>>;
+/// The Sluice-Key of the tasks.
+/// @schema "minLength": 1
+using KeyField = std::string;
+/// Selects only this Sluice-Key. A request without it selects all keys.
+/// @schema "minLength": 1
+using KeyFilter = std::optional<std::string>;
+/// The maximum number of entries in the page.
+/// @schema "minimum": 1, "maximum": 1000
+using PageSize = Unchecked<std::int64_t>;
+/// The next_page_token of the previous response.
+using PageToken = std::optional<std::string>;
+/// How the tasks ended.
+/// @schema "enum": ["COMPLETED", "DELETED", "PURGED", "EXPIRED", "EXHAUSTED"]
+using Outcome = std::optional<std::string>;
+/// The start of the time range, which is inclusive.
+/// @schema "format": "date-time"
+using RangeStart = std::optional<std::string>;
+/// The end of the time range, which is exclusive.
+/// @schema "format": "date-time"
+using RangeEnd = std::optional<std::string>;
+/// The ids of dead letters, from dead-letters:list or tasks:select. For task ids, use tasks.
+/// @schema "minItems": 1, "maxItems": 1000
+using LetterIds = Unchecked<std::vector<std::string>>;
+/// Selects tasks that ended at this time or later.
+/// @schema "format": "date-time"
+using EndedFrom = std::optional<std::string>;
+/// Selects tasks that ended before this time.
+/// @schema "format": "date-time"
+using EndedBefore = std::optional<std::string>;
+/// The HTTP status of the last attempt, or 0 for no response.
+using LastStatus = Unchecked<std::int64_t>;
+/// Selects the dead letters of the tasks with these ids.
+/// @schema "minItems": 1, "maxItems": 1000
+using LetterTasks = Unchecked<std::vector<std::string>>;
+/// Text in the task id, URL, body, error or a response.
+using LetterText = std::optional<std::string>;
+/// The cause of a group from dead-letters:groups.
+using LetterCause = std::optional<std::string>;
+/// Text in the message's data, ordering key or attributes, or the id of the message.
+using MessageText = std::optional<std::string>;
+/// The id of the message after which the page begins.
+using AfterMessage = std::optional<std::string>;
+
+// Queues and tasks.
+
+/// `queues:purge`
+struct PurgeQueue {
+  QueueField queue;
+  /// Whether to cancel the attempts that are in flight.
+  std::optional<bool> cancel_attempts;
+  SLUICE_RESPONSE_FIELDS(queue, cancel_attempts);
+};
+
+/// `queues:delete-empty`
+struct DeleteEmptyQueue {
+  QueueField queue;
+  SLUICE_RESPONSE_FIELDS(queue);
+};
+
+/// `tasks:list`
+struct ListTasks {
+  QueueField queue;
+  /// Text in the task's id or URL.
+  std::optional<std::string> filter;
+  KeyFilter key;
+  /// Selects only the tasks in this state.
+  std::optional<std::string> state;
+  /// The maximum number of tasks in the page.
+  Unchecked<std::int64_t> page_size;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, filter, key, state, page_size, page_token);
+};
+
+/// `tasks:webhook-ids`
+struct GetWebhookIds {
+  QueueField queue;
+  /// The ids of waiting tasks.
+  Required<Unchecked<std::vector<std::string>>> ids;
+  SLUICE_RESPONSE_FIELDS(queue, ids);
+};
+
+/// `tasks:history`
+struct ListHistory {
+  QueueField queue;
+  KeyFilter key;
+  Outcome outcome;
+  RangeStart from;
+  RangeEnd before;
+  PageSize page_size;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, key, outcome, from, before, page_size, page_token);
+};
+
+/// `tasks:find`
+struct FindTasks {
+  /// The id of a task.
+  std::string id;
+  SLUICE_RESPONSE_FIELDS(id);
+};
+
+/// `tasks:select`
+struct SelectTasks {
+  QueueField queue;
+  /// What the tasks are selected for.
+  /// @schema "enum": ["replay", "redrive", "expedite", "delete"]
+  std::string action;
+  KeyFilter key;
+  Outcome outcome;
+  RangeStart from;
+  RangeEnd before;
+  /// The id of the planned replay. With it, the response counts the tasks that it would skip.
+  /// @schema "pattern": "^[A-Za-z0-9_-]{1,64}$"
+  std::optional<std::string> replay_id;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, action, key, outcome, from, before, replay_id, page_token);
+};
+
+/// `tasks:delete` and `tasks:expedite`
+struct ChangeTasks {
+  QueueField queue;
+  /// Task ids, as tasks:select returns them for this action.
+  /// @schema "minItems": 1, "maxItems": 500
+  Required<Unchecked<std::vector<std::string>>> ids;
+  SLUICE_RESPONSE_FIELDS(queue, ids);
+};
+
+/// `tasks:replay`
+struct ReplayTasks {
+  QueueField queue;
+  /// Values of history_id, as tasks:select returns them for a replay. They are not task ids.
+  /// @schema "minItems": 1, "maxItems": 500
+  Required<Unchecked<std::vector<std::string>>> ids;
+  /// A name for this replay. A task is replayed only once for each value.
+  /// @schema "pattern": "^[A-Za-z0-9_-]{1,64}$"
+  std::string replay_id;
+  SLUICE_RESPONSE_FIELDS(queue, ids, replay_id);
+};
+
+// Keys.
+
+/// `keys:list`
+struct ListKeys {
+  QueueField queue;
+  KeyFilter key;
+  /// Lists only failing keys.
+  std::optional<bool> failing;
+  /// Includes keys without tasks, such as those that have only dead letters or settings.
+  std::optional<bool> idle;
+  PageSize page_size;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, key, failing, idle, page_size, page_token);
+};
+
+/// `keys:update`. The handler accepts each setting as a string or as a number.
+struct UpdateKey {
+  QueueField queue;
+  KeyField key;
+  /// The URL that replaces those of the key's tasks.
+  Unchecked<std::string> url;
+  /// The signing secret, as in the header Sluice-Sign.
+  Unchecked<std::string> sign;
+  /// The rate limit, such as 5/s.
+  Unchecked<std::string> rate;
+  /// How many attempts may start at once.
+  Unchecked<std::int64_t> burst;
+  /// The maximum number of attempts in flight.
+  Unchecked<std::int64_t> concurrency;
+  /// The settings to remove: url, sign, rate, burst or concurrency.
+  Unchecked<std::vector<std::string>> clear;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, key, url, sign, rate, burst, concurrency, clear, page_token);
+};
+
+/// `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`
+struct ActOnKey {
+  QueueField queue;
+  KeyField key;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, key, page_token);
+};
+
+// Dead letters of tasks.
+
+/// `dead-letters:list`
+struct ListDeadLetters {
+  QueueField queue;
+  LetterIds ids;
+  EndedFrom ended_from;
+  EndedBefore ended_before;
+  LastStatus last_status;
+  LetterTasks tasks;
+  LetterText filter;
+  LetterCause cause;
+  KeyFilter key;
+  /// FULL adds the headers and the body.
+  /// @schema "enum": ["BASIC", "FULL"]
+  std::optional<std::string> view;
+  PageSize page_size;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, cause,
+                         key, view, page_size, page_token);
+};
+
+/// `dead-letters:groups`
+struct GroupDeadLetters {
+  QueueField queue;
+  EndedFrom ended_from;
+  EndedBefore ended_before;
+  LastStatus last_status;
+  LetterTasks tasks;
+  LetterText filter;
+  LetterCause cause;
+  SLUICE_RESPONSE_FIELDS(queue, ended_from, ended_before, last_status, tasks, filter, cause);
+};
+
+/// `dead-letters:redrive` and `dead-letters:delete`
+struct ChangeDeadLetters {
+  QueueField queue;
+  LetterIds ids;
+  EndedFrom ended_from;
+  EndedBefore ended_before;
+  LastStatus last_status;
+  LetterTasks tasks;
+  LetterText filter;
+  LetterCause cause;
+  /// Selects all dead letters of the queue.
+  std::optional<bool> all;
+  SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, cause,
+                         all);
+};
+
+/// `dead-letters:unlock`
+struct UnlockDeadLetter {
+  QueueField queue;
+  /// The id of the dead letter whose task name is to become free.
+  std::string id;
+  SLUICE_RESPONSE_FIELDS(queue, id);
+};
+
+// Messages.
+
+/// `messages:peek`
+struct PeekMessages {
+  SubscriptionField subscription;
+  AfterMessage after;
+  PageSize page_size;
+  MessageText filter;
+  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter);
+};
+
+/// `messages:tail`
+struct TailMessages {
+  /// The full name of the topic: projects/P/topics/T.
+  std::string topic;
+  AfterMessage after;
+  PageSize page_size;
+  MessageText filter;
+  SLUICE_RESPONSE_FIELDS(topic, after, page_size, filter);
+};
+
+/// `messages:groups`
+struct GroupMessages {
+  SubscriptionField subscription;
+  MessageText filter;
+  SLUICE_RESPONSE_FIELDS(subscription, filter);
+};
+
+/// `messages:redrive` and `messages:delete`
+struct ChangeMessages {
+  SubscriptionField subscription;
+  /// Selects the messages with these ids.
+  Unchecked<std::vector<std::string>> ids;
+  /// Selects the dead letters that came from the subscription with this full name.
+  std::optional<std::string> source;
+  MessageText filter;
+  /// Selects the whole backlog.
+  std::optional<bool> all;
+  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, all);
+};
+
+// Recurring jobs.
+
+/// `jobs:list`
+struct ListJobs {
+  /// Selects only the jobs of this project.
+  std::optional<std::string> project;
+  /// Text in the job's name or description.
+  std::optional<std::string> filter;
+  /// Lists only failing jobs.
+  std::optional<bool> failing;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(project, filter, failing, page_token);
+};
+
+/// `jobs:preview`
+struct PreviewJob {
+  /// The schedule whose next runs are wanted.
+  std::string schedule;
+  /// The time zone in which the schedule is read.
+  std::optional<std::string> time_zone;
+  SLUICE_RESPONSE_FIELDS(schedule, time_zone);
+};
+
+/// `jobs:run`
+struct RunJob {
+  /// The full name of the job: projects/P/locations/L/jobs/J.
+  std::string job;
+  SLUICE_RESPONSE_FIELDS(job);
+};
+
+// Summaries of queues and subscriptions.
+
+/// `overview`
+struct GetOverview {
+  /// What to list: queues, which is the default, or subscriptions.
+  std::optional<std::string> kind;
+  /// The order of the rows: name, backlog or oldest. Queues also have rate, dead_letters and
+  /// status.
+  std::optional<std::string> order_by;
+  /// Selects only the resources of the project with this id.
+  std::optional<std::string> project;
+  /// Text in the id of the queue or subscription.
+  std::optional<std::string> filter;
+  /// Lists only resources that hold dead letters.
+  std::optional<bool> has_dead_letters;
+  /// The maximum number of rows in the page.
+  Unchecked<std::int64_t> page_size;
+  PageToken page_token;
+  /// Allows the response to leave out shards that are down.
+  std::optional<bool> allow_partial;
+  SLUICE_RESPONSE_FIELDS(kind, order_by, project, filter, has_dead_letters, page_size, page_token,
+                         allow_partial);
+};
+
+/// `history`
+struct GetResourceHistory {
+  /// The full name of a queue or a subscription.
+  std::string name;
+  /// How far back the series reach, such as 1h.
+  std::optional<std::string> span;
+  SLUICE_RESPONSE_FIELDS(name, span);
+};
+
+/// `wait`
+struct WaitUntilIdle {
+  /// The full names of the queues and subscriptions to wait for. The default is all of them.
+  std::optional<std::vector<std::string>> names;
+  /// Limits the wait to the resources of this project.
+  std::optional<std::string> project;
+  /// Counts a resource as idle if all its work is due later.
+  std::optional<bool> ignore_scheduled;
+  /// How long to wait at most, such as 30s.
+  std::optional<std::string> timeout;
+  SLUICE_RESPONSE_FIELDS(names, project, ignore_scheduled, timeout);
+};
+
+// Virtual time and fault injection.
+
+/// `time:advance`. It needs exactly one of the two fields.
+struct AdvanceTime {
+  /// How far to move the clock, such as 10s.
+  std::optional<std::string> by;
+  /// The time to which the clock moves.
+  std::optional<std::string> to;
+  SLUICE_RESPONSE_FIELDS(by, to);
+};
+
+/// `faults`
+struct AddFault {
+  /// The method whose calls are hit, such as CreateTask, or * for all methods.
+  Required<std::optional<std::string>> method;
+  /// When the fault occurs: before_commit or after_commit.
+  Required<std::optional<std::string>> when;
+  /// What happens to a call: fail, delay or drop_reply.
+  Required<std::optional<std::string>> action;
+  /// Limits the rule to calls for this resource, or for a resource inside it.
+  std::optional<std::string> resource;
+  /// The status code of a call that fails, such as UNAVAILABLE.
+  std::optional<std::string> code;
+  /// The error message of a call that fails.
+  std::optional<std::string> message;
+  /// The length of a delay, or how long a call whose reply is dropped stays open.
+  std::optional<std::string> duration;
+  /// The probability that the rule hits a matching call.
+  Unchecked<double> probability;
+  /// The number of hits after which the rule ends.
+  Unchecked<std::uint64_t> count;
+  /// How long after its first hit the rule ends.
+  std::optional<std::string> lasts;
+  SLUICE_RESPONSE_FIELDS(method, when, action, resource, code, message, duration, probability,
+                         count, lasts);
+};
+
+/// `faults:disable-queue`
+struct DisableQueue {
+  /// The full name of the queue.
+  Required<Unchecked<std::string>> queue;
+  SLUICE_RESPONSE_FIELDS(queue);
+};
+
+/// `faults:idle-queue`
+struct IdleQueue {
+  /// The full name of the queue.
+  Required<Unchecked<std::string>> queue;
+  /// How long calls for the queue fail, counted from the first one.
+  std::optional<std::string> lasts;
+  SLUICE_RESPONSE_FIELDS(queue, lasts);
+};
+
+// The server, its cluster and its shards.
+
+/// `backup`
+struct WriteBackup {
+  /// An absolute path on the server's machine, or the URL of a bucket.
+  Required<Unchecked<std::string>> dir;
+  SLUICE_RESPONSE_FIELDS(dir);
+};
+
+/// `cluster:hand-over`
+struct HandOver {
+  /// The address of the standby that is to become the owner. The default is any standby.
+  Unchecked<std::string> to;
+  SLUICE_RESPONSE_FIELDS(to);
+};
+
+/// `cluster:raise-format`
+struct RaiseFormat {
+  /// The new format of the cluster. The default is the newest that the owner knows.
+  Unchecked<std::uint64_t> format;
+  SLUICE_RESPONSE_FIELDS(format);
+};
+
+/// `cluster:recover`
+struct RecoverCluster {
+  /// The address of the node whose data the cluster continues from, or "journal".
+  Required<Unchecked<std::string>> from;
+  SLUICE_RESPONSE_FIELDS(from);
+};
+
+/// `shards:check`. The body is a shard list as it is stored, so shards/state_codec.cc writes and
+/// reads its values.
+struct CheckShardList {
+  /// The version of the proposed list.
+  Required<Unchecked<std::int64_t>> version;
+  /// The shards, each with its name, addresses and resources.
+  Required<UncheckedValue> shards;
+  SLUICE_RESPONSE_FIELDS(version, shards);
+};
+
+}  // namespace sluice::requests
