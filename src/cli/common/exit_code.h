@@ -19,4 +19,10 @@ enum class ExitCode : int {
 /// The exit code of a command that has reported its outcome, or an error for the caller to print.
 using CommandResult = StatusOr<ExitCode>;
 
+/// The result of a command that either succeeds or ends with the error `status`.
+inline CommandResult ToCommandResult(const Status& status) {
+  if (!status.ok()) return status;
+  return ExitCode::kOk;
+}
+
 }  // namespace sluice::cli

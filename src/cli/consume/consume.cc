@@ -2,7 +2,10 @@
 #include "cli/consume/consume.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
 #include <stop_token>
 #include <string_view>
@@ -14,12 +17,15 @@
 #include "cli/common/client_token.h"
 #include "cli/common/flags.h"
 #include "cli/common/server_url.h"
+#include "cli/common/short_names.h"
 #include "cli/common/signals.h"
 #include "cli/common/terminal.h"
 #include "cli/consume/consume_watch.h"
+#include "cli/programs/failure_flags.h"
 #include "cli/programs/run_report.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/pubsub.h"
+#include "sluice/consumer/settings.h"
 #include "sluice/env/mutex.h"
 #include "sluice/gcp/service_address.h"
 
@@ -203,45 +209,77 @@ MessageOutcome RunForMessage(const Program& program, Duration later,
   return consumer::Retry(std::move(result.reason));
 }
 
-void ConsumeCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("consume", "Run a command for each message of a subscription.");
-  command_->footer("Example: sluice consume orders --workers 4 -- ./handler");
-  command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
-      ->required();
-  command_
+namespace {
+
+class ConsumeCommand {
+ public:
+  void AddTo(Registry& registry);
+
+ private:
+  CommandResult Run() const;
+  StatusOr<consumer::HandlerSettings> Settings(Duration later) const;
+  /// The value of --idle; infinite without --until-empty.
+  StatusOr<Duration> IdleTime(bool is_google) const;
+
+  ShortNames names_;
+  std::string server_;
+  std::string subscription_;
+  std::vector<std::string> words_;
+  std::size_t workers_ = 1;
+  int attempts_max_ = 0;
+  std::string dead_letter_;
+  std::string topic_;
+  std::optional<std::int64_t> messages_max_;
+  std::string lease_ = "1m";
+  std::string lease_max_ = "1h";
+  std::string later_ = "30s";
+  std::string backoff_ = "1s";
+  std::string grace_ = "10s";
+  std::string timeout_ = "0";
+  bool stops_when_empty_ = false;
+  FailureFlags failures_;
+  std::string idle_;
+};
+
+void ConsumeCommand::AddTo(Registry& registry) {
+  CLI::App* const command = registry.Add(
+      "consume", "Run a command for each message of a subscription.", this, &ConsumeCommand::Run);
+  command->footer("Example: sluice consume orders --workers 4 -- ./handler");
+  command->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")->required();
+  command
       ->add_option("COMMAND", words_,
                    "Program and arguments, after --; gets the message data on standard input")
       ->required();
-  names_.AddProjectOption(command_);
-  AddServerOption(command_, &server_);
-  command_->add_option("--workers", workers_, "Maximum number of concurrent commands")
+  names_.AddProjectOption(command);
+  AddServerOption(command, &server_);
+  command->add_option("--workers", workers_, "Maximum number of concurrent commands")
       ->capture_default_str()
       ->check(CLI::Range(std::size_t{1}, kWorkersMax));
-  command_->add_option("--max-attempts", attempts_max_,
-                       "Delivery attempts before a message moves to --dead-letter, 5 to 100");
-  command_->add_option("--dead-letter", dead_letter_, "Dead letter topic of the subscription");
-  command_->add_option(
+  command->add_option("--max-attempts", attempts_max_,
+                      "Delivery attempts before a message moves to --dead-letter, 5 to 100");
+  command->add_option("--dead-letter", dead_letter_, "Dead letter topic of the subscription");
+  command->add_option(
       "--topic", topic_,
       "Topic to subscribe to; creates the subscription and topics if they are missing");
-  command_
+  command
       ->add_option("--max-messages", messages_max_,
                    "Maximum number of leased messages [default: the larger of 1000 and --workers]")
       ->check(CLI::PositiveNumber);
-  AddSpanFlag(command_, "--lease", &lease_,
+  AddSpanFlag(command, "--lease", &lease_,
               "Time until the messages of a crashed consumer are redelivered, 10s to 10m");
-  AddSpanFlag(command_, "--max-lease", &lease_max_,
+  AddSpanFlag(command, "--max-lease", &lease_max_,
               "Maximum time to extend a lease; raised to cover --timeout and --later");
-  AddSpanFlag(command_, "--later", &later_, "Retry delay after exit code 75");
-  AddSpanFlag(command_, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
-  AddSpanFlag(command_, "--grace", &grace_,
+  AddSpanFlag(command, "--later", &later_, "Retry delay after exit code 75");
+  AddSpanFlag(command, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
+  AddSpanFlag(command, "--grace", &grace_,
               "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
-  AddSpanFlag(command_, "--timeout", &timeout_,
+  AddSpanFlag(command, "--timeout", &timeout_,
               "Stop a command after this time and retry its message; 0: no limit");
-  failures_.AddTo(command_);
+  failures_.AddTo(command);
   CLI::Option* const until_empty =
-      command_->add_flag("--until-empty", stops_when_empty_,
-                         "Exit when no message arrives, is in progress, or awaits a retry");
-  command_
+      command->add_flag("--until-empty", stops_when_empty_,
+                        "Exit when no message arrives, is in progress, or awaits a retry");
+  command
       ->add_option("--idle", idle_,
                    "Time without a message that counts as empty [default: 2s; 10s at Google]")
       ->type_name("DURATION")
@@ -308,5 +346,9 @@ CommandResult ConsumeCommand::Run() const {
   SLUICE_RETURN_IF_ERROR(failures_.CheckDeadLetters(report.count(RunReport::kDeadLetter)));
   return ExitCode::kOk;
 }
+
+}  // namespace
+
+void AddConsumeCommand(Registry& registry) { registry.Make<ConsumeCommand>()->AddTo(registry); }
 
 }  // namespace sluice::cli

@@ -79,7 +79,11 @@ class Listing {
 
   void Add(const Row& row) {
     PrintHeadings();
-    is_json_ ? PrintJson(row) : print_row_(row);
+    if (is_json_) {
+      PrintJson(row);
+    } else {
+      print_row_(row);
+    }
   }
   /// Returns `status`, the outcome of reading the rows.
   Status End(Status status) {

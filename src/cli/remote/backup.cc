@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/backup.h"
+
+// `sluice backup DIR`: asks a running server to write a backup.
 
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <string>
 #include <string_view>
 
 #include "base/bucket_url.h"
 #include "cli/common/admin_client.h"
+#include "cli/common/exit_code.h"
+#include "cli/common/flags.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "responses/server.h"
 
 namespace sluice::cli {
@@ -17,8 +22,12 @@ constexpr std::string_view kBackupPathAdvice =
     "; the server must be able to create this folder (with the Debian package, use "
     "/var/lib/sluice-backups/NAME)";
 
-}  // namespace
+struct BackupFlags {
+  std::string server;
+  std::string dir;
+};
 
+/// `dir` may be relative to the current directory. The server must run on this machine.
 CommandResult Backup(const std::string& server, const std::string& dir) {
   const bool is_bucket = BucketUrl::IsMeant(dir);
   std::error_code error;
@@ -45,6 +54,19 @@ CommandResult Backup(const std::string& server, const std::string& dir) {
         "private /tmp are deleted with it");
   }
   return ExitCode::kOk;
+}
+
+}  // namespace
+
+void AddBackupCommand(Registry& registry) {
+  auto* const flags = registry.Make<BackupFlags>();
+  CLI::App* const command = registry.Add("backup", "Back up a running server.",
+                                         [flags] { return Backup(flags->server, flags->dir); });
+  command
+      ->add_option("DIR", flags->dir,
+                   "A new directory on the server's machine, or the bucket of its backup.to")
+      ->required();
+  AddServerOption(command, &flags->server);
 }
 
 }  // namespace sluice::cli

@@ -1,18 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/cluster.h"
+
+// `sluice cluster` with `hand-over`, `raise-format` and `recover`, through the admin API of any
+// node.
 
 #include <fmt/ranges.h>
 
+#include <CLI/CLI.hpp>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "admin/cluster/cluster_api.h"
 #include "cli/common/admin_client.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "env/sleep.h"
 
 namespace sluice::cli {
@@ -118,40 +126,56 @@ StatusOr<std::string> AwaitRecovery(const std::string& server, std::uint64_t cou
   });
 }
 
-}  // namespace
+class ClusterCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void ClusterCommands::AddTo(CLI::App* app) {
-  command_ =
-      app->add_subcommand("cluster", "Show the nodes of a cluster, or change its owner or format.");
-  command_->require_subcommand(0, 1);
-  hand_over_ = command_->add_subcommand("hand-over", "Transfer ownership to a standby.");
-  hand_over_->add_option("--to", successor_, "Address of the new owner [default: any standby]")
+ private:
+  CommandResult Show() const;
+  CommandResult HandOver() const;
+  CommandResult RaiseFormat() const;
+  CommandResult Recover() const;
+
+  std::optional<std::string> from_;
+  std::string server_;
+  std::string successor_;
+  std::optional<std::uint32_t> format_;
+  bool is_json_ = false;
+};
+
+void ClusterCommands::AddTo(Registry& registry) {
+  Registry& cluster =
+      registry.AddGroup("cluster", "Show the nodes of a cluster, or change its owner or format.",
+                        [this] { return Show(); });
+  CLI::App* const hand_over = cluster.Add("hand-over", "Transfer ownership to a standby.", this,
+                                          &ClusterCommands::HandOver);
+  hand_over->add_option("--to", successor_, "Address of the new owner [default: any standby]")
       ->type_name("HOST:PORT");
-  raise_format_ = command_->add_subcommand(
+  CLI::App* const raise_format = cluster.Add(
       "raise-format",
-      "Switch to a newer data format, which older versions cannot read. This cannot be undone.");
-  raise_format_->add_option("FORMAT", format_,
-                            "Format number [default: the newest that the owner supports]");
-  recover_ = command_->add_subcommand("recover",
-                                      "Continue after the journal has lost confirmed records. "
-                                      "Without --from, only show the choices.");
-  recover_
-      ->add_option("--from", from_, "The address of the node whose data is kept, or \"journal\"")
+      "Switch to a newer data format, which older versions cannot read. This cannot be undone.",
+      this, &ClusterCommands::RaiseFormat);
+  raise_format->add_option("FORMAT", format_,
+                           "Format number [default: the newest that the owner supports]");
+  CLI::App* const recover = cluster.Add("recover",
+                                        "Continue after the journal has lost confirmed records. "
+                                        "Without --from, only show the choices.",
+                                        this, &ClusterCommands::Recover);
+  recover->add_option("--from", from_, "The address of the node whose data is kept, or \"journal\"")
       ->type_name("SOURCE");
-  for (CLI::App* command : {command_, hand_over_, raise_format_, recover_}) {
+  for (CLI::App* command : {cluster.parser(), hand_over, raise_format, recover}) {
     AddServerOption(command, &server_);
     command->add_flag("--json", is_json_, "Print JSON");
   }
 }
 
-CommandResult ClusterCommands::Run() const {
-  if (*recover_) return Recover();
-  return *hand_over_ ? HandOver() : *raise_format_ ? RaiseFormat() : Show();
-}
-
 CommandResult ClusterCommands::Show() const {
   SLUICE_ASSIGN_OR_RETURN(const responses::Cluster cluster, GetCluster(server_));
-  is_json_ ? PrintJson(cluster) : PrintCluster(cluster);
+  if (is_json_) {
+    PrintJson(cluster);
+  } else {
+    PrintCluster(cluster);
+  }
   return ExitCode::kOk;
 }
 
@@ -169,7 +193,11 @@ CommandResult ClusterCommands::HandOver() const {
   if (!successor_.empty() && owner != successor_) {
     return Aborted("{} took over instead of {}", owner, successor_);
   }
-  is_json_ ? PrintJson(cluster) : PrintLine("the owner is {}", owner);
+  if (is_json_) {
+    PrintJson(cluster);
+  } else {
+    PrintLine("the owner is {}", owner);
+  }
   return ExitCode::kOk;
 }
 
@@ -180,7 +208,11 @@ CommandResult ClusterCommands::RaiseFormat() const {
   const auto raise = [&request] { return CallAdmin<responses::RaisedFormat>(request); };
   SLUICE_ASSIGN_OR_RETURN(const responses::RaisedFormat raised,
                           RetryWhileUnavailable(kRaiseWaitMax, raise));
-  is_json_ ? PrintJson(raised) : PrintLine("the format is {}", raised.format);
+  if (is_json_) {
+    PrintJson(raised);
+  } else {
+    PrintLine("the format is {}", raised.format);
+  }
   return ExitCode::kOk;
 }
 
@@ -200,5 +232,9 @@ CommandResult ClusterCommands::Recover() const {
   if (!is_json_) PrintLine("The owner is {}. The other nodes follow by themselves.", owner);
   return ExitCode::kOk;
 }
+
+}  // namespace
+
+void AddClusterCommands(Registry& registry) { registry.Make<ClusterCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

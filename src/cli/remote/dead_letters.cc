@@ -1,18 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
+
+// `sluice tasks dead-letters`: lists, groups, shows, redrives and deletes tasks whose retries are
+// exhausted, through the admin API of a running server.
+
 #include "cli/remote/dead_letters.h"
 
+#include <CLI/CLI.hpp>
 #include <cstdint>
+#include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/counted.h"
 #include "base/names.h"
 #include "base/text.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
+#include "cli/remote/dead_letter_choice.h"
 #include "cli/remote/failure_text.h"
 
 namespace sluice::cli {
@@ -79,7 +92,11 @@ StatusOr<LetterChanges> RedriveLetters(const std::string& server, const Json& re
   std::vector<std::string> names;
   names.reserve(response.tasks.size());
   for (const responses::RedrivenTask& task : response.tasks) names.push_back(task.name);
-  is_json ? PrintJson(response) : PrintChangedLetters(names, response.redriven, "redriven");
+  if (is_json) {
+    PrintJson(response);
+  } else {
+    PrintChangedLetters(names, response.redriven, "redriven");
+  }
   return LetterChanges{response.redriven, responses::OrEmpty(response.not_found),
                        response.name_taken};
 }
@@ -89,9 +106,11 @@ StatusOr<LetterChanges> DeleteLetters(const std::string& server, const Json& req
   SLUICE_ASSIGN_OR_RETURN(const auto response,
                           PostAdmin<responses::DeadLettersDeleted>(server, "dead-letters:delete",
                                                                    request, /*has_timeout=*/false));
-  is_json ? PrintJson(response)
-          : PrintChangedLetters(responses::OrEmpty(response.deleted_tasks), response.deleted,
-                                "deleted");
+  if (is_json) {
+    PrintJson(response);
+  } else {
+    PrintChangedLetters(responses::OrEmpty(response.deleted_tasks), response.deleted, "deleted");
+  }
   return LetterChanges{response.deleted, responses::OrEmpty(response.not_found), {}};
 }
 
@@ -104,9 +123,70 @@ Status ShowDeadLetter(const std::string& server, const std::string& queue, const
                           PostAdmin<DeadLetterPage>(server, kListLetters.method, request));
   const auto& letters = response.dead_letters;
   if (letters.empty()) return NotFound("queue {} has no dead letter {}", queue, id);
-  is_json ? PrintJson(letters[0]) : PrintLetter(letters[0]);
+  if (is_json) {
+    PrintJson(letters[0]);
+  } else {
+    PrintLetter(letters[0]);
+  }
   return absl::OkStatus();
 }
+
+namespace {
+
+class DeadLetterCommands {
+ public:
+  void AddTo(Registry& tasks);
+
+ private:
+  struct Selection {
+    LetterNames names;
+    std::string search;
+    std::string group;
+    std::string ended_from;
+    std::string ended_before;
+    std::optional<int> last_status;
+    bool is_all = false;
+  };
+
+  using Step = CommandResult (DeadLetterCommands::*)(const Json& request) const;
+
+  void AddNames(CLI::App* command);
+  void AddFilters(CLI::App* command);
+
+  CommandResult List() const {
+    return ForSelection(&DeadLetterCommands::ListSelected, /*needs_selection=*/false);
+  }
+  CommandResult Groups() const {
+    return ForSelection(&DeadLetterCommands::GroupSelected, /*needs_selection=*/false);
+  }
+  CommandResult Show() const;
+  CommandResult Redrive() const {
+    return ForSelection(&DeadLetterCommands::RedriveSelected, /*needs_selection=*/true);
+  }
+  CommandResult Delete() const {
+    return ForSelection(&DeadLetterCommands::DeleteSelected, /*needs_selection=*/true);
+  }
+
+  [[nodiscard]] std::string Queue() const { return names_.Queue(queue_); }
+  /// The request with the queue and the filters.
+  [[nodiscard]] StatusOr<nlohmann::json> FilterRequest(bool needs_selection) const;
+  [[nodiscard]] StatusOr<LetterChoice> Choose(bool is_for_show) const;
+  void PrintMissingTasks(const LetterChoice& choice) const;
+  /// Runs `step` with a request for the dead letters that the user has selected.
+  CommandResult ForSelection(Step step, bool needs_selection) const;
+  CommandResult ListSelected(const Json& request) const;
+  CommandResult GroupSelected(const Json& request) const;
+  CommandResult RedriveSelected(const Json& request) const;
+  CommandResult DeleteSelected(const Json& request) const;
+  CommandResult ReportChanges(const Json& request, const LetterChanges& changes) const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string queue_;
+  std::uint64_t limit_ = kUnlimited;
+  bool is_json_ = false;
+  Selection selection_;
+};
 
 void DeadLetterCommands::AddNames(CLI::App* command) {
   LetterNames& names = selection_.names;
@@ -137,30 +217,41 @@ void DeadLetterCommands::AddFilters(CLI::App* command) {
                       "Only tasks with this last HTTP status; 0: no response");
 }
 
-void DeadLetterCommands::AddTo(CLI::App* tasks) {
-  command_ = tasks->add_subcommand("dead-letters", "Manage tasks whose retries are exhausted.");
-  command_->require_subcommand(1);
-  list_ = command_->add_subcommand("list", "List dead letters, oldest first.");
-  groups_ = command_->add_subcommand("groups", "Count dead letters by cause, largest first.");
-  show_ = command_->add_subcommand("show", "Show a dead letter with its request and attempts.");
-  redrive_ =
-      command_->add_subcommand("redrive", "Return dead letters to their queue as new tasks.");
-  delete_ = command_->add_subcommand("delete", "Delete dead letters. This cannot be undone.");
-  for (CLI::App* command : {list_, groups_, show_, redrive_, delete_}) {
+void DeadLetterCommands::AddTo(Registry& tasks) {
+  Registry& letters = tasks.AddGroup("dead-letters", "Manage tasks whose retries are exhausted.");
+  const auto add = [&](const char* name, const char* help,
+                       CommandResult (DeadLetterCommands::*run)() const) {
+    CLI::App* const command = letters.Add(name, help, this, run);
     command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
-    if (command != groups_) AddNames(command);
-    if (command != show_) AddFilters(command);
-    if (command == list_ || command == groups_) AddLimitOption(command, &limit_);
-    if (command == redrive_ || command == delete_) {
-      command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
-    }
+    return command;
+  };
+  CLI::App* const list = add("list", "List dead letters, oldest first.", &DeadLetterCommands::List);
+  AddNames(list);
+  CLI::App* const groups =
+      add("groups", "Count dead letters by cause, largest first.", &DeadLetterCommands::Groups);
+  for (CLI::App* command : {list, groups}) {
+    AddFilters(command);
+    AddLimitOption(command, &limit_);
+  }
+  AddNames(
+      add("show", "Show a dead letter with its request and attempts.", &DeadLetterCommands::Show));
+  CLI::App* const redrive = add("redrive", "Return dead letters to their queue as new tasks.",
+                                &DeadLetterCommands::Redrive);
+  CLI::App* const removal =
+      add("delete", "Delete dead letters. This cannot be undone.", &DeadLetterCommands::Delete);
+  for (CLI::App* command : {redrive, removal}) {
+    AddNames(command);
+    AddFilters(command);
+    command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
+  }
+  for (CLI::App* command : letters.commands()) {
     AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
 }
 
-StatusOr<Json> DeadLetterCommands::FilterRequest() const {
+StatusOr<Json> DeadLetterCommands::FilterRequest(bool needs_selection) const {
   Json request = {{"queue", Queue()}};
   if (!selection_.search.empty()) request["filter"] = selection_.search;
   if (!selection_.group.empty()) request["cause"] = selection_.group;
@@ -175,7 +266,7 @@ StatusOr<Json> DeadLetterCommands::FilterRequest() const {
   }
   const int ways =
       int{request.size() > 1} + int{!selection_.names.empty()} + int{selection_.is_all};
-  if (ways > 1 || (ways == 0 && (*redrive_ || *delete_))) {
+  if (ways > 1 || (ways == 0 && needs_selection)) {
     return InvalidArgument(
         "select dead letters in one way: by ID or task name, by filters such as --group and "
         "--search, or with --all");
@@ -183,10 +274,10 @@ StatusOr<Json> DeadLetterCommands::FilterRequest() const {
   return request;
 }
 
-StatusOr<LetterChoice> DeadLetterCommands::Choose() const {
+StatusOr<LetterChoice> DeadLetterCommands::Choose(bool is_for_show) const {
   SLUICE_ASSIGN_OR_RETURN(LetterNames names, NormalizeLetterNames(selection_.names, Queue()));
   const bool is_pair = names.ids.size() == 1 && names.tasks.size() == 1 && names.words.empty();
-  if (*show_ && !is_pair && names.ids.size() + names.tasks.size() + names.words.size() != 1) {
+  if (is_for_show && !is_pair && names.ids.size() + names.tasks.size() + names.words.size() != 1) {
     return InvalidArgument("name one dead letter, by its ID or the name of its task");
   }
   std::set<std::string> tasks;
@@ -202,7 +293,7 @@ StatusOr<LetterChoice> DeadLetterCommands::Choose() const {
         named.push_back({letter.id, name.substr(name.rfind('/') + 1)});
       }));
   StatusOr<LetterChoice> choice = ChooseLetters(names, named);
-  if (choice.ok() || !*show_ || names.words.empty()) return choice;
+  if (choice.ok() || !is_for_show || names.words.empty()) return choice;
   // Showing changes nothing, so a number that is not an ID can only mean the task.
   const Json by_id = {{"queue", Queue()}, {"ids", names.words}};
   SLUICE_ASSIGN_OR_RETURN(const responses::DeadLetterPage found,
@@ -212,31 +303,38 @@ StatusOr<LetterChoice> DeadLetterCommands::Choose() const {
   return ChooseLetters(names, named);
 }
 
-CommandResult DeadLetterCommands::Run() const {
-  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
-  SLUICE_ASSIGN_OR_RETURN(Json request, FilterRequest());
-  if (*groups_) return Groups(request);
-  if (selection_.is_all) request["all"] = true;
-  if (selection_.names.empty() && !*show_) return *list_ ? List(request) : Change(request);
-
-  SLUICE_ASSIGN_OR_RETURN(const LetterChoice choice, Choose());
+void DeadLetterCommands::PrintMissingTasks(const LetterChoice& choice) const {
   for (const std::string& task : choice.missing_tasks) {
     PrintError("queue {} has no dead letter of task {}", Queue(), task);
   }
+}
+
+CommandResult DeadLetterCommands::Show() const {
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
+  SLUICE_ASSIGN_OR_RETURN(const LetterChoice choice, Choose(/*is_for_show=*/true));
+  PrintMissingTasks(choice);
   if (choice.ids.empty()) return ExitCode::kFailure;
-  if (*show_) {
-    if (choice.ids.size() > 1) {
-      PrintError("this is the latest of {} dead letters with this task name", choice.ids.size());
-    }
-    SLUICE_RETURN_IF_ERROR(ShowDeadLetter(server_, Queue(), choice.ids.back(), is_json_));
-    return ExitCode::kOk;
+  if (choice.ids.size() > 1) {
+    PrintError("this is the latest of {} dead letters with this task name", choice.ids.size());
   }
+  return ToCommandResult(ShowDeadLetter(server_, Queue(), choice.ids.back(), is_json_));
+}
+
+CommandResult DeadLetterCommands::ForSelection(Step step, bool needs_selection) const {
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
+  SLUICE_ASSIGN_OR_RETURN(Json request, FilterRequest(needs_selection));
+  if (selection_.is_all) request["all"] = true;
+  if (selection_.names.empty()) return (this->*step)(request);
+
+  SLUICE_ASSIGN_OR_RETURN(const LetterChoice choice, Choose(/*is_for_show=*/false));
+  PrintMissingTasks(choice);
+  if (choice.ids.empty()) return ExitCode::kFailure;
   request["ids"] = choice.ids;
-  SLUICE_ASSIGN_OR_RETURN(const ExitCode code, *list_ ? List(request) : Change(request));
+  SLUICE_ASSIGN_OR_RETURN(const ExitCode code, (this->*step)(request));
   return choice.missing_tasks.empty() ? code : ExitCode::kFailure;
 }
 
-CommandResult DeadLetterCommands::List(const Json& request) const {
+CommandResult DeadLetterCommands::ListSelected(const Json& request) const {
   Listing listing(is_json_, fmt::format(kLetterRow, "ID", "ENDED", "ATTEMPTS", "LAST", "NAME"),
                   &PrintLetterRow);
   std::uint64_t left = limit_;
@@ -245,7 +343,7 @@ CommandResult DeadLetterCommands::List(const Json& request) const {
   return ExitCode::kOk;
 }
 
-CommandResult DeadLetterCommands::Groups(const Json& request) const {
+CommandResult DeadLetterCommands::GroupSelected(const Json& request) const {
   SLUICE_ASSIGN_OR_RETURN(
       const responses::DeadLetterGroups response,
       PostAdmin<responses::DeadLetterGroups>(server_, "dead-letters:groups", request,
@@ -262,9 +360,18 @@ CommandResult DeadLetterCommands::Groups(const Json& request) const {
   return ExitCode::kOk;
 }
 
-CommandResult DeadLetterCommands::Change(const Json& request) const {
-  SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes,
-                          (*redrive_ ? RedriveLetters : DeleteLetters)(server_, request, is_json_));
+CommandResult DeadLetterCommands::RedriveSelected(const Json& request) const {
+  SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes, RedriveLetters(server_, request, is_json_));
+  return ReportChanges(request, changes);
+}
+
+CommandResult DeadLetterCommands::DeleteSelected(const Json& request) const {
+  SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes, DeleteLetters(server_, request, is_json_));
+  return ReportChanges(request, changes);
+}
+
+CommandResult DeadLetterCommands::ReportChanges(const Json& request,
+                                                const LetterChanges& changes) const {
   FlushOutput();
   for (const std::string& id : changes.name_taken) {
     PrintError("dead letter {} not redriven: its task name is in use", id);
@@ -277,5 +384,9 @@ CommandResult DeadLetterCommands::Change(const Json& request) const {
   return NotFound("no dead letter of queue {} is in group {}{}", Queue(), selection_.group,
                   request.size() > 2 ? " and matches the other filters" : "");
 }
+
+}  // namespace
+
+void AddDeadLetterCommands(Registry& tasks) { tasks.Make<DeadLetterCommands>()->AddTo(tasks); }
 
 }  // namespace sluice::cli

@@ -1,18 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/dead_messages.h"
 
+// `sluice subscriptions dead-letters`: lists, groups, shows, redrives and deletes messages whose
+// delivery attempts are exhausted, with the commands and flags of `tasks dead-letters`.
+
+#include <CLI/CLI.hpp>
+#include <cstdint>
 #include <nlohmann/json.hpp>
 #include <set>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/dead_letter_attributes.h"
 #include "base/message_names.h"
 #include "base/text.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
+#include "cli/remote/dead_message_store.h"
 
 namespace sluice::cli {
 namespace {
@@ -95,7 +105,11 @@ class DeadMessageChange {
   ExitCode Finish() {
     Json total = {{done(), count_}, {"not_found", not_found_}};
     if (!refused_.empty()) total["refused"] = responses::ToJson(refused_);
-    is_json_ ? PrintJson(total) : PrintLine("{} {}", count_, done());
+    if (is_json_) {
+      PrintJson(total);
+    } else {
+      PrintLine("{} {}", count_, done());
+    }
     FlushOutput();
     for (const responses::RefusedMessage& each : refused_) {
       PrintError("dead letter {} not redriven: {}", each.id, each.text);
@@ -153,37 +167,77 @@ class DeadMessageChange {
   std::uint64_t refused_count_ = 0;
 };
 
-}  // namespace
+class DeadMessageCommands {
+ public:
+  void AddTo(Registry& subscriptions);
 
-void DeadMessageCommands::AddSelection(CLI::App* command) {
+ private:
+  void AddFilters(CLI::App* command);
+
+  CommandResult List() const;
+  CommandResult Groups() const;
+  CommandResult Show() const;
+  CommandResult Redrive() const { return Change(/*is_redrive=*/true); }
+  CommandResult Delete() const { return Change(/*is_redrive=*/false); }
+
+  [[nodiscard]] StatusOr<DeadMessageStore> OpenStore() const;
+  CommandResult Change(bool is_redrive) const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string subscription_;
+  std::string holder_;
+  std::string group_;
+  std::string search_;
+  std::vector<std::string> ids_;
+  std::uint64_t limit_ = kUnlimited;
+  bool is_all_ = false;
+  bool is_json_ = false;
+};
+
+void DeadMessageCommands::AddFilters(CLI::App* command) {
   AddSearchOption(command, &search_, kMessageSearchHelp);
   command
       ->add_option("--group,--source", group_, "Only dead letters that came from this subscription")
       ->type_name("SUBSCRIPTION")
       ->check(&CheckNotEmpty);
-  if (command == list_ || command == groups_) return AddLimitOption(command, &limit_);
-  command->add_option("ID,--id", ids_, "ID of a dead letter, as printed by list")
-      ->check(&CheckMessageId);
-  command->add_flag("--all", is_all_, "All dead letters of the subscription");
 }
 
-void DeadMessageCommands::AddTo(CLI::App* subscriptions) {
-  command_ = subscriptions->add_subcommand(
+void DeadMessageCommands::AddTo(Registry& subscriptions) {
+  Registry& letters = subscriptions.AddGroup(
       "dead-letters", "Manage messages whose delivery attempts are exhausted.");
-  command_->require_subcommand(1);
-  list_ = command_->add_subcommand("list", "List dead letters, oldest first.");
-  groups_ = command_->add_subcommand("groups", "Count dead letters by original subscription.");
-  show_ = command_->add_subcommand("show", "Show a dead letter with its data and attributes.");
-  redrive_ = command_->add_subcommand(
-      "redrive", "Return dead letters to their original subscription, and to no other.");
-  delete_ = command_->add_subcommand("delete", "Delete dead letters. This cannot be undone.");
-  for (CLI::App* command : {list_, groups_, show_, redrive_, delete_}) {
+  const auto add = [&](const char* name, const char* help,
+                       CommandResult (DeadMessageCommands::*run)() const) {
+    CLI::App* const command = letters.Add(name, help, this, run);
     command
         ->add_option("SUBSCRIPTION", subscription_,
                      "The subscription where the messages failed, or a subscription to its dead "
                      "letter topic")
         ->required();
-    if (command != show_) AddSelection(command);
+    return command;
+  };
+  CLI::App* const list =
+      add("list", "List dead letters, oldest first.", &DeadMessageCommands::List);
+  CLI::App* const groups =
+      add("groups", "Count dead letters by original subscription.", &DeadMessageCommands::Groups);
+  for (CLI::App* command : {list, groups}) {
+    AddFilters(command);
+    AddLimitOption(command, &limit_);
+  }
+  CLI::App* const show =
+      add("show", "Show a dead letter with its data and attributes.", &DeadMessageCommands::Show);
+  CLI::App* const redrive =
+      add("redrive", "Return dead letters to their original subscription, and to no other.",
+          &DeadMessageCommands::Redrive);
+  CLI::App* const removal =
+      add("delete", "Delete dead letters. This cannot be undone.", &DeadMessageCommands::Delete);
+  for (CLI::App* command : {redrive, removal}) {
+    AddFilters(command);
+    command->add_option("ID,--id", ids_, "ID of a dead letter, as printed by list")
+        ->check(&CheckMessageId);
+    command->add_flag("--all", is_all_, "All dead letters of the subscription");
+  }
+  for (CLI::App* command : letters.commands()) {
     command
         ->add_option("--from", holder_,
                      "The subscription of the dead letter topic [default: its only one]")
@@ -193,7 +247,7 @@ void DeadMessageCommands::AddTo(CLI::App* subscriptions) {
     names_.AddProjectOption(command);
     AddServerOption(command, &server_);
   }
-  show_->add_option("ID,--id", ids_, "ID of a dead letter, as printed by list")
+  show->add_option("ID,--id", ids_, "ID of a dead letter, as printed by list")
       ->required()
       ->expected(1)
       ->check(&CheckMessageId);
@@ -212,32 +266,29 @@ StatusOr<DeadMessageStore> DeadMessageCommands::OpenStore() const {
   return store;
 }
 
-CommandResult DeadMessageCommands::Run() const {
-  const bool is_change = *redrive_ || *delete_;
-  const bool is_filtered = !group_.empty() || !search_.empty();
-  if (is_change && int{is_filtered} + int{!ids_.empty()} + int{is_all_} != 1) {
-    return InvalidArgument(
-        "select dead letters in one way: by ID, by --group and --search, or with --all");
-  }
+CommandResult DeadMessageCommands::List() const {
   SLUICE_ASSIGN_OR_RETURN(const DeadMessageStore store, OpenStore());
-  if (is_change) return Change(store);
-  if (*groups_) {
-    SLUICE_RETURN_IF_ERROR(Groups(store));
-  } else if (*show_) {
-    SLUICE_ASSIGN_OR_RETURN(const responses::Message message,
-                            store.Get(ParseNumber<std::uint64_t>(ids_.front()).value_or(0)));
-    is_json_ ? PrintJson(message) : PrintDeadMessage(message);
+  Listing listing(is_json_,
+                  fmt::format(kDeadMessageRow, "ID", "ENDED", "ATTEMPTS", "GROUP", "DATA"),
+                  &PrintDeadMessageRow);
+  return ToCommandResult(
+      listing.End(store.List(limit_, [&listing](const auto& row) { listing.Add(row); })));
+}
+
+CommandResult DeadMessageCommands::Show() const {
+  SLUICE_ASSIGN_OR_RETURN(const DeadMessageStore store, OpenStore());
+  SLUICE_ASSIGN_OR_RETURN(const responses::Message message,
+                          store.Get(ParseNumber<std::uint64_t>(ids_.front()).value_or(0)));
+  if (is_json_) {
+    PrintJson(message);
   } else {
-    Listing listing(is_json_,
-                    fmt::format(kDeadMessageRow, "ID", "ENDED", "ATTEMPTS", "GROUP", "DATA"),
-                    &PrintDeadMessageRow);
-    SLUICE_RETURN_IF_ERROR(
-        listing.End(store.List(limit_, [&listing](const auto& row) { listing.Add(row); })));
+    PrintDeadMessage(message);
   }
   return ExitCode::kOk;
 }
 
-Status DeadMessageCommands::Groups(const DeadMessageStore& store) const {
+CommandResult DeadMessageCommands::Groups() const {
+  SLUICE_ASSIGN_OR_RETURN(const DeadMessageStore store, OpenStore());
   SLUICE_ASSIGN_OR_RETURN(const responses::MessageGroups found, store.Groups());
   Listing listing(is_json_, fmt::format(kSourceRow, "COUNT", "LAST ENDED", "GROUP"),
                   &PrintSourceRow);
@@ -246,11 +297,17 @@ Status DeadMessageCommands::Groups(const DeadMessageStore& store) const {
   if (!found.is_complete) {
     PrintError("warning: only the oldest part of the backlog of {} was counted", store.holder);
   }
-  return listing.End(absl::OkStatus());
+  return ToCommandResult(listing.End(absl::OkStatus()));
 }
 
-CommandResult DeadMessageCommands::Change(const DeadMessageStore& store) const {
-  DeadMessageChange change(&store, redrive_->parsed(), is_json_);
+CommandResult DeadMessageCommands::Change(bool is_redrive) const {
+  const bool is_filtered = !group_.empty() || !search_.empty();
+  if (int{is_filtered} + int{!ids_.empty()} + int{is_all_} != 1) {
+    return InvalidArgument(
+        "select dead letters in one way: by ID, by --group and --search, or with --all");
+  }
+  SLUICE_ASSIGN_OR_RETURN(const DeadMessageStore store, OpenStore());
+  DeadMessageChange change(&store, is_redrive, is_json_);
   Status status = ids_.empty() ? change.BySources() : change.ByIds(ids_);
   if (!status.ok() && change.count() == 0) return status;
   const ExitCode code = change.Finish();
@@ -258,6 +315,12 @@ CommandResult DeadMessageCommands::Change(const DeadMessageStore& store) const {
   if (code != ExitCode::kOk || change.count() > 0 || group_.empty()) return code;
   return NotFound("no dead letter in {} is in group {}{}", store.holder, store.source,
                   search_.empty() ? "" : " and matches the search");
+}
+
+}  // namespace
+
+void AddDeadMessageCommands(Registry& subscriptions) {
+  subscriptions.Make<DeadMessageCommands>()->AddTo(subscriptions);
 }
 
 }  // namespace sluice::cli

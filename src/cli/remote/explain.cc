@@ -10,7 +10,10 @@
 #include "base/text.h"
 #include "cli/common/admin_client.h"
 #include "cli/common/display.h"
+#include "cli/common/flags.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/failure_text.h"
 #include "responses/jobs.h"
 
@@ -179,7 +182,11 @@ void PrintJob(const responses::Job& job) {
 template <typename T>
 CommandResult FetchAndPrint(const AdminRequest& request, bool is_json, void (*print)(const T&)) {
   SLUICE_ASSIGN_OR_RETURN(const T response, CallAdmin<T>(request));
-  is_json ? PrintJson(response) : print(response);
+  if (is_json) {
+    PrintJson(response);
+  } else {
+    print(response);
+  }
   return ExitCode::kOk;
 }
 
@@ -196,6 +203,31 @@ Status CheckName(const std::string& name) {
       "subscriptions/S, topics/T, jobs/J or a full name",
       name);
 }
+
+CommandResult Explain(const std::string& server, const std::string& name,
+                      const std::string& message, bool is_json) {
+  SLUICE_RETURN_IF_ERROR(CheckName(name));
+  const bool is_subscription = SubscriptionName::Parse(name).ok();
+  const bool is_topic = TopicName::Parse(name).ok();
+  const bool is_queue = QueueName::Parse(name).ok();
+  if (!is_subscription && !message.empty()) {
+    return InvalidArgument("MESSAGE_ID requires a subscription, but \"{}\" is not one", name);
+  }
+  const AdminRequest request = ExplainRequest(server, name, message);
+  if (is_subscription) return FetchAndPrint(request, is_json, &PrintSubscription);
+  if (is_topic) return FetchAndPrint(request, is_json, &PrintTopic);
+  if (JobName::Parse(name).ok()) return FetchAndPrint(request, is_json, &PrintJob);
+  if (is_queue) return FetchAndPrint(request, is_json, &PrintQueue);
+  return FetchAndPrint(request, is_json, &PrintTask);
+}
+
+struct ExplainFlags {
+  std::string server;
+  ShortNames names;
+  std::string name;
+  std::string message;
+  bool is_json = false;
+};
 
 }  // namespace
 
@@ -222,21 +254,21 @@ AdminRequest ExplainRequest(const std::string& server, std::string_view name,
   return request;
 }
 
-CommandResult Explain(const std::string& server, const std::string& name,
-                      const std::string& message, bool is_json) {
-  SLUICE_RETURN_IF_ERROR(CheckName(name));
-  const bool is_subscription = SubscriptionName::Parse(name).ok();
-  const bool is_topic = TopicName::Parse(name).ok();
-  const bool is_queue = QueueName::Parse(name).ok();
-  if (!is_subscription && !message.empty()) {
-    return InvalidArgument("MESSAGE_ID requires a subscription, but \"{}\" is not one", name);
-  }
-  const AdminRequest request = ExplainRequest(server, name, message);
-  if (is_subscription) return FetchAndPrint(request, is_json, &PrintSubscription);
-  if (is_topic) return FetchAndPrint(request, is_json, &PrintTopic);
-  if (JobName::Parse(name).ok()) return FetchAndPrint(request, is_json, &PrintJob);
-  if (is_queue) return FetchAndPrint(request, is_json, &PrintQueue);
-  return FetchAndPrint(request, is_json, &PrintTask);
+void AddExplainCommand(Registry& registry) {
+  auto* const flags = registry.Make<ExplainFlags>();
+  CLI::App* const command = registry.Add(
+      "explain", "Explain why a task, a queue, a message or a job is waiting.", [flags] {
+        return Explain(flags->server, flags->names.Resource(flags->name), flags->message,
+                       flags->is_json);
+      });
+  command
+      ->add_option("NAME", flags->name,
+                   "queues/Q, queues/Q/tasks/T, subscriptions/S, topics/T, jobs/J, or a full name")
+      ->required();
+  flags->names.AddLocationOptions(command);
+  command->add_option("MESSAGE_ID", flags->message, "A message in the subscription");
+  AddJsonFlag(command, &flags->is_json);
+  AddServerOption(command, &flags->server);
 }
 
 }  // namespace sluice::cli

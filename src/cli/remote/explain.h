@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "cli/common/admin_client.h"
-#include "cli/common/exit_code.h"
 #include "responses/tasks.h"
 #include "sluice/status.h"
 
@@ -19,10 +18,6 @@ namespace sluice::cli {
 /// `message` is the id of a message of the subscription, or empty.
 [[nodiscard]] AdminRequest ExplainRequest(const std::string& server, std::string_view name,
                                           std::string_view message = "");
-
-/// Prints the explanation.
-CommandResult Explain(const std::string& server, const std::string& name,
-                      const std::string& message, bool is_json = false);
 
 /// The `webhook-id` and the kept request of a finished task, as far as the response has them.
 void PrintSentRequest(const responses::Task& task);

@@ -1,14 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/jobs.h"
 
+// `sluice jobs`, through the APIs of a running server.
+
+#include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/names.h"
+#include "cli/common/exit_code.h"
+#include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/public_api.h"
+#include "cli/remote/setting_flags.h"
 #include "responses/jobs.h"
 
 namespace sluice::cli {
@@ -45,64 +55,119 @@ constexpr SettingFlag kJobFlags[] = {
      "How often the delay doubles", SettingFlag::kNotZero},
 };
 
-}  // namespace
+class JobCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void JobCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("jobs", "Manage jobs, which run on a schedule.");
-  command_->require_subcommand(1);
-  const auto add = [this](const char* verb, const char* help) {
-    CLI::App* const command = command_->add_subcommand(verb, help);
-    command->add_option("JOB", jobs_, "J or projects/P/locations/L/jobs/J; one or more")
-        ->required();
-    names_.AddLocationOptions(command);
-    return command;
-  };
+ private:
+  using Verb = Status (JobCommands::*)(const std::string& name) const;
+
+  /// Adds a verb that runs for each of the jobs that the user names.
+  CLI::App* AddVerb(Registry& group, const char* name, const char* help, Verb verb);
+
+  Status Create(const std::string& name) const { return CreateOrUpdate(name, /*is_new=*/true); }
+  Status List() const;
+  Status Show(const std::string& name) const;
+  Status Update(const std::string& name) const { return CreateOrUpdate(name, /*is_new=*/false); }
+  Status Pause(const std::string& name) const { return ChangeState(name, "pause"); }
+  Status Resume(const std::string& name) const { return ChangeState(name, "resume"); }
+  Status RunNow(const std::string& name) const;
+  CommandResult Delete() const;
+
+  void AddJobArguments(CLI::App* command);
+  /// Checks all names before the first call, so that a typo changes nothing.
+  StatusOr<std::vector<std::string>> CheckedJobs() const;
+  Status CreateOrUpdate(const std::string& name, bool is_new) const;
+  Status ChangeState(const std::string& name, std::string_view method) const;
+  [[nodiscard]] PublicApi Service() const { return PublicApi(server_, PublicApi::kScheduler); }
+
+  std::string server_;
+  ShortNames names_;
+  std::vector<std::string> jobs_;
+  SettingFlags settings_;
+  std::uint64_t limit_ = kUnlimited;
+  bool only_failing_ = false;
+  bool runs_if_paused_ = false;
+  bool is_json_ = false;
+};
+
+void JobCommands::AddTo(Registry& registry) {
+  Registry& group = registry.AddGroup("jobs", "Manage jobs, which run on a schedule.");
   CLI::App* const create =
-      add("create", "Create jobs, with --schedule and either --url or --topic.");
-  CLI::App* const list = command_->add_subcommand("list", "List the jobs of a project.");
+      AddVerb(group, "create", "Create jobs, with --schedule and either --url or --topic.",
+              &JobCommands::Create);
+  CLI::App* const list =
+      group.Add("list", "List the jobs of a project.", [this] { return ToCommandResult(List()); });
   list->add_flag("--failing", only_failing_, "Only jobs whose last attempt failed");
   AddLimitOption(list, &limit_);
   names_.AddProjectOption(list);
-  add("show", "Show all settings of jobs.");
-  settings_.AddTo(create, add("update", "Change the settings of jobs."), kJobFlags);
-  add("pause", "Stop scheduling jobs, and cancel their retries.");
-  add("resume", "Schedule paused jobs from now on.");
-  add("run", "Start an additional run now.")
+  AddVerb(group, "show", "Show all settings of jobs.", &JobCommands::Show);
+  CLI::App* const update =
+      AddVerb(group, "update", "Change the settings of jobs.", &JobCommands::Update);
+  settings_.AddTo(create, update, kJobFlags);
+  AddVerb(group, "pause", "Stop scheduling jobs, and cancel their retries.", &JobCommands::Pause);
+  AddVerb(group, "resume", "Schedule paused jobs from now on.", &JobCommands::Resume);
+  AddVerb(group, "run", "Start an additional run now.", &JobCommands::RunNow)
       ->add_flag("--even-if-paused", runs_if_paused_, "Run a paused job once; it stays paused");
-  add("delete", "Delete jobs. This cannot be undone.");
-  for (CLI::App* command : command_->get_subcommands({})) {
+  AddJobArguments(
+      group.Add("delete", "Delete jobs. This cannot be undone.", this, &JobCommands::Delete));
+  for (CLI::App* command : group.commands()) {
     AddJsonFlag(command, &is_json_);
     AddServerOption(command, &server_);
   }
 }
 
-CommandResult JobCommands::Run() const {
-  const std::string verb = command_->get_subcommands().front()->get_name();
-  if (verb == "list") {
-    SLUICE_RETURN_IF_ERROR(List());
-    return ExitCode::kOk;
-  }
-  const std::vector<std::string> jobs = names_.All(jobs_, &ShortNames::Job);
+CLI::App* JobCommands::AddVerb(Registry& group, const char* name, const char* help, Verb verb) {
+  CLI::App* const command = group.Add(name, help, [this, verb]() -> CommandResult {
+    SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> jobs, CheckedJobs());
+    return ForEachName(jobs, [&](const std::string& job) { return (this->*verb)(job); });
+  });
+  AddJobArguments(command);
+  return command;
+}
+
+void JobCommands::AddJobArguments(CLI::App* command) {
+  command->add_option("JOB", jobs_, "J or projects/P/locations/L/jobs/J; one or more")->required();
+  names_.AddLocationOptions(command);
+}
+
+StatusOr<std::vector<std::string>> JobCommands::CheckedJobs() const {
+  std::vector<std::string> jobs = names_.All(jobs_, &ShortNames::Job);
   for (const std::string& job : jobs) SLUICE_RETURN_IF_ERROR(JobName::Parse(job).status());
-  const PublicApi service(server_, PublicApi::kScheduler);
-  if (verb == "delete") return DeleteNamed(service, jobs, is_json_);
-  return ForEachName(jobs, [&](const std::string& name) -> Status {
-    if (verb == "create" || verb == "update") return CreateOrUpdate(name, verb == "create");
-    if (runs_if_paused_) {
-      SLUICE_ASSIGN_OR_RETURN(const auto row,
-                              PostAdmin<responses::Job>(server_, "jobs:run", Json{{"job", name}}));
-      is_json_ ? PrintJson(row) : PrintChange(Json{{"name", name}}, "started", false);
-      return {};
-    }
-    SLUICE_ASSIGN_OR_RETURN(const Json job,
-                            verb == "show" ? service.Get(name, "") : service.Call(name, verb));
-    if (verb == "show") {
-      PrintResource(job, is_json_);
+  return jobs;
+}
+
+CommandResult JobCommands::Delete() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> jobs, CheckedJobs());
+  return DeleteNamed(Service(), jobs, is_json_);
+}
+
+Status JobCommands::Show(const std::string& name) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json job, Service().Get(name, ""));
+  PrintResource(job, is_json_);
+  return {};
+}
+
+Status JobCommands::ChangeState(const std::string& name, std::string_view method) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json job, Service().Call(name, method));
+  PrintChange(job, ValueText(job, "/state", ""), is_json_);
+  return {};
+}
+
+Status JobCommands::RunNow(const std::string& name) const {
+  if (runs_if_paused_) {
+    SLUICE_ASSIGN_OR_RETURN(const auto row,
+                            PostAdmin<responses::Job>(server_, "jobs:run", Json{{"job", name}}));
+    if (is_json_) {
+      PrintJson(row);
     } else {
-      PrintChange(job, verb == "run" ? "started" : ValueText(job, "/state", ""), is_json_);
+      PrintChange(Json{{"name", name}}, "started", false);
     }
     return {};
-  });
+  }
+  SLUICE_ASSIGN_OR_RETURN(const Json job, Service().Call(name, "run"));
+  PrintChange(job, "started", is_json_);
+  return {};
 }
 
 Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
@@ -112,11 +177,15 @@ Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
   if (targets > 1 || (is_new && targets == 0))
     return InvalidArgument("a job either sends a request (--url) or publishes a message (--topic)");
   patch.resource["name"] = name;
-  const PublicApi service(server_, PublicApi::kScheduler);
+  const PublicApi service = Service();
   SLUICE_ASSIGN_OR_RETURN(const Json job,
                           is_new ? service.Create(name.substr(0, name.rfind('/')), patch.resource)
                                  : service.Patch(name, "updateMask=" + patch.mask, patch.resource));
-  is_new ? PrintName(job, is_json_) : PrintChange(job, "updated", is_json_);
+  if (is_new) {
+    PrintName(job, is_json_);
+  } else {
+    PrintChange(job, "updated", is_json_);
+  }
   // The caller may lack the permission to explain the job, so an error is ignored.
   if (const auto explained = CallAdmin<responses::Job>(ExplainRequest(server_, name, ""));
       explained.ok()) {
@@ -133,9 +202,12 @@ Status JobCommands::List() const {
                             PostAdmin<responses::JobPage>(server_, "jobs:list", request));
     if (!is_json_ && left == limit_) PrintLine(kRow, "STATUS", "NEXT RUN", "SCHEDULE", "NAME", "");
     for (auto job = page.jobs.begin(); job != page.jobs.end() && left > 0; ++job, --left) {
-      is_json_ ? PrintJson(*job)
-               : PrintLine(kRow, job->status, job->next_runs.empty() ? "-" : job->next_runs.front(),
-                           job->schedule, job->name, job->description);
+      if (is_json_) {
+        PrintJson(*job);
+      } else {
+        PrintLine(kRow, job->status, job->next_runs.empty() ? "-" : job->next_runs.front(),
+                  job->schedule, job->name, job->description);
+      }
     }
     if (const auto& missing = OrEmpty(page.unavailable_shards); !missing.empty())
       return Unavailable("the list is incomplete: {}", missing.front().reason);
@@ -145,5 +217,9 @@ Status JobCommands::List() const {
   }
   return {};
 }
+
+}  // namespace
+
+void AddJobCommands(Registry& registry) { registry.Make<JobCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

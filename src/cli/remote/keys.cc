@@ -1,17 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/keys.h"
+
+// `sluice keys`: the settings and the health of a queue's keys, through the admin API of a running
+// server.
 
 #include <fmt/ranges.h>
 
+#include <CLI/CLI.hpp>
+#include <map>
+#include <string>
 #include <tuple>
+#include <vector>
 
 #include "base/counted.h"
 #include "cli/common/confirmation.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
+#include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/queue_keys.h"
+#include "responses/tasks.h"
 
 namespace sluice::cli {
 namespace {
@@ -55,29 +66,34 @@ void PrintKeyDetails(const responses::Key& key) {
   for (const std::string& setting : SettingsOfKey(key)) PrintLine("  setting {}", setting);
 }
 
-void PrintKeyChange(const std::string& verb, const responses::KeyChanged& change) {
-  if (verb == "erase") {
-    PrintLine("erased {}: {}, {} and {} from the history", change.key.key,
-              Counted(change.erased_tasks, "task"),
-              Counted(change.erased_dead_letters, "dead letter"),
-              Counted(change.erased_history, "finished task"));
-  } else if (verb == "retry") {
-    PrintLine("{} in backoff made due, and {} redriven", Counted(change.made_due, "task"),
-              Counted(change.redriven, "dead letter"));
-  } else {
-    PrintKeyDetails(change.key);
-    if (change.made_due > 0) PrintLine("{} in backoff made due", Counted(change.made_due, "task"));
-  }
-  if (verb == "update" && change.key.dead_letters > 0)
+void PrintKeyChange(const responses::KeyChanged& change) {
+  PrintKeyDetails(change.key);
+  if (change.made_due > 0) PrintLine("{} in backoff made due", Counted(change.made_due, "task"));
+}
+
+void PrintKeyUpdate(const responses::KeyChanged& change) {
+  PrintKeyChange(change);
+  if (change.key.dead_letters > 0)
     PrintLine("its dead letters stay; `sluice keys retry` sends them");
 }
 
-void PrintKeyNotes(const std::string& verb, const responses::KeyChanged& change) {
-  for (const std::string& note : change.notes) PrintError("{}", note);
-  if (verb == "erase" &&
-      change.erased_tasks + change.erased_dead_letters + change.erased_history == 0)
-    PrintError(
-        "the key had no tasks, dead letters or history; check its spelling, because case matters");
+void PrintKeyRetry(const responses::KeyChanged& change) {
+  PrintLine("{} in backoff made due, and {} redriven", Counted(change.made_due, "task"),
+            Counted(change.redriven, "dead letter"));
+}
+
+void PrintKeyErasure(const responses::KeyChanged& change) {
+  PrintLine("erased {}: {}, {} and {} from the history", change.key.key,
+            Counted(change.erased_tasks, "task"),
+            Counted(change.erased_dead_letters, "dead letter"),
+            Counted(change.erased_history, "finished task"));
+}
+
+// The reasons why a task cannot be attributed to a key.
+constexpr const char* kQueueHadNoKeys = "the queue did not use keys when they were created";
+constexpr const char* kTasksHaveNoKey = "they predate flow control and have no Sluice-Key";
+
+void PrintKeyOmissions(const responses::KeyChanged& change, const char* why_unattributed) {
   if (change.already_replayed > 0) {
     PrintError("leaving out {} that a replay has already copied",
                Counted(change.already_replayed, "dead letter"));
@@ -88,10 +104,7 @@ void PrintKeyNotes(const std::string& verb, const responses::KeyChanged& change)
   }
   if (change.unattributed == 0) return;
   PrintError("this does not affect {} that cannot be attributed to a key, because {}",
-             Counted(change.unattributed, "task"),
-             verb == "erase" || verb == "retry"
-                 ? "they predate flow control and have no Sluice-Key"
-                 : "the queue did not use keys when they were created");
+             Counted(change.unattributed, "task"), why_unattributed);
 }
 
 /// Otherwise a queue that ignores keys would look as if none of them were failing.
@@ -105,14 +118,48 @@ void WarnOfUnattributedTasks(const responses::KeyPage& page) {
                  : "; to track the health of keys, use `sluice queues update --flow-control on`");
 }
 
-}  // namespace
+class KeyCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void KeyCommands::AddTo(CLI::App* app) {
-  command_ =
-      app->add_subcommand("keys", "Watch, change, pause, retry and erase one key of a queue.");
-  command_->require_subcommand(1);
-  const auto add = [this](const char* name, const char* help, bool has_key = true) {
-    CLI::App* const command = command_->add_subcommand(name, help);
+ private:
+  using Printer = void (*)(const responses::KeyChanged&);
+
+  CommandResult List() const { return ToCommandResult(PrintKeys(names_.Queue(queue_))); }
+  CommandResult Show() const { return ToCommandResult(PrintKey(names_.Queue(queue_))); }
+  CommandResult Update() const { return ChangeSettings("update", &PrintKeyUpdate); }
+  CommandResult Pause() const { return ChangeSettings("pause", &PrintKeyChange); }
+  CommandResult Resume() const { return ChangeSettings("resume", &PrintKeyChange); }
+  CommandResult Retry() const;
+  CommandResult Erase() const;
+
+  Status PrintKeys(const std::string& queue) const;
+  Status PrintKey(const std::string& queue) const;
+  CommandResult ChangeSettings(const std::string& verb, Printer print) const;
+  /// Calls the admin API's method `keys:VERB`, and prints the result with the server's notes.
+  StatusOr<responses::KeyChanged> ActAndPrint(const std::string& verb, Printer print) const;
+  Status ConfirmErasure(const std::string& queue) const;
+  /// Repeats the call until the action is complete, and adds up the results.
+  StatusOr<responses::KeyChanged> Act(const std::string& verb, const std::string& queue) const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string queue_;
+  std::string key_;
+  std::map<std::string, std::string> settings_;  // by their name in the request
+  std::vector<std::string> cleared_;
+  std::uint64_t limit_ = kUnlimited;
+  bool only_failing_ = false;
+  bool is_confirmed_ = false;
+  bool is_json_ = false;
+};
+
+void KeyCommands::AddTo(Registry& registry) {
+  Registry& keys =
+      registry.AddGroup("keys", "Watch, change, pause, retry and erase one key of a queue.");
+  const auto add = [&](const char* name, const char* help,
+                       CommandResult (KeyCommands::*run)() const, bool has_key = true) {
+    CLI::App* const command = keys.Add(name, help, this, run);
     command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
     if (has_key) {
       command
@@ -125,13 +172,14 @@ void KeyCommands::AddTo(CLI::App* app) {
     AddServerOption(command, &server_);
     return command;
   };
-  CLI::App* const list =
-      add("list", "List the keys with tasks or settings, failing ones first.", false);
+  CLI::App* const list = add("list", "List the keys with tasks or settings, failing ones first.",
+                             &KeyCommands::List, /*has_key=*/false);
   list->add_flag("--failing", only_failing_, "Only keys that have failed for ten minutes");
   AddLimitOption(list, &limit_);
-  add("show", "Show the health and the settings of a key.");
+  add("show", "Show the health and the settings of a key.", &KeyCommands::Show);
   CLI::App* const update =
-      add("update", "Change the named settings of a key, also for its waiting tasks.");
+      add("update", "Change the named settings of a key, also for its waiting tasks.",
+          &KeyCommands::Update);
   for (const auto& [name, type, help] :
        {std::tuple("url", "URL", "Send its tasks here instead of to their own URL"),
         std::tuple("sign", "NAME/LABEL", "Sign with this secret, or with two separated by a space"),
@@ -146,29 +194,54 @@ void KeyCommands::AddTo(CLI::App* app) {
       ->type_name("SETTING")
       ->allow_extra_args(false)
       ->delimiter(',');
-  add("pause", "Stop sending the tasks of a key. New tasks are still accepted.");
-  add("resume", "Send the tasks of a paused key again.");
-  add("retry", "Send the dead letters of a key and its tasks in backoff now, within its limits.");
-  add("erase", "Remove the settings, tasks, dead letters and history of a key.")
+  add("pause", "Stop sending the tasks of a key. New tasks are still accepted.",
+      &KeyCommands::Pause);
+  add("resume", "Send the tasks of a paused key again.", &KeyCommands::Resume);
+  add("retry", "Send the dead letters of a key and its tasks in backoff now, within its limits.",
+      &KeyCommands::Retry);
+  add("erase", "Remove the settings, tasks, dead letters and history of a key.",
+      &KeyCommands::Erase)
       ->add_flag("--yes", is_confirmed_, "Do not ask for confirmation");
 }
 
-CommandResult KeyCommands::Run() const {
-  const std::string verb = command_->get_subcommands().front()->get_name();
-  const std::string queue = names_.Queue(queue_);
-  if (verb == "list" || verb == "show") {
-    SLUICE_RETURN_IF_ERROR(verb == "list" ? List(queue) : Show(queue));
-    return ExitCode::kOk;
-  }
-  if (verb == "erase" && !is_confirmed_) SLUICE_RETURN_IF_ERROR(ConfirmErasure(queue));
-  SLUICE_ASSIGN_OR_RETURN(const responses::KeyChanged change, Act(verb, queue));
-  is_json_ ? PrintJson(change) : PrintKeyChange(verb, change);
-  FlushOutput();
-  PrintKeyNotes(verb, change);
+CommandResult KeyCommands::ChangeSettings(const std::string& verb, Printer print) const {
+  SLUICE_ASSIGN_OR_RETURN(const responses::KeyChanged change, ActAndPrint(verb, print));
+  PrintKeyOmissions(change, kQueueHadNoKeys);
   return ExitCode::kOk;
 }
 
-Status KeyCommands::List(const std::string& queue) const {
+CommandResult KeyCommands::Retry() const {
+  SLUICE_ASSIGN_OR_RETURN(const responses::KeyChanged change, ActAndPrint("retry", &PrintKeyRetry));
+  PrintKeyOmissions(change, kTasksHaveNoKey);
+  return ExitCode::kOk;
+}
+
+CommandResult KeyCommands::Erase() const {
+  if (!is_confirmed_) SLUICE_RETURN_IF_ERROR(ConfirmErasure(names_.Queue(queue_)));
+  SLUICE_ASSIGN_OR_RETURN(const responses::KeyChanged change,
+                          ActAndPrint("erase", &PrintKeyErasure));
+  if (change.erased_tasks + change.erased_dead_letters + change.erased_history == 0) {
+    PrintError(
+        "the key had no tasks, dead letters or history; check its spelling, because case matters");
+  }
+  PrintKeyOmissions(change, kTasksHaveNoKey);
+  return ExitCode::kOk;
+}
+
+StatusOr<responses::KeyChanged> KeyCommands::ActAndPrint(const std::string& verb,
+                                                         Printer print) const {
+  SLUICE_ASSIGN_OR_RETURN(responses::KeyChanged change, Act(verb, names_.Queue(queue_)));
+  if (is_json_) {
+    PrintJson(change);
+  } else {
+    print(change);
+  }
+  FlushOutput();
+  for (const std::string& note : change.notes) PrintError("{}", note);
+  return change;
+}
+
+Status KeyCommands::PrintKeys(const std::string& queue) const {
   SLUICE_ASSIGN_OR_RETURN(const auto first,
                           PostAdmin<responses::KeyPage>(server_, kListKeys.method,
                                                         {{"queue", queue}, {"page_size", 1}}));
@@ -188,7 +261,7 @@ Status KeyCommands::List(const std::string& queue) const {
                                }));
 }
 
-Status KeyCommands::Show(const std::string& queue) const {
+Status KeyCommands::PrintKey(const std::string& queue) const {
   SLUICE_ASSIGN_OR_RETURN(const auto page, PostAdmin<responses::KeyPage>(
                                                server_, kListKeys.method,
                                                {{"queue", queue}, {"key", key_}, {"idle", true}}));
@@ -210,7 +283,11 @@ Status KeyCommands::Show(const std::string& queue) const {
         "the key \"{}\" has no tasks, dead letters, settings or recent success in queue {}", key_,
         queue);
   }
-  is_json_ ? PrintJson(key) : PrintKeyDetails(key);
+  if (is_json_) {
+    PrintJson(key);
+  } else {
+    PrintKeyDetails(key);
+  }
   return {};
 }
 
@@ -252,5 +329,9 @@ StatusOr<responses::KeyChanged> KeyCommands::Act(const std::string& verb,
   }
   return total;
 }
+
+}  // namespace
+
+void AddKeyCommands(Registry& registry) { registry.Make<KeyCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/messages.h"
 
+// `sluice publish` and `sluice pull`, through the public API of a running server.
+
+#include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cstdint>
+#include <nlohmann/json.hpp>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "base/counted.h"
 #include "base/message_names.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/input_data.h"
 #include "cli/common/input_lines.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/public_api.h"
 
 namespace sluice::cli {
@@ -129,27 +138,44 @@ Status Nack(const PublicApi& service, const std::string& subscription, const Jso
   return absl::OkStatus();
 }
 
-}  // namespace
+class PublishCommand {
+ public:
+  void AddTo(Registry& registry);
 
-void PublishCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("publish", "Publish messages and print their IDs.");
-  command_->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
-  CLI::Option* const data = command_->add_option(
+ private:
+  CommandResult Run() const;
+  [[nodiscard]] StatusOr<nlohmann::json> Attributes() const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string topic_;
+  std::vector<std::string> messages_;
+  std::vector<std::string> files_;
+  std::vector<std::string> attributes_;  // NAME=VALUE
+  std::string ordering_key_;
+  bool is_json_ = false;
+};
+
+void PublishCommand::AddTo(Registry& registry) {
+  CLI::App* const command =
+      registry.Add("publish", "Publish messages and print their IDs.", this, &PublishCommand::Run);
+  command->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
+  CLI::Option* const data = command->add_option(
       "MESSAGE", messages_, "Message data, or - to publish each line of standard input");
-  command_
+  command
       ->add_option("--file", files_,
                    "Publish this file, or with - standard input, as one message; repeatable")
       ->type_name("FILE")
       ->allow_extra_args(false)
       ->excludes(data);
-  command_->add_option("--attribute", attributes_, "NAME=VALUE, added to each message; repeatable")
+  command->add_option("--attribute", attributes_, "NAME=VALUE, added to each message; repeatable")
       ->allow_extra_args(false);
-  command_->add_option(
+  command->add_option(
       "--ordering-key", ordering_key_,
       "Messages with the same key are delivered in order if the subscription enables it");
-  AddJsonFlag(command_, &is_json_);
-  names_.AddProjectOption(command_);
-  AddServerOption(command_, &server_);
+  AddJsonFlag(command, &is_json_);
+  names_.AddProjectOption(command);
+  AddServerOption(command, &server_);
 }
 
 StatusOr<Json> PublishCommand::Attributes() const {
@@ -179,18 +205,33 @@ CommandResult PublishCommand::Run() const {
   return ExitCode::kOk;
 }
 
-void PullCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand(
-      "pull", "Print messages from a subscription. Without --ack, they are redelivered.");
-  command_->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")
-      ->required();
-  command_->add_option("--max,--limit", count_max_, "Maximum number of messages")
+class PullCommand {
+ public:
+  void AddTo(Registry& registry);
+
+ private:
+  CommandResult Run() const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string subscription_;
+  std::uint64_t count_max_ = 10;
+  bool is_acknowledged_ = false;
+  bool is_json_ = false;
+};
+
+void PullCommand::AddTo(Registry& registry) {
+  CLI::App* const command = registry.Add(
+      "pull", "Print messages from a subscription. Without --ack, they are redelivered.", this,
+      &PullCommand::Run);
+  command->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")->required();
+  command->add_option("--max,--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
-  command_->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");
-  AddJsonFlag(command_, &is_json_);
-  names_.AddProjectOption(command_);
-  AddServerOption(command_, &server_);
+  command->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");
+  AddJsonFlag(command, &is_json_);
+  names_.AddProjectOption(command);
+  AddServerOption(command, &server_);
 }
 
 CommandResult PullCommand::Run() const {
@@ -225,6 +266,13 @@ CommandResult PullCommand::Run() const {
   }
   SLUICE_RETURN_IF_ERROR(Nack(service, name, unacknowledged));
   return ExitCode::kOk;
+}
+
+}  // namespace
+
+void AddMessageCommands(Registry& registry) {
+  registry.Make<PublishCommand>()->AddTo(registry);
+  registry.Make<PullCommand>()->AddTo(registry);
 }
 
 }  // namespace sluice::cli

@@ -1,21 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/queues.h"
 
+// `sluice queues`: creates, lists, shows, updates, pauses, resumes, purges and deletes queues
+// through the public API of a running server.
+
+#include <CLI/CLI.hpp>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "admin/overview/overview.h"
 #include "base/counted.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/queue_keys.h"
+#include "cli/remote/queue_option_flags.h"
+#include "cli/remote/setting_flags.h"
 #include "core/tasks/flows/queue_options.h"
 #include "responses/overview.h"
 
@@ -144,78 +155,117 @@ bool MayLackAnOption(const Status& refusal) {
   return absl::IsInvalidArgument(refusal) || absl::IsFailedPrecondition(refusal);
 }
 
-}  // namespace
+class QueueCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void QueueCommands::AddTo(CLI::App* app) {
-  command_ =
-      app->add_subcommand("queues", "Create, list, show, update, pause, purge and delete queues.");
-  command_->require_subcommand(1);
-  create_ = command_->add_subcommand("create", "Create queues.");
-  list_ = command_->add_subcommand("list", "List the queues of a project or a location.");
-  list_->add_option("PARENT", parent_, "A project, or projects/P/locations/L [default: --project]");
-  AddLimitOption(list_, &limit_);
-  show_ = command_->add_subcommand("show", "Show all settings and statistics of a queue.");
-  update_ = command_->add_subcommand("update", "Change the settings of queues.");
-  settings_.AddTo(create_, update_, kQueueFlags);
-  options_.AddTo(create_, update_);
-  std::vector<CLI::App*> commands = {create_, update_};
-  for (const auto& [verb, help] :
-       {std::pair("pause", "Stop dispatching tasks. New tasks are still accepted."),
-        std::pair("resume", "Resume dispatching tasks."),
-        std::pair("purge", "Delete all tasks. This cannot be undone."),
-        std::pair("delete", "Delete queues with all their tasks. This cannot be undone.")}) {
-    commands.push_back(command_->add_subcommand(verb, help));
+ private:
+  using Verb = CommandResult (QueueCommands::*)(const std::vector<std::string>& queues) const;
+
+  /// Adds a verb that acts on the queues that the user names. `key_command` does the same for one
+  /// key, and is suggested if an argument turns out to be a key.
+  CLI::App* AddVerb(Registry& group, const char* name, const char* help, Verb verb,
+                    const char* key_command = nullptr);
+
+  CommandResult Create(const std::vector<std::string>& queues) const;
+  CommandResult List() const;
+  CommandResult Show(const std::vector<std::string>& queues) const;
+  CommandResult Update(const std::vector<std::string>& queues) const;
+  CommandResult Pause(const std::vector<std::string>& queues) const {
+    return ChangeState(queues, "pause");
   }
-  for (CLI::App* command : commands) {
-    command->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q; one or more")
-        ->required();
+  CommandResult Resume(const std::vector<std::string>& queues) const {
+    return ChangeState(queues, "resume");
   }
-  command_->get_subcommand("purge")->add_flag(
-      "--cancel-attempts", cancels_attempts_,
-      "Also abort the requests in flight, which frees their slots");
-  command_->get_subcommand("delete")->add_flag("--if-empty", requires_empty_,
-                                               "Refuse a queue that has tasks or dead letters");
-  keys_ = command_->add_subcommand(
-      "keys", "Show the backlog and the pace of each key of a queue, and why it waits.");
-  keys_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
-      ->required()
-      ->expected(1)
-      ->allow_extra_args(false);
-  keys_->add_option("KEY", key_, "A Sluice-Key or HOST:PORT [default: all keys]");
-  AddLimitOption(keys_, &limit_);
-  commands.insert(commands.end(), {list_, show_, keys_});
-  show_->add_option("QUEUE", queues_, "Q or projects/P/locations/L/queues/Q")
+  CommandResult Purge(const std::vector<std::string>& queues) const;
+  CommandResult Delete(const std::vector<std::string>& queues) const;
+  CommandResult Keys(const std::vector<std::string>& queues) const;
+
+  /// Fails if a later argument is not a queue but a key of the first one, as in `queues purge hooks
+  /// acme`. The user then means one key, whereas the command would act on all of them.
+  Status RefuseKeyArguments(const std::vector<std::string>& queues,
+                            std::string_view key_command) const;
+  CommandResult ChangeState(const std::vector<std::string>& queues, std::string_view method) const;
+  CommandResult PurgeAndCancel(const std::vector<std::string>& queues) const;
+  Status DeleteOne(const std::string& queue) const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string parent_;
+  std::vector<std::string> queues_;
+  std::string key_;
+  bool requires_empty_ = false;
+  bool cancels_attempts_ = false;
+  SettingFlags settings_;
+  QueueOptionFlags options_;
+  std::uint64_t limit_ = kUnlimited;
+  bool is_json_ = false;
+};
+
+void QueueCommands::AddTo(Registry& registry) {
+  Registry& group =
+      registry.AddGroup("queues", "Create, list, show, update, pause, purge and delete queues.");
+  constexpr const char* kOneQueue = "Q or projects/P/locations/L/queues/Q";
+  const auto add_for_several = [&](const char* name, const char* help, Verb verb,
+                                   const char* key_command) {
+    CLI::App* const command = AddVerb(group, name, help, verb, key_command);
+    command->add_option("QUEUE", queues_, fmt::format("{}; one or more", kOneQueue))->required();
+    return command;
+  };
+  CLI::App* const create =
+      add_for_several("create", "Create queues.", &QueueCommands::Create, nullptr);
+  CLI::App* const list =
+      group.Add("list", "List the queues of a project or a location.", this, &QueueCommands::List);
+  list->add_option("PARENT", parent_, "A project, or projects/P/locations/L [default: --project]");
+  AddLimitOption(list, &limit_);
+  AddVerb(group, "show", "Show all settings and statistics of a queue.", &QueueCommands::Show)
+      ->add_option("QUEUE", queues_, kOneQueue)
       ->required()
       ->expected(1);
-  for (CLI::App* command : commands) {
+  CLI::App* const update = add_for_several("update", "Change the settings of queues.",
+                                           &QueueCommands::Update, "`sluice keys update`");
+  settings_.AddTo(create, update, kQueueFlags);
+  options_.AddTo(create, update);
+  add_for_several("pause", "Stop dispatching tasks. New tasks are still accepted.",
+                  &QueueCommands::Pause, "`sluice keys pause`");
+  add_for_several("resume", "Resume dispatching tasks.", &QueueCommands::Resume,
+                  "`sluice keys resume`");
+  add_for_several("purge", "Delete all tasks. This cannot be undone.", &QueueCommands::Purge,
+                  "`sluice tasks bulk delete --key` or `sluice keys erase`")
+      ->add_flag("--cancel-attempts", cancels_attempts_,
+                 "Also abort the requests in flight, which frees their slots");
+  add_for_several("delete", "Delete queues with all their tasks. This cannot be undone.",
+                  &QueueCommands::Delete, "`sluice keys erase`")
+      ->add_flag("--if-empty", requires_empty_, "Refuse a queue that has tasks or dead letters");
+  CLI::App* const keys = AddVerb(
+      group, "keys", "Show the backlog and the pace of each key of a queue, and why it waits.",
+      &QueueCommands::Keys);
+  keys->add_option("QUEUE", queues_, kOneQueue)->required()->expected(1)->allow_extra_args(false);
+  keys->add_option("KEY", key_, "A Sluice-Key or HOST:PORT [default: all keys]");
+  AddLimitOption(keys, &limit_);
+  for (CLI::App* command : group.commands()) {
     AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
 }
 
-CommandResult QueueCommands::Run() const {
-  if (*list_) return List();
-  // Checks all names before the first call, so that a typo changes nothing.
-  const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
-  const std::string verb = command_->get_subcommands().front()->get_name();
-  if (!*create_) SLUICE_RETURN_IF_ERROR(RefuseKeyArguments(queues, verb));
-  for (const std::string& queue : queues) {
-    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
-  }
-  if (*create_) return Create(queues);
-  if (*update_) return Update(queues);
-  if (cancels_attempts_) return PurgeAndCancel(queues);
-  if (*keys_) {
-    SLUICE_RETURN_IF_ERROR(PrintQueueKeys(server_, queues.front(), key_, limit_, is_json_));
-    return ExitCode::kOk;
-  }
-  return *show_ ? Show(queues.front()) : Change(queues, verb);
+CLI::App* QueueCommands::AddVerb(Registry& group, const char* name, const char* help, Verb verb,
+                                 const char* key_command) {
+  return group.Add(name, help, [this, verb, key_command]() -> CommandResult {
+    // Checks all names before the first call, so that a typo changes nothing.
+    const std::vector<std::string> queues = names_.All(queues_, &ShortNames::Queue);
+    if (key_command != nullptr) SLUICE_RETURN_IF_ERROR(RefuseKeyArguments(queues, key_command));
+    for (const std::string& queue : queues) {
+      SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
+    }
+    return (this->*verb)(queues);
+  });
 }
 
 Status QueueCommands::RefuseKeyArguments(const std::vector<std::string>& queues,
-                                         std::string_view verb) const {
-  if (!QueueName::Parse(queues.front()).ok()) return {};  // Run reports that
+                                         std::string_view key_command) const {
+  if (!QueueName::Parse(queues.front()).ok()) return {};  // the caller reports that
   const PublicApi service(server_);
   for (std::size_t i = 1; i < queues.size(); ++i) {
     if (QueueName::Parse(queues[i]).ok() && service.Get(queues[i], "").ok()) continue;
@@ -224,9 +274,8 @@ Status QueueCommands::RefuseKeyArguments(const std::vector<std::string>& queues,
     // The message has no whole command, which would be wrong without the user's --project.
     return InvalidArgument(
         "\"{}\" is a key of the queue {}, not a queue, so nothing was changed. For one key, use "
-        "{}`sluice keys {}` instead",
-        queues_[i], queues_.front(), verb == "purge" ? "`sluice tasks bulk delete --key` or " : "",
-        verb == "purge" || verb == "delete" ? "erase" : verb);
+        "{} instead",
+        queues_[i], queues_.front(), key_command);
   }
   return {};
 }
@@ -295,8 +344,8 @@ CommandResult QueueCommands::List() const {
   return ExitCode::kOk;
 }
 
-CommandResult QueueCommands::Show(const std::string& queue) const {
-  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queue, kWithStats));
+CommandResult QueueCommands::Show(const std::vector<std::string>& queues) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json found, PublicApi(server_).Get(queues.front(), kWithStats));
   PrintResource(is_json_ ? found : WithOptionFields(found), is_json_);
   return ExitCode::kOk;
 }
@@ -313,7 +362,7 @@ CommandResult QueueCommands::PurgeAndCancel(const std::vector<std::string>& queu
   });
 }
 
-Status QueueCommands::Delete(const std::string& queue) const {
+Status QueueCommands::DeleteOne(const std::string& queue) const {
   responses::Queue before;
   if (requires_empty_) {
     SLUICE_RETURN_IF_ERROR(
@@ -336,18 +385,36 @@ Status QueueCommands::Delete(const std::string& queue) const {
   return {};
 }
 
-CommandResult QueueCommands::Change(const std::vector<std::string>& queues,
-                                    std::string_view verb) const {
+CommandResult QueueCommands::Delete(const std::vector<std::string>& queues) const {
+  return ForEachName(queues, [this](const std::string& name) { return DeleteOne(name); });
+}
+
+CommandResult QueueCommands::Purge(const std::vector<std::string>& queues) const {
+  if (cancels_attempts_) return PurgeAndCancel(queues);
   const PublicApi service(server_);
-  if (verb == "delete")
-    return ForEachName(queues, [this](const std::string& name) { return Delete(name); });
   return ForEachName(queues, [&](const std::string& name) -> Status {
-    SLUICE_ASSIGN_OR_RETURN(const Json queue, service.Call(name, verb));
-    const std::string now = verb == "purge" ? "purged at " + ValueText(queue, "/purgeTime", "?")
-                                            : ValueText(queue, "/state", "?");
-    PrintChange(queue, now, is_json_);
+    SLUICE_ASSIGN_OR_RETURN(const Json queue, service.Call(name, "purge"));
+    PrintChange(queue, "purged at " + ValueText(queue, "/purgeTime", "?"), is_json_);
     return absl::OkStatus();
   });
 }
+
+CommandResult QueueCommands::ChangeState(const std::vector<std::string>& queues,
+                                         std::string_view method) const {
+  const PublicApi service(server_);
+  return ForEachName(queues, [&](const std::string& name) -> Status {
+    SLUICE_ASSIGN_OR_RETURN(const Json queue, service.Call(name, method));
+    PrintChange(queue, ValueText(queue, "/state", "?"), is_json_);
+    return absl::OkStatus();
+  });
+}
+
+CommandResult QueueCommands::Keys(const std::vector<std::string>& queues) const {
+  return ToCommandResult(PrintQueueKeys(server_, queues.front(), key_, limit_, is_json_));
+}
+
+}  // namespace
+
+void AddQueueCommands(Registry& registry) { registry.Make<QueueCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/shards.h"
+
+// `sluice shards`, through the admin API of any node.
 
 #include <fmt/ranges.h>
 
+#include <CLI/CLI.hpp>
 #include <chrono>
+#include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -13,8 +18,10 @@
 #include "admin/shards/shard_api.h"
 #include "base/value_text.h"
 #include "cli/common/admin_client.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "config/shard_rules.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
@@ -62,24 +69,38 @@ void PrintShards(const responses::Shards& view) {
   }
 }
 
-}  // namespace
+class ShardsCommand {
+ public:
+  void AddTo(Registry& registry);
 
-void ShardsCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand(
+ private:
+  CommandResult Run() const;
+  CommandResult Check(const std::string& file) const;
+
+  std::string server_;
+  std::string wait_ = "0s";
+  std::optional<std::int64_t> version_;
+  std::optional<std::string> file_;
+  bool is_json_ = false;
+};
+
+void ShardsCommand::AddTo(Registry& registry) {
+  CLI::App* const command = registry.Add(
       "shards",
-      "Show the shards. Exit with 1 if one is down or has not confirmed the current shard list.");
-  command_->add_option("--wait", wait_, "Wait up to this long for all shards to be ready")
+      "Show the shards. Exit with 1 if one is down or has not confirmed the current shard list.",
+      this, &ShardsCommand::Run);
+  command->add_option("--wait", wait_, "Wait up to this long for all shards to be ready")
       ->type_name("DURATION");
-  command_->add_option("--list-version", version_, "Require this version of the list")
+  command->add_option("--list-version", version_, "Require this version of the list")
       ->type_name("N");
-  command_
+  command
       ->add_option(
           "--check", file_,
           "Only check whether the running shards would adopt the list in this configuration file")
       ->type_name("FILE")
       ->excludes("--wait", "--list-version");
-  command_->add_flag("--json", is_json_, "Print JSON");
-  AddServerOption(command_, &server_);
+  command->add_flag("--json", is_json_, "Print JSON");
+  AddServerOption(command, &server_);
 }
 
 CommandResult ShardsCommand::Check(const std::string& file) const {
@@ -96,8 +117,11 @@ CommandResult ShardsCommand::Check(const std::string& file) const {
       CallAdmin<responses::ShardListCheck>(
           {server_, std::string(admin::kShardsPath) + ":check", shards::EncodeList(list)}));
   for (const std::string& warning : check.warnings) PrintError("{}", warning);
-  is_json_ ? PrintJson(check)
-           : PrintLine("all running shards would adopt version {}", list.version);
+  if (is_json_) {
+    PrintJson(check);
+  } else {
+    PrintLine("all running shards would adopt version {}", list.version);
+  }
   return ExitCode::kOk;
 }
 
@@ -115,10 +139,18 @@ CommandResult ShardsCommand::Run() const {
     view = CallAdmin<responses::Shards>(request);
   }
   SLUICE_RETURN_IF_ERROR(view.status());
-  is_json_ ? PrintJson(*view) : PrintShards(*view);
+  if (is_json_) {
+    PrintJson(*view);
+  } else {
+    PrintShards(*view);
+  }
   const std::set<std::string> problems = ShardProblems(*view, version_);
   for (const std::string& problem : problems) PrintError("{}", problem);
   return problems.empty() ? ExitCode::kOk : ExitCode::kFailure;
 }
+
+}  // namespace
+
+void AddShardsCommand(Registry& registry) { registry.Make<ShardsCommand>()->AddTo(registry); }
 
 }  // namespace sluice::cli

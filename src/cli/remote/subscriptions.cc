@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/subscriptions.h"
 
+// `sluice subscriptions`: creates, lists, shows, updates, purges, seeks and deletes subscriptions,
+// and shows the messages of their backlogs without leasing them, through the APIs of a running
+// server. For dead letters see dead_messages.cc.
+
+#include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
 
 #include "base/message_names.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/public_api.h"
+#include "cli/remote/setting_flags.h"
 
 namespace sluice::cli {
 namespace {
@@ -111,103 +121,168 @@ void WarnIfNothingIsRetained(const PublicApi& service, const std::string& name) 
       name);
 }
 
-}  // namespace
+class SubscriptionCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void SubscriptionCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("subscriptions",
-                                 "Manage subscriptions, their backlogs and their dead letters.");
-  command_->require_subcommand(1);
-  create_ = command_->add_subcommand("create", "Create subscriptions to a topic.");
-  list_ =
-      command_->add_subcommand("list", "List the subscriptions of a project and their backlogs.");
-  list_->add_option("PROJECT", project_, "P or projects/P [default: --project]");
-  AddLimitOption(list_, &limit_);
-  AddPeek();
-  show_ = command_->add_subcommand("show", "Show all settings of a subscription.");
-  update_ = command_->add_subcommand("update", "Change the settings of subscriptions.");
-  settings_.AddTo(create_, update_, kSubscriptionFlags);
-  create_->get_option("--topic")->required();
-  create_->get_option("--max-delivery-attempts")->needs("--dead-letter-topic");
-  AddSeek();
-  delete_ = command_->add_subcommand("delete",
-                                     "Delete subscriptions with their backlogs. This cannot be "
-                                     "undone.");
-  for (CLI::App* command : {peek_, show_}) {
+ private:
+  using Verb = CommandResult (SubscriptionCommands::*)(const std::vector<std::string>& names) const;
+
+  /// Adds a verb that acts on the subscriptions that the user names.
+  CLI::App* AddVerb(Registry& group, const char* name, const char* help, Verb verb);
+  void AddPeekOptions(CLI::App* peek);
+  void AddSeekOptions(CLI::App* seek);
+
+  CommandResult Create(const std::vector<std::string>& names) const {
+    return CreateOrUpdate(names, /*is_new=*/true);
+  }
+  CommandResult Update(const std::vector<std::string>& names) const {
+    return CreateOrUpdate(names, /*is_new=*/false);
+  }
+  CommandResult List() const;
+  CommandResult Peek(const std::vector<std::string>& names) const;
+  CommandResult Show(const std::vector<std::string>& names) const;
+  CommandResult Purge(const std::vector<std::string>& names) const;
+  CommandResult Seek(const std::vector<std::string>& names) const;
+  CommandResult Delete(const std::vector<std::string>& names) const;
+
+  CommandResult CreateOrUpdate(const std::vector<std::string>& names, bool is_new) const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string project_;
+  std::vector<std::string> subscriptions_;
+  SettingFlags settings_;
+  std::string seek_time_;
+  std::string snapshot_;
+  std::string search_;
+  std::string after_;
+  std::uint64_t limit_ = kUnlimited;
+  std::uint64_t count_max_ = 10;
+  bool is_json_ = false;
+};
+
+void SubscriptionCommands::AddTo(Registry& registry) {
+  Registry& group = registry.AddGroup(
+      "subscriptions", "Manage subscriptions, their backlogs and their dead letters.");
+  CLI::App* const create =
+      AddVerb(group, "create", "Create subscriptions to a topic.", &SubscriptionCommands::Create);
+  CLI::App* const list =
+      group.Add("list", "List the subscriptions of a project and their backlogs.", this,
+                &SubscriptionCommands::List);
+  list->add_option("PROJECT", project_, "P or projects/P [default: --project]");
+  AddLimitOption(list, &limit_);
+  CLI::App* const peek =
+      AddVerb(group, "peek", "Show messages in the backlog without leasing them.",
+              &SubscriptionCommands::Peek);
+  AddPeekOptions(peek);
+  CLI::App* const show =
+      AddVerb(group, "show", "Show all settings of a subscription.", &SubscriptionCommands::Show);
+  CLI::App* const update = AddVerb(group, "update", "Change the settings of subscriptions.",
+                                   &SubscriptionCommands::Update);
+  settings_.AddTo(create, update, kSubscriptionFlags);
+  create->get_option("--topic")->required();
+  create->get_option("--max-delivery-attempts")->needs("--dead-letter-topic");
+  CLI::App* const purge = AddVerb(group, "purge", "Acknowledge all messages in the backlog.",
+                                  &SubscriptionCommands::Purge);
+  CLI::App* const seek =
+      AddVerb(group, "seek", "Replay or skip messages.", &SubscriptionCommands::Seek);
+  AddSeekOptions(seek);
+  CLI::App* const removal =
+      AddVerb(group, "delete", "Delete subscriptions with their backlogs. This cannot be undone.",
+              &SubscriptionCommands::Delete);
+  for (CLI::App* command : {peek, show}) {
     command->add_option("SUBSCRIPTION", subscriptions_, kSubscription)->required()->expected(1);
   }
-  for (CLI::App* command : {create_, update_, purge_, seek_, delete_}) {
+  for (CLI::App* command : {create, update, purge, seek, removal}) {
     command
         ->add_option("SUBSCRIPTION", subscriptions_, fmt::format("{}; one or more", kSubscription))
         ->required();
   }
-  for (CLI::App* command : {create_, list_, show_, peek_, update_, purge_, seek_, delete_}) {
+  for (CLI::App* command : group.commands()) {
     AddJsonFlag(command, &is_json_);
     names_.AddProjectOption(command);
     AddServerOption(command, &server_);
   }
-  dead_letters_.AddTo(command_);
+  AddDeadMessageCommands(group);
 }
 
-void SubscriptionCommands::AddPeek() {
-  peek_ = command_->add_subcommand("peek", "Show messages in the backlog without leasing them.");
-  peek_->add_option("--max,--limit", count_max_, "Maximum number of messages")
+void SubscriptionCommands::AddPeekOptions(CLI::App* peek) {
+  peek->add_option("--max,--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
-  peek_->add_option("--after", after_, "Start after the message with this ID");
-  AddSearchOption(peek_, &search_, kMessageSearchHelp);
+  peek->add_option("--after", after_, "Start after the message with this ID");
+  AddSearchOption(peek, &search_, kMessageSearchHelp);
 }
 
-void SubscriptionCommands::AddSeek() {
-  purge_ = command_->add_subcommand("purge", "Acknowledge all messages in the backlog.");
-  seek_ = command_->add_subcommand("seek", "Replay or skip messages.");
+void SubscriptionCommands::AddSeekOptions(CLI::App* seek) {
   CLI::Option* const time =
-      seek_
-          ->add_option("--time", seek_time_,
+      seek->add_option("--time", seek_time_,
                        "Deliver the messages published since this time, or this duration before "
                        "now, and acknowledge older ones")
           ->type_name("TIME");
-  seek_->add_option("--snapshot", snapshot_, "Restore the backlog of this snapshot")
+  seek->add_option("--snapshot", snapshot_, "Restore the backlog of this snapshot")
       ->type_name("SNAPSHOT")
       ->excludes(time);
 }
 
-CommandResult SubscriptionCommands::Run() const {
-  if (dead_letters_.is_chosen()) return dead_letters_.Run();
-  if (*list_) return List();
-  const std::vector<std::string> names = names_.All(subscriptions_, &ShortNames::Subscription);
-  // Checks all names before the first call, so that a typo changes nothing.
-  for (const std::string& each : names) {
-    SLUICE_RETURN_IF_ERROR(SubscriptionName::Parse(each).status());
-  }
-  const PublicApi service(server_, PublicApi::kPubsub);
-  if (*create_ || *update_) return CreateOrUpdate(names);
-  if (*purge_ || *seek_) return Seek(names);
-  if (*delete_) return DeleteNamed(service, names, is_json_);
-  if (*peek_) return Peek(names.front());
-  SLUICE_ASSIGN_OR_RETURN(const Json subscription, service.Get(names.front(), ""));
+CLI::App* SubscriptionCommands::AddVerb(Registry& group, const char* name, const char* help,
+                                        Verb verb) {
+  return group.Add(name, help, [this, verb]() -> CommandResult {
+    const std::vector<std::string> names = names_.All(subscriptions_, &ShortNames::Subscription);
+    // Checks all names before the first call, so that a typo changes nothing.
+    for (const std::string& each : names) {
+      SLUICE_RETURN_IF_ERROR(SubscriptionName::Parse(each).status());
+    }
+    return (this->*verb)(names);
+  });
+}
+
+CommandResult SubscriptionCommands::Show(const std::vector<std::string>& names) const {
+  SLUICE_ASSIGN_OR_RETURN(const Json subscription,
+                          PublicApi(server_, PublicApi::kPubsub).Get(names.front(), ""));
   PrintResource(subscription, is_json_);
   return ExitCode::kOk;
 }
 
-CommandResult SubscriptionCommands::CreateOrUpdate(const std::vector<std::string>& names) const {
+CommandResult SubscriptionCommands::Delete(const std::vector<std::string>& names) const {
+  return DeleteNamed(PublicApi(server_, PublicApi::kPubsub), names, is_json_);
+}
+
+CommandResult SubscriptionCommands::CreateOrUpdate(const std::vector<std::string>& names,
+                                                   bool is_new) const {
   SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
   const PublicApi service(server_, PublicApi::kPubsub);
   const Json update = {{"subscription", patch.resource}, {"updateMask", patch.mask}};
   return ForEachName(names, [&](const std::string& name) -> Status {
     SLUICE_RETURN_IF_ERROR(CheckDeadLetterTopic(service, name, patch.resource));
-    SLUICE_ASSIGN_OR_RETURN(const Json subscription, *create_ ? service.Put(name, patch.resource)
-                                                              : service.Patch(name, "", update));
-    *create_ ? PrintName(subscription, is_json_) : PrintChange(subscription, "updated", is_json_);
+    SLUICE_ASSIGN_OR_RETURN(const Json subscription, is_new ? service.Put(name, patch.resource)
+                                                            : service.Patch(name, "", update));
+    if (is_new) {
+      PrintName(subscription, is_json_);
+    } else {
+      PrintChange(subscription, "updated", is_json_);
+    }
+    return absl::OkStatus();
+  });
+}
+
+CommandResult SubscriptionCommands::Purge(const std::vector<std::string>& names) const {
+  const Json request = Json::object({{"time", kEndOfTime}});
+  const PublicApi service(server_, PublicApi::kPubsub);
+  return ForEachName(names, [&](const std::string& name) -> Status {
+    SLUICE_RETURN_IF_ERROR(service.Call(name, "seek", request, PublicApi::kEmpty).status());
+    PrintChange({{"name", name}, {"purged", true}}, "purged", is_json_);
     return absl::OkStatus();
   });
 }
 
 CommandResult SubscriptionCommands::Seek(const std::vector<std::string>& names) const {
-  std::string target = kEndOfTime;
+  std::string target;
   if (!snapshot_.empty()) {
     target = names_.Snapshot(snapshot_);
     SLUICE_RETURN_IF_ERROR(SnapshotName::Parse(target).status());
-  } else if (*seek_) {
+  } else {
     if (seek_time_.empty()) return InvalidArgument("--time or --snapshot is required");
     SLUICE_ASSIGN_OR_RETURN(target, ParseMoment("time", seek_time_));
   }
@@ -216,9 +291,9 @@ CommandResult SubscriptionCommands::Seek(const std::vector<std::string>& names) 
   return ForEachName(names, [&](const std::string& name) -> Status {
     SLUICE_RETURN_IF_ERROR(service.Call(name, "seek", request, PublicApi::kEmpty).status());
     if (!seek_time_.empty()) WarnIfNothingIsRetained(service, name);
-    Json done = *purge_ ? Json::object({{"purged", true}}) : request;
+    Json done = request;
     done["name"] = name;
-    PrintChange(done, *purge_ ? "purged" : "moved to " + target, is_json_);
+    PrintChange(done, "moved to " + target, is_json_);
     return absl::OkStatus();
   });
 }
@@ -249,16 +324,27 @@ CommandResult SubscriptionCommands::List() const {
   return ExitCode::kOk;
 }
 
-CommandResult SubscriptionCommands::Peek(const std::string& subscription) const {
+CommandResult SubscriptionCommands::Peek(const std::vector<std::string>& names) const {
+  const std::string& subscription = names.front();
   Json body = {{"subscription", subscription}};
   if (!after_.empty()) body["after"] = after_;
   if (!search_.empty()) body["filter"] = search_;
   std::uint64_t left = count_max_;
   SLUICE_RETURN_IF_ERROR(
       ListAdmin(server_, kPeekMessages, body, &left, [this](const responses::Message& message) {
-        is_json_ ? PrintJson(message) : PrintPeeked(message);
+        if (is_json_) {
+          PrintJson(message);
+        } else {
+          PrintPeeked(message);
+        }
       }));
   return ExitCode::kOk;
+}
+
+}  // namespace
+
+void AddSubscriptionCommands(Registry& registry) {
+  registry.Make<SubscriptionCommands>()->AddTo(registry);
 }
 
 }  // namespace sluice::cli

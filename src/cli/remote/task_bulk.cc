@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/task_bulk.h"
+
+// `sluice tasks bulk replay|redrive|expedite|delete`: selects tasks, shows their number, and then
+// applies the action to exactly these tasks, batch by batch.
 
 #include <atomic>
 
 #include "base/counted.h"
 #include "cli/common/confirmation.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
+#include "cli/remote/selection_flags.h"
+#include "responses/tasks.h"
 
 namespace sluice::cli {
+
+namespace {
 
 struct BulkAction {
   const char* name;
@@ -20,8 +28,6 @@ struct BulkAction {
   const char* participle;
   const char* why_skipped;
 };
-
-namespace {
 
 constexpr BulkAction kBulkReplay{
     "replay",        "Send finished tasks again; the queue needs Sluice-Queue: history=full.",
@@ -39,15 +45,44 @@ constexpr BulkAction kBulkDelete{"delete",  "Delete waiting tasks.", "waiting ta
 
 constexpr auto kBulkProgressInterval = std::chrono::seconds(5);
 
-}  // namespace
+class BulkCommands {
+ public:
+  void AddTo(Registry& tasks);
 
-void BulkCommands::AddTo(CLI::App* tasks) {
-  CLI::App* const bulk = tasks->add_subcommand(
-      "bulk", "Replay, redrive, expedite or delete tasks by key and time range.");
-  bulk->require_subcommand(1);
+ private:
+  struct Batches {
+    std::vector<std::vector<std::string>> ids;
+    std::uint64_t count = 0;
+    std::uint64_t skipped = 0;  // of these, as far as the server can tell in advance
+  };
+
+  CommandResult Run() const;
+  StatusOr<Batches> Select(nlohmann::json request) const;
+  /// `total` has what was done, also after an error.
+  Status Apply(const std::string& queue, const Batches& batches,
+               responses::TasksChanged* total) const;
+  StatusOr<responses::TasksChanged> ApplyBatch(nlohmann::json request) const;
+  void Report(std::uint64_t selected, const responses::TasksChanged& total) const;
+
+  const BulkAction* action_ = nullptr;
+  SelectionFlags selection_;
+  std::string server_;
+  /// The default is constant, so that repeating an interrupted command duplicates nothing.
+  std::string replay_id_ = "1";
+  bool is_all_ = false;
+  bool is_confirmed_ = false;
+  bool is_dry_run_ = false;
+  bool is_json_ = false;
+};
+
+void BulkCommands::AddTo(Registry& tasks) {
+  Registry& bulk =
+      tasks.AddGroup("bulk", "Replay, redrive, expedite or delete tasks by key and time range.");
   for (const BulkAction* action : {&kBulkReplay, &kBulkRedrive, &kBulkExpedite, &kBulkDelete}) {
-    CLI::App* const command = bulk->add_subcommand(action->name, action->help);
-    command->callback([this, action] { action_ = action; });
+    CLI::App* const command = bulk.Add(action->name, action->help, [this, action] {
+      action_ = action;
+      return Run();
+    });
     selection_.AddTo(command, action->event);
     if (action == &kBulkReplay) {
       selection_.AddOutcomeTo(
@@ -188,5 +223,9 @@ void BulkCommands::Report(std::uint64_t selected, const responses::TasksChanged&
   if (total.missing > 0) PrintLine("{} not replayed: no longer in the history", total.missing);
   FlushOutput();
 }
+
+}  // namespace
+
+void AddBulkCommands(Registry& tasks) { tasks.Make<BulkCommands>()->AddTo(tasks); }
 
 }  // namespace sluice::cli

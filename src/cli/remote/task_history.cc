@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/task_history.h"
+
+// `sluice tasks history|find|replay`: finished tasks, through the admin API of a running server.
 
 #include "base/counted.h"
 #include "base/names.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
+#include "cli/remote/selection_flags.h"
 #include "responses/tasks.h"
 
 namespace sluice::cli {
@@ -62,7 +66,13 @@ void PrintFoundTasks(const responses::FoundTasks& found, bool is_json) {
     if (task.replayable.value_or(false) && !task.dead_letter)
       PrintLine("  `sluice tasks replay {}` sends it again", task.name);
   }
-  for (const responses::Task& copy : others) is_json ? PrintJson(copy) : PrintFoundTask(copy);
+  for (const responses::Task& copy : others) {
+    if (is_json) {
+      PrintJson(copy);
+    } else {
+      PrintFoundTask(copy);
+    }
+  }
 }
 
 std::string ExtentOfSearch(const responses::FoundTasks& found) {
@@ -73,24 +83,43 @@ std::string ExtentOfSearch(const responses::FoundTasks& found) {
                      *found.history_enabled ? "empty" : "turned off");
 }
 
-}  // namespace
+class HistoryCommands {
+ public:
+  void AddTo(Registry& tasks);
 
-void HistoryCommands::AddTo(CLI::App* tasks) {
-  list_ = tasks->add_subcommand("history", "List the finished tasks of a queue, newest first.");
-  selection_.AddTo(list_, "ended");
-  selection_.AddOutcomeTo(list_, "Only completed, exhausted, expired, deleted or purged tasks");
-  AddLimitOption(list_, &limit_);
-  find_ = tasks->add_subcommand("find",
-                                "Find a task and its copies in all queues, whatever its state.");
-  find_->add_option("ID", id_, "The last part of the task's name")->required();
-  replay_ = tasks->add_subcommand("replay", "Send one finished task again, as a new task.");
-  replay_->add_option("TASK", id_, "QUEUE/ID or a full name")->required();
-  replay_
+ private:
+  CommandResult List() const;
+  CommandResult Find() const;
+  CommandResult Replay() const;
+
+  SelectionFlags selection_;
+  ShortNames names_;
+  std::string replay_id_ = "1";
+  std::string server_;
+  std::string id_;
+  std::uint64_t limit_ = kUnlimited;
+  bool is_json_ = false;
+};
+
+void HistoryCommands::AddTo(Registry& tasks) {
+  CLI::App* const list = tasks.Add("history", "List the finished tasks of a queue, newest first.",
+                                   this, &HistoryCommands::List);
+  selection_.AddTo(list, "ended");
+  selection_.AddOutcomeTo(list, "Only completed, exhausted, expired, deleted or purged tasks");
+  AddLimitOption(list, &limit_);
+  CLI::App* const find =
+      tasks.Add("find", "Find a task and its copies in all queues, whatever its state.", this,
+                &HistoryCommands::Find);
+  find->add_option("ID", id_, "The last part of the task's name")->required();
+  CLI::App* const replay = tasks.Add("replay", "Send one finished task again, as a new task.", this,
+                                     &HistoryCommands::Replay);
+  replay->add_option("TASK", id_, "QUEUE/ID or a full name")->required();
+  replay
       ->add_option("--replay-id", replay_id_,
                    "Repeating the command creates no duplicate; use a new ID to replay it again")
       ->capture_default_str();
-  names_.AddLocationOptions(replay_);
-  for (CLI::App* command : {list_, find_, replay_}) {
+  names_.AddLocationOptions(replay);
+  for (CLI::App* command : {list, find, replay}) {
     AddJsonFlag(command, &is_json_);
     AddServerOption(command, &server_);
   }
@@ -161,8 +190,16 @@ CommandResult HistoryCommands::Replay() const {
     return AlreadyExists(
         "task {} was already replayed with this --replay-id; another id sends it again", task.name);
   }
-  is_json_ ? PrintJson(result) : PrintLine("1 replayed");
+  if (is_json_) {
+    PrintJson(result);
+  } else {
+    PrintLine("1 replayed");
+  }
   return ExitCode::kOk;
 }
+
+}  // namespace
+
+void AddHistoryCommands(Registry& tasks) { tasks.Make<HistoryCommands>()->AddTo(tasks); }
 
 }  // namespace sluice::cli

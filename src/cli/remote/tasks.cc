@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/tasks.h"
 
+// `sluice tasks create|list|show|run|delete`, through the public API of a running server. For dead
+// letters see dead_letters.cc.
+
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <optional>
+#include <string>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -13,14 +19,18 @@
 #include "base/url_host.h"
 #include "base/value_text.h"
 #include "cli/common/display.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/input_data.h"
 #include "cli/common/output.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "cli/remote/dead_letters.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/failure_text.h"
 #include "cli/remote/public_api.h"
+#include "cli/remote/task_listing.h"
 #include "config/header_options.h"
 #include "sluice/env/system.h"
 
@@ -47,7 +57,24 @@ bool IsFileReference(const std::string& text) {
           std::all_of(extension.begin() + 1, extension.end(), absl::ascii_isalpha));
 }
 
-StatusOr<std::string> BodyOfTask(const TaskCommands::NewTask& task) {
+struct NewTaskFlags {
+  std::string url;
+  std::string method = "POST";
+  std::vector<std::string> headers;  // NAME: VALUE
+  std::string body;                  // a text, @FILE or -
+  std::string raw_body;
+  std::optional<std::string> body_file;
+  std::string delay;
+  std::string schedule_time;
+  std::string dispatch_deadline;
+  std::string oidc_account;
+  std::string oidc_audience;
+  std::string oauth_account;
+  std::string oauth_scope;
+  std::string id;  // empty: the server chooses
+};
+
+StatusOr<std::string> BodyOfTask(const NewTaskFlags& task) {
   if (task.body_file.has_value()) return ReadInputData(*task.body_file, kBodyFileBytesMax);
   if (task.body.empty()) return task.raw_body;
   const bool is_file = task.body.starts_with('@') && IsFileReference(task.body.substr(1));
@@ -59,7 +86,7 @@ StatusOr<std::string> BodyOfTask(const TaskCommands::NewTask& task) {
                          Message(body.status()));
 }
 
-StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queue) {
+StatusOr<Json> TaskOf(const NewTaskFlags& task, const std::string& queue) {
   Json request = {{"url", task.url}, {"httpMethod", task.method}};
   if (const std::string_view warning = TrailingSpaceWarning(task.url); !warning.empty())
     PrintError("warning: {}", warning);
@@ -105,29 +132,55 @@ StatusOr<Json> TaskOf(const TaskCommands::NewTask& task, const std::string& queu
   return resource;
 }
 
-}  // namespace
+class TaskCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void TaskCommands::AddCreate(CLI::App* tasks) {
-  create_ = tasks->add_subcommand("create", "Create a task that sends an HTTP request.");
-  create_->add_option("QUEUE", queue_, kQueue)->required();
-  create_->add_option("URL", new_.url, "Target URL")->required();
-  create_->add_option("--method", new_.method, "HTTP method")->capture_default_str();
-  create_->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
-  CLI::Option* const body = create_->add_option(
+ private:
+  void AddCreate(Registry& tasks);
+
+  CommandResult Create() const;
+  CommandResult List() const;
+  CommandResult Show() const;
+  CommandResult RunNow() const;
+  CommandResult Delete() const;
+
+  StatusOr<std::string> CheckedQueue() const;
+  /// Checks all names before the first call, so that a typo changes nothing.
+  StatusOr<std::vector<std::string>> CheckedTasks() const;
+  /// `missing` is the error of the public API, which knows no task that has ended.
+  CommandResult ShowEnded(const std::string& task, const Status& missing) const;
+
+  std::string server_;
+  ShortNames names_;
+  std::string queue_;
+  std::vector<std::string> tasks_;
+  NewTaskFlags new_;
+  TaskListing listing_;
+  bool is_json_ = false;
+};
+
+void TaskCommands::AddCreate(Registry& tasks) {
+  CLI::App* const create =
+      tasks.Add("create", "Create a task that sends an HTTP request.", this, &TaskCommands::Create);
+  create->add_option("QUEUE", queue_, kQueue)->required();
+  create->add_option("URL", new_.url, "Target URL")->required();
+  create->add_option("--method", new_.method, "HTTP method")->capture_default_str();
+  create->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
+  CLI::Option* const body = create->add_option(
       "--body", new_.body, "Request body; @FILE reads a file, and - standard input");
   CLI::Option* const raw =
-      create_
-          ->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
+      create->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
           ->excludes(body);
-  create_
+  create
       ->add_option("--body-file", new_.body_file, "File with the request body; - is standard input")
       ->type_name("FILE")
       ->excludes(body, raw);
-  create_->add_option("--delay", new_.delay, "Delay before the first attempt")
+  create->add_option("--delay", new_.delay, "Delay before the first attempt")
       ->type_name("DURATION");
-  const auto add = [this](const char* name, std::string* value, const char* type,
-                          const char* help) {
-    return create_->add_option(name, *value, help)->type_name(type)->check(CheckNotEmpty);
+  const auto add = [create](const char* name, std::string* value, const char* type,
+                            const char* help) {
+    return create->add_option(name, *value, help)->type_name(type)->check(CheckNotEmpty);
   };
   add("--schedule-time", &new_.schedule_time, "TIME",
       "Time of the first attempt, such as 2030-01-31T10:00:00Z")
@@ -145,55 +198,70 @@ void TaskCommands::AddCreate(CLI::App* tasks) {
   add("--oauth-token-scope", &new_.oauth_scope, "TEXT",
       "Scope of the access token [default: cloud-platform]")
       ->needs(oauth);
-  create_->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");
+  create->add_option("--id", new_.id, "Task ID, for deduplication [default: generated]");
 }
 
-void TaskCommands::AddTo(CLI::App* tasks) {
+void TaskCommands::AddTo(Registry& registry) {
+  Registry& tasks =
+      registry.AddGroup("tasks", "Create, list, show, run, delete, export and import tasks.");
   AddCreate(tasks);
-  list_ = tasks->add_subcommand("list", "List the tasks of a queue.");
-  show_ = tasks->add_subcommand("show", "Show a task with its body and failed attempts.");
-  run_ = tasks->add_subcommand(
-      "run", "Dispatch tasks now, ignoring their schedule and the queue's state and limits.");
-  delete_ = tasks->add_subcommand("delete", "Delete tasks. This cannot be undone.");
-  list_->add_option("QUEUE", queue_, kQueue)->required();
-  listing_.AddTo(list_);
+  CLI::App* const list = tasks.Add("list", "List the tasks of a queue.", this, &TaskCommands::List);
+  list->add_option("QUEUE", queue_, kQueue)->required();
+  listing_.AddTo(list);
   constexpr const char* kTask = "Q/T or projects/P/locations/L/queues/Q/tasks/T";
-  show_->add_option("TASK", tasks_, kTask)->required()->expected(1);
-  for (CLI::App* command : {run_, delete_}) {
-    command->add_option("TASK", tasks_, fmt::format("{}; one or more", kTask))->required();
-  }
-  for (CLI::App* command : {create_, list_, show_, run_, delete_}) {
+  const std::string several = fmt::format("{}; one or more", kTask);
+  tasks.Add("show", "Show a task with its body and failed attempts.", this, &TaskCommands::Show)
+      ->add_option("TASK", tasks_, kTask)
+      ->required()
+      ->expected(1);
+  tasks
+      .Add("run", "Dispatch tasks now, ignoring their schedule and the queue's state and limits.",
+           this, &TaskCommands::RunNow)
+      ->add_option("TASK", tasks_, several)
+      ->required();
+  tasks.Add("delete", "Delete tasks. This cannot be undone.", this, &TaskCommands::Delete)
+      ->add_option("TASK", tasks_, several)
+      ->required();
+  for (CLI::App* command : tasks.commands()) {
     AddJsonFlag(command, &is_json_);
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
   }
+  AddHistoryCommands(tasks);
+  AddBulkCommands(tasks);
+  AddTransferCommands(tasks);
+  AddDeadLetterCommands(tasks);
 }
 
-bool TaskCommands::is_chosen() const {
-  return list_ != nullptr && (*create_ || *list_ || *show_ || *run_ || *delete_);
+StatusOr<std::string> TaskCommands::CheckedQueue() const {
+  std::string queue = names_.Queue(queue_);
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
+  return queue;
 }
 
-CommandResult TaskCommands::Run() const {
-  if (*create_ || *list_) {
-    const std::string queue = names_.Queue(queue_);
-    SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
-    if (*create_) return Create(queue);
-    SLUICE_RETURN_IF_ERROR(listing_.Print(server_, queue, is_json_));
-    return ExitCode::kOk;
-  }
-  // Checks all names before the first call, so that a typo changes nothing.
-  const std::vector<std::string> tasks = names_.All(tasks_, &ShortNames::Task);
+StatusOr<std::vector<std::string>> TaskCommands::CheckedTasks() const {
+  std::vector<std::string> tasks = names_.All(tasks_, &ShortNames::Task);
   for (const std::string& task : tasks) {
     if (task.find('/') == std::string::npos) {
       return InvalidArgument("\"{}\" is not a task name; use QUEUE/TASK or a full name", task);
     }
     SLUICE_RETURN_IF_ERROR(TaskName::Parse(task).status());
   }
-  if (*show_) return Show(tasks.front());
-  return *run_ ? RunNow(tasks) : DeleteNamed(PublicApi(server_), tasks, is_json_);
+  return tasks;
 }
 
-CommandResult TaskCommands::Create(const std::string& queue) const {
+CommandResult TaskCommands::List() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::string queue, CheckedQueue());
+  return ToCommandResult(listing_.Print(server_, queue, is_json_));
+}
+
+CommandResult TaskCommands::Delete() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> tasks, CheckedTasks());
+  return DeleteNamed(PublicApi(server_), tasks, is_json_);
+}
+
+CommandResult TaskCommands::Create() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::string queue, CheckedQueue());
   SLUICE_ASSIGN_OR_RETURN(const Json task, TaskOf(new_, queue));
   SLUICE_ASSIGN_OR_RETURN(const Json created,
                           PublicApi(server_).Create(queue + "/tasks", {{"task", task}}));
@@ -201,7 +269,9 @@ CommandResult TaskCommands::Create(const std::string& queue) const {
   return ExitCode::kOk;
 }
 
-CommandResult TaskCommands::Show(const std::string& task) const {
+CommandResult TaskCommands::Show() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> tasks, CheckedTasks());
+  const std::string& task = tasks.front();
   StatusOr<Json> found = PublicApi(server_).Get(task, "responseView=FULL");
   if (absl::IsNotFound(found.status())) return ShowEnded(task, found.status());
   if (!found.ok()) return found.status();
@@ -235,7 +305,8 @@ CommandResult TaskCommands::ShowEnded(const std::string& task, const Status& mis
   return ExitCode::kOk;
 }
 
-CommandResult TaskCommands::RunNow(const std::vector<std::string>& tasks) const {
+CommandResult TaskCommands::RunNow() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> tasks, CheckedTasks());
   const PublicApi service(server_);
   return ForEachName(tasks, [&](const std::string& name) -> Status {
     SLUICE_ASSIGN_OR_RETURN(const Json task, service.Call(name, "run"));
@@ -246,5 +317,9 @@ CommandResult TaskCommands::RunNow(const std::vector<std::string>& tasks) const 
     return absl::OkStatus();
   });
 }
+
+}  // namespace
+
+void AddTaskCommands(Registry& registry) { registry.Make<TaskCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

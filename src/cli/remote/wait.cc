@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/remote/wait.h"
 
+// `sluice wait`: returns when queues and subscriptions of a running server are idle.
+
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
 
 #include "admin/idle/idle_check.h"
 #include "admin/idle/idle_waits.h"
 #include "base/counted.h"
 #include "base/value_text.h"
 #include "cli/common/admin_client.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
+#include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/commands.h"
 #include "env/sleep.h"
 
 namespace sluice::cli {
@@ -63,10 +70,25 @@ void PrintBusy(const responses::IdleReport& report) {
   }
 }
 
-}  // namespace
+class WaitCommand {
+ public:
+  void AddTo(Registry& registry);
 
-void WaitCommand::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("wait", "Wait until queues, subscriptions and jobs are idle.");
+ private:
+  CommandResult Run() const;
+
+  CLI::App* command_ = nullptr;
+  std::string server_;
+  ShortNames names_;
+  std::vector<std::string> resources_;
+  std::string timeout_;
+  bool ignores_scheduled_ = false;
+  bool is_json_ = false;
+};
+
+void WaitCommand::AddTo(Registry& registry) {
+  command_ = registry.Add("wait", "Wait until queues, subscriptions and jobs are idle.", this,
+                          &WaitCommand::Run);
   command_->add_option("NAME", resources_,
                        "queues/Q, subscriptions/S, or a full name; default: all, or with "
                        "--project all of that project");
@@ -112,5 +134,9 @@ CommandResult WaitCommand::Run() const {
   PrintError("not idle after {}", DurationText(*timeout));
   return ExitCode::kFailure;
 }
+
+}  // namespace
+
+void AddWaitCommand(Registry& registry) { registry.Make<WaitCommand>()->AddTo(registry); }
 
 }  // namespace sluice::cli

@@ -1,20 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/serve/restore.h"
+
+// `sluice restore SOURCE DIR`: makes a data directory from a backup, without a server.
 
 #include <sys/stat.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <functional>
 #include <map>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "base/status.h"
 #include "base/value_text.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
+#include "cli/serve/commands.h"
 #include "env/posix/file_system.h"
 #include "server/backup/choice.h"
 #include "server/backup/outdated_data.h"
@@ -84,36 +89,54 @@ void PrintBackups(std::vector<StoredBackup> backups, bool is_json) {
                            [&ends](const StoredBackup& each) { return ends.at(each.series); });
   if (!is_json) PrintLine("{:<22} {}", "TIME", "FROM");
   for (const StoredBackup& each : backups) {
-    is_json ? PrintJson(nlohmann::json{
-                  {"time", TimeText(each.time)}, {"from", each.series}, {"place", each.place}})
-            : PrintLine("{:<22} {}", TimeText(each.time), each.series);
+    if (is_json) {
+      PrintJson(nlohmann::json{
+          {"time", TimeText(each.time)}, {"from", each.series}, {"place", each.place}});
+    } else {
+      PrintLine("{:<22} {}", TimeText(each.time), each.series);
+    }
   }
 }
 
-}  // namespace
+class RestoreCommand {
+ public:
+  void AddTo(Registry& registry);
 
-void RestoreCommand::AddTo(CLI::App* app) {
-  command_ =
-      app->add_subcommand("restore", "Download and verify a backup as a new data directory.");
-  command_->add_option("SOURCE", source_, "s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or a folder")
+ private:
+  CommandResult Run() const;
+
+  std::string source_;
+  std::string dir_;
+  std::string series_;
+  std::string time_;
+  bool only_lists_ = false;
+  bool only_verifies_ = false;
+  bool accepts_damage_ = false;
+  bool is_json_ = false;
+};
+
+void RestoreCommand::AddTo(Registry& registry) {
+  CLI::App* const command =
+      registry.Add("restore", "Download and verify a backup as a new data directory.", this,
+                   &RestoreCommand::Run);
+  command->add_option("SOURCE", source_, "s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or a folder")
       ->required()
       ->check(&CheckNotEmpty);
-  CLI::Option* const dir = command_->add_option("DIR", dir_, "A new or empty directory");
-  command_->add_option("--from", series_, "The server, shard or generation, if there are several")
+  CLI::Option* const dir = command->add_option("DIR", dir_, "A new or empty directory");
+  command->add_option("--from", series_, "The server, shard or generation, if there are several")
       ->type_name("NAME")
       ->check(&CheckNotEmpty);
-  command_
+  command
       ->add_option("--time", time_, "The last backup up to this time, or this duration before now")
       ->type_name("TIME")
       ->check(&CheckNotEmpty);
   CLI::Option* const list =
-      command_->add_flag("--list", only_lists_, "Only list the backups")->excludes(dir);
-  command_->add_flag("--verify", only_verifies_, "Only verify the backup; nothing is written")
+      command->add_flag("--list", only_lists_, "Only list the backups")->excludes(dir);
+  command->add_flag("--verify", only_verifies_, "Only verify the backup; nothing is written")
       ->excludes(dir, list);
-  command_->add_flag("--accept-damage", accepts_damage_, "Restore a damaged backup as it is")
+  command->add_flag("--accept-damage", accepts_damage_, "Restore a damaged backup as it is")
       ->needs(dir);
-  command_->add_flag("--json", is_json_, "With --list, print one JSON object per line")
-      ->needs(list);
+  command->add_flag("--json", is_json_, "With --list, print one JSON object per line")->needs(list);
 }
 
 CommandResult RestoreCommand::Run() const {
@@ -183,8 +206,16 @@ CommandResult RestoreCommand::Run() const {
   SLUICE_RETURN_IF_ERROR(status);
   if (!dir_.empty() && BucketUrl::IsMeant(source_))
     SLUICE_RETURN_IF_ERROR(server::RecordRestore(files, dir_, backup, listed));
-  only_verifies_ ? PrintLine("verified {}", name) : PrintLine("restored {} to {}", name, dir_);
+  if (only_verifies_) {
+    PrintLine("verified {}", name);
+  } else {
+    PrintLine("restored {} to {}", name, dir_);
+  }
   return ExitCode::kOk;
 }
+
+}  // namespace
+
+void AddRestoreCommand(Registry& registry) { registry.Make<RestoreCommand>()->AddTo(registry); }
 
 }  // namespace sluice::cli

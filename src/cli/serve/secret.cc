@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/serve/secret.h"
+
+// `sluice secret create|derive`: secrets for signed deliveries. Needs no running server.
 
 #include <openssl/rand.h>
 
+#include <CLI/CLI.hpp>
+#include <string>
+
 #include "base/status.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/input_data.h"
 #include "cli/common/terminal.h"
+#include "cli/serve/commands.h"
 #include "dispatch/signing_secrets.h"
 
 namespace sluice::cli {
@@ -36,25 +42,31 @@ StatusOr<std::string> DerivedSecret(const std::string& file, const std::string& 
   return dispatch::DeriveSigningKey(line->second.secrets.front(), label);
 }
 
-}  // namespace
-
-void SecretCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("secret", "Create and derive the secrets that sign deliveries.");
-  command_->require_subcommand(1);
-  command_->add_subcommand("create",
-                           "Print a random secret for the file dispatch.signing_secrets.");
-  derive_ = command_->add_subcommand(
-      "derive", "Print the secret with which one receiver verifies its requests.");
-  derive_->add_option("FILE", file_, "The server's file dispatch.signing_secrets")->required();
-  derive_->add_option("REFERENCE", reference_, "NAME/LABEL, as in the header Sluice-Sign")
-      ->required();
+CommandResult PrintSecret(const StatusOr<std::string>& secret) {
+  SLUICE_RETURN_IF_ERROR(secret.status());
+  PrintLine("{}", dispatch::SecretText(*secret));
+  return ExitCode::kOk;
 }
 
-CommandResult SecretCommands::Run() const {
-  SLUICE_ASSIGN_OR_RETURN(const std::string secret,
-                          *derive_ ? DerivedSecret(file_, reference_) : RandomSecret());
-  PrintLine("{}", dispatch::SecretText(secret));
-  return ExitCode::kOk;
+struct DeriveFlags {
+  std::string file;
+  std::string reference;
+};
+
+}  // namespace
+
+void AddSecretCommands(Registry& registry) {
+  Registry& secret =
+      registry.AddGroup("secret", "Create and derive the secrets that sign deliveries.");
+  secret.Add("create", "Print a random secret for the file dispatch.signing_secrets.",
+             [] { return PrintSecret(RandomSecret()); });
+  auto* const flags = secret.Make<DeriveFlags>();
+  CLI::App* const derive =
+      secret.Add("derive", "Print the secret with which one receiver verifies its requests.",
+                 [flags] { return PrintSecret(DerivedSecret(flags->file, flags->reference)); });
+  derive->add_option("FILE", flags->file, "The server's file dispatch.signing_secrets")->required();
+  derive->add_option("REFERENCE", flags->reference, "NAME/LABEL, as in the header Sluice-Sign")
+      ->required();
 }
 
 }  // namespace sluice::cli

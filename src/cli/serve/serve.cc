@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/serve/serve.h"
+
+// `sluice serve`: runs a server until a signal stops it.
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <CLI/CLI.hpp>
 #include <atomic>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,21 +22,27 @@
 #include <vector>
 
 #include "base/printable.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/port_file.h"
 #include "cli/common/signals.h"
+#include "cli/serve/commands.h"
+#include "cli/serve/serve_help.h"
 #include "cli/serve/startup_message.h"
 #include "cli/version.h"
+#include "config/option_table.h"
 #include "env/posix/file_system.h"
 #include "server/descriptor_limit.h"
 #include "server/file_watch.h"
 #include "server/restart.h"
 #include "server/server.h"
+#include "server/settings.h"
 #include "server/start_check.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
 
+using server::FlagValues;
 using FailureKind = server::Failure::Kind;
 
 constexpr std::string_view kQuickstartName = "quickstart.yaml";
@@ -161,8 +173,8 @@ class ServerProcess final : public server::NodeProcess {
   std::atomic<const char*> restart_reason_ = "";
 };
 
-}  // namespace
-
+/// Implements `--check`: prints what would keep the server from starting, and returns that exit
+/// code.
 ExitCode CheckServe(const FlagValues& flags) {
   env::PosixFileSystem files;
   env::SystemClock clock;
@@ -190,6 +202,7 @@ ExitCode CheckServe(const FlagValues& flags) {
   return code;
 }
 
+/// Blocks until the server has stopped. Prints errors.
 ExitCode Serve(const FlagValues& flags) {
   Signals signals;  // first: all other threads must inherit the blocked signals
   // Before other threads start, since it applies to all. RocksDB otherwise creates files that
@@ -264,6 +277,60 @@ ExitCode Serve(const FlagValues& flags) {
   log.Info("stopped");
   return event == Event::kRestart ? process.ReturnAsStandby(process.restart_reason())
                                   : ExitCode::kOk;
+}
+
+/// The values of the flags of `serve`, by option key.
+struct ServeFlags {
+  std::map<std::string_view, std::string> values;
+  std::map<std::string_view, std::vector<std::string>> lists;
+  std::map<std::string_view, CLI::Option*> flags;
+  bool is_check = false;
+
+  FlagValues Given() {
+    FlagValues given;
+    for (const auto& [key, flag] : flags) {
+      if (flag->count() == 0) continue;
+      const auto list = lists.find(key);
+      given[key] =
+          list == lists.end() ? values[key] : fmt::format("{}", fmt::join(list->second, ","));
+    }
+    return given;
+  }
+};
+
+void AddServeFlags(CLI::App* serve, ServeFlags* out) {
+  serve->add_flag("--check", out->is_check);
+  for (const config::Option& option : config::Options()) {
+    const std::string name = config::FlagName(option);
+    CLI::Option* flag = nullptr;
+    switch (option.kind) {
+      case OptionKind::kSwitch:
+        flag = serve->add_flag(name, out->values[option.key], "");
+        break;
+      case OptionKind::kList:
+        flag = serve->add_option(name, out->lists[option.key])->allow_extra_args(false);
+        break;
+      case OptionKind::kValue:
+        flag = serve->add_option(name, out->values[option.key]);
+        break;
+    }
+    if (option.kind != OptionKind::kSwitch) {
+      flag->type_name(std::string(option.value_form));
+    }
+    out->flags[option.key] = flag;
+  }
+  serve->get_option("--data-dir")->excludes(serve->get_option("--in-memory"));
+}
+
+}  // namespace
+
+void AddServeCommand(Registry& registry) {
+  auto* const flags = registry.Make<ServeFlags>();
+  const auto run = [flags](const std::vector<std::string>& /*arguments*/) {
+    return flags->is_check ? CheckServe(flags->Given()) : Serve(flags->Given());
+  };
+  AddServeFlags(
+      registry.AddStandalone("serve", "Run the server.", {.help = &ServeHelp, .run = run}), flags);
 }
 
 }  // namespace sluice::cli

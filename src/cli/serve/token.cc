@@ -1,16 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/serve/token.h"
+
+// `sluice token create|list|revoke`: manages the bearer tokens of clients in the server's token
+// file. Needs no running server.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <openssl/rand.h>
 
+#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <array>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "access/token_table.h"
+#include "base/status.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/terminal.h"
+#include "cli/serve/commands.h"
 #include "cli/serve/token_file.h"
 #include "env/posix/file_system.h"
 
@@ -37,13 +45,28 @@ void PrintTokenJson(const TokenEntry& entry) {
   PrintJson({{"id", entry.id()}, {"member", entry.member}, {"groups", entry.groups}});
 }
 
-}  // namespace
+class TokenCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void TokenCommands::AddTo(CLI::App* app) {
-  command_ = app->add_subcommand("token", "Manage bearer tokens that authenticate clients.");
-  command_->require_subcommand(1);
-  CLI::App* const create = command_->add_subcommand(
-      "create", "Create a token and its entry for the server's token file (access.tokens).");
+ private:
+  CommandResult Create() const;
+  CommandResult List() const;
+  CommandResult Revoke() const;
+  Status RequireFile() const;
+
+  std::string name_;
+  std::vector<std::string> groups_;
+  std::vector<std::string> selectors_;
+  std::string file_;
+  bool is_json_ = false;
+};
+
+void TokenCommands::AddTo(Registry& registry) {
+  Registry& token = registry.AddGroup("token", "Manage bearer tokens that authenticate clients.");
+  CLI::App* const create = token.Add(
+      "create", "Create a token and its entry for the server's token file (access.tokens).", this,
+      &TokenCommands::Create);
   create->add_option("NAME", name_, "The principal: an email address or a service account name")
       ->required();
   create->add_option("--group", groups_, "A group of the principal; repeatable")
@@ -51,14 +74,16 @@ void TokenCommands::AddTo(CLI::App* app) {
       ->type_name("NAME");
   create->add_option("--file", file_, "Append the entry to this file and print only the token")
       ->type_name("FILE");
-  list_ = command_->add_subcommand("list", "List the ids and principals in a token file.");
-  revoke_ = command_->add_subcommand(
-      "revoke", "Remove tokens from a token file. A running server refuses them within seconds.");
-  revoke_
+  CLI::App* const list =
+      token.Add("list", "List the ids and principals in a token file.", this, &TokenCommands::List);
+  CLI::App* const revoke = token.Add(
+      "revoke", "Remove tokens from a token file. A running server refuses them within seconds.",
+      this, &TokenCommands::Revoke);
+  revoke
       ->add_option("NAME", selectors_,
                    "A principal, for all its tokens; or the id of one token, or the token itself")
       ->required();
-  for (CLI::App* const command : {list_, revoke_}) {
+  for (CLI::App* const command : {list, revoke}) {
     command->add_option("--file", file_, "The server's token file (access.tokens)")
         ->type_name("FILE")
         ->envname("SLUICE_ACCESS_TOKENS");
@@ -66,16 +91,16 @@ void TokenCommands::AddTo(CLI::App* app) {
   }
 }
 
-CommandResult TokenCommands::Run() const {
-  if (!*list_ && !*revoke_) return Create();
+Status TokenCommands::RequireFile() const {
   if (file_.empty()) {
     return InvalidArgument(
         "name the server's token file (access.tokens) with --file or SLUICE_ACCESS_TOKENS");
   }
-  return *list_ ? List() : Revoke();
+  return {};
 }
 
 CommandResult TokenCommands::List() const {
+  SLUICE_RETURN_IF_ERROR(RequireFile());
   env::PosixFileSystem files;
   const StatusOr<std::vector<TokenEntry>> entries = ListTokens(files, file_);
   if (!entries.ok()) return InTokenFile(file_, entries.status());
@@ -92,6 +117,7 @@ CommandResult TokenCommands::List() const {
 }
 
 CommandResult TokenCommands::Revoke() const {
+  SLUICE_RETURN_IF_ERROR(RequireFile());
   env::PosixFileSystem files;
   const StatusOr<std::vector<TokenEntry>> revoked = RevokeTokens(files, file_, selectors_);
   if (!revoked.ok()) return InTokenFile(file_, revoked.status());
@@ -118,5 +144,9 @@ CommandResult TokenCommands::Create() const {
   fmt::print("{}\n", created.token);
   return ExitCode::kOk;
 }
+
+}  // namespace
+
+void AddTokenCommands(Registry& registry) { registry.Make<TokenCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

@@ -332,8 +332,8 @@ ExitCode RunWith(const runner::RunnerOptions& options) {
   return options.postgres.table.empty() ? RunOnSource(options) : RunOnTable(options);
 }
 
-}  // namespace
-
+/// `arguments` has `--key value` or `--key=value` for each option, `--config FILE` for an options
+/// file, or `--help`.
 ExitCode Sink(const std::vector<std::string>& arguments) {
   std::vector<std::string> others = arguments;
   const bool is_long_help = std::erase(others, "--help") > 0;
@@ -359,6 +359,14 @@ ExitCode Sink(const std::vector<std::string>& arguments) {
     PrintError("the queue is at Google; for one at SLUICE_SERVER, use a short name or --server");
   }
   return RunWith(*options);
+}
+
+}  // namespace
+
+void AddSinkCommand(Registry& registry) {
+  // The keys of the sink have dots, which the parser would interpret as subcommands.
+  registry.AddStandalone("sink", "Create tasks from a stream of records.",
+                         {.help = &SinkHelp, .run = &Sink, .bypasses_parser = true});
 }
 
 }  // namespace sluice::cli

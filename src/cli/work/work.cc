@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/work/work.h"
 
+// `sluice work`: a queue of keys in a folder or a bucket, without a server (lib/workqueue).
+
+#include <CLI/CLI.hpp>
 #include <array>
+#include <cstdint>
 #include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/input_lines.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
-#include "cli/work/work_delete.h"
+#include "cli/work/commands.h"
 #include "cli/work/work_queue.h"
 #include "sluice/workqueue/key_metadata.h"
 
@@ -149,48 +155,65 @@ Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
   return absl::OkStatus();
 }
 
-}  // namespace
+class WorkCommands {
+ public:
+  void AddTo(Registry& registry);
 
-void WorkCommands::AddTo(CLI::App* app) {
-  work_ =
-      app->add_subcommand("work", "Manage and process a work queue in a directory or a bucket.");
-  work_->require_subcommand(1);
-  enqueue_ = work_->add_subcommand("enqueue", "Add keys to the queue. Duplicates are merged.");
-  enqueue_->add_option("KEY", keys_, "Keys, or - to read one per line from standard input")
+ private:
+  CommandResult Enqueue() const;
+  CommandResult List() const;
+  CommandResult Get() const;
+  CommandResult Requeue() const;
+  CommandResult Revive() const;
+  CommandResult Depth() const;
+
+  std::vector<std::string> stores_;
+  std::vector<std::string> keys_;
+  std::int64_t priority_ = 0;
+  std::string delay_;
+  std::string state_;
+  std::uint64_t limit_ = kUnlimited;
+  bool is_json_ = false;
+  bool is_forced_ = false;
+  bool has_all_ = false;
+};
+
+void WorkCommands::AddTo(Registry& registry) {
+  Registry& work =
+      registry.AddGroup("work", "Manage and process a work queue in a directory or a bucket.");
+  CLI::App* const enqueue = work.Add("enqueue", "Add keys to the queue. Duplicates are merged.",
+                                     this, &WorkCommands::Enqueue);
+  enqueue->add_option("KEY", keys_, "Keys, or - to read one per line from standard input")
       ->required();
-  enqueue_->add_option("--priority", priority_, "Higher priorities run first")
+  enqueue->add_option("--priority", priority_, "Higher priorities run first")
       ->capture_default_str();
-  enqueue_->add_option("--delay", delay_, "Delay before the keys may run")->type_name("DURATION");
-  list_ = work_->add_subcommand("ls", "List keys that are in progress, queued or dead letters.");
-  list_->add_option("--state", state_, "List only keys in this state")
+  enqueue->add_option("--delay", delay_, "Delay before the keys may run")->type_name("DURATION");
+  CLI::App* const list = work.Add("ls", "List keys that are in progress, queued or dead letters.",
+                                  this, &WorkCommands::List);
+  list->add_option("--state", state_, "List only keys in this state")
       ->check(CLI::IsMember({"queued", "in-progress", "dead-letter"}));
-  AddLimitOption(list_, &limit_);
-  get_ = work_->add_subcommand("get", "Show the state of a key.");
-  get_->add_option("KEY", keys_, "The key")->required()->expected(1);
-  for (CLI::App* command : {list_, get_}) {
+  AddLimitOption(list, &limit_);
+  CLI::App* const get = work.Add("get", "Show the state of a key.", this, &WorkCommands::Get);
+  get->add_option("KEY", keys_, "The key")->required()->expected(1);
+  for (CLI::App* command : {list, get}) {
     command->add_flag("--json", is_json_, "Print JSON, one object per line");
   }
-  requeue_ = work_->add_subcommand("requeue", "Requeue keys whose worker has exited.");
-  requeue_->add_option("KEY", keys_, "One or more keys")->required();
-  requeue_->add_flag("--force", is_forced_, "Requeue even if the worker still holds the lease");
-  revive_ = work_->add_subcommand("revive", "Return dead letters to the queue.");
-  auto* const revived = revive_->add_option("KEY", keys_, "One or more keys");
-  revive_->add_flag("--all", has_all_, "All dead letters")->excludes(revived);
-  delete_ = work_->add_subcommand("delete", "Delete keys that are queued or dead letters.");
-  AddWorkDeleteFlags(delete_, &delete_flags_);
-  depth_ = work_->add_subcommand("depth", "Print the number of queued keys.");
-  AddLimitOption(depth_, &limit_);
-  run_ = work_->add_subcommand("run", "Run a command for each key.");
-  run_->footer(
-      "Example: sluice work run --store ./queue -- sha256sum --\n"
-      "The last -- keeps the command from reading a key such as --version as an option.");
-  AddWorkRunFlags(run_, &run_flags_);
-  receive_ = work_->add_subcommand("receive", "Accept keys from producers over gRPC.");
-  AddWorkReceiveFlags(receive_, &receive_flags_);
-  dispatch_ = work_->add_subcommand("dispatch", "Dispatch keys to a worker over gRPC.");
-  AddWorkDispatchFlags(dispatch_, &dispatch_flags_);
-  for (CLI::App* command :
-       {enqueue_, list_, get_, requeue_, revive_, delete_, depth_, run_, receive_, dispatch_}) {
+  CLI::App* const requeue =
+      work.Add("requeue", "Requeue keys whose worker has exited.", this, &WorkCommands::Requeue);
+  requeue->add_option("KEY", keys_, "One or more keys")->required();
+  requeue->add_flag("--force", is_forced_, "Requeue even if the worker still holds the lease");
+  CLI::App* const revive =
+      work.Add("revive", "Return dead letters to the queue.", this, &WorkCommands::Revive);
+  auto* const revived = revive->add_option("KEY", keys_, "One or more keys");
+  revive->add_flag("--all", has_all_, "All dead letters")->excludes(revived);
+  AddWorkDeleteCommand(work, &stores_);
+  CLI::App* const depth =
+      work.Add("depth", "Print the number of queued keys.", this, &WorkCommands::Depth);
+  AddLimitOption(depth, &limit_);
+  AddWorkRunCommand(work, &stores_);
+  AddWorkReceiveCommand(work, &stores_);
+  AddWorkDispatchCommand(work, &stores_);
+  for (CLI::App* command : work.commands()) {
     command
         ->add_option("--store", stores_,
                      "A directory or gs://BUCKET; for a sharded queue, once per shard, in order")
@@ -198,19 +221,6 @@ void WorkCommands::AddTo(CLI::App* app) {
         ->allow_extra_args(false)
         ->type_name("STORE");
   }
-}
-
-CommandResult WorkCommands::Run() const {
-  if (*run_) return RunWork(stores_, run_flags_);
-  if (*receive_) return RunWorkReceive(stores_, receive_flags_);
-  if (*dispatch_) return RunWorkDispatch(stores_, dispatch_flags_);
-  if (*enqueue_) return Enqueue();
-  if (*list_) return List();
-  if (*get_) return Get();
-  if (*requeue_) return Requeue();
-  if (*revive_) return Revive();
-  if (*delete_) return RunWorkDelete(stores_, delete_flags_);
-  return Depth();
 }
 
 CommandResult WorkCommands::Enqueue() const {
@@ -289,5 +299,9 @@ CommandResult WorkCommands::Depth() const {
   PrintLine("{}", depth);
   return ExitCode::kOk;
 }
+
+}  // namespace
+
+void AddWorkCommands(Registry& registry) { registry.Make<WorkCommands>()->AddTo(registry); }
 
 }  // namespace sluice::cli

@@ -1,18 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/work/work_delete.h"
+
+// `sluice work delete`: removes keys in all their states.
 
 #include <fmt/format.h>
 
+#include <CLI/CLI.hpp>
 #include <cstdio>
+#include <string>
 #include <string_view>
+#include <vector>
 
+#include "cli/common/exit_code.h"
 #include "cli/common/input_lines.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
+#include "cli/work/commands.h"
 #include "cli/work/work_queue.h"
 
 namespace sluice::cli {
 namespace {
+
+struct WorkDeleteFlags {
+  std::vector<std::string> keys;
+  bool is_forced = false;
+  bool is_json = false;
+};
 
 /// Prints the result. Returns an error of the whole store, which would also affect the other keys.
 Status DeleteOneKey(workqueue::WorkQueue& queue, const std::string& key,
@@ -35,16 +47,6 @@ Status DeleteOneKey(workqueue::WorkQueue& queue, const std::string& key,
   return absl::OkStatus();
 }
 
-}  // namespace
-
-void AddWorkDeleteFlags(CLI::App* command, WorkDeleteFlags* flags) {
-  command->add_option("KEY", flags->keys, "Keys, or - to read one per line from standard input")
-      ->required();
-  command->add_flag("--force", flags->is_forced,
-                    "Also delete keys that are in progress, which ends their runs");
-  command->add_flag("--json", flags->is_json, "Print JSON, one object per line");
-}
-
 CommandResult RunWorkDelete(const std::vector<std::string>& stores, const WorkDeleteFlags& flags) {
   SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores, OpenQueue::Missing::kFail, {}));
   ExitCode code = ExitCode::kOk;
@@ -60,6 +62,19 @@ CommandResult RunWorkDelete(const std::vector<std::string>& stores, const WorkDe
     for (const std::string& key : flags.keys) SLUICE_RETURN_IF_ERROR(delete_key(key));
   }
   return code;
+}
+
+}  // namespace
+
+void AddWorkDeleteCommand(Registry& work, const std::vector<std::string>* stores) {
+  auto* const flags = work.Make<WorkDeleteFlags>();
+  CLI::App* const command = work.Add("delete", "Delete keys that are queued or dead letters.",
+                                     [stores, flags] { return RunWorkDelete(*stores, *flags); });
+  command->add_option("KEY", flags->keys, "Keys, or - to read one per line from standard input")
+      ->required();
+  command->add_flag("--force", flags->is_forced,
+                    "Also delete keys that are in progress, which ends their runs");
+  command->add_flag("--json", flags->is_json, "Print JSON, one object per line");
 }
 
 }  // namespace sluice::cli

@@ -1,15 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/work/work_dispatch.h"
 
+// `sluice work dispatch`: a dispatcher whose keys run on a worker, another process that it calls
+// over gRPC (sluice/workqueue/worker_client.h). For shutdown, see work_dispatcher.h.
+
+#include <CLI/CLI.hpp>
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "cli/common/client_token.h"
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
+#include "cli/work/commands.h"
+#include "cli/work/work_dispatcher.h"
 #include "sluice/workqueue/worker_client.h"
 
 namespace sluice::cli {
 namespace {
+
+struct WorkDispatchFlags {
+  WorkDispatcherFlags dispatcher;
+  std::string target;
+  std::string audience;
+  bool has_no_id_tokens = false;
+  std::string tls_ca;
+  std::string timeout = "0";
+  std::string grace = "5s";
+};
 
 using workqueue::WorkerClient;
 using workqueue::WorkerClientOptions;
@@ -32,9 +50,25 @@ StatusOr<WorkerClientOptions> OptionsOf(const WorkDispatchFlags& flags) {
   return options;
 }
 
+CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
+                              const WorkDispatchFlags& flags) {
+  SLUICE_ASSIGN_OR_RETURN(WorkerClientOptions options, OptionsOf(flags));
+  std::unique_ptr<WorkerClient> client;
+  const auto make_handler =
+      [&](const workqueue::ObjectStore& opened) -> StatusOr<workqueue::Handler> {
+    options.now = [&opened] { return opened.Now(); };
+    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(options));
+    return [&client](const workqueue::Run& run) { return client->Process(run); };
+  };
+  return RunDispatcher(stores, flags.dispatcher, make_handler);
+}
+
 }  // namespace
 
-void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
+void AddWorkDispatchCommand(Registry& work, const std::vector<std::string>* stores) {
+  auto* const flags = work.Make<WorkDispatchFlags>();
+  CLI::App* const command = work.Add("dispatch", "Dispatch keys to a worker over gRPC.",
+                                     [stores, flags] { return RunWorkDispatch(*stores, *flags); });
   command
       ->add_option("--target", flags->target, "The worker: https://HOST[:PORT] or http://HOST:PORT")
       ->required()
@@ -51,19 +85,6 @@ void AddWorkDispatchFlags(CLI::App* command, WorkDispatchFlags* flags) {
       ->type_name("FILE");
   AddSpanFlag(command, "--timeout", &flags->timeout, "Fail a run after this time; 0: no limit");
   AddSpanFlag(command, "--grace", &flags->grace, "On shutdown, time for runs in flight to finish");
-}
-
-CommandResult RunWorkDispatch(const std::vector<std::string>& stores,
-                              const WorkDispatchFlags& flags) {
-  SLUICE_ASSIGN_OR_RETURN(WorkerClientOptions options, OptionsOf(flags));
-  std::unique_ptr<WorkerClient> client;
-  const auto make_handler =
-      [&](const workqueue::ObjectStore& opened) -> StatusOr<workqueue::Handler> {
-    options.now = [&opened] { return opened.Now(); };
-    SLUICE_ASSIGN_OR_RETURN(client, WorkerClient::Make(options));
-    return [&client](const workqueue::Run& run) { return client->Process(run); };
-  };
-  return RunDispatcher(stores, flags.dispatcher, make_handler);
 }
 
 }  // namespace sluice::cli

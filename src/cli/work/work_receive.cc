@@ -1,41 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/work/work_receive.h"
 
+// `sluice work receive`: accepts keys for a queue over gRPC (sluice/workqueue/receiver.h). SIGTERM,
+// SIGINT and SIGHUP shut it down once the calls in flight have completed.
+
+#include <CLI/CLI.hpp>
 #include <algorithm>
+#include <string>
 #include <string_view>
+#include <vector>
 
+#include "cli/common/exit_code.h"
 #include "cli/common/port_file.h"
 #include "cli/common/signals.h"
 #include "cli/common/terminal.h"
+#include "cli/work/commands.h"
 #include "cli/work/work_queue.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
+#include "sluice/workqueue/listen_options.h"
 #include "sluice/workqueue/receiver.h"
 
 namespace sluice::cli {
 namespace {
+
+struct WorkReceiveFlags {
+  workqueue::ListenOptions listen;
+  std::string name;
+  std::string port_file;
+};
 
 /// `address`: HOST:PORT.
 Status WritePort(const std::string& file, std::string_view address) {
   if (file.empty()) return absl::OkStatus();
   env::PosixFileSystem files;
   return WritePortFile(files, file, address.substr(address.rfind(':') + 1));
-}
-
-}  // namespace
-
-void AddWorkReceiveFlags(CLI::App* command, WorkReceiveFlags* flags) {
-  workqueue::ListenOptions& listen = flags->listen;
-  command->add_option("--listen", listen.address, "Address to listen on; port 0 picks a free port")
-      ->capture_default_str()
-      ->type_name("HOST:PORT");
-  command->add_flag("--allow-plaintext-remote", listen.allow_plaintext_remote,
-                    "Allow remote clients without TLS, such as behind a proxy");
-  command->add_option("--tls-cert", listen.tls_cert, "Certificate chain (PEM)")->type_name("FILE");
-  command->add_option("--tls-key", listen.tls_key, "Private key (PEM)")->type_name("FILE");
-  command->add_option("--name", flags->name, "Queue name in metrics");
-  command->add_option("--port-file", flags->port_file, "Write the port to this file when ready")
-      ->type_name("FILE");
 }
 
 CommandResult RunWorkReceive(const std::vector<std::string>& stores,
@@ -58,6 +56,25 @@ CommandResult RunWorkReceive(const std::vector<std::string>& stores,
   env::SleepFor(absl::InfiniteDuration(), signals.stop_token());
   receiver->Stop();
   return ExitCode::kOk;
+}
+
+}  // namespace
+
+void AddWorkReceiveCommand(Registry& work, const std::vector<std::string>* stores) {
+  auto* const flags = work.Make<WorkReceiveFlags>();
+  CLI::App* const command = work.Add("receive", "Accept keys from producers over gRPC.",
+                                     [stores, flags] { return RunWorkReceive(*stores, *flags); });
+  workqueue::ListenOptions& listen = flags->listen;
+  command->add_option("--listen", listen.address, "Address to listen on; port 0 picks a free port")
+      ->capture_default_str()
+      ->type_name("HOST:PORT");
+  command->add_flag("--allow-plaintext-remote", listen.allow_plaintext_remote,
+                    "Allow remote clients without TLS, such as behind a proxy");
+  command->add_option("--tls-cert", listen.tls_cert, "Certificate chain (PEM)")->type_name("FILE");
+  command->add_option("--tls-key", listen.tls_key, "Private key (PEM)")->type_name("FILE");
+  command->add_option("--name", flags->name, "Queue name in metrics");
+  command->add_option("--port-file", flags->port_file, "Write the port to this file when ready")
+      ->type_name("FILE");
 }
 
 }  // namespace sluice::cli

@@ -1,15 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/work/work_run.h"
 
+// `sluice work run`: dispatcher and worker in one process. Each key starts a new process.
+//
+// On shutdown (work_dispatcher.h), commands have the grace period to finish, then get SIGTERM, and
+// SIGKILL after another grace period. A second signal kills them.
+
+#include <CLI/CLI.hpp>
 #include <atomic>
 #include <stop_token>
+#include <string>
+#include <vector>
 
+#include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/programs/run_report.h"
+#include "cli/work/commands.h"
 #include "cli/work/work_command.h"
+#include "cli/work/work_dispatcher.h"
 
 namespace sluice::cli {
 namespace {
+
+struct WorkRunFlags {
+  WorkDispatcherFlags dispatcher;
+  std::vector<std::string> command;
+  std::string later = "30s";
+  std::string grace = "10s";
+  std::string timeout = "0";
+};
 
 StatusOr<WorkCommand> CommandOf(const WorkRunFlags& flags) {
   SLUICE_RETURN_IF_ERROR(CheckProgram(flags.command.front()));
@@ -21,22 +39,6 @@ StatusOr<WorkCommand> CommandOf(const WorkRunFlags& flags) {
   command.program.breaker =
       flags.dispatcher.failures.MakeBreaker(flags.dispatcher.stops_when_empty);
   return command;
-}
-
-}  // namespace
-
-void AddWorkRunFlags(CLI::App* command, WorkRunFlags* flags) {
-  command
-      ->add_option("COMMAND", flags->command,
-                   "Program and arguments, after --; the key is appended as the last argument")
-      ->required();
-  AddWorkDispatcherFlags(command, &flags->dispatcher);
-  flags->dispatcher.failures.AddTo(command);
-  AddSpanFlag(command, "--later", &flags->later, "Retry delay after exit code 75");
-  AddSpanFlag(command, "--grace", &flags->grace,
-              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
-  AddSpanFlag(command, "--timeout", &flags->timeout,
-              "Stop a command after this time and count a failure; 0: no limit");
 }
 
 CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags& flags) {
@@ -54,6 +56,28 @@ CommandResult RunWork(const std::vector<std::string>& stores, const WorkRunFlags
     return workqueue::Handler(run_key);
   };
   return RunDispatcher(stores, flags.dispatcher, make_handler, command.program.breaker);
+}
+
+}  // namespace
+
+void AddWorkRunCommand(Registry& work, const std::vector<std::string>* stores) {
+  auto* const flags = work.Make<WorkRunFlags>();
+  CLI::App* const command = work.Add("run", "Run a command for each key.",
+                                     [stores, flags] { return RunWork(*stores, *flags); });
+  command->footer(
+      "Example: sluice work run --store ./queue -- sha256sum --\n"
+      "The last -- keeps the command from reading a key such as --version as an option.");
+  command
+      ->add_option("COMMAND", flags->command,
+                   "Program and arguments, after --; the key is appended as the last argument")
+      ->required();
+  AddWorkDispatcherFlags(command, &flags->dispatcher);
+  flags->dispatcher.failures.AddTo(command);
+  AddSpanFlag(command, "--later", &flags->later, "Retry delay after exit code 75");
+  AddSpanFlag(command, "--grace", &flags->grace,
+              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+  AddSpanFlag(command, "--timeout", &flags->timeout,
+              "Stop a command after this time and count a failure; 0: no limit");
 }
 
 }  // namespace sluice::cli
