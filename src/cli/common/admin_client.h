@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "responses/json.h"
+#include "responses/requests.h"
 #include "server/http_fetch.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
@@ -34,6 +35,11 @@ struct AdminRequest {
 /// The body of a request. Arguments may have bytes that are not UTF-8; they become replacement
 /// characters, and the server reports the invalid value.
 [[nodiscard]] std::string BodyOf(const nlohmann::json& body);
+/// The body for a struct of responses/requests.h, without its unset fields.
+template <responses::Response Request>
+[[nodiscard]] std::string BodyOf(const Request& request) {
+  return BodyOf(responses::ToJson(request));
+}
 
 /// The error for a response that no Sluice server would send.
 [[nodiscard]] Status NotSluice(std::string_view server, std::string_view reason);

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -22,17 +21,18 @@
 
 namespace sluice::cli {
 
-/// Calls `/admin/v1/METHOD`. `has_timeout`: false if the work grows with a backlog.
-template <responses::Response T>
-StatusOr<T> PostAdmin(const std::string& server, std::string_view method,
-                      const nlohmann::json& body, bool has_timeout = true) {
+/// Calls `/admin/v1/METHOD` with a struct of responses/requests.h. Pass false for `has_timeout` if
+/// the work grows with a backlog.
+template <responses::Response T, responses::Response Request>
+StatusOr<T> PostAdmin(const std::string& server, std::string_view method, const Request& request,
+                      bool has_timeout = true) {
   return CallAdmin<T>({.server = server,
                        .path = fmt::format("/admin/v1/{}", method),
-                       .json_body = BodyOf(body),
+                       .json_body = BodyOf(request),
                        .has_timeout = has_timeout});
 }
 
-template <typename Page, typename Row>
+template <typename Request, typename Page, typename Row>
 struct PagedMethod {
   std::string_view method;
   std::vector<Row> Page::* rows;
@@ -40,23 +40,26 @@ struct PagedMethod {
   /// The field of the response that continues a listing, and the field of the request that takes
   /// it.
   std::optional<std::string> Page::* next;
-  const char* cursor = "page_token";
+  std::optional<std::string> Request::* cursor;
   bool has_timeout = true;  // as for PostAdmin
 };
 
-inline constexpr PagedMethod<responses::MessagePage, responses::Message> kPeekMessages{
-    "messages:peek", &responses::MessagePage::messages, kPageMax,
-    &responses::MessagePage::next_after, "after"};
+inline constexpr PagedMethod<requests::PeekMessages, responses::MessagePage, responses::Message>
+    kPeekMessages{"messages:peek", &responses::MessagePage::messages, kPageMax,
+                  &responses::MessagePage::next_after, &requests::PeekMessages::after};
 
 /// Calls `each` for the rows of all pages. Decrements `left` for each, and stops at zero.
-template <typename Page, typename Row, typename Visit>
-Status ListAdmin(const std::string& server, const PagedMethod<Page, Row>& paged,
-                 nlohmann::json body, std::uint64_t* left, const Visit& each) {
+template <typename Request, typename Page, typename Row, typename Visit>
+Status ListAdmin(const std::string& server, const PagedMethod<Request, Page, Row>& paged,
+                 Request request, std::uint64_t* left, const Visit& each) {
+  // A selection by ids has a single page, and refuses a size.
+  bool has_pages = true;
+  if constexpr (requires { request.ids; }) has_pages = !request.ids.is_set();
   while (*left > 0) {
-    // A selection by ids has a single page, and refuses a size.
-    if (!body.contains("ids")) body["page_size"] = std::min(*left, paged.page_size_max);
+    if (has_pages)
+      request.page_size = static_cast<std::int64_t>(std::min(*left, paged.page_size_max));
     SLUICE_ASSIGN_OR_RETURN(const Page page,
-                            PostAdmin<Page>(server, paged.method, body, paged.has_timeout));
+                            PostAdmin<Page>(server, paged.method, request, paged.has_timeout));
     for (const Row& row : page.*paged.rows) {
       if (*left == 0) break;
       --*left;
@@ -64,7 +67,7 @@ Status ListAdmin(const std::string& server, const PagedMethod<Page, Row>& paged,
     }
     // A page may be short or empty without being the last.
     if (!(page.*paged.next)) break;
-    body[paged.cursor] = *(page.*paged.next);
+    request.*paged.cursor = page.*paged.next;
   }
   return absl::OkStatus();
 }

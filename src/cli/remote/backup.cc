@@ -37,7 +37,7 @@ CommandResult Backup(const std::string& server, const std::string& dir) {
   request.server = server;
   request.path = "/admin/v1/backup";
   const std::string path = is_bucket ? dir : absolute.lexically_normal().string();
-  request.json_body = BodyOf({{"dir", path}});
+  request.json_body = BodyOf(requests::WriteBackup{.dir = path});
   request.has_timeout = false;
   const auto response = CallAdmin<responses::Backup>(request);
   if (!response.ok()) {

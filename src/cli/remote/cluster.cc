@@ -9,7 +9,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,8 +24,6 @@
 
 namespace sluice::cli {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr Duration kClusterPollInterval = absl::Milliseconds(50);
 /// Includes the time that the owner gives its attempts in flight.
@@ -185,7 +182,7 @@ CommandResult ClusterCommands::HandOver() const {
        DifferenceWarnings(GetCluster(server_).value_or(responses::Cluster())))
     PrintError("{}", each);
   const AdminRequest request{server_, std::string(admin::kHandOverPath),
-                             BodyOf({{"to", successor_}})};
+                             BodyOf(requests::HandOver{.to = successor_})};
   SLUICE_ASSIGN_OR_RETURN(const responses::HandOver started,
                           CallAdmin<responses::HandOver>(request));
   SLUICE_ASSIGN_OR_RETURN(const responses::Cluster cluster, AwaitNextOwner(server_, started.epoch));
@@ -202,8 +199,8 @@ CommandResult ClusterCommands::HandOver() const {
 }
 
 CommandResult ClusterCommands::RaiseFormat() const {
-  Json body = Json::object();
-  if (format_.has_value()) body["format"] = *format_;
+  requests::RaiseFormat body;
+  if (format_.has_value()) body.format = *format_;
   const AdminRequest request{server_, std::string(admin::kRaiseFormatPath), BodyOf(body)};
   const auto raise = [&request] { return CallAdmin<responses::RaisedFormat>(request); };
   SLUICE_ASSIGN_OR_RETURN(const responses::RaisedFormat raised,
@@ -218,7 +215,7 @@ CommandResult ClusterCommands::RaiseFormat() const {
 
 CommandResult ClusterCommands::Recover() const {
   AdminRequest request{server_, std::string(admin::kRecoverPath), std::nullopt};
-  if (from_) request.json_body = BodyOf({{"from", *from_}});
+  if (from_) request.json_body = BodyOf(requests::RecoverCluster{.from = *from_});
   SLUICE_ASSIGN_OR_RETURN(const auto choices, CallAdmin<responses::ClusterRecovery>(request));
   if (is_json_) PrintJson(choices);
   if (!from_) {

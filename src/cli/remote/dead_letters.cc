@@ -7,7 +7,6 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <optional>
 #include <set>
 #include <string>
@@ -31,14 +30,15 @@
 namespace sluice::cli {
 namespace {
 
-using Json = nlohmann::json;
-
 using responses::DeadLetterPage;
 
-constexpr PagedMethod<DeadLetterPage, responses::DeadLetter> kListLetters{
-    "dead-letters:list",  &DeadLetterPage::dead_letters, kPageMax, &DeadLetterPage::next_page_token,
-    "page_token",
-    /*has_timeout=*/false};
+constexpr PagedMethod<requests::ListDeadLetters, DeadLetterPage, responses::DeadLetter>
+    kListLetters{"dead-letters:list",
+                 &DeadLetterPage::dead_letters,
+                 kPageMax,
+                 &DeadLetterPage::next_page_token,
+                 &requests::ListDeadLetters::page_token,
+                 /*has_timeout=*/false};
 constexpr std::string_view kLetterRow = "{:<12} {:<28} {:>8} {:<11} {}";
 constexpr std::string_view kCauseRow = "{:<12} {:>8}  {:<28} {}";
 
@@ -84,8 +84,8 @@ struct LetterChanges {
 };
 
 // These calls have no timeout, because a hundred thousand dead letters take seconds.
-StatusOr<LetterChanges> RedriveLetters(const std::string& server, const Json& request,
-                                       bool is_json) {
+StatusOr<LetterChanges> RedriveLetters(const std::string& server,
+                                       const requests::ChangeDeadLetters& request, bool is_json) {
   SLUICE_ASSIGN_OR_RETURN(const auto response,
                           PostAdmin<responses::DeadLettersRedriven>(
                               server, "dead-letters:redrive", request, /*has_timeout=*/false));
@@ -101,8 +101,8 @@ StatusOr<LetterChanges> RedriveLetters(const std::string& server, const Json& re
                        response.name_taken};
 }
 
-StatusOr<LetterChanges> DeleteLetters(const std::string& server, const Json& request,
-                                      bool is_json) {
+StatusOr<LetterChanges> DeleteLetters(const std::string& server,
+                                      const requests::ChangeDeadLetters& request, bool is_json) {
   SLUICE_ASSIGN_OR_RETURN(const auto response,
                           PostAdmin<responses::DeadLettersDeleted>(server, "dead-letters:delete",
                                                                    request, /*has_timeout=*/false));
@@ -118,7 +118,7 @@ StatusOr<LetterChanges> DeleteLetters(const std::string& server, const Json& req
 
 Status ShowDeadLetter(const std::string& server, const std::string& queue, const std::string& id,
                       bool is_json) {
-  const Json request = {{"queue", queue}, {"ids", Json::array({id})}, {"view", "FULL"}};
+  const requests::ListDeadLetters request{.queue = queue, .ids = std::vector{id}, .view = "FULL"};
   SLUICE_ASSIGN_OR_RETURN(const responses::DeadLetterPage response,
                           PostAdmin<DeadLetterPage>(server, kListLetters.method, request));
   const auto& letters = response.dead_letters;
@@ -148,7 +148,8 @@ class DeadLetterCommands {
     bool is_all = false;
   };
 
-  using Step = CommandResult (DeadLetterCommands::*)(const Json& request) const;
+  template <typename Request>
+  using Step = CommandResult (DeadLetterCommands::*)(const Request& request) const;
 
   void AddNames(CLI::App* command);
   void AddFilters(CLI::App* command);
@@ -156,9 +157,7 @@ class DeadLetterCommands {
   CommandResult List() const {
     return ForSelection(&DeadLetterCommands::ListSelected, /*needs_selection=*/false);
   }
-  CommandResult Groups() const {
-    return ForSelection(&DeadLetterCommands::GroupSelected, /*needs_selection=*/false);
-  }
+  CommandResult Groups() const;
   CommandResult Show() const;
   CommandResult Redrive() const {
     return ForSelection(&DeadLetterCommands::RedriveSelected, /*needs_selection=*/true);
@@ -168,17 +167,20 @@ class DeadLetterCommands {
   }
 
   [[nodiscard]] std::string Queue() const { return names_.Queue(queue_); }
-  /// The request with the queue and the filters.
-  [[nodiscard]] StatusOr<nlohmann::json> FilterRequest(bool needs_selection) const;
+  [[nodiscard]] int FilterCount() const;
+  /// Returns a request with the queue and the filters.
+  template <typename Request>
+  [[nodiscard]] StatusOr<Request> FilterRequest(bool needs_selection) const;
   [[nodiscard]] StatusOr<LetterChoice> Choose(bool is_for_show) const;
   void PrintMissingTasks(const LetterChoice& choice) const;
   /// Runs `step` with a request for the dead letters that the user has selected.
-  CommandResult ForSelection(Step step, bool needs_selection) const;
-  CommandResult ListSelected(const Json& request) const;
-  CommandResult GroupSelected(const Json& request) const;
-  CommandResult RedriveSelected(const Json& request) const;
-  CommandResult DeleteSelected(const Json& request) const;
-  CommandResult ReportChanges(const Json& request, const LetterChanges& changes) const;
+  template <typename Request>
+  CommandResult ForSelection(Step<Request> step, bool needs_selection) const;
+  CommandResult ListSelected(const requests::ListDeadLetters& request) const;
+
+  CommandResult RedriveSelected(const requests::ChangeDeadLetters& request) const;
+  CommandResult DeleteSelected(const requests::ChangeDeadLetters& request) const;
+  CommandResult ReportChanges(const LetterChanges& changes) const;
 
   std::string server_;
   ShortNames names_;
@@ -251,21 +253,27 @@ void DeadLetterCommands::AddTo(Registry& tasks) {
   }
 }
 
-StatusOr<Json> DeadLetterCommands::FilterRequest(bool needs_selection) const {
-  Json request = {{"queue", Queue()}};
-  if (!selection_.search.empty()) request["filter"] = selection_.search;
-  if (!selection_.group.empty()) request["cause"] = selection_.group;
-  if (selection_.last_status) request["last_status"] = *selection_.last_status;
+int DeadLetterCommands::FilterCount() const {
+  return int{!selection_.search.empty()} + int{!selection_.group.empty()} +
+         int{selection_.last_status.has_value()} + int{!selection_.ended_from.empty()} +
+         int{!selection_.ended_before.empty()};
+}
+
+template <typename Request>
+StatusOr<Request> DeadLetterCommands::FilterRequest(bool needs_selection) const {
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
+  Request request{.queue = Queue()};
+  if (!selection_.search.empty()) request.filter = selection_.search;
+  if (!selection_.group.empty()) request.cause = selection_.group;
+  if (selection_.last_status) request.last_status = *selection_.last_status;
   if (!selection_.ended_from.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(request["ended_from"],
-                            ParseMoment("ended-from", selection_.ended_from));
+    SLUICE_ASSIGN_OR_RETURN(request.ended_from, ParseMoment("ended-from", selection_.ended_from));
   }
   if (!selection_.ended_before.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(request["ended_before"],
+    SLUICE_ASSIGN_OR_RETURN(request.ended_before,
                             ParseMoment("ended-before", selection_.ended_before));
   }
-  const int ways =
-      int{request.size() > 1} + int{!selection_.names.empty()} + int{selection_.is_all};
+  const int ways = int{FilterCount() > 0} + int{!selection_.names.empty()} + int{selection_.is_all};
   if (ways > 1 || (ways == 0 && needs_selection)) {
     return InvalidArgument(
         "select dead letters in one way: by ID or task name, by filters such as --group and "
@@ -286,7 +294,8 @@ StatusOr<LetterChoice> DeadLetterCommands::Choose(bool is_for_show) const {
   }
   std::vector<NamedLetter> named;
   std::uint64_t left = kUnlimited;
-  const Json request = {{"queue", Queue()}, {"tasks", tasks}};
+  const requests::ListDeadLetters request{.queue = Queue(),
+                                          .tasks = std::vector(tasks.begin(), tasks.end())};
   SLUICE_RETURN_IF_ERROR(
       ListAdmin(server_, kListLetters, request, &left, [&](const responses::DeadLetter& letter) {
         const std::string& name = letter.name;
@@ -295,7 +304,7 @@ StatusOr<LetterChoice> DeadLetterCommands::Choose(bool is_for_show) const {
   StatusOr<LetterChoice> choice = ChooseLetters(names, named);
   if (choice.ok() || !is_for_show || names.words.empty()) return choice;
   // Showing changes nothing, so a number that is not an ID can only mean the task.
-  const Json by_id = {{"queue", Queue()}, {"ids", names.words}};
+  const requests::ListDeadLetters by_id{.queue = Queue(), .ids = names.words};
   SLUICE_ASSIGN_OR_RETURN(const responses::DeadLetterPage found,
                           PostAdmin<DeadLetterPage>(server_, kListLetters.method, by_id));
   if (!found.dead_letters.empty()) return choice;
@@ -320,21 +329,23 @@ CommandResult DeadLetterCommands::Show() const {
   return ToCommandResult(ShowDeadLetter(server_, Queue(), choice.ids.back(), is_json_));
 }
 
-CommandResult DeadLetterCommands::ForSelection(Step step, bool needs_selection) const {
-  SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
-  SLUICE_ASSIGN_OR_RETURN(Json request, FilterRequest(needs_selection));
-  if (selection_.is_all) request["all"] = true;
+template <typename Request>
+CommandResult DeadLetterCommands::ForSelection(Step<Request> step, bool needs_selection) const {
+  SLUICE_ASSIGN_OR_RETURN(Request request, FilterRequest<Request>(needs_selection));
+  if constexpr (requires { request.all; }) {
+    if (selection_.is_all) request.all = true;
+  }
   if (selection_.names.empty()) return (this->*step)(request);
 
   SLUICE_ASSIGN_OR_RETURN(const LetterChoice choice, Choose(/*is_for_show=*/false));
   PrintMissingTasks(choice);
   if (choice.ids.empty()) return ExitCode::kFailure;
-  request["ids"] = choice.ids;
+  request.ids = choice.ids;
   SLUICE_ASSIGN_OR_RETURN(const ExitCode code, (this->*step)(request));
   return choice.missing_tasks.empty() ? code : ExitCode::kFailure;
 }
 
-CommandResult DeadLetterCommands::ListSelected(const Json& request) const {
+CommandResult DeadLetterCommands::ListSelected(const requests::ListDeadLetters& request) const {
   Listing listing(is_json_, fmt::format(kLetterRow, "ID", "ENDED", "ATTEMPTS", "LAST", "NAME"),
                   &PrintLetterRow);
   std::uint64_t left = limit_;
@@ -343,7 +354,9 @@ CommandResult DeadLetterCommands::ListSelected(const Json& request) const {
   return ExitCode::kOk;
 }
 
-CommandResult DeadLetterCommands::GroupSelected(const Json& request) const {
+CommandResult DeadLetterCommands::Groups() const {
+  SLUICE_ASSIGN_OR_RETURN(const auto request,
+                          FilterRequest<requests::GroupDeadLetters>(/*needs_selection=*/false));
   SLUICE_ASSIGN_OR_RETURN(
       const responses::DeadLetterGroups response,
       PostAdmin<responses::DeadLetterGroups>(server_, "dead-letters:groups", request,
@@ -360,18 +373,18 @@ CommandResult DeadLetterCommands::GroupSelected(const Json& request) const {
   return ExitCode::kOk;
 }
 
-CommandResult DeadLetterCommands::RedriveSelected(const Json& request) const {
+CommandResult DeadLetterCommands::RedriveSelected(
+    const requests::ChangeDeadLetters& request) const {
   SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes, RedriveLetters(server_, request, is_json_));
-  return ReportChanges(request, changes);
+  return ReportChanges(changes);
 }
 
-CommandResult DeadLetterCommands::DeleteSelected(const Json& request) const {
+CommandResult DeadLetterCommands::DeleteSelected(const requests::ChangeDeadLetters& request) const {
   SLUICE_ASSIGN_OR_RETURN(const LetterChanges changes, DeleteLetters(server_, request, is_json_));
-  return ReportChanges(request, changes);
+  return ReportChanges(changes);
 }
 
-CommandResult DeadLetterCommands::ReportChanges(const Json& request,
-                                                const LetterChanges& changes) const {
+CommandResult DeadLetterCommands::ReportChanges(const LetterChanges& changes) const {
   FlushOutput();
   for (const std::string& id : changes.name_taken) {
     PrintError("dead letter {} not redriven: its task name is in use", id);
@@ -382,7 +395,7 @@ CommandResult DeadLetterCommands::ReportChanges(const Json& request,
   if (!changes.name_taken.empty() || !changes.not_found.empty()) return ExitCode::kFailure;
   if (changes.count > 0 || selection_.group.empty()) return ExitCode::kOk;
   return NotFound("no dead letter of queue {} is in group {}{}", Queue(), selection_.group,
-                  request.size() > 2 ? " and matches the other filters" : "");
+                  FilterCount() > 1 ? " and matches the other filters" : "");
 }
 
 }  // namespace

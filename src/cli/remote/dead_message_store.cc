@@ -68,16 +68,11 @@ Status DeadMessageStore::Locate(const std::string& subscription, const std::stri
   return absl::OkStatus();
 }
 
-Json DeadMessageStore::Request() const {
-  Json request = {{"subscription", holder}};
-  if (!search.empty()) request["filter"] = search;
-  return request;
-}
-
 Status DeadMessageStore::List(std::uint64_t limit,
                               const std::function<void(const responses::Message&)>& each) const {
   std::uint64_t left = kUnlimited;  // counts the messages of other sources too
-  return ListAdmin(server, kPeekMessages, Request(), &left, [&](const responses::Message& message) {
+  const auto request = NewRequest<requests::PeekMessages>();
+  return ListAdmin(server, kPeekMessages, request, &left, [&](const responses::Message& message) {
     if (!Selects(SourceOfDeadMessage(message))) return;
     each(message);
     if (--limit == 0) left = 0;
@@ -86,15 +81,16 @@ Status DeadMessageStore::List(std::uint64_t limit,
 
 StatusOr<responses::MessageGroups> DeadMessageStore::Groups() const {
   SLUICE_ASSIGN_OR_RETURN(auto response,
-                          PostAdmin<responses::MessageGroups>(server, "messages:groups", Request(),
+                          PostAdmin<responses::MessageGroups>(server, "messages:groups",
+                                                              NewRequest<requests::GroupMessages>(),
                                                               /*has_timeout=*/false));
   std::erase_if(response.groups, [this](const auto& group) { return !Selects(group.source); });
   return response;
 }
 
 StatusOr<responses::Message> DeadMessageStore::Get(std::uint64_t id) const {
-  const Json request = {
-      {"subscription", holder}, {"after", std::to_string(id - 1)}, {"page_size", 1}};
+  const requests::PeekMessages request{
+      .subscription = holder, .after = std::to_string(id - 1), .page_size = 1};
   SLUICE_ASSIGN_OR_RETURN(const responses::MessagePage page,
                           PostAdmin<responses::MessagePage>(server, "messages:peek", request));
   for (const responses::Message& message : page.messages) {

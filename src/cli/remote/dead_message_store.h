@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "responses/messages.h"
@@ -31,8 +30,13 @@ struct DeadMessageStore {
   /// has no subscription, INVALID_ARGUMENT if it has several.
   Status Locate(const std::string& subscription, const std::string& chosen_holder);
 
-  /// The holder and the search, as members of a request.
-  [[nodiscard]] nlohmann::json Request() const;
+  /// Returns a request with the holder and the search.
+  template <typename Request>
+  [[nodiscard]] Request NewRequest() const {
+    Request request{.subscription = holder};
+    if (!search.empty()) request.filter = search;
+    return request;
+  }
   Status List(std::uint64_t limit,
               const std::function<void(const responses::Message&)>& each) const;
   /// The response of `messages:groups`, with only the selected groups.

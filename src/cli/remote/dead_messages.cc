@@ -83,8 +83,9 @@ class DeadMessageChange {
         continue;
       }
       if (!message.ok()) return message.status();
-      SLUICE_ASSIGN_OR_RETURN(const std::uint64_t count,
-                              Call("ids", Json::array({std::to_string(id)})));
+      auto request = store_.NewRequest<requests::ChangeMessages>();
+      request.ids = std::vector{std::to_string(id)};
+      SLUICE_ASSIGN_OR_RETURN(const std::uint64_t count, Call(request));
       if (count == 0 || is_json_) continue;
       PrintLine("{}: dead letter {} {}", SourceOfDeadMessage(*message), id, done());
     }
@@ -126,15 +127,15 @@ class DeadMessageChange {
   [[nodiscard]] const char* done() const { return is_redrive_ ? "redriven" : "deleted"; }
 
   Status OfSource(const std::string& source) {
-    SLUICE_ASSIGN_OR_RETURN(const std::uint64_t count, Call("source", source));
+    auto request = store_.NewRequest<requests::ChangeMessages>();
+    request.source = source;
+    SLUICE_ASSIGN_OR_RETURN(const std::uint64_t count, Call(request));
     if (count > 0 && !is_json_) PrintLine("{}: {} {}", source, count, done());
     return absl::OkStatus();
   }
 
   /// Returns the number of messages that the call changed.
-  StatusOr<std::uint64_t> Call(const char* member, const Json& value) {
-    Json request = store_.Request();
-    request[member] = value;
+  StatusOr<std::uint64_t> Call(const requests::ChangeMessages& request) {
     if (!is_redrive_) {
       SLUICE_ASSIGN_OR_RETURN(const auto response, PostAdmin<responses::MessagesDeleted>(
                                                        store_.server, "messages:delete", request,

@@ -156,8 +156,9 @@ Status JobCommands::ChangeState(const std::string& name, std::string_view method
 
 Status JobCommands::RunNow(const std::string& name) const {
   if (runs_if_paused_) {
-    SLUICE_ASSIGN_OR_RETURN(const auto row,
-                            PostAdmin<responses::Job>(server_, "jobs:run", Json{{"job", name}}));
+    SLUICE_ASSIGN_OR_RETURN(
+        const auto row,
+        PostAdmin<responses::Job>(server_, "jobs:run", requests::RunJob{.job = name}));
     if (is_json_) {
       PrintJson(row);
     } else {
@@ -196,7 +197,7 @@ Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
 
 Status JobCommands::List() const {
   constexpr std::string_view kRow = "{:<10} {:<26} {:<20} {}  {}";
-  Json request = {{"project", names_.Project()}, {"failing", only_failing_}};
+  requests::ListJobs request{.project = names_.Project(), .failing = only_failing_};
   for (std::uint64_t left = limit_; left > 0;) {
     SLUICE_ASSIGN_OR_RETURN(const auto page,
                             PostAdmin<responses::JobPage>(server_, "jobs:list", request));
@@ -213,7 +214,7 @@ Status JobCommands::List() const {
       return Unavailable("the list is incomplete: {}", missing.front().reason);
     if (left == limit_ && !only_failing_) PrintEmptyListHint(server_, names_.Project(), "jobs");
     if (!page.next_page_token) break;
-    request["page_token"] = *page.next_page_token;
+    request.page_token = *page.next_page_token;
   }
   return {};
 }

@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
-#include <map>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -146,7 +145,11 @@ class KeyCommands {
   ShortNames names_;
   std::string queue_;
   std::string key_;
-  std::map<std::string, std::string> settings_;  // by their name in the request
+  std::string url_;
+  std::string sign_;
+  std::string rate_;
+  std::string burst_;
+  std::string concurrency_;
   std::vector<std::string> cleared_;
   std::uint64_t limit_ = kUnlimited;
   bool only_failing_ = false;
@@ -180,15 +183,14 @@ void KeyCommands::AddTo(Registry& registry) {
   CLI::App* const update =
       add("update", "Change the named settings of a key, also for its waiting tasks.",
           &KeyCommands::Update);
-  for (const auto& [name, type, help] :
-       {std::tuple("url", "URL", "Send its tasks here instead of to their own URL"),
-        std::tuple("sign", "NAME/LABEL", "Sign with this secret, or with two separated by a space"),
-        std::tuple("rate", "RATE", "Attempts, such as 5/s, 100/m or 20/h"),
-        std::tuple("burst", "N", "Attempts that may start at once after a pause"),
-        std::tuple("concurrency", "N", "Attempts in flight")}) {
-    update->add_option(fmt::format("--{}", name), settings_[name], help)
-        ->type_name(type)
-        ->check(&CheckNotEmpty);
+  for (const auto& [flag, value, type, help] :
+       {std::tuple("--url", &url_, "URL", "Send its tasks here instead of to their own URL"),
+        std::tuple("--sign", &sign_, "NAME/LABEL",
+                   "Sign with this secret, or with two separated by a space"),
+        std::tuple("--rate", &rate_, "RATE", "Attempts, such as 5/s, 100/m or 20/h"),
+        std::tuple("--burst", &burst_, "N", "Attempts that may start at once after a pause"),
+        std::tuple("--concurrency", &concurrency_, "N", "Attempts in flight")}) {
+    update->add_option(flag, *value, help)->type_name(type)->check(&CheckNotEmpty);
   }
   update->add_option("--clear", cleared_, "Remove a setting, such as url; repeatable")
       ->type_name("SETTING")
@@ -242,19 +244,20 @@ StatusOr<responses::KeyChanged> KeyCommands::ActAndPrint(const std::string& verb
 }
 
 Status KeyCommands::PrintKeys(const std::string& queue) const {
-  SLUICE_ASSIGN_OR_RETURN(const auto first,
-                          PostAdmin<responses::KeyPage>(server_, kListKeys.method,
-                                                        {{"queue", queue}, {"page_size", 1}}));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto first,
+      PostAdmin<responses::KeyPage>(server_, kListKeys.method,
+                                    requests::ListKeys{.queue = queue, .page_size = 1}));
   WarnOfUnattributedTasks(first);
   Listing listing(is_json_,
                   fmt::format(kKeyHealthRow, "KEY", "STATUS", "TASKS", "DEAD LETTERS",
                               "LAST SUCCESS", "SETTINGS"),
                   &PrintKeyHealthRow);
   std::uint64_t left = limit_;
-  SLUICE_RETURN_IF_ERROR(ListAdmin(server_, kListKeys, {{"queue", queue}, {"failing", true}}, &left,
+  SLUICE_RETURN_IF_ERROR(ListAdmin(server_, kListKeys, {.queue = queue, .failing = true}, &left,
                                    [&listing](const responses::Key& key) { listing.Add(key); }));
   if (only_failing_) return listing.End({});
-  return listing.End(ListAdmin(server_, kListKeys, {{"queue", queue}, {"idle", true}}, &left,
+  return listing.End(ListAdmin(server_, kListKeys, {.queue = queue, .idle = true}, &left,
                                [&](const responses::Key& key) {
                                  if (!OrEmpty(key.health).failing) return listing.Add(key);
                                  ++left;  // it has been listed above
@@ -262,16 +265,17 @@ Status KeyCommands::PrintKeys(const std::string& queue) const {
 }
 
 Status KeyCommands::PrintKey(const std::string& queue) const {
-  SLUICE_ASSIGN_OR_RETURN(const auto page, PostAdmin<responses::KeyPage>(
-                                               server_, kListKeys.method,
-                                               {{"queue", queue}, {"key", key_}, {"idle", true}}));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto page,
+      PostAdmin<responses::KeyPage>(server_, kListKeys.method,
+                                    requests::ListKeys{.queue = queue, .key = key_, .idle = true}));
   WarnOfUnattributedTasks(page);
   responses::Key key = page.keys.empty() ? responses::Key{.key = key_} : page.keys.front();
   if (!OrEmpty(key.health).last_success) {
     // The server keeps nothing else of a key whose tasks have all succeeded.
     const auto history = PostAdmin<responses::TaskHistory>(
         server_, "tasks:history",
-        {{"queue", queue}, {"key", key_}, {"outcome", "COMPLETED"}, {"page_size", 1}});
+        requests::ListHistory{.queue = queue, .key = key_, .outcome = "COMPLETED", .page_size = 1});
     if (history.ok() && !history->tasks.empty()) {
       key.health = OrEmpty(key.health);
       key.health->last_success = history->tasks.front().end_time;
@@ -292,9 +296,10 @@ Status KeyCommands::PrintKey(const std::string& queue) const {
 }
 
 Status KeyCommands::ConfirmErasure(const std::string& queue) const {
-  SLUICE_ASSIGN_OR_RETURN(const auto page, PostAdmin<responses::KeyPage>(
-                                               server_, kListKeys.method,
-                                               {{"queue", queue}, {"key", key_}, {"idle", true}}));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto page,
+      PostAdmin<responses::KeyPage>(server_, kListKeys.method,
+                                    requests::ListKeys{.queue = queue, .key = key_, .idle = true}));
   const responses::Key key = page.keys.empty() ? responses::Key() : page.keys.front();
   return AskToConfirm(
       fmt::format("erase the key {} with {}, {}, its settings and its history", key_,
@@ -304,15 +309,19 @@ Status KeyCommands::ConfirmErasure(const std::string& queue) const {
 
 StatusOr<responses::KeyChanged> KeyCommands::Act(const std::string& verb,
                                                  const std::string& queue) const {
-  nlohmann::json request = {{"queue", queue}, {"key", key_}};
-  for (const auto& [name, value] : settings_) {
-    if (!value.empty()) request[name] = value;
-  }
-  if (!cleared_.empty()) request["clear"] = cleared_;
+  // Only `update` has settings. Without them, this is also the request of the other verbs.
+  requests::UpdateKey request{.queue = queue, .key = key_};
+  if (!url_.empty()) request.url = url_;
+  if (!sign_.empty()) request.sign = sign_;
+  if (!rate_.empty()) request.rate = rate_;
+  // The numbers are sent as the user typed them, and the server checks them.
+  if (!burst_.empty()) request.burst.json = burst_;
+  if (!concurrency_.empty()) request.concurrency.json = concurrency_;
+  if (!cleared_.empty()) request.clear = cleared_;
   using Change = responses::KeyChanged;
   SLUICE_ASSIGN_OR_RETURN(Change total, PostAdmin<Change>(server_, "keys:" + verb, request));
   while (total.next_page_token) {
-    request["page_token"] = *total.next_page_token;
+    request.page_token = *total.next_page_token;
     const StatusOr<Change> more = PostAdmin<Change>(server_, "keys:" + verb, request);
     if (!more.ok()) {
       return Status(more.status().code(),

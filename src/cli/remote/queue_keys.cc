@@ -40,7 +40,7 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
                   fmt::format(kKeyRow, "TASKS", "IN FLIGHT", "RATE/S", "WAITS FOR", "UNTIL", "KEY"),
                   key.empty() ? &PrintKeyRow : &PrintKeyWithReason);
   std::uint64_t left = limit;
-  SLUICE_RETURN_IF_ERROR(ListAdmin(server, kListKeys, {{"queue", queue}, {"key", key}}, &left,
+  SLUICE_RETURN_IF_ERROR(ListAdmin(server, kListKeys, {.queue = queue, .key = key}, &left,
                                    [&listing](const responses::Key& row) { listing.Add(row); }));
   if (!key.empty() && left == limit)
     return NotFound("queue {} has no tasks with the key \"{}\"", queue, key);
@@ -49,13 +49,13 @@ Status PrintQueueKeys(const std::string& server, const std::string& queue, const
 
 StatusOr<bool> HasKey(const std::string& server, const std::string& queue, const std::string& key) {
   if (key.empty()) return false;  // both requests would select all keys
-  const auto page = PostAdmin<responses::KeyPage>(server, kListKeys.method,
-                                                  {{"queue", queue}, {"key", key}, {"idle", true}});
+  const auto page = PostAdmin<responses::KeyPage>(
+      server, kListKeys.method, requests::ListKeys{.queue = queue, .key = key, .idle = true});
   if (IsOutage(page.status())) return page.status();
   if (page.ok() && !page->keys.empty() && page->keys.front().status) return true;
   // A key whose tasks have all ended may be known only to the history.
   const auto history = PostAdmin<responses::TaskHistory>(
-      server, "tasks:history", {{"queue", queue}, {"key", key}, {"page_size", 1}});
+      server, "tasks:history", requests::ListHistory{.queue = queue, .key = key, .page_size = 1});
   if (IsOutage(history.status())) return history.status();
   return history.ok() && !history->tasks.empty();
 }

@@ -15,8 +15,9 @@
 
 namespace sluice::cli {
 
-inline constexpr PagedMethod<responses::KeyPage, responses::Key> kListKeys{
-    "keys:list", &responses::KeyPage::keys, kPageMax, &responses::KeyPage::next_page_token};
+inline constexpr PagedMethod<requests::ListKeys, responses::KeyPage, responses::Key> kListKeys{
+    "keys:list", &responses::KeyPage::keys, kPageMax, &responses::KeyPage::next_page_token,
+    &requests::ListKeys::page_token};
 
 /// Prints one key with the full reason why it waits or, if `key` is empty, up to `limit` keys.
 Status PrintQueueKeys(const std::string& server, const std::string& queue, const std::string& key,

@@ -80,7 +80,7 @@ class QueueStatuses {
  public:
   QueueStatuses(std::string server, const std::string& project)
       : server_(std::move(server)),
-        request_({{"project", project}, {"page_size", admin::kOverviewPageMax}}) {}
+        request_{.project = project, .page_size = admin::kOverviewPageMax} {}
 
   /// `-` if it is unknown, as for a caller who may list queues but not read the overview.
   std::string Of(const std::string& queue) {
@@ -90,7 +90,7 @@ class QueueStatuses {
       for (const responses::Queue& row : page.queues)
         statuses_[row.name] = row.status.value_or("-");
       has_more_ = page.next_page_token.has_value();
-      request_["page_token"] = page.next_page_token.value_or("");
+      request_.page_token = page.next_page_token;
     }
     const auto found = statuses_.find(queue);
     return found == statuses_.end() ? "-" : found->second;
@@ -98,7 +98,7 @@ class QueueStatuses {
 
  private:
   const std::string server_;
-  Json request_;
+  requests::GetOverview request_;
   std::map<std::string, std::string> statuses_;
   bool has_more_ = true;
 };
@@ -352,7 +352,7 @@ CommandResult QueueCommands::Show(const std::vector<std::string>& queues) const 
 
 CommandResult QueueCommands::PurgeAndCancel(const std::vector<std::string>& queues) const {
   return ForEachName(queues, [&](const std::string& name) -> Status {
-    const Json request = {{"queue", name}, {"cancel_attempts", true}};
+    const requests::PurgeQueue request{.queue = name, .cancel_attempts = true};
     SLUICE_ASSIGN_OR_RETURN(const auto purged,
                             PostAdmin<responses::QueuePurged>(server_, "queues:purge", request));
     PrintChange({{"name", purged.name}, {"purgeTime", purged.purge_time}},
@@ -366,7 +366,8 @@ Status QueueCommands::DeleteOne(const std::string& queue) const {
   responses::Queue before;
   if (requires_empty_) {
     SLUICE_RETURN_IF_ERROR(
-        PostAdmin<responses::QueueDeleted>(server_, "queues:delete-empty", {{"queue", queue}})
+        PostAdmin<responses::QueueDeleted>(server_, "queues:delete-empty",
+                                           requests::DeleteEmptyQueue{.queue = queue})
             .status());
   } else {
     // A caller may be allowed to delete a queue, but not to see its counts.

@@ -25,17 +25,17 @@ void SelectionFlags::AddOutcomeTo(CLI::App* command, const char* help) {
   command->add_option("--outcome", outcome_, help)->type_name("OUTCOME")->check(CheckNotEmpty);
 }
 
-StatusOr<nlohmann::json> SelectionFlags::Request() const {
+StatusOr<requests::ListHistory> SelectionFlags::Request() const {
   const std::string queue = names_.Queue(queue_);
   SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
-  nlohmann::json request = {{"queue", queue}};
-  if (!key_.empty()) request["key"] = key_;
-  if (!outcome_.empty()) request["outcome"] = absl::AsciiStrToUpper(outcome_);
+  requests::ListHistory request{.queue = queue};
+  if (!key_.empty()) request.key = key_;
+  if (!outcome_.empty()) request.outcome = absl::AsciiStrToUpper(outcome_);
   if (!from_.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(request["from"], ParseMoment("from", from_));
+    SLUICE_ASSIGN_OR_RETURN(request.from, ParseMoment("from", from_));
   }
   if (!before_.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(request["before"], ParseMoment("before", before_));
+    SLUICE_ASSIGN_OR_RETURN(request.before, ParseMoment("before", before_));
   }
   return request;
 }

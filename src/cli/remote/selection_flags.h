@@ -4,10 +4,10 @@
 // The arguments by which `tasks history` and `tasks bulk` select the tasks of a queue.
 
 #include <CLI/CLI.hpp>
-#include <nlohmann/json.hpp>
 #include <string>
 
 #include "cli/common/short_names.h"
+#include "responses/requests.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
@@ -18,8 +18,8 @@ class SelectionFlags {
   void AddTo(CLI::App* command, std::string_view event);
   void AddOutcomeTo(CLI::App* command, const char* help);
 
-  /// The members of the request. Errors: INVALID_ARGUMENT.
-  [[nodiscard]] StatusOr<nlohmann::json> Request() const;
+  /// Returns the selection as a request of `tasks:history`. Errors: INVALID_ARGUMENT.
+  [[nodiscard]] StatusOr<requests::ListHistory> Request() const;
 
  private:
   ShortNames names_;

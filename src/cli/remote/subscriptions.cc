@@ -326,9 +326,9 @@ CommandResult SubscriptionCommands::List() const {
 
 CommandResult SubscriptionCommands::Peek(const std::vector<std::string>& names) const {
   const std::string& subscription = names.front();
-  Json body = {{"subscription", subscription}};
-  if (!after_.empty()) body["after"] = after_;
-  if (!search_.empty()) body["filter"] = search_;
+  requests::PeekMessages body{.subscription = subscription};
+  if (!after_.empty()) body.after = after_;
+  if (!search_.empty()) body.filter = search_;
   std::uint64_t left = count_max_;
   SLUICE_RETURN_IF_ERROR(
       ListAdmin(server_, kPeekMessages, body, &left, [this](const responses::Message& message) {

@@ -57,11 +57,12 @@ class BulkCommands {
   };
 
   CommandResult Run() const;
-  StatusOr<Batches> Select(nlohmann::json request) const;
+  StatusOr<Batches> Select(const requests::ListHistory& selection) const;
   /// `total` has what was done, also after an error.
   Status Apply(const std::string& queue, const Batches& batches,
                responses::TasksChanged* total) const;
-  StatusOr<responses::TasksChanged> ApplyBatch(nlohmann::json request) const;
+  StatusOr<responses::TasksChanged> ApplyBatch(const std::string& queue,
+                                               const std::vector<std::string>& ids) const;
   void Report(std::uint64_t selected, const responses::TasksChanged& total) const;
 
   const BulkAction* action_ = nullptr;
@@ -103,10 +104,10 @@ void BulkCommands::AddTo(Registry& tasks) {
 }
 
 CommandResult BulkCommands::Run() const {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json request, selection_.Request());
-  if (request.size() == 1 && !is_all_)
+  SLUICE_ASSIGN_OR_RETURN(const requests::ListHistory selection, selection_.Request());
+  if (!selection.key && !selection.outcome && !selection.from && !selection.before && !is_all_)
     return InvalidArgument("select tasks with --key, --from or --before, or with --all");
-  SLUICE_ASSIGN_OR_RETURN(const Batches batches, Select(request));
+  SLUICE_ASSIGN_OR_RETURN(const Batches batches, Select(selection));
   if (!is_json_) PrintLine("{} selected", Counted(batches.count, action_->noun));
   if (!is_json_ && batches.skipped > 0 && (is_dry_run_ || !is_confirmed_))
     PrintLine("{} of them will be skipped: {}", batches.skipped, action_->why_skipped);
@@ -116,7 +117,7 @@ CommandResult BulkCommands::Run() const {
   if (!is_dry_run_ && batches.count > 0) {
     if (!is_confirmed_)
       SLUICE_RETURN_IF_ERROR(AskToConfirm(fmt::format("{} them", action_->name), !is_json_));
-    status = Apply(request["queue"], batches, &total);
+    status = Apply(selection.queue, batches, &total);
   }
   Report(batches.count, total);
   if (absl::IsPermissionDenied(status) || absl::IsUnauthenticated(status)) return status;
@@ -128,9 +129,14 @@ CommandResult BulkCommands::Run() const {
   return is_incomplete ? ExitCode::kFailure : ExitCode::kOk;
 }
 
-StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) const {
-  request["action"] = action_->name;
-  if (action_ == &kBulkReplay) request["replay_id"] = replay_id_;
+StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory& selection) const {
+  requests::SelectTasks request{.queue = selection.queue,
+                                .action = action_->name,
+                                .key = selection.key,
+                                .outcome = selection.outcome,
+                                .from = selection.from,
+                                .before = selection.before};
+  if (action_ == &kBulkReplay) request.replay_id = replay_id_;
   Batches batches;
   std::atomic<std::uint64_t> shown = 0;
   const StatusLine progress(
@@ -152,7 +158,7 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(nlohmann::json request) con
     batches.skipped += page.will_be_skipped.value_or(0);
     kept_since = page.kept_since;
     has_more = page.next_page_token.has_value();
-    request["page_token"] = page.next_page_token.value_or("");
+    request.page_token = page.next_page_token;
   }
   if (action_ == &kBulkReplay) std::ranges::reverse(batches.ids);  // the history is newest first
   if (earlier_replays > 0)
@@ -186,7 +192,7 @@ Status BulkCommands::Apply(const std::string& queue, const Batches& batches,
   const StatusLine progress({.text = text});
   auto next_line = std::chrono::steady_clock::now() + kBulkProgressInterval;
   for (const std::vector<std::string>& ids : batches.ids) {
-    SLUICE_ASSIGN_OR_RETURN(const auto result, ApplyBatch({{"queue", queue}, {"ids", ids}}));
+    SLUICE_ASSIGN_OR_RETURN(const auto result, ApplyBatch(queue, ids));
     total->changed += result.changed;
     total->skipped += result.skipped;
     total->missing += result.missing;
@@ -198,17 +204,24 @@ Status BulkCommands::Apply(const std::string& queue, const Batches& batches,
   return {};
 }
 
-StatusOr<responses::TasksChanged> BulkCommands::ApplyBatch(nlohmann::json request) const {
-  if (action_ == &kBulkReplay) request["replay_id"] = replay_id_;
+StatusOr<responses::TasksChanged> BulkCommands::ApplyBatch(
+    const std::string& queue, const std::vector<std::string>& ids) const {
+  if (action_ == &kBulkReplay) {
+    const requests::ReplayTasks request{.queue = queue, .ids = ids, .replay_id = replay_id_};
+    return PostAdmin<responses::TasksChanged>(server_, "tasks:replay", request,
+                                              /*has_timeout=*/false);
+  }
   if (action_ != &kBulkRedrive) {
+    const requests::ChangeTasks request{.queue = queue, .ids = ids};
     return PostAdmin<responses::TasksChanged>(server_, fmt::format("tasks:{}", action_->name),
                                               request, /*has_timeout=*/false);
   }
+  const requests::ChangeDeadLetters request{.queue = queue, .ids = ids};
   SLUICE_ASSIGN_OR_RETURN(
       const auto result, PostAdmin<responses::DeadLettersRedriven>(server_, "dead-letters:redrive",
                                                                    request, /*has_timeout=*/false));
   return responses::TasksChanged{.changed = result.redriven,
-                                 .skipped = request["ids"].size() - result.redriven};
+                                 .skipped = ids.size() - result.redriven};
 }
 
 void BulkCommands::Report(std::uint64_t selected, const responses::TasksChanged& total) const {

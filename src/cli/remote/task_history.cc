@@ -17,9 +17,9 @@ namespace sluice::cli {
 namespace {
 
 constexpr std::string_view kHistoryRow = "{:<27}  {:<9} {:>8} {:>4} {:>9}  {:<24}  {}";
-constexpr PagedMethod<responses::TaskHistory, responses::Task> kListHistory{
+constexpr PagedMethod<requests::ListHistory, responses::TaskHistory, responses::Task> kListHistory{
     "tasks:history", &responses::TaskHistory::tasks, kPageMax,
-    &responses::TaskHistory::next_page_token};
+    &responses::TaskHistory::next_page_token, &requests::ListHistory::page_token};
 
 void PrintHistoryRow(const responses::Task& task) {
   PrintLine(kHistoryRow, task.end_time.value_or("-"), task.state.value_or("-"), task.dispatch_count,
@@ -126,7 +126,7 @@ void HistoryCommands::AddTo(Registry& tasks) {
 }
 
 CommandResult HistoryCommands::List() const {
-  SLUICE_ASSIGN_OR_RETURN(const nlohmann::json request, selection_.Request());
+  SLUICE_ASSIGN_OR_RETURN(const requests::ListHistory request, selection_.Request());
   Listing listing(
       is_json_,
       fmt::format(kHistoryRow, "ENDED", "OUTCOME", "ATTEMPTS", "LAST", "LATENCY", "KEY", "ID"),
@@ -148,8 +148,9 @@ CommandResult HistoryCommands::List() const {
 }
 
 CommandResult HistoryCommands::Find() const {
-  SLUICE_ASSIGN_OR_RETURN(const auto found,
-                          PostAdmin<responses::FoundTasks>(server_, "tasks:find", {{"id", id_}}));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto found,
+      PostAdmin<responses::FoundTasks>(server_, "tasks:find", requests::FindTasks{.id = id_}));
   PrintFoundTasks(found, is_json_);
   if (found.unavailable_shards) {
     return Unavailable("{} could not be searched; see `sluice shards`",
@@ -179,12 +180,11 @@ CommandResult HistoryCommands::Replay() const {
         "the history dropped the request to stay within history.bytes_max",
         task.name);
   }
+  const requests::ReplayTasks request{.queue = name.queue.ToString(),
+                                      .ids = std::vector{task.history_id.value_or("")},
+                                      .replay_id = replay_id_};
   SLUICE_ASSIGN_OR_RETURN(const auto result,
-                          PostAdmin<responses::TasksChanged>(
-                              server_, "tasks:replay",
-                              {{"queue", name.queue.ToString()},
-                               {"ids", nlohmann::json::array({task.history_id.value_or("")})},
-                               {"replay_id", replay_id_}}));
+                          PostAdmin<responses::TasksChanged>(server_, "tasks:replay", request));
   if (result.missing > 0) return NotFound("task {} is no longer in the history", task.name);
   if (result.skipped > 0) {
     return AlreadyExists(

@@ -43,9 +43,9 @@ void PrintTaskResource(const Json& task) {
             LastStatusOfResource(task), ValueText(task, "/name", "-"));
 }
 
-constexpr PagedMethod<responses::TaskPage, responses::Task> kListTasks{
+constexpr PagedMethod<requests::ListTasks, responses::TaskPage, responses::Task> kListTasks{
     "tasks:list", &responses::TaskPage::tasks, admin::kTaskPageMax,
-    &responses::TaskPage::next_page_token};
+    &responses::TaskPage::next_page_token, &requests::ListTasks::page_token};
 
 void PrintSelectedTask(const responses::Task& task) {
   const std::string last =
@@ -78,13 +78,13 @@ void TaskListing::AddTo(CLI::App* list) {
 }
 
 Status TaskListing::Print(const std::string& server, const std::string& queue, bool is_json) const {
-  Json body = {{"queue", queue}};
-  if (!search_.empty()) body["filter"] = search_;
+  requests::ListTasks body{.queue = queue};
+  if (!search_.empty()) body.filter = search_;
   if (is_completed_ || !state_.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(body["state"], ApiStateName(is_completed_ ? "completed" : state_));
+    SLUICE_ASSIGN_OR_RETURN(body.state, ApiStateName(is_completed_ ? "completed" : state_));
   }
-  const bool is_selection = body.size() > 1;
-  const char* const time = body.value("state", "") == "COMPLETED" ? "ENDED" : "DUE";
+  const bool is_selection = body.filter || body.state;
+  const char* const time = body.state == "COMPLETED" ? "ENDED" : "DUE";
   const std::string headings = fmt::format(kTaskRow, time, "ATTEMPTS", "LAST", "NAME");
   const PublicApi service(server);
   std::uint64_t left = limit_;
@@ -93,7 +93,7 @@ Status TaskListing::Print(const std::string& server, const std::string& queue, b
     return listing.End(
         service.List(queue, "tasks", "", &left, [&](const Json& task) { listing.Add(task); }));
   }
-  if (!search_.empty() && body.value("state", "") == "COMPLETED") {
+  if (!search_.empty() && body.state == "COMPLETED") {
     PrintError(
         "this searches only the last 100 tasks that completed since the server started; `sluice "
         "tasks find ID` and `sluice tasks history` cover the history");

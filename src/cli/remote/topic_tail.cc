@@ -2,7 +2,6 @@
 #include "cli/remote/topic_tail.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "cli/common/display.h"
@@ -15,8 +14,6 @@
 
 namespace sluice::cli {
 namespace {
-
-using Json = nlohmann::json;
 
 constexpr std::uint64_t kTailFirstCount = 10;
 constexpr Duration kTailPollInterval = absl::Milliseconds(250);
@@ -53,13 +50,14 @@ void TopicTail::AddTo(CLI::App* tail) {
 
 Status TopicTail::Print(const std::string& server, const std::string& topic, bool is_json) const {
   const env::SignalHandler signals = HandleSignals();
-  Json body = {{"topic", topic}};
-  if (!after_.empty()) body["after"] = after_;
-  if (!search_.empty()) body["filter"] = search_;
+  requests::TailMessages body{.topic = topic};
+  if (!after_.empty()) body.after = after_;
+  if (!search_.empty()) body.filter = search_;
   bool has_begun = false;
   bool is_reachable = true;
   for (std::uint64_t left = limit_; left > 0 && !signals.stop_requested();) {
-    body["page_size"] = std::min(left, body.contains("after") ? kPageMax : kTailFirstCount);
+    body.page_size =
+        static_cast<std::int64_t>(std::min(left, body.after ? kPageMax : kTailFirstCount));
     const auto page = PostAdmin<responses::TailPage>(server, "messages:tail", body);
     if (page.ok()) {
       if (!std::exchange(has_begun, true) && !is_single_pass_) {
@@ -68,8 +66,8 @@ Status TopicTail::Print(const std::string& server, const std::string& topic, boo
       is_reachable = true;
       PrintTailPage(*page, is_json, &left);
       const std::string& next = page->next_after;
-      const bool has_advanced = body.value("after", "") != next;
-      body["after"] = next;
+      const bool has_advanced = body.after != next;
+      body.after = next;
       if (has_advanced && next != page->last_id) continue;
       if (is_single_pass_) break;
     } else if (!has_begun || is_single_pass_ || !absl::IsUnavailable(page.status())) {

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
@@ -25,8 +24,6 @@
 namespace sluice::cli {
 namespace {
 
-using Json = nlohmann::json;
-
 /// `projects/P` if all names are in this project, otherwise nothing. A role on it then suffices.
 std::string CommonProject(const std::vector<std::string>& names) {
   const std::string& first = names.front();
@@ -37,11 +34,12 @@ std::string CommonProject(const std::vector<std::string>& names) {
 }
 
 /// Resumes a wait that the restart of a node interrupts. A retry that fails at once ends it.
-StatusOr<responses::IdleReport> AwaitIdle(const std::string& server, Json body, Duration timeout) {
+StatusOr<responses::IdleReport> AwaitIdle(const std::string& server, requests::WaitUntilIdle body,
+                                          Duration timeout) {
   constexpr Duration kRetryDelay = absl::Milliseconds(500);
   AdminRequest request{server, std::string(admin::kWaitPath), std::nullopt};
   for (bool is_retry = false;; is_retry = true) {
-    body["timeout"] = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
+    body.timeout = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
     request.json_body = BodyOf(body);
     request.server_wait = timeout;
     const auto begin = std::chrono::steady_clock::now();
@@ -114,13 +112,13 @@ CommandResult WaitCommand::Run() const {
     if (name.starts_with("projects/")) continue;
     return InvalidArgument("\"{}\" is not queues/Q, subscriptions/S or a full name", name);
   }
-  Json body = {{"names", names}, {"ignore_scheduled", ignores_scheduled_}};
+  requests::WaitUntilIdle body{.names = names, .ignore_scheduled = ignores_scheduled_};
   if (!names.empty()) {
-    body["project"] = CommonProject(names);
+    body.project = CommonProject(names);
   } else if (command_->count("--location") > 0) {
     return InvalidArgument("--location completes the names of queues, but there is none");
   } else if (command_->count("--project") > 0) {
-    body["project"] = names_.Project();
+    body.project = names_.Project();
   }
 
   SLUICE_ASSIGN_OR_RETURN(const auto report, AwaitIdle(server_, std::move(body), *timeout));

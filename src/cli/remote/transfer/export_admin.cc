@@ -2,7 +2,6 @@
 #include "cli/remote/transfer/export_admin.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "admin/bulk/batch.h"
@@ -56,8 +55,8 @@ ExportAdmin::ExportAdmin(std::string server, std::string queue, const std::strin
 }
 
 StatusOr<std::optional<std::uint64_t>> ExportAdmin::InspectKeys(const std::string& key) {
-  nlohmann::json request = {
-      {"queue", queue_}, {"key", key}, {"idle", true}, {"page_size", kListKeys.page_size_max}};
+  requests::ListKeys request{
+      .queue = queue_, .key = key, .idle = true, .page_size = kListKeys.page_size_max};
   for (Duration patience = kFirstCallPatience;; patience = kOutagePatience) {
     SLUICE_ASSIGN_OR_RETURN(const responses::KeyPage page, CallWithRetries(patience, [&] {
                               return PostAdmin<responses::KeyPage>(server_, kListKeys.method,
@@ -75,7 +74,7 @@ StatusOr<std::optional<std::uint64_t>> ExportAdmin::InspectKeys(const std::strin
       return page.keys.empty() ? 0 : page.keys.front().dead_letters.value_or(0);
     }
     if (configured != page.keys.end() || !page.next_page_token) return std::nullopt;
-    request["page_token"] = *page.next_page_token;
+    request.page_token = *page.next_page_token;
   }
 }
 
@@ -117,8 +116,9 @@ void ExportAdmin::AddWebhookIds(const std::vector<Task*>& tasks) {
 }
 
 Status ExportAdmin::FetchWebhookIds(std::span<Task* const> tasks) const {
-  nlohmann::json request = {{"queue", queue_}};
-  for (const Task* const task : tasks) request["ids"].push_back(IdOfTask(*task));
+  std::vector<std::string> ids;
+  for (const Task* const task : tasks) ids.emplace_back(IdOfTask(*task));
+  const requests::GetWebhookIds request{.queue = queue_, .ids = ids};
   const auto call = [&] {
     return PostAdmin<responses::WebhookIds>(server_, "tasks:webhook-ids", request);
   };
