@@ -96,6 +96,7 @@ nav:
       - releasing.md
       - adr/README.md
       - Formats:
+          - format/README.md
           - format/bucket.md
           - format/checkpoint.md
           - format/committer-state.md
