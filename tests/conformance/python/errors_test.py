@@ -27,17 +27,18 @@ SETTINGS = ("--limits-queues-max", "2", "--limits-queue-name-reservation", "1h",
 
 # Errors that a client cannot easily reproduce, with the test that covers them.
 ELSEWHERE = {
-    "a method for operations other than `GetOperation` (gRPC)": "test_operations",
-    "a task is buffered in a queue whose `http_target` has no host": "test_buffered_tasks",
-    "too many calls are waiting in the server": "Inbox.RefusesBeyondItsCountAndTakesAgainWhenEmptied",
-    "the disk is nearly full": "LaneTest.AFullDiskRefusesOnlyNewWork",
-    "the request exceeds the size limit of the server": "ServerTest.MessageAtTheLimitIsAcceptedAndALargerOneRefused",
-    "the host name in the request is not allowed (REST)":
+    "You called a gRPC method of `Operations` other than `GetOperation`.": "test_operations",
+    "You called `BufferTask` on a queue whose `http_target` has no host.": "test_buffered_tasks",
+    "The server is overloaded, and too many calls are waiting.": "Inbox.RefusesBeyondItsCountAndTakesAgainWhenEmptied",
+    "The disk is nearly full.": "LaneTest.AFullDiskRefusesOnlyNewWork",
+    "The request exceeds the server's size limit. Over REST, this is status 413 with `INVALID_ARGUMENT`.":
+        "ServerTest.MessageAtTheLimitIsAcceptedAndALargerOneRefused",
+    "A REST request uses a host name that the server does not allow.":
         "WebAccess.LoopbackAddressesAcceptLocalhostAndIpAddressesOnly",
-    "the request is from a web page that is not allowed (REST)":
+    "A REST request comes from a web page that the server does not allow.":
         "WebAccess.PagesOfOtherOriginsAreRefused",
-    "the caller lacks the permission that the message names": "test_a_denial_names_the_missing_permission",
-    "the server is stopping": "RealEngineTest.AStoppedEngineRefusesCommands",
+    "The caller lacks the permission that the message names.": "test_a_denial_names_the_missing_permission",
+    "The server is stopping, or a cluster has no owner at the moment.": "RealEngineTest.AStoppedEngineRefusesCommands",
 }
 
 
@@ -83,37 +84,37 @@ def stale_etag(client):
 
 
 CASES = {
-    "a field is missing, malformed or out of range":
+    "A field is missing, malformed or out of range.":
         lambda client: create_task(client, url="ftp://x"),
-    "the stored task would exceed 1 MiB":
+    "The task is larger than 1 MiB.":
         lambda client: create_task(client, body=b"x" * (1 << 20)),
-    "the page token is corrupted, older than two hours, or from another request":
+    "The page token is corrupted, is older than two hours, or belongs to another request.":
         lambda client: client.list_queues(request={"parent": PARENT, "page_token": "garbled"}),
-    "the request id of a batch was used for another queue or another method":
+    "A batch's `request_id` was already used for another queue or method.":
         reuse_request_id,
-    "the queue does not exist":
+    "The queue does not exist.":
         lambda client: create_task(client, parent=f"{PARENT}/queues/none"),
-    "the task never existed, or was executed, deleted, purged, exhausted or expired":
+    "The task never existed, or has left the queue because it succeeded, ran out of attempts, expired or was deleted.":
         lambda client: client.get_task(name=f"{QUEUE}/tasks/none"),
-    "the token names a service account that `tokens.service_accounts` does not have":
+    "The task's token names a service account that is not in `tokens.service_accounts`.":
         lambda client: create_task(client, oidc_token={"service_account_email": "other@p"}),
-    "the operation of a batch never existed or has expired: the last 10,000 are kept for a day":
+    "`GetOperation` can't find a batch's operation. Sluice keeps the last 10,000 operations, for up to a day.":
         lambda client: client.get_operation({"name": f"{PARENT}/operations/none"}),
-    "the location has no queue or job, and is not in `locations`":
+    "`GetLocation` names a location that has no queue or job, and is not in the setting `locations`.":
         lambda client: client.get_location(request={"name": "projects/p/locations/nowhere"}),
-    "a queue with this name exists":
+    "A queue with this name exists.":
         create_queue,
-    "all task names of a batch are in use. If only some are, the operation lists them":
+    "Every task name in a batch is in use. If only some names are in use, the call succeeds and its operation lists them.":
         lambda client: twice(lambda: create_batch(client, "of-a-batch")),
-    "the name is in use, or was used within the `tombstone_ttl` of the queue":
+    "A task with this name exists, or ended within the queue's `tombstone_ttl` (one hour by default).":
         lambda client: twice(lambda: create_task(client, task_id="twice")),
-    "the queue was deleted less than `limits.queue_name_reservation` ago":
+    "A queue with this name was deleted less than `limits.queue_name_reservation` ago.":
         recreate,
-    "the access policy has changed since its etag was read":
+    "The IAM policy has changed since you read its etag.":
         stale_etag,
-    "the number of queues has reached `limits.queues_max`":
+    "The number of queues has reached `limits.queues_max`.":
         lambda client: [create_queue(client, queue_id) for queue_id in ("second", "third")],
-    "pull queues and encryption keys":
+    "The request uses a pull queue or an encryption key.":
         lambda client: client.update_cmek_config(cmek_config={"name": f"{PARENT}/cmekConfig", "kms_key": "k"}),
 }
 
