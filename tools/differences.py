@@ -27,12 +27,14 @@ PARTS = ("Google", "Sluice")
 
 HEAD = """# Differences from Google's Cloud Tasks
 
-Where Sluice behaves differently from Google's service, by topic. Each row is a test that calls Sluice with Google's client
-library, so the column "Sluice" is verified; the column "Google" is taken from Google's documentation or from public reports.
-Behaviour that is not listed is meant to be identical. [fields-tasks.md](fields-tasks.md) lists every field.
+Read this page before you move an application between Google's Cloud Tasks and Sluice. Anything that it doesn't list is
+meant to behave the same in both. The [list of fields](fields-tasks.md) shows how Sluice handles each request field.
 
-The first table applies without `--strict`; all other differences remain with it. `tools/differences.py` generates this page from the
-tests in `tests/conformance/`.
+The option `--strict` removes the differences in the first table. The differences in the other tables always apply.
+
+Each row comes from a test that calls Sluice with Google's client library, so the column "Sluice" is verified. The column
+"Google" relies on Google's documentation and on public reports. `tools/differences.py` generates this page from the tests
+in `tests/conformance/`.
 """
 
 

@@ -83,8 +83,8 @@ class Google(unittest.TestCase):
 class Open(Google):
     """Unverified behaviour
 
-    There is no public information about the following cases. The tests can be run against Google's service with an
-    account there ([how](../../CONTRIBUTING.md#against-the-real-service)); a failure is a difference.
+    No public source says what Google does in the following cases, so it may differ from Sluice. If you have a Google
+    Cloud account, you can find out by [running these tests against Google](../../CONTRIBUTING.md#against-the-real-service).
     """
 
     def test_max_backoff_below_the_default_minimum(self):

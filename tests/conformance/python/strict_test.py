@@ -98,8 +98,9 @@ class BothModes(unittest.TestCase):
 class Strict(BothModes):
     """Differences that `--strict` removes
 
-    With [`--strict`](configuration.md#strict-mode), Sluice behaves like Google in these cases. Without it, the server logs the
-    first occurrence of each. A refusal is INVALID_ARGUMENT unless another code is given.
+    The column "Sluice" shows the default behaviour, and the server logs the first time that each case occurs. With
+    [`--strict`](configuration.md#strict-mode), Sluice behaves like Google instead. "Refused" means INVALID_ARGUMENT,
+    unless the row gives another status.
     """
 
     def test_name_of_a_deleted_queue(self):
@@ -333,11 +334,14 @@ class Strict(BothModes):
 
 
 class SameInBothModes(BothModes):
-    """Recorded behaviour that is the same in both modes"""
+    """Surprising behaviour that matches Google
+
+    In these cases, Sluice does what public recordings of Google's service show, with or without `--strict`.
+    """
 
     def test_tokens_of_a_task(self):
-        """The token that a task shows
-        Sluice: that of its queue, or else its own, with the default audience or scope filled in.
+        """The token settings that a returned task shows
+        Sluice: the queue's token if it has one, and otherwise the task's own, with the default audience or scope filled in.
         """
         for mode in MODES:
             name = mode.create(oidc_token=ACCOUNT).name
