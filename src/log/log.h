@@ -141,6 +141,12 @@ class Log {
   /// Does nothing without a frame since the last seal.
   virtual Status Seal() = 0;
 
+  /// Makes later frames go into a new segment if `segment` is the current one, so that it can be
+  /// deleted before it is full. That happens with the first frame for which a new segment has been
+  /// prepared, so it neither delays a frame nor fails on a full disk.
+  /// Requires: `segment` has a frame.
+  virtual void EndSegment(std::uint32_t segment) = 0;
+
   /// Deletes the segments whose frames are all at or before `position`, except pinned ones. Waits
   /// for the disk. Errors: final.
   virtual Status DropBefore(Position position) = 0;

@@ -35,6 +35,25 @@ TEST(LogDrop, SegmentsAreDeletedOnceThePositionIsAfterAllTheirFrames) {
   EXPECT_THAT(opened.replayed, ElementsAre(written[7]));
 }
 
+TEST(LogDrop, AnEndedSegmentTakesFramesOnlyUntilTheNextIsPrepared) {
+  const auto fs = MakeDisk(1);
+  fs->SetCapacity(12'000);  // too little for a second segment
+  Opened opened = OpenLog(*fs, kBeginning, SmallOptions());
+  MustAppend(*opened.log, "a");
+  opened.log->EndSegment(1);
+  const Replayed last_of_first = MustAppend(*opened.log, "b");
+  EXPECT_EQ(opened.log->SegmentSizes().size(), 1u);
+
+  fs->SetCapacity(std::nullopt);
+  ASSERT_TRUE(opened.log->DropBefore(kBeginning).ok());  // which prepares the next segment
+  const Replayed third = MustAppend(*opened.log, "c");
+  const Replayed fourth = MustAppend(*opened.log, "d");
+  EXPECT_EQ(opened.log->SegmentSizes().size(), 2u);
+  fs->Crash();
+  opened = OpenLog(*fs, last_of_first.position, SmallOptions());
+  EXPECT_THAT(opened.replayed, ElementsAre(third, fourth));
+}
+
 TEST(LogDrop, ASegmentStaysUntilAFrameOfTheNextIsOnDisk) {
   const auto fs = MakeDisk(1);
   const Opened opened = OpenLog(*fs, kBeginning, SmallOptions());

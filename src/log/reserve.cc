@@ -146,6 +146,11 @@ StatusOr<FreshSegment> Reserve::Take(std::uint64_t bytes_min) {
   return grown;
 }
 
+bool Reserve::HasReady(std::uint64_t bytes_min) const {
+  const env::MutexLock lock(mutex_);
+  return !is_making_ && !ready_.empty() && ready_.front().bytes >= bytes_min;
+}
+
 void Reserve::Refill() {
   {
     const env::MutexLock lock(mutex_);

@@ -59,6 +59,9 @@ class Reserve : public std::enable_shared_from_this<Reserve> {
   /// final.
   StatusOr<FreshSegment> Take(std::uint64_t bytes_min);
 
+  /// Whether Take would return a prepared segment without any work.
+  [[nodiscard]] bool HasReady(std::uint64_t bytes_min) const;
+
   /// Reports the size of an appended frame, which determines in which pieces zeros are written. One
   /// thread at a time.
   void OnFrame(std::uint64_t bytes) {

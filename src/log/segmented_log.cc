@@ -73,6 +73,10 @@ class SegmentedLog : public Log {
   StatusOr<Position> Append(std::string_view payload) override;
   Status Sync() override;
   Status Seal() override;
+  void EndSegment(std::uint32_t segment) override {
+    const env::MutexLock lock(mutex_);
+    ended_segment_ = segment;
+  }
   Status DropBefore(Position position) override;
   Status DropAllBut(const NeededSegments& needed) override;
   [[nodiscard]] std::map<std::uint32_t, std::uint64_t> SegmentSizes() const override;
@@ -130,6 +134,7 @@ class SegmentedLog : public Log {
       ABSL_GUARDED_BY(mutex_);  // the end of the synced part of the last segment
   Position end_ ABSL_GUARDED_BY(mutex_);
   std::uint32_t damaged_segment_ ABSL_GUARDED_BY(mutex_) = 0;  // it takes no more frames
+  std::uint32_t ended_segment_ ABSL_GUARDED_BY(mutex_) = 0;    // see EndSegment
   Status failure_ ABSL_GUARDED_BY(mutex_);
 };
 
@@ -287,16 +292,19 @@ StatusOr<Position> SegmentedLog::Append(std::string_view payload) {
                            options_.frame_bytes_max);
   }
   std::uint64_t room = 0;
+  bool is_ended = false;
   {
     const env::MutexLock lock(mutex_);
     if (!segments_.empty() && segments_.back().bytes > offset_ &&
         segments_.back().number != damaged_segment_) {
       room = segments_.back().bytes - offset_;
+      is_ended = segments_.back().number == ended_segment_;
     }
   }
   const std::uint64_t needed = FrameBytes(payload.size()) + kSegmentTailBytes;
   reserve_->OnFrame(needed);
-  if (room < needed) SLUICE_RETURN_IF_ERROR(MoveToNextSegment(needed));
+  if (room < needed || (is_ended && reserve_->HasReady(kSegmentHeaderBytes + needed)))
+    SLUICE_RETURN_IF_ERROR(MoveToNextSegment(needed));
   SLUICE_RETURN_IF_ERROR(AddFrame(FrameKind::kData, payload));
   const env::MutexLock lock(mutex_);
   return last_;
