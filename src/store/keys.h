@@ -55,6 +55,10 @@ enum class Family : char {
 inline constexpr std::string_view kMetaKey = "M";
 /// Lists the segments of the log that have not been reclaimed.
 inline constexpr std::string_view kNeededSegmentsKey = "Ms";
+/// Counts the erasures of keys. All nodes of a cluster share it.
+inline constexpr std::string_view kErasuresKey = "Jerasures";
+/// Says which of these erasures this node has removed from its disk.
+inline constexpr std::string_view kErasureProgressKey = "Me";
 
 [[nodiscard]] std::string QueueKey(std::string_view queue_name);
 [[nodiscard]] std::string ReservationKey(std::string_view queue_name);

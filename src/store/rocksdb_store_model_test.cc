@@ -40,7 +40,8 @@ class Pair {
     const auto dice = rng_() % 100;
     if (dice < 50) return ApplyOne();
     if (dice < 75) return CompareGet();
-    if (dice < 94) return CompareScan();
+    if (dice < 93) return CompareScan();
+    if (dice < 94) return StartRewrite();
     if (dice < 97) return Flush();
     if (dice < 99) return CompareFlushed();
     Reopen();
@@ -59,6 +60,14 @@ class Pair {
     const Batch batch = RandomBatch(seed_, ++applied_, kValueBytesMax);
     ASSERT_TRUE(rocks_->Apply(batch).ok());
     ASSERT_TRUE(model_.Apply(batch).ok());
+  }
+
+  /// The rewrite runs beside the following steps, until it ends or the store is closed.
+  void StartRewrite() {
+    if (!is_flushing_alone_) return;  // a rewrite flushes
+    if (rewrite_ && rng_() % 2 == 0) rewrite_->is_cancelled = true;
+    rewrite_ = std::make_shared<Rewrite>();
+    rocks_->StartRewrite(rewrite_);
   }
 
   void CompareGet() {
@@ -150,6 +159,7 @@ class Pair {
   ScratchDir dir_;
   RocksDbOptions options_;
   std::unique_ptr<Store> rocks_;
+  std::shared_ptr<Rewrite> rewrite_;
   ModelStore model_;
   std::uint64_t applied_ = 0;  // last batch applied to both
   std::uint64_t flushed_ = 0;  // last batch before a call of Flush

@@ -8,8 +8,10 @@
 
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
+#include "env/sleep.h"
 #include "store/faulty_files_testing.h"
 #include "store/rocksdb_status.h"
 #include "store/scratch_dir.h"
@@ -89,6 +91,84 @@ TEST_F(RocksDbFaults, BackgroundErrorFailsALaterApply) {
   }
   EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(store_->Apply(PutOne("b", "1")), status);
+}
+
+class RocksDbRewrite : public RocksDbFaults {
+ protected:
+  /// Leaves three secret values in a table, and hides them in three different ways.
+  void SetUp() override {
+    for (const char* key : {"deleted", "in range", "overwritten"})
+      ASSERT_TRUE(store_->Apply(PutOne(key, "secret")).ok());
+    ASSERT_TRUE(store_->Apply(PutOne("kept", std::string(10'000, 'k'))).ok());
+    ASSERT_TRUE(store_->Flush().ok());
+    Batch batch = PutOne("overwritten", "new");
+    batch.Delete("deleted");
+    batch.DeleteRange("i", "j");
+    ASSERT_TRUE(store_->Apply(batch).ok());
+  }
+
+  static Status Await(const Rewrite& rewrite) {
+    while (!rewrite.has_ended) env::SleepFor(absl::Milliseconds(1));
+    return rewrite.status;
+  }
+  std::shared_ptr<Rewrite> Start() {
+    auto rewrite = std::make_shared<Rewrite>();
+    store_->StartRewrite(rewrite);
+    return rewrite;
+  }
+  [[nodiscard]] std::vector<std::filesystem::path> FilesWithSecret() const {
+    std::vector<std::filesystem::path> found;
+    for (const auto& entry : std::filesystem::directory_iterator(dir_.path())) {
+      std::ostringstream content;
+      content << std::ifstream(entry.path()).rdbuf();
+      if (content.str().find("secret") != std::string::npos) found.push_back(entry.path());
+    }
+    return found;
+  }
+  void ExpectRewriteSucceeds() {
+    while (!Await(*Start()).ok()) env::SleepFor(absl::Milliseconds(10));
+    // RocksDB may still be deleting the old tables.
+    while (!FilesWithSecret().empty()) env::SleepFor(absl::Milliseconds(1));
+    EXPECT_EQ(AllRows(*store_), (Rows{{"kept", std::string(10'000, 'k')}, {"overwritten", "new"}}));
+    EXPECT_TRUE(store_->Apply(PutOne("later", "1")).ok() && store_->Flush().ok());
+  }
+};
+
+TEST_F(RocksDbRewrite, RemovesDeletedAndOverwrittenValuesFromTheFiles) {
+  ASSERT_EQ(FilesWithSecret().size(), 1u);
+  ExpectRewriteSucceeds();
+}
+
+TEST_F(RocksDbRewrite, CanBeCancelledAndRepeated) {
+  // With this much data, the compaction is held before it has read everything.
+  for (int i = 0; i < 40; ++i)
+    ASSERT_TRUE(store_->Apply(PutOne(fmt::format("x{}", i), std::string(100'000, 'x'))).ok());
+  ASSERT_TRUE(store_->Flush().ok());
+  files_->is_compaction_held = true;
+  const std::shared_ptr<Rewrite> rewrite = Start();
+  while (files_->held_compactions == 0) env::SleepFor(absl::Milliseconds(1));
+  rewrite->is_cancelled = true;
+  files_->is_compaction_held = false;
+  files_->is_compaction_held.notify_all();
+  EXPECT_FALSE(Await(*rewrite).ok());
+  Batch batch;
+  batch.DeleteRange("x", "y");
+  ASSERT_TRUE(store_->Apply(batch).ok());
+  ExpectRewriteSucceeds();
+}
+
+TEST_F(RocksDbRewrite, FailsOnAFullDiskAndLeavesTheStoreUsable) {
+  files_->free_bytes = RocksDbOptions{}.free_bytes_min;
+  EXPECT_EQ(Await(*Start()).code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_TRUE(store_->Apply(PutOne("overwritten", "new")).ok() && store_->Flush().ok());
+  files_->free_bytes = 0;
+  ExpectRewriteSucceeds();
+}
+
+TEST_F(RocksDbRewrite, FailsOnADamagedTableAndLeavesTheStoreUsable) {
+  std::fstream(FilesWithSecret().at(0)).seekp(5000) << "damage";
+  EXPECT_EQ(Await(*Start()).code(), absl::StatusCode::kDataLoss);
+  EXPECT_TRUE(store_->Apply(PutOne("later", "1")).ok() && store_->Flush().ok());
 }
 
 TEST(RocksDbStore, MissingStoreIsNotFoundWithoutCreateIfMissing) {

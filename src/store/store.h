@@ -10,8 +10,10 @@
 // Failure: a write or background error is final: every later `Apply` fails and the process must end
 // (ARCHITECTURE.md, rule 5).
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -60,6 +62,13 @@ using CheckpointCopier = std::function<Status(std::span<const CheckpointFile>)>;
 
 using FileChooser = std::function<StatusOr<bool>(const std::string& name, std::uint64_t bytes)>;
 
+/// The state of one call of Store::StartRewrite, which the caller and the store share.
+struct Rewrite {
+  std::atomic<bool> is_cancelled = false;  // the caller sets it to end the work early
+  std::atomic<bool> has_ended = false;
+  Status status;  // may be read once `has_ended` is set
+};
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -90,6 +99,13 @@ class Store {
   /// Reads each file of flushed data for which `choose` returns true, and tests its checksums.
   /// Damage that it finds does not make other calls fail. Errors: DATA_LOSS; those of `choose`.
   virtual Status VerifyFiles(const FileChooser& /*choose*/) const { return {}; }
+
+  /// Rewrites the store's files in the background, so that none of them contains a value that was
+  /// deleted or overwritten before this call. A running Scan or Checkpoint keeps the old files
+  /// until it ends. Reads and writes continue meanwhile, and closing the store cancels the work.
+  /// The rewrite fails if a file is damaged or the disk is full, but other calls do not fail for
+  /// that.
+  virtual void StartRewrite(const std::shared_ptr<Rewrite>& rewrite) { rewrite->has_ended = true; }
 
   /// Estimates the disk space of the range. Deleted records count until they are compacted.
   [[nodiscard]] virtual std::uint64_t ApproximateBytes(const KeyRange& range) const = 0;
