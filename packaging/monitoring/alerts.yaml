@@ -78,6 +78,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has damaged data on its disk; data_damaged in its log names the way out"
 
+      # An erasure normally takes at most six hours, plus one rewrite of the data. This leaves time to act within a day.
+      - alert: SluiceErasureOverdue
+        expr: time() - sluice_erasure_pending_timestamp_seconds > 12 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} still has the data of a key that was erased over 12 hours ago; see erasure_delayed in its log"
+
       - alert: SluiceBackupFailed
         expr: sluice_backup_failed == 1
         for: 15m

@@ -9,11 +9,12 @@ sluice_library(sluice_engine
     ledger/history_reads.cc ledger/key_reads.cc ledger/merged_reads.cc ledger/message_cache.cc ledger/message_ledger.cc
     ledger/message_reads.cc ledger/overlay.cc ledger/read_ahead.cc ledger/reads.cc ledger/store_ledger.cc
     ledger/task_cache.cc ledger/task_history.cc
-    records/checkpoint.cc records/cluster_records.cc records/frame.cc records/history_records.cc records/id_blocks.cc
+    records/checkpoint.cc records/cluster_records.cc records/erasure_records.cc records/frame.cc
+    records/history_records.cc records/id_blocks.cc
     records/job_records.cc records/key_records.cc records/message_records.cc records/task_records.cc
     recovery/backup.cc recovery/flow_repair.cc recovery/message_repair.cc recovery/recovery.cc recovery/repair.cc
     recovery/restore_messages.cc recovery/restore_tasks.cc recovery/task_repair.cc recovery/verification.cc
-    space/compactor.cc space/message_census.cc space/space_holders.cc
+    space/compactor.cc space/eraser.cc space/message_census.cc space/space_holders.cc
     threads/committer.cc threads/frame_pacer.cc threads/inbox.cc threads/lane_thread.cc threads/threaded_engine.cc
   DEPS sluice_commands sluice_core sluice_journal sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map
        Threads::Threads)

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -98,6 +99,9 @@ struct AddTasks {
   QueueName queue;
   std::vector<core::BatchTask> tasks;
   bool is_dry_run = false;
+  /// For each task id, the history entry that the task copies. A task is left out if its entry is
+  /// gone, so that a replay cannot bring back what was erased after the replay had read it.
+  std::map<std::string, HistoryNumber> originals = {};
 };
 struct ReadHistory {
   HistoryQuery query;
@@ -192,7 +196,8 @@ struct NamedStats {
 
 /// The result of a command. Most commands return the resource that they act on, and listings return
 /// a vector or a page. DeleteQueue, DeleteTask and ForgetKey return std::monostate. AddTasks
-/// returns one status for each task. Message commands return a MessageResult.
+/// returns one status for each task that it has not left out. Message commands return a
+/// MessageResult.
 using AnyResult =
     std::variant<std::monostate, core::Queue, core::Task, core::Explanation, TaskPage,
                  std::vector<core::Queue>, std::vector<NamedStats>, core::DeadLetterStep,

@@ -61,6 +61,8 @@ struct Options {
   bool is_dispatching = true;
   /// Whether the clock is virtual, that is, moved by hand. The engine's time then follows at once.
   bool is_time_virtual = false;
+  /// Whether the log and the store are on a disk, from which erased data must be removed.
+  bool has_disk = true;
 };
 
 /// Sends task attempts. `Start` must not block. The dispatcher calls `finished` at most once, from
@@ -105,6 +107,10 @@ class EngineListener {
   /// Reports how far the wall clock is ahead of the engine's time (docs/adr/0017). A negative value
   /// means that the clock is behind, and zero means that the two agree again.
   virtual void OnClockSkew(Duration clock_ahead) = 0;
+  /// Called with OK when a sweep has removed erased data from the disk, and with an error when
+  /// something delays the sweep (space/eraser.h). Unlike the other methods, it is called on the
+  /// thread that flushes the store, and also on a standby.
+  virtual void OnErasureSweep(const Status& /*status*/) {}
   /// The following three methods may be called very often.
   virtual void OnTaskGaveUp(const core::TaskGaveUp& task) = 0;
   virtual void OnPushFailed(const core::FailedPush& push) = 0;

@@ -127,6 +127,7 @@ class MemoryEngine::Generation {
   /// `previous`: null, or the one that this continues, after its StopForReset.
   Status Start(engine::Options options, const Dependencies& shared, const Generation* previous,
                log::RecoveryReport* report) {
+    options.has_disk = false;
     options.log.executor = nullptr;  // zeros in memory take no time, and no job outlives the files
     Dependencies own;
     own.clock = shared.clock;

@@ -64,6 +64,17 @@ void Readiness::OnSpaceLow(bool is_low, const std::string& holders) {
   });
 }
 
+void Readiness::OnErasureSweep(const Status& status) {
+  writer_.Post([this, status] {
+    if (status.ok()) return log_.Info("erasure_finished");
+    log_.Warn("erasure_delayed",
+              {{"reason", Message(status)},
+               {"effect",
+                "the data of erased keys stays on this disk and in new backups; the "
+                "server tries again by itself"}});
+  });
+}
+
 void Readiness::OnHistoryTrimmed(std::uint64_t bytes) {
   writer_.Post([this, bytes] {
     log_.Warn("history_trimmed", {{"bytes", bytes}, {"reason", "the disk is nearly full"}});

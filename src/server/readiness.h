@@ -59,6 +59,7 @@ class Readiness final : public engine::EngineListener {
   // --- EngineListener ---
   void OnSpaceLow(bool is_low, const std::string& holders) override;
   void OnHistoryTrimmed(std::uint64_t bytes) override;
+  void OnErasureSweep(const Status& status) override;
   void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) override;
   void OnUnreadableMessages(const engine::UnreadableMessages& messages) override;
   void OnSubscriptionExpired(const core::SubscriptionExpired& expired) override;

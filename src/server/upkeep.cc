@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include "engine/records/erasure_records.h"
 #include "listener/port_server.h"
 #include "net/certificate_expiry.h"
 #include "server/access_control.h"
@@ -70,6 +71,8 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
     stats.has_started_empty = context.backup_schedule->has_started_empty();
   }
   if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
+  if (context.store != nullptr)
+    stats.erasure_pending_since = engine::ReadPendingErasure(*context.store).value_or(std::nullopt);
   stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {
     stats.certificate_expiry["server"] = *tls->expiry();

@@ -65,6 +65,9 @@ const std::vector<MetricDescription>& MetricTable() {
        "1 for a day after the server began without data beside other backups."},
       {"sluice_data_damaged", kGauge, "0 or 1", "",
        "1 if data that this node still needs is damaged or missing on its disk."},
+      {"sluice_erasure_pending_timestamp_seconds", kGauge, "seconds", "",
+       "Time of the oldest erasure whose data is still on this node's disk; absent if there is "
+       "none."},
       {"sluice_reload_failed", kGauge, "0 or 1", "source",
        "1 if the last reload of config, tls, access, signing_secrets or client_cert failed."},
       {"sluice_certificate_expiry_timestamp_seconds", kGauge, "seconds", "certificate",

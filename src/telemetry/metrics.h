@@ -63,6 +63,7 @@ struct UpkeepStats {
   bool has_started_empty = false;
   Time last_backup = absl::UnixEpoch();
   bool is_data_damaged = false;
+  std::optional<Time> erasure_pending_since = {};  // unset if no erased data is left on the disk
 };
 
 struct MetricsInput {

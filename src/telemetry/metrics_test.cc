@@ -52,7 +52,8 @@ MetricsInput FullInput() {
   input.upkeep = {.reload_failed = {{"tls", true}},
                   .certificate_expiry = {{"server", absl::FromUnixSeconds(1000)}},
                   .backup_failed = false,
-                  .backup_removal_failed = false};
+                  .backup_removal_failed = false,
+                  .erasure_pending_since = absl::FromUnixSeconds(1000)};
   input.version = "1.2.3";
   return input;
 }

@@ -166,7 +166,8 @@ class ThreadedNode final : public ClusterNode {
       SLUICE_RETURN_IF_ERROR(store_->Apply(batch));
     }
     log_ = recovered.log;
-    *standby = std::make_unique<Standby>(options_, std::move(recovered), *store_, Now());
+    *standby = std::make_unique<Standby>(options_, EraserOptionsOf(options_, deps_.engine),
+                                         std::move(recovered), *store_, Now());
     return data;
   }
 

@@ -8,11 +8,16 @@
 
 namespace sluice::engine {
 
-Standby::Standby(const Options& options, Recovered recovered, store::Store& store, Duration now)
+constexpr Duration kEraserStepInterval = absl::Seconds(1);
+
+Standby::Standby(const Options& options, EraserOptions eraser, Recovered recovered,
+                 store::Store& store, Duration now)
     : flush_log_bytes_(options.flush_log_bytes),
       flush_interval_(options.flush_interval),
       replica_(std::move(recovered), store),
       compactor_(CompactorOptionsOf(options), store, *replica_.recovered().log),
+      eraser_(std::move(eraser), store, *replica_.recovered().log, compactor_),
+      eraser_stepped_at_(now),
       synced_at_(now),
       flushed_at_(now) {}
 
@@ -27,16 +32,27 @@ Status Standby::Tick(const env::Clock& clock) {
   synced_at_ = clock.Read().passed;  // afterwards, so that a slow disk leaves time to read
   const bool is_due =
       bytes_since_flush_ >= flush_log_bytes_ || synced_at_ >= flushed_at_ + flush_interval_;
-  if (is_flushing_ || (!is_due && !compactor_.has_work())) return absl::OkStatus();
+  if (is_flushing_) return absl::OkStatus();
+  const Work work{.steps_eraser = synced_at_ >= eraser_stepped_at_ + kEraserStepInterval,
+                  .compacts = is_due || compactor_.has_work(),
+                  .must_flush = is_due && std::exchange(bytes_since_flush_, 0) > 0};
+  if (!work.steps_eraser && !work.compacts) return absl::OkStatus();
+  if (work.steps_eraser) eraser_stepped_at_ = synced_at_;
   if (is_due) flushed_at_ = synced_at_;
-  const bool must_flush = is_due && std::exchange(bytes_since_flush_, 0) > 0;
   is_flushing_ = true;
-  flusher_.Post([this, must_flush] {
-    const Status status = compactor_.Run(must_flush);
+  flusher_.Post([this, work] {
+    const Status status = Run(work);
     if (!status.ok()) EndProcess("flushing the data of a standby", status);
     is_flushing_ = false;
   });
   return absl::OkStatus();
+}
+
+// A standby cannot ask for the frame that ends a segment, but even an idle owner writes one every
+// few seconds (member_thread.cc).
+Status Standby::Run(const Work& work) {
+  if (work.steps_eraser) SLUICE_RETURN_IF_ERROR(eraser_.Step());
+  return work.compacts || eraser_.needs_compaction() ? compactor_.Run(work.must_flush) : Status();
 }
 
 StatusOr<Recovered> Standby::Finish() {

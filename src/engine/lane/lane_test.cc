@@ -8,6 +8,7 @@
 
 #include <optional>
 
+#include "engine/records/erasure_records.h"
 #include "engine/records/task_records.h"
 #include "engine/recovery/recovery.h"
 #include "env/sim/file_system.h"
@@ -107,6 +108,46 @@ class LaneTest : public testing::Test {
   FrameNumber applied_ = 0;
   Checkpoint checkpoint_;  // of the last frame written
 };
+
+TEST_F(LaneTest, ErasuresAreCountedAcrossRestartsOnceTheFormatAllowsIt) {
+  MakeQueue();
+  const auto erase_in_format = [this](std::uint32_t format) {
+    host_.cluster_format = format;
+    lane_.emplace(LaneOptions{}, store_, host_);
+    EXPECT_TRUE(lane_->Recover(checkpoint_, now_).ok());
+    const auto reply = Send(ForgetKey{{kQueue, "acme"}});
+    Settle();
+    EXPECT_TRUE(reply->value().ok());
+    return ReadErasures(store_)->count;
+  };
+  EXPECT_EQ(erase_in_format(6), 0U);
+  EXPECT_EQ(erase_in_format(7), 1U);
+  EXPECT_EQ(erase_in_format(7), 2U);
+}
+
+TEST_F(LaneTest, AReplayDoesNotCopyWhatWasErasedAfterItsRead) {
+  MakeQueue();
+  const auto run = [this](Command command) {
+    const auto reply = Send(std::move(command));
+    Settle();
+    return reply->value().value();
+  };
+  run(Create("original"));
+  run(DeleteTask{{kQueue, "original"}});
+  HistoryQuery query{.queues = {kQueue}, .count_max = 10};
+  const HistoryNumber number = std::get<HistoryPage>(run(ReadHistory{query})).rows.at(0).number;
+  const auto copy = [&](const std::string& id) {
+    const Result added = run(AddTasks{.queue = kQueue,
+                                      .tasks = {{.task = std::get<CreateTask>(Create(id)).task}},
+                                      .originals = {{id, number}}});
+    return std::get<std::vector<Status>>(added);
+  };
+  EXPECT_EQ(copy("before"), std::vector{Status()});
+  query.erases = true;
+  run(ReadHistory{query});
+  EXPECT_TRUE(copy("after").empty());
+  EXPECT_EQ(lane_->task_stats().tasks_created, 2U);
+}
 
 TEST_F(LaneTest, DeadLettersKeepTheirKeysAcrossRestartsInEachFormat) {
   LaneOptions options;

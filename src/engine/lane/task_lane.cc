@@ -11,6 +11,7 @@
 #include "core/cold_read.h"
 #include "engine/cluster/cluster_format.h"
 #include "engine/lane/queue_events.h"
+#include "engine/records/erasure_records.h"
 #include "engine/recovery/restore_tasks.h"
 
 namespace sluice::engine {
@@ -47,6 +48,8 @@ TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const La
 
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
+  SLUICE_ASSIGN_OR_RETURN(const Erasures erasures, ReadErasures(store));
+  erasure_count_ = erasures.count;
   ObserveFormat();
   machine_.Start(now());
   return history_.Recover(store);
@@ -119,7 +122,8 @@ class TaskLane::CommandRunner {
   Reply operator()(const DeleteTask& c) { return ToReply(m_.DeleteTask(c.name, now_)); }
   Reply operator()(const RunTask& c) { return ToReply(m_.RunTask(c.name, now_)); }
   Reply operator()(const ExpediteTask& c) { return ToReply(m_.ExpediteTask(c.name, now_)); }
-  Reply operator()(const AddTasks& c) {
+  Reply operator()(AddTasks& c) {
+    lane_.DropCopiesOfErased(c);
     SLUICE_ASSIGN_OR_RETURN(std::vector<Status> outcomes,
                             m_.AddTasks(c.queue, c.tasks, now_, c.is_dry_run));
     if (c.is_dry_run) return Result(std::move(outcomes));
@@ -135,7 +139,11 @@ class TaskLane::CommandRunner {
     return Result(std::move(explanation));
   }
   Reply operator()(const UpdateKey& c) { return ToReply(m_.UpdateKey(c.name, c.patch, now_)); }
-  Reply operator()(const ForgetKey& c) { return ToReply(m_.ForgetKey(c.name, now_)); }
+  Reply operator()(const ForgetKey& c) {
+    Reply reply = ToReply(m_.ForgetKey(c.name, now_));
+    if (reply.ok()) lane_.CountErasure();
+    return reply;
+  }
   Reply operator()(const ChangeKeyTasks& c) {
     return ToReply(m_.ChangeKeyTasks(c.name, c.change, now_));
   }
@@ -228,6 +236,23 @@ StatusOr<core::BatchResult> TaskLane::Create(const CreateTasks& create) {
     if (schedule_time) schedule_time = context_.time.WhenClockSays(*schedule_time);
   }
   return machine_.CreateTasks(create.call, tasks, now());
+}
+
+void TaskLane::DropCopiesOfErased(AddTasks& add) {
+  const StatusOr<core::Queue> queue = machine_.GetQueue(add.queue);
+  if (!queue.ok()) return;  // the command reports it
+  std::erase_if(add.tasks, [&](const core::BatchTask& each) {
+    const auto original = add.originals.find(each.task.task_id);
+    if (original == add.originals.end()) return false;
+    const auto key = history_.KeyOfEntry({queue->incarnation, original->second});
+    // The replay has just read the entry, so it is rarely necessary to wait for the disk.
+    return !key || !ledger_.Contains(*key);
+  });
+}
+
+void TaskLane::CountErasure() {
+  if (context_.host.format() < kFormatWithErasures) return;
+  context_.overlay.Put(std::string(store::kErasuresKey), EncodeErasures({++erasure_count_, now()}));
 }
 
 void TaskLane::BeginList(const ListTasks& list, Done done) {

@@ -79,6 +79,10 @@ class TaskLane {
   /// Moves the task out of `create`, unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);
+  /// Removes the tasks whose originals are no longer in the history.
+  void DropCopiesOfErased(AddTasks& add);
+  /// Asks every node to remove deleted records from its disk (space/eraser.h).
+  void CountErasure();
   /// Whether the schedule time means the same on the client's clock and in the engine's time.
   [[nodiscard]] bool IsScheduleKept(const core::NewTask& task) const;
   /// Runs `work` with reads that wait for the disk if necessary. Use it for records that a reader
@@ -102,6 +106,7 @@ class TaskLane {
   core::Effects effects_;
   core::TaskMachine machine_;
   TaskHistory history_;
+  std::uint64_t erasure_count_ = 0;
   bool is_dispatching_ = true;
   bool is_stopping_ = false;
   TaskStats stats_;

@@ -37,6 +37,12 @@ core::Lookup StoreLedger::Read(std::string_view key, std::string* value) {
   return core::Lookup::kAbsent;
 }
 
+bool StoreLedger::Contains(std::string_view key) {
+  if (const std::optional<std::string>* changed = overlay_.Find(key)) return changed->has_value();
+  return Require(store_.Get(key, store::ReadMode::kBlocking, &scratch_), "reading the store") ==
+         store::Lookup::kFound;
+}
+
 core::Lookup StoreLedger::FindTask(core::Incarnation queue, core::Sequence sequence,
                                    core::Task* task) {
   if (const core::Task* cached = cache_.Find(queue, sequence)) {

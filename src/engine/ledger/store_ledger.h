@@ -80,6 +80,9 @@ class StoreLedger final : public core::Ledger {
   void BeginLoad(const core::LoadTasks& load);
   void FinishLoad(const core::LoadTasks& load, const std::vector<core::Task>& tasks);
 
+  /// Whether the record exists. This waits for the disk if necessary.
+  [[nodiscard]] bool Contains(std::string_view key);
+
   /// Returns the keys of the reads that have returned kCold since the last call.
   std::vector<std::string> TakeColdKeys();
   /// Sets whether reads wait for the disk. Use kBlocking for a command whose records keep being

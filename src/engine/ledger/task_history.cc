@@ -151,6 +151,14 @@ void TaskHistory::Remove(Buckets::iterator bucket) {
   buckets_.erase(bucket);
 }
 
+std::optional<std::string> TaskHistory::KeyOfEntry(HistoryAddress address) const {
+  for (const HistoryBucket& bucket : buckets_) {
+    if (bucket.has_entries() && bucket.first <= address.number && address.number <= bucket.last)
+      return HistoryKey(EntryPrefix(bucket.first), address);
+  }
+  return std::nullopt;
+}
+
 Time TaskHistory::NextExpiry() const {
   Time oldest = absl::InfiniteFuture();
   for (auto at = buckets_.begin(); at != buckets_.end() && at->first_time < oldest; ++at) {

@@ -50,6 +50,8 @@ class TaskHistory {
   /// Removes about `bytes`, choosing buckets as for the size limit. Returns the bytes removed.
   std::uint64_t FreeSpace(std::uint64_t bytes);
 
+  /// Returns the key under which the entry is stored, or nothing if its bucket has been removed.
+  [[nodiscard]] std::optional<std::string> KeyOfEntry(HistoryAddress address) const;
   [[nodiscard]] Time NextExpiry() const;
   /// Returns the time before which readers must not return entries, or nothing if the history is
   /// empty.

@@ -87,11 +87,14 @@ std::set<std::uint32_t> Compactor::ChooseSparseSegments() const {
 Status Compactor::EvacuateSparseSegments() {
   for (auto& [number, calls] : unreadable_) --calls;
   std::erase_if(unreadable_, [](const auto& entry) { return entry.second == 0; });
-  const std::set<std::uint32_t> sparse = ChooseSparseSegments();
-  if (sparse.empty()) return absl::OkStatus();
-  SLUICE_RETURN_IF_ERROR(census_.Evacuate(sparse));
+  return Evacuate(ChooseSparseSegments());
+}
+
+Status Compactor::Evacuate(const std::set<std::uint32_t>& segments) {
+  if (segments.empty()) return absl::OkStatus();
+  SLUICE_RETURN_IF_ERROR(census_.Evacuate(segments));
   live_ = census_.Totals();
-  for (const std::uint32_t number : sparse) {
+  for (const std::uint32_t number : segments) {
     if (live_.by_segment.contains(number)) {
       unreadable_[number] = kCallsBeforeRereading;
     } else {

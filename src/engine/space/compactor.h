@@ -55,12 +55,19 @@ class Compactor {
   StatusOr<bool> Compact();
   /// Deletes the segments that the flushed store does not need, unless a backup has pinned them.
   Status DeleteSegments();
+  /// Moves the live messages of these segments into the store, however many they are, so that the
+  /// next Run deletes the segments. Requires: Count has just returned true.
+  Status Evacuate(const std::set<std::uint32_t>& segments);
 
   /// Whether Compact should be called again without waiting for more frames.
   [[nodiscard]] bool has_work() const { return has_work_; }
   [[nodiscard]] const MessageCensus::LiveBytes& live() const { return live_; }
   /// Returns the bytes in completed segments that do not belong to live messages.
   [[nodiscard]] std::uint64_t ReclaimableBytes() const;
+  /// Whether a recent attempt to evacuate the segment has met damage.
+  [[nodiscard]] bool is_unreadable(std::uint32_t segment) const {
+    return unreadable_.contains(segment);
+  }
   [[nodiscard]] std::uint64_t evacuated_count() const { return evacuated_count_; }
 
  private:

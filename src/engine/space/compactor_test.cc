@@ -8,7 +8,9 @@
 #include "engine/ledger/message_reads.h"
 #include "engine/records/message_records.h"
 #include "engine/recovery/recovery.h"
+#include "engine/space/eraser.h"
 #include "env/sim/file_system.h"
+#include "env/virtual_clock.h"
 #include "log/format.h"
 #include "store/model_store.h"
 
@@ -44,6 +46,7 @@ class Compaction : public ::testing::Test {
   }
 
   void Close() {
+    eraser_.reset();
     compactor_.reset();
     log_.reset();
   }
@@ -59,6 +62,9 @@ class Compaction : public ::testing::Test {
                 1));
     log_ = recovered.log;
     compactor_.emplace(options_, *store_, *log_);
+    const auto report = [this](const Status& status) { reports_.push_back(status.code()); };
+    eraser_.emplace(EraserOptions{.clock = &clock_, .free_bytes_min = 1u << 20, .report = report},
+                    *store_, *log_, *compactor_);
     return absl::OkStatus();
   }
 
@@ -113,6 +119,9 @@ class Compaction : public ::testing::Test {
   std::optional<store::ModelStore> store_;
   std::shared_ptr<log::Log> log_;
   std::optional<Compactor> compactor_;
+  env::VirtualClock clock_{FromMicros(5)};
+  std::optional<Eraser> eraser_;
+  std::vector<absl::StatusCode> reports_;
   std::vector<core::MessageSequence> live_;
 };
 
@@ -217,6 +226,135 @@ TEST_F(Compaction, TheRecordsHaveTheDocumentedBytes) {
   EXPECT_EQ(absl::BytesToHexString(EncodeLogLocation(moved)),
             "0205060600001a8583d9631a050000000000000003000000000000000600000005016b006869");
   EXPECT_EQ(DecodeLogLocation(EncodeLogLocation(moved)).value(), moved);
+}
+
+class Erasure : public Compaction {
+ protected:
+  void Erase() {
+    if (live_.empty()) Keep(9, 10);  // so dense that only an erasure moves them
+    Frame frame;
+    frame.batch.Put("Jdata", "secret");
+    frame.batch.Delete("Jdata");
+    frame.batch.Put(store::kErasuresKey, EncodeErasures({++count_, clock_.Now()}));
+    Write(std::move(frame));
+  }
+
+  /// Does what the committer does in half a minute.
+  Status RunEraser() {
+    for (int step = 0; step < 30; ++step) {
+      SLUICE_RETURN_IF_ERROR(eraser_->Step());
+      if (eraser_->needs_frame()) {
+        const Frame frame{.checkpoint = {.next_id = next_id_}};
+        SLUICE_ASSIGN_OR_RETURN(const log::Position position, log_->Append(EncodeFrame(frame)));
+        SLUICE_RETURN_IF_ERROR(log_->Sync());
+        SLUICE_RETURN_IF_ERROR(store_->Apply(BatchForStore(frame, {}, position)));
+      }
+      if (eraser_->needs_compaction()) SLUICE_RETURN_IF_ERROR(compactor_->Run(false));
+    }
+    return {};
+  }
+
+  [[nodiscard]] std::optional<Time> PendingSince() const { return *ReadPendingErasure(*store_); }
+  [[nodiscard]] bool HasSecret() {
+    return std::ranges::any_of(*disk_->List("log"), [this](const std::string& name) {
+      return env::ReadFile(*disk_, "log/" + name, UINT32_MAX)->find("secret") != std::string::npos;
+    });
+  }
+
+  void ExpectSwept() {
+    ASSERT_EQ(RunEraser(), absl::OkStatus());
+    ASSERT_EQ(Restart(), absl::OkStatus());
+    EXPECT_EQ(PendingSince(), std::nullopt);
+    EXPECT_FALSE(HasSecret());
+    EXPECT_THAT(Unreadable(), ::testing::IsEmpty());
+  }
+  void ExpectWaiting() {
+    ASSERT_EQ(RunEraser(), absl::OkStatus());
+    EXPECT_NE(PendingSince(), std::nullopt);
+  }
+
+  std::uint64_t count_ = 0;
+};
+
+TEST_F(Erasure, TheFirstIsSweptAtOnceAndLaterOnesShareTheNextSweep) {
+  Erase();
+  EXPECT_TRUE(HasSecret());
+  ExpectSwept();
+  const Time second = clock_.Now() + absl::Hours(1);
+  for (int hour = 1; hour < 6; ++hour) {
+    clock_.Advance(absl::Hours(1));
+    Erase();
+    ExpectWaiting();
+    EXPECT_EQ(PendingSince(), second);
+  }
+  clock_.Advance(absl::Hours(1));
+  ExpectSwept();
+  EXPECT_EQ(reports_, std::vector(2, absl::StatusCode::kOk));
+  // A clock that was set back delays nothing.
+  clock_.Set(clock_.Now() - absl::Hours(100));
+  Erase();
+  ExpectSwept();
+}
+
+TEST_F(Erasure, OneThatArrivesDuringASweepIsLeftForTheNext) {
+  Erase();
+  ASSERT_TRUE(eraser_->Step().ok());
+  Erase();
+  ExpectWaiting();
+  clock_.Advance(absl::Hours(6));
+  ExpectSwept();
+}
+
+TEST_F(Erasure, APowerCutOnlyRepeatsWork) {
+  bool is_complete = false;
+  for (std::uint64_t operations = 1; !is_complete && !HasFailure(); operations += 7) {
+    Erase();
+    disk_->StopAfter(operations);
+    is_complete = RunEraser().ok() && !disk_->is_stopped();
+    ASSERT_EQ(Restart(), absl::OkStatus());
+    EXPECT_TRUE(PendingSince() || !HasSecret());
+    ExpectSwept();
+    Close();
+    live_.clear();
+    SetUp();
+  }
+  EXPECT_GT(seed_, 5U);
+}
+
+TEST_F(Erasure, AFullDiskIsReportedOnceAndLeftAlone) {
+  Erase();
+  disk_->SetCapacity(log_->stats().bytes + (1u << 19));
+  const auto segments = log_->SegmentSizes();
+  ExpectWaiting();
+  EXPECT_EQ(log_->SegmentSizes(), segments);
+  EXPECT_THAT(reports_, ::testing::ElementsAre(absl::StatusCode::kResourceExhausted));
+  disk_->SetCapacity(std::nullopt);
+  ExpectSwept();
+}
+
+TEST_F(Erasure, ItIsNotFinishedWhileABackupOrDamageKeepsASegment) {
+  Erase();
+  auto pin = log_->PinSegments();
+  auto file = disk_->Open("log/" + log::SegmentFileName(3), env::OpenMode::kReadWrite).value();
+  ASSERT_TRUE(file->WriteAt(log::kSegmentHeaderBytes + 500, "damage").ok());
+  ExpectWaiting();
+  EXPECT_TRUE(HasSecret());
+  pin.reset();
+  ExpectWaiting();
+  EXPECT_THAT(log_->SegmentSizes(), ::testing::ElementsAre(::testing::Key(3), ::testing::_));
+  EXPECT_THAT(reports_, ::testing::ElementsAre(absl::StatusCode::kDataLoss));
+}
+
+// These bytes are stored data: they must never change.
+TEST_F(Erasure, TheRecordsHaveTheDocumentedBytes) {
+  Erase();
+  ExpectSwept();
+  clock_.Advance(absl::Microseconds(2));
+  Erase();
+  ExpectWaiting();
+  ASSERT_TRUE(store_->Flush().ok());
+  EXPECT_EQ(absl::BytesToHexString(store_->GetFlushed("Jerasures")->value_or("")), "01020e");
+  EXPECT_EQ(absl::BytesToHexString(store_->GetFlushed("Me")->value_or("")), "0101010a010e");
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "engine/lane/lane.h"
 #include "engine/space/space_holders.h"
 #include "env/file_system.h"
 #include "env/thread_name.h"
@@ -276,6 +277,13 @@ void Committer::WatchCpu() {
   if (std::exchange(is_cpu_scarce_, is_scarce) != is_scarce) inbox_.PutEvent(CpuChanged{is_scarce});
 }
 
+void Committer::StepEraser() {
+  if (!options_.eraser) return;
+  RequireOk(eraser_.Step(), "removing erased data");
+  if (eraser_.needs_frame()) inbox_.PutEvent(LaneCall{[](Lane& lane) { lane.RequestFrame(); }});
+  if (eraser_.needs_compaction()) FlushAndCompact(/*must_flush=*/false);
+}
+
 void Committer::RunFlushes() {
   env::NameThisThread("store-flush");
   cpu_times_ = env::ReadCpuTimes();
@@ -295,6 +303,7 @@ void Committer::RunFlushes() {
       watch_at = now + kFlushCheckInterval;
       WatchSpace();
       WatchCpu();
+      StepEraser();
     }
     const bool is_early = tight_space_checks_ == kCheckWithEarlyFlush && !is_space_low_;
     const bool is_due = is_flush_wanted_.exchange(false) || is_early || now >= flush_at ||
@@ -336,6 +345,7 @@ void Committer::Stop() {
   }
   flush_changed_.NotifyOne();
   flushes_.join();
+  eraser_.Abandon();
   FlushAndCompact(/*must_flush=*/true);
 }
 

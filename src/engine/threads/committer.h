@@ -2,9 +2,9 @@
 #pragma once
 
 // Writes frames to disk, using three threads. The log thread appends and syncs frames. The store
-// thread applies them to the store. The flush thread flushes the store, compacts the log, and
-// watches free space and CPU time. The lane gets one event after the sync of a frame, and another
-// once the store has the frame.
+// thread applies them to the store. The flush thread flushes the store, compacts the log,
+// removes erased data, and watches free space and CPU time. The lane gets one event after the sync
+// of a frame, and another once the store has the frame.
 //
 // The store thread gets a frame only after its sync has returned. This is the write-ahead rule
 // (ARCHITECTURE.md, rule 1).
@@ -34,6 +34,7 @@
 #include "engine/cluster/replication.h"
 #include "engine/records/frame.h"
 #include "engine/space/compactor.h"
+#include "engine/space/eraser.h"
 #include "engine/threads/inbox.h"
 #include "env/posix/cpu_times.h"
 #include "log/log.h"
@@ -56,6 +57,8 @@ struct CommitterOptions {
   /// deletes, outcomes of attempts and compactions of the store.
   std::uint64_t free_bytes_reserve = 128u << 20;
   CompactorOptions compactor = {};
+  /// If unset, erased data stays in the files until they are compacted for other reasons.
+  std::optional<EraserOptions> eraser = std::nullopt;
 };
 
 /// The committer's counters since the start of the process.
@@ -114,6 +117,7 @@ class Committer {
   void UpdateSpaceHolders();
   void WatchSpace();
   void WatchCpu();
+  void StepEraser();
 
   const CommitterOptions options_;
   log::Log& log_;
@@ -138,6 +142,7 @@ class Committer {
 
   // Only the flush thread uses these fields.
   Compactor compactor_{options_.compactor, store_, log_};
+  Eraser eraser_{options_.eraser.value_or(EraserOptions()), store_, log_, compactor_};
   bool is_space_low_ = false;
   std::uint64_t tight_space_checks_ = 0;  // consecutive checks that found little free space
   std::optional<env::CpuTimes> cpu_times_;

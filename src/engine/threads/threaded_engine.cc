@@ -54,6 +54,15 @@ LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
   return lane;
 }
 
+CommitterOptions CommitterOptionsOf(const Options& options,
+                                    const Engine::Dependencies& dependencies) {
+  CommitterOptions committer{options.flush_log_bytes, options.flush_interval,
+                             options.seal_after_idle, options.free_bytes_reserve,
+                             CompactorOptionsOf(options)};
+  if (options.has_disk) committer.eraser = EraserOptionsOf(options, dependencies);
+  return committer;
+}
+
 FramePacer PacerOf(const Options& options, const Replication* replication) {
   const Duration linger = replication != nullptr ? replication->linger() : absl::ZeroDuration();
   return FramePacer({.busy_interval = absl::ToChronoNanoseconds(options.busy_frame_interval),
@@ -67,6 +76,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   ThreadedEngine(const Options& options, const Dependencies& dependencies,
                  std::shared_ptr<store::Store> store, Replication* replication)
       : options_(options),
+        committer_options_(CommitterOptionsOf(options, dependencies)),
         clock_(*dependencies.clock),
         files_(*dependencies.files),
         log_dir_(dependencies.log_dir),
@@ -87,10 +97,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
     log_ = recovered.log;
     SLUICE_RETURN_IF_ERROR(lane_.Recover(recovered.checkpoint, clock_.Read()));
     if (!options_.is_dispatching) lane_.HoldDispatch();
-    committer_.emplace(CommitterOptions{options_.flush_log_bytes, options_.flush_interval,
-                                        options_.seal_after_idle, options_.free_bytes_reserve,
-                                        CompactorOptionsOf(options_)},
-                       *log_, *store_, inbox_, &files_, log_dir_, replication_);
+    committer_.emplace(committer_options_, *log_, *store_, inbox_, &files_, log_dir_, replication_);
     if (replication_ != nullptr) replication_->OnStarted(inbox_);
     lane_thread_.Start();
     return absl::OkStatus();
@@ -245,6 +252,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   }
 
   const Options options_;
+  const CommitterOptions committer_options_;
   env::Clock& clock_;
   env::FileSystem& files_;
   const std::string log_dir_;

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The two records that say whether erased data is still on a node's disk (docs/format/records.md).
+// The lane counts erasures in a record that all nodes share. Each node notes in a record of its own
+// how many of them it has removed from its disk (space/eraser.h).
+//
+// Threading: any thread that may use the store may call these functions.
+// Failure: readers return the errors of the store, and those that task_records.h describes.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "sluice/status.h"
+#include "sluice/time.h"
+#include "store/store.h"
+
+namespace sluice::engine {
+
+/// The record under store::kErasuresKey.
+struct Erasures {
+  std::uint64_t count = 0;
+  Time last_time = absl::UnixEpoch();
+};
+
+/// The record under store::kErasureProgressKey.
+struct ErasureProgress {
+  /// The value of Erasures::count that the last complete sweep has covered.
+  std::uint64_t swept_count = 0;
+  std::optional<Time> last_sweep_began = std::nullopt;
+  /// The time of the oldest erasure that no complete sweep has covered.
+  std::optional<Time> pending_since = std::nullopt;
+};
+
+[[nodiscard]] std::string EncodeErasures(const Erasures& erasures);
+[[nodiscard]] std::string EncodeErasureProgress(const ErasureProgress& progress);
+/// These two return a default value if the store has no such record.
+StatusOr<Erasures> ReadErasures(const store::Store& store);
+StatusOr<ErasureProgress> ReadErasureProgress(const store::Store& store);
+
+/// Returns the time of the oldest erasure whose bytes may still be on this node's disk, if any.
+StatusOr<std::optional<Time>> ReadPendingErasure(const store::Store& store);
+
+}  // namespace sluice::engine
