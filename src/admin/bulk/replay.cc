@@ -4,6 +4,7 @@
 // and the replay's id. A repeated call therefore finds it in the queue or, once the reservation of
 // the name has ended, in the history, which keeps it longer than the original.
 
+#include <map>
 #include <set>
 
 #include "admin/audit.h"
@@ -86,6 +87,7 @@ class Replay : public std::enable_shared_from_this<Replay> {
       if (row.entry.body == nullptr) continue;
       tasks_.push_back({.task = ReplayedTask(*row.entry.body, request_.replay_id)});
       earlier.task_ids.push_back(tasks_.back().task.task_id);
+      originals_.emplace(tasks_.back().task.task_id, row.number);
     }
     if (tasks_.empty()) return Step();
     Submit(engine::ReadHistory{std::move(earlier)}, &Replay::OnEarlierReplays);
@@ -97,7 +99,8 @@ class Replay : public std::enable_shared_from_this<Replay> {
         return each.task.task_id == row.entry.task_id;
       });
     }
-    Submit(engine::AddTasks{request_.queue, std::exchange(tasks_, {}), counted_ != nullptr},
+    Submit(engine::AddTasks{request_.queue, std::exchange(tasks_, {}), counted_ != nullptr,
+                            std::exchange(originals_, {})},
            &Replay::OnAdded);
   }
 
@@ -130,7 +133,9 @@ class Replay : public std::enable_shared_from_this<Replay> {
   const std::uint64_t requested_;
   const Respond respond_;
   const std::function<void(std::uint64_t)> counted_;
-  std::vector<core::BatchTask> tasks_;  // of the current step
+  // The copies of the current step, and the entry from which each is made.
+  std::vector<core::BatchTask> tasks_;
+  std::map<std::string, engine::HistoryNumber> originals_;
   responses::TasksChanged result_;
 };
 

@@ -10,12 +10,14 @@
 
 #include "access/act_as.h"
 #include "admin/audit.h"
+#include "admin/cluster/cluster_api.h"
 #include "admin/explain/key.h"
 #include "admin/keys/key_action_request.h"
 #include "admin/keys/key_handlers.h"
 #include "base/counted.h"
 #include "base/value_text.h"
 #include "core/tasks/flows/queue_options.h"
+#include "engine/cluster/cluster_format.h"
 #include "front/access/entry_guard.h"
 
 namespace sluice::admin::handlers {
@@ -118,6 +120,13 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
 
   void OnUpdated(const core::KeyUpdate& update) {
     result_.notes = NotesOnUpdate(request_, update);
+    const ClusterApi* const cluster = api_.parts.cluster;
+    if (is_erasure() && cluster && cluster->stats().format < engine::kFormatWithErasures) {
+      result_.notes.push_back(fmt::format(
+          "the erased bytes stay on the nodes' disks, because removing them needs cluster format "
+          "{}; upgrade all nodes, run `sluice cluster raise-format`, and erase the key again",
+          engine::kFormatWithErasures));
+    }
     // These two examine each such task, and count only those without a Sluice-Key.
     const bool examines_tasks = is_erasure() || request_.action == KeyAction::kRetry;
     result_.unattributed =

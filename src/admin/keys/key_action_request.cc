@@ -137,8 +137,10 @@ Status ParseKeyFields(std::string_view body, Fields* fields, KeyActionRequest* r
 std::vector<KeyPhase> PhasesOf(KeyAction action) {
   using enum KeyPhase;
   // A task may move on to the dead letters and the history at any time, so an erasure follows it.
+  // A running replay or redrive can create tasks until the history and the dead letters are gone,
+  // so the erasure then removes these tasks, and the history entries that their removal leaves.
   if (action == KeyAction::kErase)
-    return {kTasks, kUnattributedTasks, kDeadLetters, kHistory, kRecord};
+    return {kTasks, kUnattributedTasks, kDeadLetters, kHistory, kTasks, kHistory, kRecord};
   if (action == KeyAction::kRetry)
     return {kEarlierCopies, kDeadLetters, kTasks, kUnattributedTasks};
   return {kTasks};
