@@ -4,6 +4,7 @@ sluice_library(sluice_sim_world
   SOURCES
     cluster.cc
     dead_letter_client.cc
+    erasure_marks.cc
     flow_workload.cc
     history_checker.cc
     job_checker.cc

@@ -34,7 +34,8 @@ std::map<std::string, std::string> ReplicatedRows(const store::Store& store) {
   const auto scanned = store.Scan({"", "\xff", SIZE_MAX}, [&](auto key, std::string_view value) {
     const auto family = static_cast<store::Family>(key.front());
     const bool is_local = family == store::Family::kMeta || family == store::Family::kMessages;
-    if (key != store::kNeededSegmentsKey) rows.emplace(key, is_local ? "" : value);
+    if (key != store::kNeededSegmentsKey && key != store::kErasureProgressKey)
+      rows.emplace(key, is_local ? "" : value);
     return true;
   });
   SLUICE_CHECK(scanned.ok(), "the model store can be read");
@@ -114,9 +115,15 @@ class Cluster final : public Deployment {
   void CheckFinalState() override {
     for (int round = 0; round < kSettleRoundsMax; ++round) {
       world_.RunUntil(world_.now() + kSettleTime);
-      if (HaveStandbysAll()) return;
+      if (std::ranges::any_of(nodes_, &SimNode::has_pending_erasure)) {
+        world_.server().RequestFrame();
+      } else if (HaveStandbysAll()) {
+        return;
+      }
     }
-    world_.Fail("a standby has other records than the owner, or keeps a log that nobody needs");
+    world_.Fail(
+        "a standby has other records than the owner, or keeps erased data or a log that nobody "
+        "needs");
   }
 
  private:

@@ -6,6 +6,7 @@
 
 #include "engine/threads/inbox.h"
 #include "log/format.h"
+#include "sim/erasure_marks.h"
 #include "store/keys.h"
 
 namespace sluice::sim {
@@ -117,7 +118,56 @@ StatusOr<engine::Recovered> SimServer::RecoverData() {
                                .work_bytes = random_.Pick<std::int64_t>(4096, 1 << 20)},
       store_, *log_);
   is_exiting_ = false;
+  if (options_.has_erasures) StartEraser();
   return recovered;
+}
+
+void SimServer::StartEraser() {
+  CheckErasedData();  // a power cut must not bring a deleted segment back
+  const auto on_report = [this](const Status& status) {
+    if (!status.ok()) return;
+    ++sweeps_;
+    CheckErasedData();
+  };
+  eraser_ = std::make_unique<engine::Eraser>(
+      engine::EraserOptions{.clock = &clock_,
+                            .sweep_interval = absl::Seconds(random_.Pick(0, 15)),
+                            .report = on_report},
+      store_, *log_, *compactor_);
+  StepEraserSoon();
+}
+
+void SimServer::StepEraserSoon() {
+  process_.At(loop_.now() + random_.UpTo(absl::Seconds(1)), [this] {
+    if (is_exiting_) return;
+    const std::uint64_t before = compactor_->evacuated_count();
+    SLUICE_CHECK(eraser_->Step().ok(), "the records of erasures must decode");
+    evacuated_segments_ += compactor_->evacuated_count() - before;
+    if (eraser_->needs_compaction() && !FlushAndCompact().ok()) return Exit();
+    if (eraser_->needs_frame()) RequestFrame();
+    StepEraserSoon();
+  });
+}
+
+void SimServer::CheckErasedData() {
+  const Status status = CheckSweptMarksAreGone(store_, disk_, kLogDir);
+  SLUICE_CHECK(status.ok(), Message(status));
+}
+
+void SimServer::Erase(std::uint64_t number) {
+  process_.Run([this, number] {
+    if (!is_running()) return;
+    WriteErasure(*lane_, number);
+    RoundSoon();
+  });
+}
+
+void SimServer::RequestFrame() {
+  process_.Run([this] {
+    if (!is_running()) return;
+    lane_->RequestFrame();
+    RoundSoon();
+  });
 }
 
 Status SimServer::StartLane(const engine::Checkpoint& checkpoint) {
@@ -133,6 +183,8 @@ void SimServer::Kill(bool is_power_cut) {
   process_.End();
   cold_commands_ = cold_commands();
   lane_.reset();
+  if (eraser_ && eraser_->needs_compaction()) ++crashes_in_sweep_;
+  eraser_.reset();
   compactor_.reset();
   if (std::exchange(has_unflushed_moves_, false)) ++crashes_in_compaction_;
   log_.reset();

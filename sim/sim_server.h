@@ -16,6 +16,7 @@
 #include "engine/lane/lane.h"
 #include "engine/recovery/recovery.h"
 #include "engine/space/compactor.h"
+#include "engine/space/eraser.h"
 #include "env/sim/file_system.h"
 #include "log/log.h"
 #include "sim/event_loop.h"
@@ -43,6 +44,7 @@ struct ServerOptions {
   Duration read_time_max;
   bool is_power_cut_survivable = true;  // false: the process is only killed (Durability::kOs)
   Sabotage sabotage = Sabotage::kNone;
+  bool has_erasures = false;
 
   static ServerOptions Draw(Random& random);
 };
@@ -88,6 +90,16 @@ class SimServer : private engine::LaneHost {
 
   /// Sets the wall clock of this process ahead. The monotonic clock is unaffected.
   void SetClockAhead(Duration ahead);
+
+  /// Erases some data, as erasing a key does. `number` must increase with each call.
+  void Erase(std::uint64_t number);
+  /// Has the lane write a frame, as the heartbeats of a cluster do. Does nothing on a standby.
+  void RequestFrame();
+  [[nodiscard]] bool has_pending_erasure() const {
+    return engine::ReadPendingErasure(store_)->has_value();
+  }
+  [[nodiscard]] std::uint64_t sweeps() const { return sweeps_; }
+  [[nodiscard]] std::uint64_t crashes_in_sweep() const { return crashes_in_sweep_; }
 
   /// Requires: is_running(). `done` is not called if the process ends first.
   void Submit(engine::Command command, engine::Done done);
@@ -144,6 +156,9 @@ class SimServer : private engine::LaneHost {
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
+  void StartEraser();
+  void StepEraserSoon();
+  void CheckErasedData();
   [[nodiscard]] Duration clock_offset() const {
     const bool is_ignored = options_.sabotage == Sabotage::kIgnoreSetBack;
     return clock_ahead_ +
@@ -170,6 +185,9 @@ class SimServer : private engine::LaneHost {
   std::deque<LoggedFrame> to_apply_;
   WorkAccounts accounts_;
   std::unique_ptr<engine::Compactor> compactor_;
+  std::unique_ptr<engine::Eraser> eraser_;  // null in a run without erasures
+  std::uint64_t sweeps_ = 0;
+  std::uint64_t crashes_in_sweep_ = 0;
   bool has_unflushed_moves_ = false;
   std::uint64_t evacuated_segments_ = 0;
   std::uint64_t crashes_in_compaction_ = 0;

@@ -55,11 +55,14 @@ class Simulation {
     for (const auto& workload : workloads_) workload->Begin();
     ScheduleNextFault();
     ScheduleClockJump();
+    if (world_.has_erasures()) ScheduleErasure(1);
     world_.RunUntil(start_ + chaos_time_);
     if (world_.ok()) Drain();
     world_.report().counts["cold task commands"] += world_.server().cold_commands();
     world_.report().counts["segments compacted"] += world_.server().evacuated_segments();
     world_.report().counts["crashes during compaction"] += world_.server().crashes_in_compaction();
+    world_.report().counts["erasure sweeps"] += world_.server().sweeps();
+    world_.report().counts["crashes during sweeps"] += world_.server().crashes_in_sweep();
     return world_.report();
   }
 
@@ -76,6 +79,15 @@ class Simulation {
       if (world_.now() - start_ > chaos_time_ * 0.8) return;
       deployment_->InjectFault();
       ScheduleNextFault();
+    });
+  }
+
+  void ScheduleErasure(std::uint64_t number) {
+    world_.loop().At(world_.now() + world_.random().UpTo(chaos_time_ / 4), [this, number] {
+      if (world_.now() - start_ > chaos_time_) return;
+      world_.Trace("erasure {}", number);
+      world_.server().Erase(number);
+      ScheduleErasure(number + 1);
     });
   }
 
@@ -104,7 +116,7 @@ class Simulation {
     bool is_drained = false;
     while (world_.ok() && !is_drained && world_.now() < end) {
       world_.RunUntil(world_.now() + kDrainStep);
-      is_drained = world_.server().is_running() &&
+      is_drained = world_.server().is_running() && !world_.server().has_pending_erasure() &&
                    std::ranges::all_of(workloads_, [](const auto& w) { return w->IsDrained(); });
     }
     if (!world_.ok()) return;

@@ -21,6 +21,7 @@ World::World(std::uint64_t seed, const SimulationOptions& options)
 ServerOptions World::DrawServerOptions() {
   ServerOptions server = ServerOptions::Draw(random_);
   server.sabotage = options_.sabotage;
+  server.has_erasures = has_erasures();
   return server;
 }
 
