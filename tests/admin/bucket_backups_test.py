@@ -18,6 +18,7 @@ import urllib.request
 
 from buckets import KEY, OPENER, PREFIX, SECRET, FakeGcs, LockedMinio, Minio
 from commands import NOWHERE, QUEUES, CommandTest
+from erased_customer import ErasedCustomer, await_sweeps, files_with_secret
 from pubsub import SOON, http_call, metric
 from server import Server, Target, wait_until
 
@@ -308,6 +309,20 @@ class S3(BothStores, BucketCase):
         self.start("data", "--backup-to", self.store.url)
         wait_until(lambda: metric(self.server, "sluice_backup_failed") == 1, SOON, self.server.output)
         self.assertEqual((self.add_task("x"), (self.folder / "data/backup.outgoing").exists()), (200, False))
+
+    def test_a_stop_does_not_wait_for_an_erasure_and_the_restored_server_finishes_it(self):
+        flags = "--backup-to", self.store.url, "--backup-restore-if-empty"
+        customer = ErasedCustomer(self, self.start("first", *flags))
+        customer.erase()
+        self.server.stop()
+        self.assertNotIn("last_backup_failed", self.server.whole_output())
+        customer.server = self.start("second", *flags)
+        if "erasure_finished" not in self.read("first.out"):
+            await_sweeps(self.server, 1)
+        self.sluice("backup", self.store.url)
+        self.restore("third")
+        self.assertEqual(files_with_secret(self.folder / "third"), [])
+        customer.check_other_work()
 
     def test_a_backup_that_a_stop_aborts_is_not_logged_as_failed(self):
         self.back_up().stop()  # With a backup on record, the first request of the next start belongs to the schedule.

@@ -5,11 +5,13 @@ import base64
 import concurrent.futures
 import itertools
 import json
+import pathlib
 
 from commands import QUEUES, CommandTest
 from customer_story import SECRETS, run_story
+from erased_customer import SECRET, ErasedCustomer, await_sweeps, files_with_secret
 from pubsub import SOON, http_call, metric
-from server import Target, wait_until
+from server import Server, Target, wait_until
 
 HOOKS = f"{QUEUES}/hooks"
 
@@ -41,6 +43,49 @@ class KeysCase(CommandTest):
 
     def ids(self):
         return [request.header("webhook-id") for request in self.receiver.requests]
+
+
+class Erasure(KeysCase):
+    def test_the_bytes_leave_an_idle_server_and_its_new_backups(self):
+        self.serve("--virtual-time")
+        customer = ErasedCustomer(self, self.server)
+        self.sluice("backup", self.folder / "before")  # which also flushes the store
+        self.assertEqual({pathlib.Path(each).parent.name for each in files_with_secret(self.server.data_dir)}, {"log", "store"})
+        customer.erase()
+        await_sweeps(self.server, 1)
+        self.assertEqual(metric(self.server, "sluice_erasure_pending_timestamp_seconds"), 0)
+
+        # The next erasures wait for six hours, even across a crash, and then share a sweep.
+        for key in "initech", "hooli":
+            customer.add(key, SECRET)
+            customer.erase(key)
+        self.server.kill()
+        self.server.start(self.server.port)
+        self.assertGreater(metric(self.server, "sluice_erasure_pending_timestamp_seconds"), 0)
+        self.advance(6 * 3600)
+        await_sweeps(self.server, 2)
+        self.assertEqual(metric(self.server, "sluice_erasure_pending_timestamp_seconds"), 0)
+        self.sluice("backup", self.folder / "after")
+        self.assertEqual(files_with_secret(self.folder / "after"), [])
+        self.assertNotEqual(files_with_secret(self.folder / "before"), [])
+
+        customer.check_other_work()
+        customer.server = Server(self.binary, self.folder / "after").start()
+        self.addCleanup(customer.server.kill)
+        customer.check_other_work()
+
+    def test_an_erasure_also_removes_the_copies_that_a_replay_makes_meanwhile(self):
+        self.begin()
+        self.sluice("queues", "pause", "hooks")
+        self.call("POST", f"/v2beta3/{HOOKS}/tasks:batchCreate", {"requests": [{"parent": HOOKS, "task": self.task(f"t{n}")} for n in range(3)]})
+        self.call("DELETE", f"/v2/{HOOKS}/tasks/t0")
+        [entry] = self.call("POST", "/admin/v1/tasks:history", {"queue": HOOKS})["tasks"]
+        self.sluice("keys", "pause", "hooks", "acme")
+        self.call("POST", "/admin/v1/tasks:replay", {"queue": HOOKS, "ids": [entry["history_id"]], "replay_id": "r"})
+        # This token stands for an erasure that has passed the tasks and dead letters, and comes to the history next.
+        erased = self.call("POST", "/admin/v1/keys:erase", {"queue": HOOKS, "key": "acme", "page_token": "3,0,0"})
+        self.assertEqual(erased["erased_tasks"], 3)
+        self.assertEqual(self.tasks("hooks") + self.rows("tasks", "history", "hooks"), [])
 
 
 class Keys(KeysCase):

@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What a standby has on its disk: large frames, old segments, backups."""
+"""What a standby has on its disk: large frames, old segments, backups, erased data."""
 
 import os
 import pathlib
 import shutil
 import tempfile
 
-from cluster_case import ClusterCase, NodeClients
+from cluster_case import ClusterCase, NodeClients, PostgresCase
+from erased_customer import ErasedCustomer, await_sweeps, files_with_secret
 from pubsub import PROJECT, backlog
 from server import wait_until
 from traffic import Traffic
@@ -16,6 +17,34 @@ TOPIC, SUBSCRIPTION = f"{PROJECT}/topics/large", f"{PROJECT}/subscriptions/large
 
 def first_segment(node):
     return min(each.name for each in pathlib.Path(node.data_dir, "log").iterdir())
+
+
+class ErasureTest(PostgresCase):
+    def test_erased_bytes_leave_every_node_despite_a_failover(self):
+        cluster = self.start_cluster()
+        owner, (standby, absent) = cluster.owner(), cluster.standbys()
+        customer = ErasedCustomer(self, owner)
+        wait_until(lambda: all(files_with_secret(node.data_dir) for node in cluster.nodes), 30, cluster.output)
+        absent.stop()
+        customer.erase()
+        owner.kill()
+        cluster.start()
+        for node in owner, standby, absent:
+            await_sweeps(node, 1)
+        cluster.owner().stop()
+        customer.server = cluster.owner()
+        customer.check_other_work()
+
+    def test_an_earlier_format_says_that_the_bytes_stay(self):
+        cluster = self.new_cluster(self.url, "--cluster-format", "6", size=1).start()
+        owner = cluster.owner()
+        self.assertIn("raise-format", " ".join(ErasedCustomer(self, owner).erase()["notes"]))
+        owner.stop()
+        del owner.arguments[-2:]
+        cluster.start()
+        self.command(owner, "cluster", "raise-format")
+        self.assertNotIn("raise-format", self.command(owner, "keys", "erase", "hooks", "acme", "--yes").stderr)
+        await_sweeps(owner, 1)
 
 
 class StandbyTest(ClusterCase):

@@ -95,6 +95,18 @@ class FullDisk(PubsubTest):
         self.publish_once("yes")
         self.assertEqual(texts(self.pull_until(1)), ["yes"])
 
+    def test_an_erasure_waits_for_space_and_says_so(self):
+        queue = "projects/p/locations/l/queues/erased"
+        self.wait_ready(True)
+        http_call(self.server, "POST", "/v2/projects/p/locations/l/queues", {"name": queue})
+        self.leave_free(100)
+        self.wait_ready(False)
+        self.assertEqual(http_call(self.server, "POST", "/admin/v1/keys:erase", {"queue": queue, "key": "acme"})[0], 200)
+        wait_until(lambda: re.search("erasure_delayed .*free bytes", self.server.output()), SOON, self.server.output)
+        self.assertGreater(metric(self.server, "sluice_erasure_pending_timestamp_seconds"), 0)
+        self.ballast.unlink()
+        self.wait_ready(True)
+
     def test_a_job_publishes_once_the_disk_has_room(self):
         self.new_pair()
         parent = self.topic.split("/topics/")[0] + "/locations/l"
