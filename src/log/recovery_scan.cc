@@ -142,8 +142,8 @@ Status Recovery::HandleGap(Location location, const FoundFrame& next, bool* is_c
     // Written without waiting for syncs (Durability::kOs): a power failure may lose one frame and
     // keep a later one, which is useless alone.
     report_->cut_reason = fmt::format(
-        "log {}, offset {}: frames written without waiting for the disk were lost in part; "
-        "everything from here on is cut",
+        "log {}, offset {}: some writes that had not been synced to disk were lost, so the log now "
+        "ends here",
         PathOf(SegmentOf(at)), location.offset);
     *is_cut = true;
     if (applied_ < at) return CutAt(location);
@@ -210,7 +210,7 @@ Status Recovery::HandleEnd(Location location) {
     SLUICE_ASSIGN_OR_RETURN(lost, ProofOfTornFrame(tear, *garbage));
     if (lost.empty()) {
       report_->cut_reason = fmt::format(
-          "log {}, offset {}: the last frame was not written completely, hence never acknowledged",
+          "log {}, offset {}: the last write was not completed, so it was never acknowledged",
           PathOf(found_[tear.index].number), tear.offset);
       return CutAt(location);
     }

@@ -16,7 +16,7 @@ constexpr std::string_view kExampleQueue = "projects/demo/locations/local/queues
 constexpr std::string_view kDefaultAddress = "127.0.0.1:8085";  // of the commands
 
 std::string DataSentence(const config::ServerOptions& options) {
-  if (options.in_memory) return "in memory: nothing survives this process";
+  if (options.in_memory) return "in memory: nothing survives when the server stops";
   if (options.cluster.is_on()) {
     return fmt::format("{} (node {} of the cluster \"{}\" on {})", options.data_dir,
                        config::AdvertisedAddress(options).ToString(), options.cluster.name,
@@ -24,8 +24,8 @@ std::string DataSentence(const config::ServerOptions& options) {
   }
   const bool is_sync = options.durability == log::Durability::kSync;
   return fmt::format("{} ({})", options.data_dir,
-                     is_sync ? "durability sync: a power cut loses nothing acknowledged"
-                             : "durability os: a power cut may lose up to a second");
+                     is_sync ? "durability sync: confirmed writes survive a power failure"
+                             : "durability os: a power failure may lose up to a second of writes");
 }
 
 std::string AccessSentence(const StartupInfo& input) {
@@ -37,7 +37,7 @@ std::string AccessSentence(const StartupInfo& input) {
   if (!access.issuers.empty()) methods.emplace_back("tokens from trusted issuers");
   return fmt::format("by role; authentication: {}{}",
                      methods.empty() ? "none" : fmt::format("{}", fmt::join(methods, ", ")),
-                     access.iam_policies ? "; stored access policies are enforced" : "");
+                     access.iam_policies ? "; access policies set through the API also apply" : "");
 }
 
 void AppendExamples(const StartupInfo& input, std::string* text) {
@@ -81,14 +81,17 @@ void AppendExamples(const StartupInfo& input, std::string* text) {
 
 std::string RecoverySentence(const log::RecoveryReport& report) {
   if (report.frames_replayed == 0 && report.end == log::kBeginning) {
-    return "new, nothing to recover";
+    return "new data directory, nothing to recover";
   }
-  std::string text = fmt::format("{} ({} bytes) replayed{}",
-                                 Counted(report.frames_replayed, "frame"), report.bytes_replayed,
-                                 report.was_sealed ? ", clean shutdown" : ", unclean shutdown");
+  // The log cannot tell us how the last run ended. The server also seals it whenever it is idle, so
+  // it can look the same after `kill -9` as after a normal shutdown.
+  std::string text = fmt::format("existing data opened; {} ({} bytes) replayed from the log",
+                                 Counted(report.frames_replayed, "write"), report.bytes_replayed);
   if (report.bytes_cut > 0) {
-    text += fmt::format("; an incomplete last frame of {} bytes was removed: {}", report.bytes_cut,
-                        report.cut_reason);
+    text += fmt::format(
+        "; {} bytes of unfinished writes were discarded, which is normal after a crash or a power "
+        "failure ({})",
+        report.bytes_cut, report.cut_reason);
   }
   return text;
 }
@@ -105,15 +108,15 @@ std::string StartupMessage(const StartupInfo& input) {
   if (input.is_access_controlled && !options.access.require_act_as) {
     text +=
         "  access     warning: senders can get tokens of any service account; set "
-        "access.require_act_as\n";
+        "access.require_act_as to restrict this\n";
   }
   if (options.ui != config::UiMode::kOff) {
-    text += fmt::format("  web pages  {}://{}/ui/\n", has_tls ? "https" : "http",
+    text += fmt::format("  console    {}://{}/ui/\n", has_tls ? "https" : "http",
                         input.addresses->front());
   }
   text += fmt::format("  data       {}\n", DataSentence(options));
   if (options.shard.is_on()) {
-    text += fmt::format("  shard      {}; `sluice shards` shows whether it serves\n",
+    text += fmt::format("  shard      {}; run `sluice shards` to see whether it is ready\n",
                         options.shard.name);
   }
   if (!options.in_memory) {
@@ -128,15 +131,18 @@ std::string StartupMessage(const StartupInfo& input) {
     text += fmt::format("  queues     {}{}\n", config::Summary(*input.applied),
                         options.config.empty() ? "" : fmt::format(" ({})", options.config));
   }
-  if (options.hold_deliveries) text += "  deliveries held: no tasks or pushes are sent\n";
+  if (options.hold_deliveries)
+    text +=
+        "  deliveries held: no tasks or pushes are sent until you restart without "
+        "--hold-deliveries\n";
   if (options.virtual_time) {
-    text += "  time       virtual: advances only by POST /admin/v1/time:advance\n";
+    text += "  time       virtual: the clock moves only when you POST /admin/v1/time:advance\n";
   }
   if (options.enable_fault_injection) {
     text += "  faults     can be injected by POST /admin/v1/faults\n";
   }
   if (options.dispatch_skip_tls_verification) {
-    text += "  targets    certificates are NOT verified\n";
+    text += "  targets    warning: their TLS certificates are NOT verified\n";
   }
   if (input.has_examples) AppendExamples(input, &text);
   return text;

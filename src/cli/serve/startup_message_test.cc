@@ -28,7 +28,7 @@ TEST(StartupMessage, HasAddressesDataDirectoryAndDurability) {
     return StartupMessage({&options, &addresses, &recovery, &applied, "", has_examples, false});
   };
   EXPECT_THAT(text(false), HasSubstr("listening  [::1]:8086 (gRPC and HTTP, plain text)"));
-  EXPECT_THAT(text(false), HasSubstr("web pages  http://127.0.0.1:8085/ui/\n"));
+  EXPECT_THAT(text(false), HasSubstr("console    http://127.0.0.1:8085/ui/\n"));
   EXPECT_THAT(text(false), HasSubstr("data       sluice-data (durability sync"));
   EXPECT_THAT(text(false), HasSubstr("recovery   new"));
   EXPECT_THAT(text(false), HasSubstr("access     open"));
@@ -40,9 +40,9 @@ TEST(StartupMessage, HasAddressesDataDirectoryAndDurability) {
   EXPECT_THAT(text(false), HasSubstr("may lose up to a second"));
   options.tls_cert = "c.pem";
   EXPECT_THAT(text(true), HasSubstr("export SLUICE_SERVER=https://127.0.0.1:8085\n"));
-  EXPECT_THAT(text(false), HasSubstr("web pages  https://"));
+  EXPECT_THAT(text(false), HasSubstr("console    https://"));
   options.ui = config::UiMode::kOff;
-  EXPECT_THAT(text(false), Not(HasSubstr("web pages")));
+  EXPECT_THAT(text(false), Not(HasSubstr("console")));
   options.in_memory = true;
   EXPECT_THAT(text(false), HasSubstr("nothing survives"));
   EXPECT_THAT(text(false), Not(HasSubstr("recovery")));
@@ -54,14 +54,17 @@ TEST(StartupMessage, RecoveryReportsReplayedAndRemovedFrames) {
   report.end = 9;
   report.frames_replayed = 3;
   report.bytes_replayed = 120;
+  const std::string replayed = "existing data opened; 3 writes (120 bytes) replayed from the log";
+  EXPECT_EQ(RecoverySentence(report), replayed);
   report.was_sealed = true;
-  EXPECT_EQ(RecoverySentence(report), "3 frames (120 bytes) replayed, clean shutdown");
+  EXPECT_EQ(RecoverySentence(report), replayed)
+      << "a server that is killed while idle leaves a seal too";
   report.was_sealed = false;
   report.bytes_cut = 40;
   report.cut_reason = "torn";
-  EXPECT_EQ(RecoverySentence(report),
-            "3 frames (120 bytes) replayed, unclean shutdown; an incomplete last frame of 40 bytes "
-            "was removed: torn");
+  EXPECT_EQ(RecoverySentence(report), replayed +
+                                          "; 40 bytes of unfinished writes were discarded, which "
+                                          "is normal after a crash or a power failure (torn)");
 }
 
 }  // namespace
