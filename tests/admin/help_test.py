@@ -33,6 +33,14 @@ class Help(CommandTest):
         self.sluice(*sink_example[1:])
         self.assertIn("https://a.test/17", self.sluice("tasks", "list", "mail", "--json").stdout)
 
+    def test_the_help_leaves_out_older_spellings(self):
+        for command, current, older in (("pull", "--limit", "--max"), ("tasks list", "--search", "--filter"),
+                                        ("tasks dead-letters list", "--group", "--cause"), ("sink", "--server", "--endpoint")):
+            flags = re.findall(r"--[\w.-]+", self.sluice(*command.split(), "--help").stdout)
+            self.assertIn(current, flags)
+            self.assertNotIn(older, flags)
+        self.assertIn("--no-ordered", self.sluice("queues", "create", "--help").stdout)
+
     def test_the_long_help_has_every_setting_of_the_manual_below_a_topic(self):
         text = "\n".join(self.lines("serve", "--help"))
         manual = (ROOT / "docs/reference/configuration.md").read_text()

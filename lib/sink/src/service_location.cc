@@ -52,7 +52,7 @@ std::vector<OptionRow<ServiceLocation>> ServiceLocationRows() {
       {kEmulatorEndpointKey, OptionKind::kValue, "ADDRESS",
        "Address of an emulator, which gets one connection and no credentials",
        StoreIn(ParseAddress, &L::emulator_endpoint)},
-      {kTlsKey, OptionKind::kSwitch, "", "Use TLS to --endpoint; implied by https://",
+      {kTlsKey, OptionKind::kSwitch, "", "Connect to the server with TLS; implied by https://",
        StoreIn(ParseBool, &L::is_tls)},
       {kTlsRootFileKey, OptionKind::kValue, "FILE",
        "Trusted certificates, PEM. Default: the system's", StoreIn(AnyText, &L::tls_root_file)},

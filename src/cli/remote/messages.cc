@@ -225,7 +225,7 @@ void PullCommand::AddTo(Registry& registry) {
       "pull", "Print messages from a subscription. Without --ack, they are redelivered.", this,
       &PullCommand::Run);
   command->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")->required();
-  command->add_option("--max,--limit", count_max_, "Maximum number of messages")
+  command->add_option("--limit,--max", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
   command->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");

@@ -208,7 +208,7 @@ void SubscriptionCommands::AddTo(Registry& registry) {
 }
 
 void SubscriptionCommands::AddPeekOptions(CLI::App* peek) {
-  peek->add_option("--max,--limit", count_max_, "Maximum number of messages")
+  peek->add_option("--limit,--max", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
   peek->add_option("--after", after_, "Start after the message with this ID");

@@ -14,13 +14,13 @@ constexpr CommonFlag kCommonSinkFlags[] = {
     {"format", "auto, json or csv"},
     {"queue", "Queue for the tasks"},
     {"project", "Project of the queue"},
-    {"server", "Server (default: 127.0.0.1:8085, but Google for a full queue name)"},
+    {"server", "Server (default: 127.0.0.1:8085, or Google if --queue is a full name)"},
     {"http.url", "URL of each task; ${FIELD} inserts a field"},
-    {"task-id", "Key by which records are deduplicated"},
+    {"task-id", "Records with the same value create only one task"},
     {"sink.delivery-guarantee", "at-least-once (default) or exactly-once"},
     {"checkpoint-dir", "Where progress is saved; exactly-once needs it"},
     {"on-failure", "What to do with a bad record (default: fail)"},
-    {"config", "YAML file with the same keys"},
+    {"config", "YAML file with these flags as its keys"},
 };
 
 constexpr FlagTopic kSinkTopics[] = {
@@ -41,13 +41,15 @@ constexpr FlagTopic kSinkTopics[] = {
 std::string SinkHelp(bool is_short) {
   std::vector<FlagHelp> flags = {
       {"help", "", "Print this text. -h prints only the common flags."},
-      {"config", "FILE", "YAML file with the same keys; flags take precedence"}};
+      {"config", "FILE",
+       "YAML file with these flags as its keys. The command line overrides the file"}};
   for (const runner::Option& option : runner::Options()) {
+    if (option.key == "endpoint") continue;  // an older spelling of --server
     flags.push_back({std::string(option.key), std::string(option.value_form),
                      std::string(option.help), option.default_value});
   }
-  flags.push_back(
-      {"http.headers.NAME", "TEMPLATE", "One header; likewise app-engine.headers.NAME"});
+  flags.push_back({"http.headers.NAME", "TEMPLATE",
+                   "Set one header. For App Engine tasks, use --app-engine.headers.NAME"});
   const std::string head =
       "Create a task for each record, which is a JSON object or a row of CSV.\n\n"
       "Usage: sluice sink --from SOURCE --queue NAME --http.url TEMPLATE [FLAG ...]\n";
