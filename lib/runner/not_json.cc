@@ -43,7 +43,7 @@ class Stop : public nlohmann::json_sax<Json> {
 NotJsonReason WhyNotJson(std::string_view text) {
   constexpr std::string_view kOnePerLine = "jq -c .";
   if (text.find('\0') != std::string_view::npos) {
-    return {"it has zero bytes, like a file that a crash truncated", "tr -d '\\000' <"};
+    return {"it contains NUL bytes, which a crash can leave in a file", "tr -d '\\000' <"};
   }
   if (!IsUtf8(text)) {
     return {"it is not UTF-8, and may be in a code page such as Latin-1",

@@ -24,7 +24,7 @@ TEST(NotJsonReason, NamesTheFormatAndTheCommandThatConvertsIt) {
            {"{\"id\": \"Zo\xeb\"}", "not UTF-8", "iconv"},
            {"id,name,n", "CSV", ""},
            {"o1;K\xc3\xb6ln;3", "CSV", ""},
-           {"{\"a\":1}"s + std::string(9, '\0'), "zero bytes", "tr -d"},
+           {"{\"a\":1}"s + std::string(9, '\0'), "NUL bytes", "tr -d"},
            {"{\"a\":1,", "does not end", "jq -c"},
            {"{\"a\":1} {\"a\":2}", "more text after", "jq -c"},
            {"{\"a\":1},", "more text after", "jq -c"},

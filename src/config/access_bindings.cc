@@ -20,7 +20,7 @@ class BindingReader {
                            const FilePosition& position) { ReadKey(key, value, position); });
     const bool is_complete = has_role_ && !binding_.members.empty();
     if (!is_complete && reader_.error_count() == errors_before) {
-      reader_.AddError(begin, path_ + ": needs role and members");
+      reader_.AddError(begin, path_ + ": needs role and members, to say who gets which role");
     }
     if (binding_.resources.empty()) {
       binding_.resources.push_back(*access::ResourcePattern::Parse("*"));

@@ -22,18 +22,21 @@ void AddAccessOptions(std::vector<Option>* table) {
   using A = AccessOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
   add(TextOption("access.tokens", "FILE",
-                 "Bearer tokens of clients, as `sluice token create` prints them; reloaded when "
-                 "the file changes.",
+                 "File of the clients' bearer tokens, written by `sluice token create`. Sluice "
+                 "reloads it when it changes.",
                  &O::access, &A::tokens));
   add(TextOption("access.client_ca", "FILE",
-                 "Issuers of client certificates (PEM), whose names become identities.", &O::access,
-                 &A::client_ca));
-  add(ListOption("access.issuers", "ISSUER=KEYS",
-                 "Issuers of JSON Web Tokens, each with the file or URL of its key set (JWKS).",
-                 ParseIssuers, &O::access, &A::issuers));
+                 "CA certificates (PEM) for verifying client certificates. The name in a client's "
+                 "certificate becomes its identity.",
+                 &O::access, &A::client_ca));
+  add(ListOption(
+      "access.issuers", "ISSUER=KEYS",
+      "Trusted issuers of JSON Web Tokens, each with the file or URL of its public keys (JWKS).",
+      ParseIssuers, &O::access, &A::issuers));
   add(ListOption(
       "access.audiences", "AUDIENCE",
-      "Accepted audiences of JSON Web Tokens, or scopes for tokens without an audience.",
+      "Audiences that a JSON Web Token may have. If a token has no audience, its scopes are "
+      "checked instead.",
       [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
   add(ListOption(
       "access.trusted_email_issuers", "ISSUER",
@@ -42,15 +45,15 @@ void AddAccessOptions(std::vector<Option>* table) {
       &A::trusted_email_issuers));
   add(DurationOption(
       "access.keys_max_age", absl::Seconds(1), absl::Hours(24 * 365),
-      "How long the keys of an issuer remain valid while its key set cannot be read.", &O::access,
+      "How long to keep using an issuer's public keys when they cannot be refreshed.", &O::access,
       &A::keys_max_age));
   add(SwitchOption(
       "access.iam_policies",
       "Enforce the access policies that SetIamPolicy stores, in addition to access.bindings.",
       &O::access, &A::iam_policies));
   add(SwitchOption("access.require_act_as",
-                   "Callers need iam.serviceAccounts.actAs on a service account to attach its "
-                   "tokens to tasks and pushes.",
+                   "Let callers attach a service account's tokens to tasks and pushes only if they "
+                   "have the permission iam.serviceAccounts.actAs on that account.",
                    &O::access, &A::require_act_as));
 }
 

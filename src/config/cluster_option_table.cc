@@ -45,21 +45,22 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(TextOption("journal_password_file", "FILE",
                  "File with the password for PostgreSQL. It is read for each connection.",
                  &O::cluster, &C::journal_password_file));
-  add(TextOption("journal_properties", "FILE",
-                 "Properties of librdkafka for the brokers, such as those of TLS and SASL.",
-                 &O::cluster, &C::journal_properties));
+  add(TextOption(
+      "journal_properties", "FILE",
+      "File of librdkafka properties for connecting to Kafka, such as TLS and SASL settings.",
+      &O::cluster, &C::journal_properties));
   add(ParsedTextOption(
       "advertise", "HOST:PORT",
       "Address at which other nodes reach this one. Defaults to the first listen address.",
       ParseAdvertised, &O::cluster, &C::advertise));
-  add(ParsedTextOption("cluster.name", "NAME",
-                       "Name of the cluster. A journal with another name is rejected.",
-                       ParseClusterName, &O::cluster, &C::name));
-  add(DurationOption(
-      "cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
-      "How long an owner keeps serving without reaching its journal. A standby takes over after "
-      "one and a half times as long.",
-      &O::cluster, &C::lease));
+  add(ParsedTextOption(
+      "cluster.name", "NAME",
+      "Name of the cluster. A node refuses a journal that belongs to a cluster with another name.",
+      ParseClusterName, &O::cluster, &C::name));
+  add(DurationOption("cluster.lease", absl::Milliseconds(200), absl::Minutes(1),
+                     "How long the owner keeps serving when it cannot reach the journal. A standby "
+                     "takes over after 1.5 times this long.",
+                     &O::cluster, &C::lease));
   add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
                      "Under heavy load, how long calls may wait to share a write to the journal.",
                      &O::cluster, &C::linger));
@@ -68,30 +69,32 @@ void AddClusterOptions(std::vector<Option>* table) {
                              "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
                              &ServerOptions::cluster, &ClusterOptions::retention));
   add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
-                    "The newest journal format that this node accepts, and the format of a cluster "
-                    "that it creates.",
+                    "Newest cluster format that this node accepts. If the node creates a cluster, "
+                    "the cluster uses this format.",
                     &O::cluster, &C::format));
   add(TextOption("cluster.ca", "FILE",
-                 "Issuers of the other nodes' certificates (PEM). Defaults to the system's.",
+                 "CA certificates (PEM) for verifying the other nodes. Defaults to the system's CA "
+                 "certificates.",
                  &O::cluster, &C::ca));
   add(SwitchOption("cluster.allow_plaintext",
-                   "Connect in plain text to nodes and shards that have no certificate yet, while "
-                   "TLS is being turned on.",
+                   "Allow unencrypted connections to nodes and shards that have no certificate "
+                   "yet. Use this while you turn on TLS.",
                    &O::cluster, &C::allow_plaintext));
   add(SwitchOption("cluster.skip_topic_check",
-                   "Do not check the settings and the replication factor of the topic, for brokers "
-                   "that do not report them.",
+                   "Do not check the Kafka topic's settings and replication factor. Use this if "
+                   "your brokers do not report them.",
                    &O::cluster, &C::skip_topic_check));
   add(SwitchOption("cluster.skip_storage_check",
-                   "Accept PostgreSQL without fsync or full_page_writes, for storage that is safe "
-                   "without them.",
+                   "Accept a PostgreSQL server that has fsync or full_page_writes turned off. Use "
+                   "this only if its storage is safe without them.",
                    &O::cluster, &C::skip_storage_check));
-  add(NotInFile(SwitchOption("cluster.adopt",
-                             "Create a cluster on an empty journal from this server's data.",
-                             &O::cluster, &C::adopt)));
   add(NotInFile(SwitchOption(
-      "cluster.detach", "Run a node's data without a journal. The data cannot rejoin its cluster.",
-      &O::cluster, &C::detach)));
+      "cluster.adopt", "Start a new cluster with this server's data. The journal must be empty.",
+      &O::cluster, &C::adopt)));
+  add(NotInFile(SwitchOption("cluster.detach",
+                             "Turn a cluster node into a single server that needs no journal. Its "
+                             "data cannot rejoin the cluster afterwards.",
+                             &O::cluster, &C::detach)));
 }
 
 }  // namespace sluice::config

@@ -89,9 +89,13 @@ class ConfigReader {
     if (std::ranges::find(kListKeys, key) != kListKeys.end()) {
       lists_.push_back({key, node, position});
     } else if (key == kStorageLimitKey) {
-      notes_.AddIgnored(position, key + " has no effect; only disk or memory limit the tasks");
+      notes_.AddIgnored(
+          position,
+          key + " has no effect; only disk or memory limit the tasks that Sluice can store");
     } else if (key == kApplicationKey) {
-      notes_.AddIgnored(position, key + " has no effect; project sets the project of the queues");
+      notes_.AddIgnored(
+          position,
+          key + " has no effect; use the key \"project\" to set the project of the queues");
     } else if (key == kResumeKey) {
       ReadResume(node, position);
     } else {
@@ -136,8 +140,10 @@ class ConfigReader {
     };
     if (resume_position_.has_value() && std::ranges::none_of(lists_, is_app_engine) &&
         std::ranges::none_of(config_.queues, is_running)) {
-      notes_.AddIgnored(*resume_position_,
-                        fmt::format("{} has no effect without the list queue", kResumeKey));
+      notes_.AddIgnored(
+          *resume_position_,
+          fmt::format("{} has no effect without the list queue, as in App Engine's queue.yaml",
+                      kResumeKey));
     }
   }
 
@@ -167,8 +173,9 @@ class ConfigReader {
     }
     if (option == nullptr) return AddUnknownKey(key, position);
     if (!option->is_in_file) {
-      return reader_.AddError(position, fmt::format("{}: only as {} or {}, not in the file", key,
-                                                    FlagName(*option), EnvironmentName(*option)));
+      return reader_.AddError(position,
+                              fmt::format("{}: can be set only as {} or {}, not in the file", key,
+                                          FlagName(*option), EnvironmentName(*option)));
     }
     std::optional<std::string> value = ReadValue(*option, node, key);
     if (!value.has_value()) return;

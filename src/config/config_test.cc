@@ -316,7 +316,8 @@ TEST(Config, ValuesOfTheWrongTypeAreRefused) {
 TEST(Config, ANoBreakSpaceIsNamedAlthoughTheYamlIsValid) {
   for (const char* text : {"log:\n  level:\u00a0warn\n", "log:\n\u00a0\u00a0level: warn\n",
                            "log:\n  level: warn\u00a0\n", "queues:\n  -\u00a0name: q\n"}) {
-    EXPECT_THAT(ErrorsOf(text), HasSubstr("(line 2 has a no-break space, U+00A0)")) << text;
+    EXPECT_THAT(ErrorsOf(text), HasSubstr("(line 2 has a no-break space, U+00A0; replace it"))
+        << text;
   }
   EXPECT_TRUE(ParseConfig("# 10\u00a0MB\nlog:\n  level: warn\n", "f.yaml").ok());
 }

@@ -85,12 +85,12 @@ void AddDeliveryOptions(std::vector<Option>* table) {
   using D = DeliveryOptions;
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
   add(ListOption("dispatch.allow", "HOST[:PORT]",
-                 "Targets that tasks and pushes may reach despite dispatch.deny and the default "
-                 "rules: a name, *.DOMAIN, an address or a range.",
+                 "Targets that tasks and pushes may reach even if dispatch.deny or the default "
+                 "rules block them. Each is a host name, *.DOMAIN, an IP address or a range.",
                  ParseOutboundRules, &O::delivery, &D::allow));
   add(ListOption("dispatch.deny", "HOST[:PORT]",
-                 "Targets that tasks and pushes must not reach; * for all that are not allowed. "
-                 "The most specific rule applies.",
+                 "Targets that tasks and pushes must not reach. Use * to block everything that is "
+                 "not in dispatch.allow. The most specific rule wins.",
                  ParseOutboundRules, &O::delivery, &D::deny));
   add(ParsedTextOption("dispatch.proxy", "URL",
                        "HTTP proxy for tasks and pushes: http://[USER:PASSWORD@]HOST:PORT.",
@@ -115,8 +115,8 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                  "Secrets for tasks with the header Sluice-Sign; reloaded when the file changes.",
                  &O::delivery, &D::signing_secrets));
   add(IntegerOption("dispatch.response_bytes_max", 0, kKeptResponseBytesMax,
-                    "Bytes of the response body that a failed attempt or push keeps; 0 keeps no "
-                    "responses.",
+                    "How many bytes of the response body to keep when an attempt or push fails. "
+                    "Use 0 to keep no responses.",
                     &O::delivery, &D::response_bytes_max));
 }
 
@@ -139,16 +139,18 @@ void AddDispatchOptions(std::vector<Option>* table) {
       "attempts, and honour Retry-After.",
       &O::limits, &L::throttles));
   add(SwitchOption("dispatch.empty_override_clears",
-                   "An empty path or query in a queue's uri_override clears that of its tasks; "
-                   "otherwise it has no effect.",
+                   "Let an empty path or query in a queue's uri_override remove the path or query "
+                   "from each task's URL. Without this, an empty value is ignored.",
                    &O::dispatch_empty_override_clears));
-  add(ListOption("app_engine.targets", "SERVICE[/VERSION[/INSTANCE]]=URL",
-                 "URLs for App Engine tasks by service, version and instance; *=URL for all "
-                 "others. A task without routing is for the service default.",
-                 ParseAppEngineTargets, &O::app_engine_targets));
-  add(DurationOption(
-      "app_engine.dispatch_deadline", absl::Seconds(15), absl::Hours(24) + absl::Seconds(15),
-      "Deadline of App Engine tasks that set none.", &O::app_engine_dispatch_deadline));
+  add(ListOption(
+      "app_engine.targets", "SERVICE[/VERSION[/INSTANCE]]=URL",
+      "Where to send the App Engine tasks of each service, version or instance. Use *=URL for all "
+      "other tasks. A task that names no service goes to the service called default.",
+      ParseAppEngineTargets, &O::app_engine_targets));
+  add(DurationOption("app_engine.dispatch_deadline", absl::Seconds(15),
+                     absl::Hours(24) + absl::Seconds(15),
+                     "Dispatch deadline for App Engine tasks that do not set their own.",
+                     &O::app_engine_dispatch_deadline));
   add(ParsedTextOption(
       "firebase.functions_url", "URL",
       "Base URL for tasks that Firebase's libraries create without a URL: they are sent to "
@@ -156,12 +158,12 @@ void AddDispatchOptions(std::vector<Option>* table) {
       ParseFunctionsUrl, &O::firebase_functions_url));
   add(ParsedTextOption(
       "tokens.issuer", "URL",
-      "The issuer of the tokens that tasks carry: a URL at which handlers reach this server. "
-      "Defaults to the first listen address.",
+      "Issuer named in the tokens that Sluice sends with tasks. Use a URL at which your handlers "
+      "can reach this server. Defaults to the first listen address.",
       ParseIssuer, &O::tokens_issuer));
   add(ListOption("tokens.service_accounts", "EMAIL",
-                 "Service accounts that exist; a token for any other is rejected with NOT_FOUND, "
-                 "as by Google. If empty, all exist.",
+                 "Service accounts that tokens can name. Other accounts get NOT_FOUND. Leave empty "
+                 "to allow any account.",
                  ParseServiceAccounts, &O::tokens_service_accounts));
   add(DurationOption("tokens.key_lifetime", absl::Hours(24), absl::Hours(24 * 3650),
                      "How long a signing key is used before it is rotated.",

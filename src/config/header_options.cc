@@ -28,19 +28,21 @@ constexpr std::string_view kFlowModes = "on|off";
 
 constexpr HeaderOption kHeaderOptions[] = {
     {"flow_control.mode", "flow-control-mode", kFlowControlHeader, "", StoredAs::kMode, kFlowModes,
-     "Whether keys take turns; off excludes the other options of flow control"},
+     "Whether the queue's keys take turns. With off, you cannot set the other flow control "
+     "options"},
     {"flow_control.rate", "key-rate", kFlowControlHeader, "rate", StoredAs::kValue, "RATE",
      "Rate limit of each key, such as 5/s, 100/m or 20/h"},
     {"flow_control.burst", "key-burst", kFlowControlHeader, "burst", StoredAs::kValue, "N",
-     "Attempts of each key that may start at once after an idle period"},
+     "Number of attempts that can start at once after a key has been idle"},
     {"flow_control.concurrency", "key-concurrency", kFlowControlHeader, "concurrency",
      StoredAs::kValue, "N", "Concurrency limit of each key"},
     {"flow_control.ordered", "ordered", kFlowControlHeader, "ordered", StoredAs::kSwitch,
      "true|false", "Send the tasks of each key one at a time, in the order of their creation"},
     {"flow_control.throttle", "throttle", kFlowControlHeader, "throttle", StoredAs::kValue,
-     "key|queue", "What an overloaded receiver slows down"},
+     "key|queue", "Whether an overloaded receiver slows down only its own key or the whole queue"},
     {"dispatch_deadline", "dispatch-deadline", kQueueOptionsHeader, "deadline", StoredAs::kValue,
-     "DURATION", "Dispatch deadline of new tasks that have none, 15s to 30m"},
+     "DURATION",
+     "How long an attempt may take (15s to 30m), for new tasks that set no deadline of their own"},
     {"history", "history", kQueueOptionsHeader, "history", StoredAs::kValue, "basic|full",
      "With full, the history keeps the requests of finished tasks, so that they can be replayed"},
     {"events", "events", kQueueOptionsHeader, "events", StoredAs::kValue, "TOPIC",
@@ -48,9 +50,10 @@ constexpr HeaderOption kHeaderOptions[] = {
     {"no_retry", "no-retry", kQueueOptionsHeader, "no-retry", StoredAs::kList, "STATUS,...",
      "HTTP statuses that make a task a dead letter at once, such as 410,422"},
     {"jitter", "jitter", kQueueOptionsHeader, "jitter", StoredAs::kSwitch, "true|false",
-     "Shorten each backoff by up to 20%, so that tasks which fail together are retried apart"},
+     "Shorten each backoff by up to 20%, so that tasks that fail together are not all retried at "
+     "once"},
     {"user_agent", "user-agent", kQueueOptionsHeader, "user-agent", StoredAs::kValue, "NAME",
-     "User-Agent of requests, without spaces, instead of Google-Cloud-Tasks"},
+     "User-Agent to send instead of Google-Cloud-Tasks. It cannot contain spaces"},
     {"sign", "sign", kSignHeader, "", StoredAs::kWhole, "NAME[/LABEL]",
      "Sign all HTTP tasks with this secret, instead of the one that a task names"},
 };

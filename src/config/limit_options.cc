@@ -36,29 +36,31 @@ void AddTaskLimits(std::vector<Option>* table) {
                     "Maximum number of queues in all locations.", &O::limits, &L::queues_max));
   add(IntegerOption(
       "limits.in_flight_max", 1, 1'000'000,
-      "Maximum attempts in flight in all queues. The last fifth is reserved for "
-      "receivers that respond, and one receiver can take at most eight ninths of what "
-      "the others leave.",
+      "Maximum attempts in flight in all queues. The last 20% is reserved for receivers that are "
+      "responding. One receiver can use at most 89% of what the others leave free.",
       &O::limits, &L::in_flight_max));
   add(IntegerOption("limits.in_flight_bytes_max", kMebibyte, std::int64_t{1} << 40,
-                    "Maximum bytes of task bodies in flight, and separately of pushes. The default "
-                    "is at most an eighth of the memory.",
+                    "Maximum total size of the task bodies in flight, in bytes. Pushes have a "
+                    "separate limit of the same size. The default is capped at 12.5% of memory.",
                     &O::limits, &L::in_flight_bytes_max));
-  add(IntegerOption("limits.window_rows_max", 1, 1'000'000,
-                    "Schedule entries kept in memory for each queue.", &O::limits,
-                    &L::window_rows_max));
-  add(IntegerOption("limits.window_rows_low", 0, 1'000'000,
-                    "Number of schedule entries in memory below which more are read.", &O::limits,
-                    &L::window_rows_low));
+  add(IntegerOption(
+      "limits.window_rows_max", 1, 1'000'000,
+      "How many of a queue's upcoming tasks are tracked in memory. The rest wait on disk.",
+      &O::limits, &L::window_rows_max));
+  add(IntegerOption(
+      "limits.window_rows_low", 0, 1'000'000,
+      "Read more of a queue's upcoming tasks from disk when fewer than this many are in memory.",
+      &O::limits, &L::window_rows_low));
   add(IntegerOption("limits.prefetch_rows_max", 1, 100'000,
-                    "Task bodies read ahead for each queue.", &O::limits, &L::prefetch_rows_max));
+                    "How many task bodies each queue reads from disk ahead of time.", &O::limits,
+                    &L::prefetch_rows_max));
   add(IntegerOption("limits.dead_letters_max", 0, 10'000'000,
                     "Maximum dead letters (tasks with exhausted retries) per queue; 0 keeps none.",
                     &O::limits, &L::dead_letters_max));
-  add(IntegerOption(
-      "limits.dead_letter_bytes_max", 0, std::int64_t{1} << 40,
-      "Maximum bytes of dead letters per queue; the key with the most loses its oldest.",
-      &O::limits, &L::dead_letter_bytes_max));
+  add(IntegerOption("limits.dead_letter_bytes_max", 0, std::int64_t{1} << 40,
+                    "Maximum bytes of dead letters per queue. To make room, Sluice deletes the "
+                    "oldest dead letter of the key that uses the most.",
+                    &O::limits, &L::dead_letter_bytes_max));
   add(DurationOption("limits.dead_letter_ttl", absl::Seconds(1), absl::Hours(24 * 3650),
                      "How long a dead letter is kept.", &O::limits, &L::dead_letter_ttl));
   add(SwitchOption(
@@ -66,7 +68,7 @@ void AddTaskLimits(std::vector<Option>* table) {
       "For tests: a purge also frees the names of all tasks and deletes the dead letters.",
       &O::limits, &L::is_purge_complete));
   add(IntegerOption("limits.purge_rows_max", 1, 100'000,
-                    "Purged or expired tasks removed in one step.", &O::limits,
+                    "How many purged or expired tasks are removed in one batch.", &O::limits,
                     &L::purge_rows_max));
   add(DurationOption(
       "history.retention", absl::ZeroDuration(), absl::Hours(24 * 3650),
@@ -85,15 +87,16 @@ void AddMessaging(std::vector<Option>* table) {
   constexpr Duration kRetentionMax = absl::Hours(24 * 31);  // the maximum of the API
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
   add(SwitchOption("pubsub.strict_modack_range",
-                   "Reject unary calls that set an acknowledgement deadline of 1 to 9 seconds.",
+                   "Reject ModifyAckDeadline calls that set a deadline of 1 to 9 seconds. Streams "
+                   "are not affected.",
                    &O::pubsub, &P::is_modack_range_strict));
   add(ChoiceOption("pubsub.ack_failure_status", "FAILED_PRECONDITION|INVALID_ARGUMENT",
                    "Status of a failed acknowledgement under exactly-once delivery. Google returns "
                    "INVALID_ARGUMENT.",
                    &O::pubsub, &P::is_ack_failure_invalid_argument));
   add(SwitchOption("pubsub.accept_exports",
-                   "Store the settings of export and ingestion instead of refusing them; they stay "
-                   "inactive.",
+                   "Accept and store export and ingestion settings instead of refusing them. "
+                   "Sluice still exports and ingests nothing.",
                    &O::pubsub, &P::accepts_exports));
   add(DurationOption(
       "pubsub.pull_wait", absl::ZeroDuration(), absl::Hours(1),
@@ -105,7 +108,8 @@ void AddMessaging(std::vector<Option>* table) {
                      "reconnects; 0s: unlimited.",
                      &O::message_limits, &L::stream_life));
   add(DurationOption("pubsub.topic_retention_default", absl::ZeroDuration(), kRetentionMax,
-                     "How long a topic without a configured retention keeps messages for seeks.",
+                     "How long a topic keeps messages so that subscriptions can seek back to them, "
+                     "unless the topic sets its own retention.",
                      &O::message_limits, &L::topic_retention_default));
   add(DurationOption(
       "pubsub.retention_max", absl::Minutes(1), kRetentionMax,
@@ -136,8 +140,8 @@ void AddMessaging(std::vector<Option>* table) {
                     "control; 0: no limit.",
                     &O::message_limits, &L::outstanding_per_stream_max));
   add(IntegerOption("limits.unsent_per_stream_bytes_max", 65'536, std::int64_t{1} << 30,
-                    "Maximum bytes buffered for a stream that its client has not read; one "
-                    "response is always allowed.",
+                    "Maximum bytes to buffer for a streaming client that is slow to read. A single "
+                    "response may be larger.",
                     &O::message_limits, &L::unwritten_bytes_max));
   add(IntegerOption("limits.pushes_per_subscription_max", 1, 100'000,
                     "Maximum push requests in flight per subscription.", &O::message_limits,

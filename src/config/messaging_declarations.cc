@@ -139,18 +139,19 @@ class MessagingApplier {
     if (!present.ok()) return Count(name, nullptr, present.status());
     const core::SubscriptionConfig& config = present->config;
     if (present->is_topic_deleted) {
-      return Count(
-          name, nullptr,
-          FailedPrecondition("its topic was deleted, and a new topic of that name does not replace "
-                             "it; delete the subscription to have it recreated"));
+      return Count(name, nullptr,
+                   FailedPrecondition(
+                       "its topic was deleted, and a new topic of that name does not replace it; "
+                       "delete the subscription, then reload the configuration to recreate it"));
     }
     const StatusOr<core::SubscriptionConfig> wanted = WantedConfig(declared, config);
     if (!wanted.ok()) return Count(name, nullptr, wanted.status());
     if (present->topic != declared.topic || config.filter != wanted->filter ||
         config.is_ordered != wanted->is_ordered) {
-      return Count(name, nullptr,
-                   FailedPrecondition("topic, filter and enableMessageOrdering of a subscription "
-                                      "cannot be changed; delete it first"));
+      return Count(
+          name, nullptr,
+          FailedPrecondition("the topic, filter and enableMessageOrdering of a subscription cannot "
+                             "be changed; delete it first, which also deletes its backlog"));
     }
     if (IsSame<pubsub::Subscription>(config, *wanted)) {
       ++report_.unchanged;

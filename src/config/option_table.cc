@@ -81,7 +81,7 @@ void AddListener(std::vector<Option>* table) {
                  "IPv4 and IPv6.",
                  ParseListen, ListenText, &O::listen));
   add(SwitchOption("allow_plaintext_remote",
-                   "Serve without TLS on an address that other machines reach.",
+                   "Allow listening without TLS on an address that other machines can reach.",
                    &O::allow_plaintext_remote));
   add(TextOption("tls.cert", "FILE", "Certificate chain (PEM); needs tls.key.", &O::tls_cert));
   add(TextOption("tls.key", "FILE", "Private key (PEM); needs tls.cert.", &O::tls_key));
@@ -112,17 +112,18 @@ void AddResources(std::vector<Option>* table) {
   using O = ServerOptions;
   const auto add = [&](Option option) { table->push_back(NotInFile(std::move(option))); };
   add(ListOption("topics", "TOPIC[:SUBSCRIPTION...]",
-                 "Topics to create, each with its subscriptions. In the file: a list of resources.",
+                 "Topics to create, each with its subscriptions. In the configuration file, this "
+                 "key takes a list of entries with their settings.",
                  ParseShortTopics, &O::topics));
   add(ListOption("queues", "QUEUE[:RATE]",
-                 "Queues to create, each with its rate, such as 10/s. In the file: a list of "
-                 "resources.",
+                 "Queues to create, each with its rate, such as 10/s. In the configuration file, "
+                 "this key takes a list of entries with their settings.",
                  ParseShortQueues, &O::queues));
-  table->push_back(ParsedTextOption("project", "PROJECT",
-                                    "The project of declared resources with short names.",
-                                    ParseProject, &O::project));
+  table->push_back(ParsedTextOption(
+      "project", "PROJECT", "Project for the resources that you declare without a full name.",
+      ParseProject, &O::project));
   table->push_back(ParsedTextOption("location", "ID",
-                                    "The location of declared queues with short names.",
+                                    "Location for the queues that you declare without a full name.",
                                     ParseLocationId, &O::location));
 }
 
@@ -133,27 +134,28 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                  "Locations that ListLocations returns, in addition to those that have a queue.",
                  ParseLocations, &O::locations));
   add(TextOption("data_dir", "DIR", "Data directory; created if it is missing.", &O::data_dir));
-  add(SwitchOption("in_memory", "Keep everything in memory: nothing survives the process.",
+  add(SwitchOption("in_memory",
+                   "Keep everything in memory. All data is lost when the server stops.",
                    &O::in_memory));
   add(ChoiceOption("durability", "sync|os",
                    "With sync, acknowledged work survives a power failure. With os, it survives a "
                    "crash of the process, but a power failure can lose the last second.",
                    &O::durability));
-  add(NotInFile(ListOption(
-      "accept_log_loss", "POSITION",
-      "Discard the damaged part of the log at the position that the error message names.",
-      ParsePositions, &O::accept_log_loss)));
+  add(NotInFile(ListOption("accept_log_loss", "POSITION",
+                           "Start despite a damaged log, and lose the data in the damaged part. "
+                           "Take the position from the error message.",
+                           ParsePositions, &O::accept_log_loss)));
   add(TextOption(
       "backup.to", "DIR|URL",
       "Write scheduled backups into this folder, or to s3://BUCKET/PREFIX or gs://BUCKET/PREFIX.",
       &O::backup, &BackupOptions::to));
   add(OptionalDurationOption("backup.interval", absl::Seconds(1), absl::Hours(24 * 366),
-                             "Time between scheduled backups. Defaults to 24h, or half the "
-                             "retention of a journal if that is less.",
+                             "Time between scheduled backups. Defaults to 24h. In a cluster, the "
+                             "default is at most half of the journal's retention.",
                              &O::backup, &BackupOptions::interval));
   add(IntegerOption("backup.keep", 1, 10'000,
-                    "Number of scheduled backups to keep. A bucket also keeps one an hour for a "
-                    "day, and one a day for a week.",
+                    "Number of scheduled backups to keep. In a bucket, Sluice also keeps hourly "
+                    "backups for a day and daily backups for a week.",
                     &O::backup, &BackupOptions::keep));
   add(SwitchOption(
       "backup.restore_if_empty",
@@ -164,7 +166,7 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                      &O::shutdown_grace));
   add(SwitchOption("strict", "Refuse what Google refuses, and use Google's defaults.", &O::strict));
   add(SwitchOption("allow_remote_reset",
-                   "Serve /reset and /shutdown on an address that other machines reach.",
+                   "Allow /reset and /shutdown even on an address that other machines can reach.",
                    &O::allow_remote_reset));
   add(SwitchOption("hold_deliveries",
                    "Send no tasks or pushes and run no jobs, for example to inspect a backup.",
@@ -189,12 +191,13 @@ StatusOr<std::string> ParseShardName(std::string_view text) {
 
 void AddShardOptions(std::vector<Option>* table) {
   using O = ServerOptions;
-  table->push_back(ParsedTextOption("shard", "NAME",
-                                    "Run as this shard of the list in the configuration file.",
-                                    ParseShardName, &O::shard, &ShardOptions::name));
+  table->push_back(ParsedTextOption(
+      "shard", "NAME",
+      "Name of the shard that this server belongs to, from shards.list in the configuration file.",
+      ParseShardName, &O::shard, &ShardOptions::name));
   table->push_back(TextOption("shards.secret_file", "FILE",
-                              "The secret with which shards authenticate each other.", &O::shard,
-                              &ShardOptions::secret_file));
+                              "File with the secret that shards use to authenticate each other.",
+                              &O::shard, &ShardOptions::secret_file));
   table->push_back(
       SwitchOption("shards.watch",
                    "Reload the shard list, and nothing else, when the configuration file changes.",

@@ -220,15 +220,15 @@ std::vector<QueueSetting> MakeSettings() {
               "Required, and unique in the file.", SetName),
       Setting(kRate, "NUMBER", "Rate limit: attempts per second, including retries.",
               Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
-      Setting(
-          kBurst, "N",
-          "Attempts that may start at once after an idle period. Derived from the rate when not "
-          "declared.",
-          Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
+      Setting(kBurst, "N",
+              "Number of attempts that can start at once after the queue has been idle. By "
+              "default, Sluice derives it from the rate.",
+              Store(IntegerIn(1, kInt32Max), &QueuePatch::max_burst_size)),
       Setting(kConcurrency, "N", "Concurrency limit: attempts in flight.",
               Store(IntegerIn(1, kInt32Max), &QueuePatch::max_concurrent_dispatches)),
       Setting(kAttempts, "N",
-              "Attempts of a task, the first included; 0 or 1: no retry; -1: no limit.",
+              "How many attempts a task gets, including the first. Use 0 or 1 for no retries, and "
+              "-1 for no limit.",
               Store(ParseAttempts, &QueuePatch::max_attempts)),
       Setting(kRetryDuration, "DURATION",
               "Retries end once both this time and max_attempts are reached; 0s: no time limit.",
@@ -242,7 +242,7 @@ std::vector<QueueSetting> MakeSettings() {
       Setting(kState, kQueueStates,
               "Applied at startup. A reload resumes a queue only if this value has changed.",
               StoreIn(ParseState, &QueueDraft::queue, &QueueDeclaration::state)),
-      Setting(kSampling, "NUMBER", "Share of attempts that are logged.",
+      Setting(kSampling, "NUMBER", "Fraction of attempts to log, from 0 to 1.",
               Store(DoubleIn(0, 1), &QueuePatch::log_sampling_ratio)),
       Setting("task_ttl", "DURATION", "How long a task may wait before it expires.",
               Store(DurationIn(10 * kDay, kForever), &QueuePatch::task_ttl)),
@@ -335,7 +335,7 @@ void FinishQueue(QueueDeclaration* queue,
   QueuePatch& settings = queue->settings;
   if (settings.max_dispatches_per_second == 0) {  // queue.yaml's way to pause a queue
     if (queue->state == core::QueueState::kRunning) {
-      report(kRate, "0 pauses the queue, and state says RUNNING");
+      report(kRate, "0 pauses the queue, and state says RUNNING; change one of the two");
     }
     settings.max_dispatches_per_second.reset();
     queue->state = core::QueueState::kPaused;

@@ -70,7 +70,8 @@ Json ResourceYaml::ReadObject(const YAML::Node& node, const Descriptor& type,
   std::set<const FieldDescriptor*> seen;
   for (const auto& pair : node) {
     if (!pair.first.IsScalar()) {
-      report_(pair.first.Mark(), fmt::format("{}: a key must be a scalar", path));
+      report_(pair.first.Mark(),
+              fmt::format("{}: a key must be a scalar (plain text), not a list or a map", path));
       continue;
     }
     const std::string& key = pair.first.Scalar();
@@ -111,7 +112,8 @@ Json ResourceYaml::ReadMap(const YAML::Node& node, const Field& value, const std
   }
   for (const auto& pair : node) {
     if (!pair.first.IsScalar()) {
-      report_(pair.first.Mark(), fmt::format("{}: a key must be a scalar", path));
+      report_(pair.first.Mark(),
+              fmt::format("{}: a key must be a scalar (plain text), not a list or a map", path));
       continue;
     }
     const std::string& key = pair.first.Scalar();
@@ -129,7 +131,7 @@ Json ResourceYaml::ReadOne(const YAML::Node& node, const Field& field, const std
   if (!is_text) return ReadObject(node, *field.message_type(), path);
   if (!CountValue(node, path)) return nullptr;
   if (node.IsScalar()) return ReadScalar(node.Scalar(), node, field, path);
-  report_(node.Mark(), fmt::format("{}: is a list or a map", path));
+  report_(node.Mark(), fmt::format("{}: is a list or a map; expected a single value", path));
   return nullptr;
 }
 

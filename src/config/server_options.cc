@@ -43,7 +43,8 @@ Status CheckAlone(const ServerOptions& options) {
     if (is_set) return InvalidArgument("{} is for a node of a cluster; set journal, too", key);
   }
   if (cluster.detach && options.in_memory) {
-    return InvalidArgument("cluster.detach is for the data_dir of a node, not for in_memory");
+    return InvalidArgument(
+        "cluster.detach is for the data_dir of a node, not for in_memory; remove one of the two");
   }
   return {};
 }
@@ -83,7 +84,8 @@ Status CheckNode(const ServerOptions& options) {
       {options.backup.restore_if_empty,
        "backup.restore_if_empty: an empty node fetches the data by itself"},
       {options.virtual_time, "virtual_time: nodes share the real time"},
-      {options.durability != log::Durability::kSync, "durability: the journal makes data durable"},
+      {options.durability != log::Durability::kSync,
+       "durability: the journal makes data durable, so remove this setting"},
       {!options.accept_log_loss.empty(),
        "accept_log_loss: a node replaces damaged data with a copy from another one"},
       {options.cluster.detach, "cluster.detach, which runs a node's data without its cluster"}};
@@ -165,7 +167,9 @@ Status CheckOwnIssuer(const AccessOptions& access, std::string_view url) {
     // Any client that may create a task chooses the account of its token.
     if (ParseIssuerKeys(entry)->issuer != url) continue;
     return InvalidArgument(
-        "access.issuers: {} is this server itself, which issues tokens for any account", entry);
+        "access.issuers: {} is this server itself, which issues tokens for any account, so "
+        "trusting it would let a sender act as anyone; remove this issuer",
+        entry);
   }
   return {};
 }

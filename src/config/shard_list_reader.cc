@@ -87,12 +87,13 @@ class ShardListReader {
       return InvalidArgument("needs name and addresses");
     }
     if (is_last && has_resources_) {
-      return InvalidArgument("the last shard takes the rest, so it has no resources");
+      return InvalidArgument(
+          "the last shard takes the rest, so it has no resources; remove its \"resources\" key");
     }
     if (is_last || has_resources_) return {};
     return InvalidArgument(
-        "needs resources, since only the last shard takes the rest; \"resources: []\" gives it "
-        "nothing");
+        "needs resources, the list of names that belong to this shard; only the last shard takes "
+        "the rest. For a shard that holds nothing yet, write \"resources: []\"");
   }
 
   YamlReader& reader_;

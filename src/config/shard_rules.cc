@@ -68,8 +68,8 @@ Status CheckShards(const Config& config, const ServerOptions& options) {
   if (const auto& own = list.Find(shard.name)->addresses;
       own.size() > 1 && !options.cluster.is_on()) {
     return InvalidArgument(
-        "shard {} has {} addresses, but this server has no journal; servers share a shard only as "
-        "the nodes of a cluster",
+        "shard {} has {} addresses, but this server has no journal; list only one address, or set "
+        "journal to run the shard as a cluster",
         shard.name, own.size());
   }
   if (list.version == 0) {

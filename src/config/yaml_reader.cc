@@ -30,7 +30,7 @@ std::string LikelyCause(std::string_view text, std::size_t line) {
       return " (a line is indented with a tab; YAML requires spaces)";
     }
     if (current.starts_with("```")) {
-      return fmt::format(" (line {} is a code fence of Markdown; remove it)", number + 1);
+      return fmt::format(" (line {} is a code fence from Markdown; remove it)", number + 1);
     }
     const std::string_view code = current.substr(0, current.find('#'));
     if (code.find(": */") != code.npos || code.find(": * ") != code.npos ||
@@ -39,7 +39,8 @@ std::string LikelyCause(std::string_view text, std::size_t line) {
                          number + 1);
     }
     if (current.find("\xc2\xa0") != std::string_view::npos) {
-      return fmt::format(" (line {} has a no-break space, U+00A0)", number + 1);
+      return fmt::format(
+          " (line {} has a no-break space, U+00A0; replace it with an ordinary space)", number + 1);
     }
   }
   return "";
@@ -98,7 +99,9 @@ Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
   yaml_ = yaml;
   try {
     if (const std::optional<YAML::Mark> second = SecondDocument(yaml)) {
-      AddError(PositionOf(*second), "a second document; the file must have only one");
+      AddError(
+          PositionOf(*second),
+          "a second document begins here; the file must have only one, so remove the --- line");
     } else {
       on_root(YAML::Load(yaml));
     }
@@ -140,7 +143,7 @@ void YamlReader::ReadMap(const YAML::Node& node, const std::string& prefix, cons
   for (const auto& pair : node) {
     const FilePosition position = PositionOf(pair.first.Mark());
     if (!pair.first.IsScalar()) {
-      AddError(position, "a key must be a scalar");
+      AddError(position, "a key must be a scalar (plain text), not a list or a map");
       continue;
     }
     const std::string path =

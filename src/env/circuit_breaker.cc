@@ -109,9 +109,7 @@ Duration CircuitBreaker::OnFailure(std::string_view id, std::string_view reason,
   const bool is_new =
       is_first || std::exchange(item->second.resumptions, resumptions_) != resumptions_;
   if (is_new && ++new_failures_ == kFailuresToPause) {
-    BeginPause(fmt::format("{} different attempts have failed in a row, the last with: {}",
-                           kFailuresToPause, reason),
-               now);
+    BeginPause(fmt::format("{} failures in a row (last: {})", kFailuresToPause, reason), now);
   }
   return CheckPause(now) ? absl::FromChrono(now - *paused_at_) : absl::ZeroDuration();
 }
@@ -138,7 +136,7 @@ void CircuitBreaker::BeginPause(std::string_view reason, MonotonicTime now) {
   probes_ = 1;
   probe_at_ = After(now, kProbeBackoff.initial + kHeadStart);
   untried_at_ = now;
-  Log(fmt::format("pausing until an attempt succeeds, and probing meanwhile: {}{}{}", reason,
+  Log(fmt::format("possible outage: {}; pausing retries until an attempt succeeds{}{}", reason,
                   options_.advice.empty() ? "" : "; ", options_.advice));
 }
 

@@ -42,9 +42,10 @@ void WarnOfMissingAuthentication(const Settings& settings, telemetry::Logger& lo
     return std::ranges::find(binding.members, access::kAllUsers) == binding.members.end();
   };
   if (std::ranges::none_of(settings.config.bindings, needs_identity)) return;
-  log.Warn("authentication_missing",
-           {{"reason", "access.bindings names members, but they have no way to authenticate"},
-            {"advice", "set access.tokens, access.client_ca or access.issuers"}});
+  log.Warn(
+      "authentication_missing",
+      {{"reason", "access.bindings gives roles to members, but they have no way to authenticate"},
+       {"advice", "set access.tokens, access.client_ca or access.issuers"}});
 }
 
 }  // namespace

@@ -66,7 +66,8 @@ void CopyFetcher::Poll() {
 Status CopyFetcher::TrySources() {
   const journal::RepairState state = parts_.node.repair_state();
   donors_ = state.Donors();
-  std::string of_peers = "no running node has data that the journal continues";
+  std::string of_peers =
+      "no running node has data that is recent enough to catch up from the journal";
   for (const std::string& donor : donors_) {
     Status status = TryPeer(donor);
     if (EndsSearch(status)) return status;
@@ -121,12 +122,12 @@ Status CopyFetcher::TryBackup(const BackupArchive& archive, const StoredBackup& 
 Status CopyFetcher::TryWholeJournal() {
   const journal::RepairState state = parts_.node.repair_state();
   if (parts_.node.data().is_empty || state.own.recoveries.floor >= 0) {
-    return FailedPrecondition("the journal does not continue an empty node");
+    return FailedPrecondition("this node cannot rebuild its data from the journal alone");
   }
   SLUICE_ASSIGN_OR_RETURN(const auto journal, parts_.open_journal());
   SLUICE_ASSIGN_OR_RETURN(const bool is_whole,
                           journal::HasWholeHistory(*journal, state.cluster_id));
-  if (!is_whole) return FailedPrecondition("the journal does not have the whole history");
+  if (!is_whole) return FailedPrecondition("the journal no longer has its oldest records");
   SLUICE_RETURN_IF_ERROR(BeginReplacement(parts_.files, parts_.options.data_dir).status());
   return Commit(journal::kFromJournal);
 }

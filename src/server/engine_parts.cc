@@ -110,10 +110,10 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
   // RocksDB fails an assertion if it cannot write its first files.
   if (const StatusOr<std::uint64_t> free = context.host.files->FreeBytes(context.options.data_dir);
       free.ok() && *free < kStartFreeBytesMin) {
-    return Failure{
-        Failure::Kind::kOther,
-        fmt::format("the disk of {} is full: {} bytes are free, and a start needs at least {}",
-                    context.options.data_dir, *free, kStartFreeBytesMin)};
+    return Failure{Failure::Kind::kOther,
+                   fmt::format("the disk of {} is full: {} bytes are free, and a start needs at "
+                               "least {}; free some space or enlarge the disk",
+                               context.options.data_dir, *free, kStartFreeBytesMin)};
   }
   if (auto failure = CompareWithBackups(context)) return failure;
   if (context.options.cluster.is_on())

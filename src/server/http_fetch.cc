@@ -99,8 +99,8 @@ StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
   if (code == CURLE_COULDNT_CONNECT) return absl::UnavailableError(::curl_easy_strerror(code));
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
     return absl::UnknownError(
-        "the server's certificate has expired, has another name, or has an issuer that is not "
-        "trusted (SSL_CERT_FILE names a private CA)");
+        "the server's certificate has expired, is for another host name, or has an issuer that is "
+        "not trusted; to trust a private CA, set SSL_CERT_FILE to its certificate");
   }
   if (code != CURLE_OK) return absl::UnknownError(::curl_easy_strerror(code));
   ::curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &state.response.http_status);

@@ -72,11 +72,13 @@ void LogChange(const engine::ClusterView& from, const engine::ClusterView& to,
     log.Info("cluster_changed", {{"owner", to.owner}, {"epoch", to.epoch}, {"format", to.format}});
   }
   if (from.foreign_records == 0 && to.foreign_records > 0) {
-    log.Warn("journal_has_foreign_records", {{"effect", "they are skipped"}});
+    log.Warn("journal_has_foreign_records",
+             {{"effect", "records that this cluster did not write are skipped"}});
   }
   if (to.needs_recovery && !from.needs_recovery) {
     log.Error("journal_lost_records",
-              {{"effect", "no node takes over"}, {"advice", "run `sluice cluster recover`"}});
+              {{"effect", "no node takes over until you choose which data to keep"},
+               {"advice", "run `sluice cluster recover`"}});
   }
   if (!from.is_owner || !to.is_owner || from.has_lease == to.has_lease) return;
   if (to.has_lease) return log.Info("lease_back");
@@ -159,10 +161,11 @@ Status Membership::CheckFounding() const {
   const StatusOr<std::string> backup = archive.ok() ? archive->FindCluster(name) : archive.status();
   if (backup.ok() && backup->empty()) return {};
   if (!backup.ok() || name == config::ClusterOptions().name) {
-    parts_.log->Warn("cluster_may_exist",
-                     {{"reason", backup.ok() ? *backup + " is of a cluster with the default name"
-                                             : std::string(Message(backup.status()))},
-                      {"effect", "this node founds a new, empty cluster"}});
+    parts_.log->Warn(
+        "cluster_may_exist",
+        {{"reason", backup.ok() ? *backup + " is a backup of a cluster with the default name"
+                                : std::string(Message(backup.status()))},
+         {"effect", "this node creates a new, empty cluster"}});
     return {};
   }
   // Another node may have founded the cluster, and backed it up, since this one began to start.
@@ -204,7 +207,7 @@ void Membership::Begin(std::function<front::cluster::OwnerLink::Settings()> read
                     : parts_.process->OnFailed(status);
       },
       parts_.damage_mark.damage.ok() ? std::function<void()>() : [this] {
-        parts_.process->RequestRestart("there is no sound copy, so the node keeps its own data");
+        parts_.process->RequestRestart("no undamaged copy is available, so this node keeps its own data despite the damage and will try again later");
       }});
 }
 

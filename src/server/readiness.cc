@@ -98,8 +98,9 @@ void Readiness::OnUnreadableMessages(const engine::UnreadableMessages& messages)
                 {"topic_number", messages.topic},
                 {"message_id", messages.first},
                 {"effect", messages.is_lost
-                               ? "subscriptions continue after them"
-                               : "subscriptions that need them get nothing; a seek skips them"}});
+                               ? "subscriptions skip the lost messages and continue with later ones"
+                               : "subscriptions that reach these messages stop delivering; seek "
+                                 "past the messages to continue"}});
   });
 }
 

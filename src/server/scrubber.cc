@@ -18,7 +18,8 @@ constexpr Duration kScrubInterval = absl::Hours(24);
 constexpr Duration kScrubRetry = absl::Seconds(10);
 constexpr Duration kFirstScrubAfter = absl::Seconds(1);
 
-constexpr const char* kAdviceForNode = "the node fetches a copy as soon as another one can serve";
+constexpr const char* kAdviceForNode =
+    "this node will replace its data with a copy as soon as another node can serve";
 constexpr const char* kAdviceForMessages =
     "to lose nothing, restore the newest backup to another directory, and run `dd conv=notrunc "
     "if=COPY of=FILE` with its copy of the file. Or give the messages up: seek the subscriptions "

@@ -162,7 +162,9 @@ void StopDispatchers(Context& context) {
       {{"attempts", attempts},
        {"pushes", pushes},
        {"shutdown_grace", absl::FormatDuration(context.options.shutdown_grace)},
-       {"effect", "they are retried, but a task on its last attempt becomes a dead letter"},
+       {"effect",
+        "the interrupted requests are retried, but a task on its last attempt becomes a dead "
+        "letter"},
        {"advice",
         "set shutdown_grace, and the stop timeout of your service manager, above the time that "
         "your slowest handler takes"}});
@@ -240,9 +242,11 @@ std::vector<std::string> ApplyChangedDeclarations(const Context& context, config
   if (context.membership != nullptr) {
     applied.emplace(context.membership->node(), declared, VersionOf(context));
     if (applied->IsOutdated(context.host.clock->Now())) {
-      log.Warn("declarations_outdated",
-               {{"reason", "the cluster has applied a file that another node read later"},
-                {"advice", "to apply the file of this node, send SIGHUP to it"}});
+      log.Warn(
+          "declarations_outdated",
+          {{"reason", "the cluster uses a configuration file that another node read more recently"},
+           {"advice",
+            "to apply this node's configuration file instead, send SIGHUP to this node"}});
       return {};
     }
     applied->KeepSettings(&declared);

@@ -113,8 +113,8 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
                                                 Compatibility(settings.options.strict)));
   if (settings.is_access_controlled() && config.bindings.empty()) {
     return InvalidArgument(
-        "access.bindings: the configuration file has none, so every request would be denied; "
-        "bind at least one member to the role admin");
+        "access.bindings: the configuration file has none, so every request would be denied; add a "
+        "binding that gives at least one member the role admin");
   }
   return settings;
 }

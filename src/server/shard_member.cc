@@ -176,7 +176,7 @@ void ShardMember::Review() {
     Use(next);  // stops serving, whether or not it can be stored
     parts_.log->Error("shard_list_outdated",
                       {{"reason", Message(shards::CheckCurrent(next, reports))},
-                       {"effect", "the shard serves nothing"}});
+                       {"effect", "this shard refuses calls until it has the current shard list"}});
   }
   if (const Status status = parts_.store.Save(next); !status.ok()) {
     parts_.log->Error("shard_state_not_stored", {{"reason", Message(status)}});

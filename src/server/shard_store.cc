@@ -32,8 +32,8 @@ StatusOr<std::optional<shards::ShardState>> ShardStore::Load() const {
   if (state.ok()) return *std::move(state);
   if (node != nullptr) return state.status();
   return Status(state.status().code(),
-                fmt::format("{}: {}. Without the file, the shard serves once all shards have "
-                            "confirmed its list",
+                fmt::format("{}: {}. If you delete this file, the shard will serve again once all "
+                            "shards have confirmed its list",
                             path, Message(state.status())));
 }
 

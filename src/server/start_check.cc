@@ -132,7 +132,8 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
     if (may_have_data) {
       // A topic or schema to which it refers may have been created through the API.
       log.Warn("resource_refused",
-               {{"reason", error}, {"advice", "ignore this if the data has what is missing"}});
+               {{"reason", error},
+                {"advice", "ignore this if the missing resource already exists on the server"}});
     } else {
       errors.push_back(std::move(error));
     }
@@ -141,7 +142,7 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
   std::vector<core::JobWarning> warnings = config::ApplyJobs(declared.jobs, trial, &jobs);
   for (core::JobWarning& each : warnings) {
     if (may_have_data && each.reason.ends_with("does not exist"))
-      each.reason += " in the file; ignore this if the data has it";
+      each.reason += " in the file; ignore this if it already exists on the server";
   }
   LogJobWarnings(warnings, log);
   errors.insert(errors.end(), jobs.failures.begin(), jobs.failures.end());

@@ -38,8 +38,9 @@ std::optional<Time> LastBackupTime(const Context& context) {
 StatusOr<std::string> WriteBackupToBucket(const Context& context, const std::string& url) {
   if (env::JoinPath(url, "") != env::JoinPath(context.options.backup.to, "") ||
       context.backup_schedule == nullptr) {
-    return FailedPrecondition("{} is not the server's backup.to, the only bucket that it writes",
-                              url);
+    return FailedPrecondition(
+        "{} is not the server's backup.to; the server writes only to the bucket in that setting",
+        url);
   }
   return context.backup_schedule->WriteNow();
 }

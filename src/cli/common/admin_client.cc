@@ -110,9 +110,11 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   fetch.certificate_key_file = identity.certificate_key_file;
   StatusOr<RawResponse> response = server::Fetch(fetch);
   if (response.ok()) return response;
-  return Unavailable("no response from a server at {}: {}{}", request.server,
-                     Message(response.status()),
-                     absl::IsUnavailable(response.status()) ? " (`sluice serve` starts one)" : "");
+  return Unavailable(
+      "no response from a server at {}: {}{}", request.server, Message(response.status()),
+      absl::IsUnavailable(response.status())
+          ? "; check --server or SLUICE_SERVER (if no server is running, `sluice serve` starts one)"
+          : "");
 }
 
 Status NotSluice(std::string_view server, std::string_view reason) {

@@ -20,7 +20,9 @@ void AddServerOption(CLI::App* command, std::string* server) {
   } else {
     *server = "127.0.0.1:8085";
   }
-  command->add_option("--server", *server, "HOST:PORT or URL of the server [SLUICE_SERVER]")
+  command
+      ->add_option("--server", *server,
+                   "The server's address, as HOST:PORT or a URL [SLUICE_SERVER]")
       ->capture_default_str();
 }
 

@@ -23,7 +23,9 @@ void ShortNames::AddProjectOption(CLI::App* command) {
   // Does not use CLI11's `envname`: see AddServerOption.
   const char* const given = std::getenv("SLUICE_PROJECT");  // NOLINT(concurrency-mt-unsafe)
   project_ = given != nullptr && *given != '\0' ? given : "local";
-  command->add_option("--project", project_, "Project for short names [SLUICE_PROJECT]")
+  command
+      ->add_option("--project", project_,
+                   "Project to use when a name doesn't include one [SLUICE_PROJECT]")
       ->capture_default_str();
 }
 
@@ -31,7 +33,9 @@ void ShortNames::AddLocationOptions(CLI::App* command) {
   AddProjectOption(command);
   const char* const given = std::getenv("SLUICE_LOCATION");  // NOLINT(concurrency-mt-unsafe)
   if (given != nullptr && *given != '\0') location_ = given;
-  command->add_option("--location", location_, "Location for short names [SLUICE_LOCATION]")
+  command
+      ->add_option("--location", location_,
+                   "Location to use when a name doesn't include one [SLUICE_LOCATION]")
       ->capture_default_str();
 }
 

@@ -245,10 +245,12 @@ void ConsumeCommand::AddTo(Registry& registry) {
   CLI::App* const command = registry.Add(
       "consume", "Run a command for each message of a subscription.", this, &ConsumeCommand::Run);
   command->footer("Example: sluice consume orders --workers 4 -- ./handler");
-  command->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")->required();
+  command->add_option("SUBSCRIPTION", subscription_, "The subscription's ID or full name")
+      ->required();
   command
       ->add_option("COMMAND", words_,
-                   "Program and arguments, after --; gets the message data on standard input")
+                   "The program to run and its arguments, after --. It gets the message's data on "
+                   "standard input")
       ->required();
   names_.AddProjectOption(command);
   AddServerOption(command, &server_);
@@ -263,25 +265,31 @@ void ConsumeCommand::AddTo(Registry& registry) {
       "Topic to subscribe to; creates the subscription and topics if they are missing");
   command
       ->add_option("--max-messages", messages_max_,
-                   "Maximum number of leased messages [default: the larger of 1000 and --workers]")
+                   "Maximum number of messages to hold at once, running or waiting [default: the "
+                   "larger of 1000 and --workers]")
       ->check(CLI::PositiveNumber);
-  AddSpanFlag(command, "--lease", &lease_,
-              "Time until the messages of a crashed consumer are redelivered, 10s to 10m");
+  AddSpanFlag(
+      command, "--lease", &lease_,
+      "If this consumer crashes, its messages are redelivered after this time (10s to 10m)");
   AddSpanFlag(command, "--max-lease", &lease_max_,
-              "Maximum time to extend a lease; raised to cover --timeout and --later");
-  AddSpanFlag(command, "--later", &later_, "Retry delay after exit code 75");
+              "Longest time to hold a message before it is redelivered; grows to fit --timeout and "
+              "--later");
+  AddSpanFlag(command, "--later", &later_,
+              "Retry delay when the command exits with code 75 (try later)");
   AddSpanFlag(command, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
   AddSpanFlag(command, "--grace", &grace_,
-              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+              "At shutdown, how long commands may run on before they get SIGTERM; SIGKILL follows "
+              "after the same time again");
   AddSpanFlag(command, "--timeout", &timeout_,
               "Stop a command after this time and retry its message; 0: no limit");
   failures_.AddTo(command);
   CLI::Option* const until_empty =
       command->add_flag("--until-empty", stops_when_empty_,
-                        "Exit when no message arrives, is in progress, or awaits a retry");
+                        "Exit once all messages are done, including their retries");
   command
       ->add_option("--idle", idle_,
-                   "Time without a message that counts as empty [default: 2s; 10s at Google]")
+                   "With --until-empty, how long to wait for more messages [default: 2s, or 10s "
+                   "with Google's Pub/Sub]")
       ->type_name("DURATION")
       ->needs(until_empty);
 }

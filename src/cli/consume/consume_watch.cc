@@ -111,8 +111,9 @@ bool LeaseWait::ShouldWait(const Backlog& backlog, env::MonotonicTime now) {
   if (backlog.messages == 0 || backlog.has_other_consumers) return false;
   if (!end_) {
     end_ = env::After(now, lease_);
-    PrintError("not empty yet: waiting up to {} for {} that an earlier consumer has left",
-               absl::FormatDuration(lease_), Counted(backlog.messages, "message"));
+    PrintError(
+        "not empty yet: waiting up to {} for {} that an earlier consumer has left unacknowledged",
+        absl::FormatDuration(lease_), Counted(backlog.messages, "message"));
   }
   return now < *end_;
 }

@@ -10,8 +10,8 @@ namespace sluice::cli {
 
 void FailureFlags::AddTo(CLI::App* command) {
   command->add_flag("--no-pause", never_pauses_,
-                    "Do not hold back retries or slow down when the command cannot be started or "
-                    "fails for everything");
+                    "Keep retrying as usual during an outage, when the command fails every time or "
+                    "cannot be started");
   command->add_flag("--fail-on-dead-letters", fails_on_dead_letters_,
                     "Exit with code 1 if the run has produced a dead letter");
 }
@@ -23,7 +23,7 @@ std::shared_ptr<env::CircuitBreaker> FailureFlags::MakeBreaker(bool stops_when_e
   return std::make_shared<env::CircuitBreaker>(env::CircuitBreakerOptions{
       .pause_max = stops_when_empty ? kBatchPauseMax : absl::InfiniteDuration(),
       .log = [](std::string_view line) { PrintError("{}", line); },
-      .advice = "--no-pause turns this off"});
+      .advice = "use --no-pause to turn this off"});
 }
 
 Status FailureFlags::CheckDeadLetters(std::uint64_t count) const {

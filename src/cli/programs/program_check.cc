@@ -42,7 +42,9 @@ Status CheckExecutable(const std::string& path, int depth);
 Status CheckInterpreter(const std::string& script, int depth) {
   const std::vector<std::string> words = ShebangOf(script);
   if (words.empty()) return absl::OkStatus();
-  if (depth == kInterpreterDepthMax) return InvalidArgument("{}: too many interpreters", script);
+  if (depth == kInterpreterDepthMax)
+    return InvalidArgument(
+        "{}: too many interpreters; check whether its #! line leads back to the script", script);
   Status status = CheckExecutable(words[0], depth + 1);
   const bool is_found_by_env = words.size() == 2 && words[0].ends_with("/env") &&
                                !words[1].starts_with('-') && words[1].find('=') == words[1].npos;

@@ -68,7 +68,10 @@ void ReportOpenedFolders(const env::FileSystem& files, const std::string& source
     paths.push_back(env::JoinPath(source, name));
   for (const std::string& path : paths) {
     if (files.List(path).ok() && server::DataDirectory::WasOpened(files, path))
-      PrintError("{} is left out because a server has run on it; to use it, copy the folder", path);
+      PrintError(
+          "the backup {} is left out because a server has run on it and may have changed it; to "
+          "use it anyway, copy the folder",
+          path);
   }
 }
 
@@ -78,7 +81,7 @@ void SuggestEarlierBackup(const std::vector<StoredBackup>& backups, const Stored
     if (each.time < damaged.time) earlier = std::max(earlier, each.time);
   }
   if (earlier != absl::InfinitePast())
-    PrintError("for an earlier one, pass --time {}", TimeText(earlier));
+    PrintError("to use an earlier backup, pass --time {}", TimeText(earlier));
 }
 
 /// The series with the latest backup comes last, so that a server's generations are in order.
@@ -119,22 +122,30 @@ void RestoreCommand::AddTo(Registry& registry) {
   CLI::App* const command =
       registry.Add("restore", "Download and verify a backup as a new data directory.", this,
                    &RestoreCommand::Run);
-  command->add_option("SOURCE", source_, "s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or a folder")
+  command
+      ->add_option("SOURCE", source_,
+                   "Where the backups are: s3://BUCKET/PREFIX, gs://BUCKET/PREFIX or a folder")
       ->required()
       ->check(&CheckNotEmpty);
-  CLI::Option* const dir = command->add_option("DIR", dir_, "A new or empty directory");
-  command->add_option("--from", series_, "The server, shard or generation, if there are several")
+  CLI::Option* const dir =
+      command->add_option("DIR", dir_, "A new or empty directory for the restored data");
+  command
+      ->add_option(
+          "--from", series_,
+          "Whose backups to use, if SOURCE has those of several servers; --list shows the names")
       ->type_name("NAME")
       ->check(&CheckNotEmpty);
   command
-      ->add_option("--time", time_, "The last backup up to this time, or this duration before now")
+      ->add_option(
+          "--time", time_,
+          "Use the last backup made by this time; a duration such as 2h means that long ago")
       ->type_name("TIME")
       ->check(&CheckNotEmpty);
   CLI::Option* const list =
       command->add_flag("--list", only_lists_, "Only list the backups")->excludes(dir);
   command->add_flag("--verify", only_verifies_, "Only verify the backup; nothing is written")
       ->excludes(dir, list);
-  command->add_flag("--accept-damage", accepts_damage_, "Restore a damaged backup as it is")
+  command->add_flag("--accept-damage", accepts_damage_, "Restore the backup even if it is damaged")
       ->needs(dir);
   command->add_flag("--json", is_json_, "With --list, print one JSON object per line")->needs(list);
 }
@@ -143,7 +154,8 @@ CommandResult RestoreCommand::Run() const {
   if (dir_.empty() && !only_lists_ && !only_verifies_)
     return InvalidArgument("name a directory for the data, or pass --list or --verify");
   if (BucketUrl::IsMeant(dir_))
-    return InvalidArgument("the bucket comes first, and then the directory");
+    return InvalidArgument(
+        "the bucket comes first, and then the directory: sluice restore SOURCE DIR");
   Time through = absl::InfiniteFuture();
   if (!time_.empty()) {
     SLUICE_ASSIGN_OR_RETURN(const std::string moment, ParseMoment("time", time_));
@@ -157,7 +169,10 @@ CommandResult RestoreCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(auto backups, ListSource(files, source_, &archive, &listed));
   if (!BucketUrl::IsMeant(source_)) ReportOpenedFolders(files, source_);
   if (backups.empty())
-    return NotFound("{} has no backups; give the whole value of backup.to", source_);
+    return NotFound(
+        "{} has no backups; give the whole value of backup.to, the server's setting, including any "
+        "prefix",
+        source_);
   std::erase_if(backups, [this](const StoredBackup& each) {
     return !series_.empty() && each.series != series_ &&
            ("-" + each.series).find("-" + series_ + "-") == std::string::npos;
@@ -200,7 +215,8 @@ CommandResult RestoreCommand::Run() const {
   if (absl::IsDataLoss(status)) {
     PrintError("{} is damaged: {}", name, Message(status));
     SuggestEarlierBackup(backups, backup);
-    if (!accepts_damage_) PrintError("if no backup is sound, restore one with --accept-damage");
+    if (!accepts_damage_)
+      PrintError("if every backup is damaged, you can still restore one with --accept-damage");
     return ExitCode::kDataDamaged;
   }
   SLUICE_RETURN_IF_ERROR(status);

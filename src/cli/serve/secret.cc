@@ -58,13 +58,16 @@ struct DeriveFlags {
 void AddSecretCommands(Registry& registry) {
   Registry& secret =
       registry.AddGroup("secret", "Create and derive the secrets that sign deliveries.");
-  secret.Add("create", "Print a random secret for the file dispatch.signing_secrets.",
-             [] { return PrintSecret(RandomSecret()); });
+  secret.Add(
+      "create",
+      "Print a new random secret, to add to the server's secrets file (dispatch.signing_secrets).",
+      [] { return PrintSecret(RandomSecret()); });
   auto* const flags = secret.Make<DeriveFlags>();
   CLI::App* const derive =
       secret.Add("derive", "Print the secret with which one receiver verifies its requests.",
                  [flags] { return PrintSecret(DerivedSecret(flags->file, flags->reference)); });
-  derive->add_option("FILE", flags->file, "The server's file dispatch.signing_secrets")->required();
+  derive->add_option("FILE", flags->file, "The server's secrets file (dispatch.signing_secrets)")
+      ->required();
   derive->add_option("REFERENCE", flags->reference, "NAME/LABEL, as in the header Sluice-Sign")
       ->required();
 }

@@ -89,10 +89,12 @@ void WarnOfFewDescriptors(std::uint64_t limit, const config::ServerOptions& opti
                           telemetry::Logger& log) {
   const std::uint64_t needed = server::DescriptorsNeeded(options);
   if (limit >= needed) return;
-  log.Warn("descriptor_limit_low", {{"resource", "RLIMIT_NOFILE"},
-                                    {"limit", limit},
-                                    {"needed", needed},
-                                    {"advice", "raise the hard limit (ulimit -n, LimitNOFILE=)"}});
+  log.Warn("descriptor_limit_low",
+           {{"resource", "RLIMIT_NOFILE"},
+            {"limit", limit},
+            {"needed", needed},
+            {"advice",
+             "raise the hard limit on open files, with `ulimit -n` or systemd's LimitNOFILE="}});
 }
 
 void PrintReady(const config::ServerOptions& options, const server::Server& server) {

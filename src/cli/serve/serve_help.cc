@@ -16,10 +16,10 @@ constexpr CommonFlag kCommonServeFlags[] = {
     {"config", "Settings and resources, in YAML"},
     {"queues", "Queues to create"},
     {"topics", "Topics to create"},
-    {"project", "Project of these resources"},
+    {"project", "Project for --queues and --topics"},
     {"tls-cert", "Certificate chain for TLS"},
     {"tls-key", "Private key for TLS"},
-    {"access-tokens", "Tokens of clients; needs roles in --config"},
+    {"access-tokens", "File of client tokens; assign roles in --config"},
     {"backup-to", "Folder or bucket for scheduled backups"},
     {"journal", "Join a cluster on PostgreSQL or Kafka"},
     {"check", "Validate the settings and exit"},
@@ -42,10 +42,10 @@ constexpr FlagTopic kServeTopics[] = {
 }  // namespace
 
 std::string ServeHelp(bool is_short) {
-  std::vector<FlagHelp> flags = {
-      {"help", "", "Print this text. -h prints only the common flags."},
-      {"check", "",
-       "Validate the settings and their files, and exit. This is safe while a server runs."}};
+  std::vector<FlagHelp> flags = {{"help", "", "Print this text. -h prints only the common flags."},
+                                 {"check", "",
+                                  "Validate the settings and the files that they name, then exit. "
+                                  "This is safe while a server is running."}};
   for (const config::Option& option : config::Options()) {
     flags.push_back({config::FlagName(option).substr(2),
                      std::string(option.kind == OptionKind::kSwitch ? "" : option.value_form),

@@ -67,21 +67,23 @@ void TokenCommands::AddTo(Registry& registry) {
   CLI::App* const create = token.Add(
       "create", "Create a token and its entry for the server's token file (access.tokens).", this,
       &TokenCommands::Create);
-  create->add_option("NAME", name_, "The principal: an email address or a service account name")
+  create
+      ->add_option("NAME", name_,
+                   "Who the token is for: an email address or a service account name")
       ->required();
-  create->add_option("--group", groups_, "A group of the principal; repeatable")
+  create->add_option("--group", groups_, "A group that the token's owner belongs to; repeatable")
       ->allow_extra_args(false)
       ->type_name("NAME");
   create->add_option("--file", file_, "Append the entry to this file and print only the token")
       ->type_name("FILE");
-  CLI::App* const list =
-      token.Add("list", "List the ids and principals in a token file.", this, &TokenCommands::List);
+  CLI::App* const list = token.Add("list", "List the id and owner of each token in a token file.",
+                                   this, &TokenCommands::List);
   CLI::App* const revoke = token.Add(
       "revoke", "Remove tokens from a token file. A running server refuses them within seconds.",
       this, &TokenCommands::Revoke);
   revoke
       ->add_option("NAME", selectors_,
-                   "A principal, for all its tokens; or the id of one token, or the token itself")
+                   "A token or its id, or an owner's name to revoke all of that owner's tokens")
       ->required();
   for (CLI::App* const command : {list, revoke}) {
     command->add_option("--file", file_, "The server's token file (access.tokens)")

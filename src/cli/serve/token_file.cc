@@ -28,7 +28,7 @@ StatusOr<std::unique_ptr<env::FileLock>> LockTokenFile(env::FileSystem& files,
     if (!absl::IsFailedPrecondition(lock.status())) return lock;
     env::SleepFor(kTokenLockPoll);
   }
-  return Unavailable("another process has locked the file");
+  return Unavailable("another process has locked the file; try again");
 }
 
 struct TokenLine {
@@ -71,7 +71,10 @@ StatusOr<std::set<std::string>> SelectTokens(const std::vector<TokenLine>& lines
     }
   }
   if (by_id.size() + std::min<std::size_t>(named.size(), 1) > 1) {
-    return FailedPrecondition("\"{}\" is ambiguous; give the whole hash or member", selector);
+    return FailedPrecondition(
+        "\"{}\" is ambiguous; give the token's whole hash, or its owner as `sluice token list` "
+        "shows it",
+        selector);
   }
   named.merge(by_id);
   if (!named.empty()) return named;

@@ -356,7 +356,9 @@ ExitCode Sink(const std::vector<std::string>& arguments) {
   if (!options.ok()) return FailSink(ExitCode::kUsage, options.status());
   if (!environment.server.empty() && options->tasks_at.endpoint.empty() &&
       options->tasks_at.emulator_endpoint.empty()) {
-    PrintError("the queue is at Google; for one at SLUICE_SERVER, use a short name or --server");
+    PrintError(
+        "the queue is at Google, because you gave its full name; to use the server in "
+        "SLUICE_SERVER, give only the queue's ID or pass --server");
   }
   return RunWith(*options);
 }

@@ -150,7 +150,9 @@ Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
   }
   SLUICE_ASSIGN_OR_RETURN(const workqueue::Requeued requeued, open.queue().Requeue(held));
   if (!requeued.queued) {
-    return Aborted("key {}: its worker just extended the lease or finished the run", key);
+    return Aborted(
+        "key {}: its worker just extended the lease or finished the run, so it was not requeued",
+        key);
   }
   return absl::OkStatus();
 }
@@ -199,7 +201,8 @@ void WorkCommands::AddTo(Registry& registry) {
     command->add_flag("--json", is_json_, "Print JSON, one object per line");
   }
   CLI::App* const requeue =
-      work.Add("requeue", "Requeue keys whose worker has exited.", this, &WorkCommands::Requeue);
+      work.Add("requeue", "Put keys back in the queue after their worker has died.", this,
+               &WorkCommands::Requeue);
   requeue->add_option("KEY", keys_, "One or more keys")->required();
   requeue->add_flag("--force", is_forced_, "Requeue even if the worker still holds the lease");
   CLI::App* const revive =
@@ -216,7 +219,8 @@ void WorkCommands::AddTo(Registry& registry) {
   for (CLI::App* command : work.commands()) {
     command
         ->add_option("--store", stores_,
-                     "A directory or gs://BUCKET; for a sharded queue, once per shard, in order")
+                     "Where the queue is stored: a directory or gs://BUCKET. For a sharded queue, "
+                     "repeat this for each shard, always in the same order")
         ->required()
         ->allow_extra_args(false)
         ->type_name("STORE");
@@ -273,7 +277,8 @@ CommandResult WorkCommands::Requeue() const {
 }
 
 CommandResult WorkCommands::Revive() const {
-  if (keys_.empty() && !has_all_) return InvalidArgument("specify keys or --all");
+  if (keys_.empty() && !has_all_)
+    return InvalidArgument("specify keys or --all to choose which dead letters to revive");
   SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   std::vector<std::string> keys = keys_;
   if (has_all_) {

@@ -84,7 +84,8 @@ void AddWorkDispatchCommand(Registry& work, const std::vector<std::string>* stor
                    "Trust these certificates (PEM) instead of the system's")
       ->type_name("FILE");
   AddSpanFlag(command, "--timeout", &flags->timeout, "Fail a run after this time; 0: no limit");
-  AddSpanFlag(command, "--grace", &flags->grace, "On shutdown, time for runs in flight to finish");
+  AddSpanFlag(command, "--grace", &flags->grace,
+              "At shutdown, how long to wait for runs in progress");
 }
 
 }  // namespace sluice::cli

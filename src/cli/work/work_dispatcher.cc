@@ -143,27 +143,29 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
       ->capture_default_str()
       ->check(CLI::Range(std::uint64_t{1}, kConcurrencyMax));
   command->add_option("--total-concurrency", flags->total_concurrency,
-                      "Concurrency limit across all processes; 0: no limit");
-  command->add_option("--owner-concurrency", flags->owner_concurrency,
-                      "Concurrency limit across processes with this --identity; 0: no limit");
+                      "Maximum concurrent runs in all processes together; 0: no limit");
+  command->add_option(
+      "--owner-concurrency", flags->owner_concurrency,
+      "Maximum concurrent runs in all processes with the same --identity; 0: no limit");
   command->add_option("--batch-size", flags->batch_size,
                       "Maximum number of keys started per second; 0: no limit");
   command->add_option("--max", flags->runs_max, "Exit after this many runs; 0: no limit");
   command->add_flag("--until-empty", flags->stops_when_empty,
-                    "Exit when no key is due, in progress, or awaiting a retry");
+                    "Exit once all keys that are due are done, including their retries");
   command
       ->add_option("--max-attempts", flags->attempts_max,
                    "Attempts before a key becomes a dead letter; 0: unlimited")
       ->capture_default_str()
       ->check(CLI::NonNegativeNumber);
   AddSpanFlag(command, "--lease", &flags->lease,
-              "Time until other processes take over the keys of a crashed one");
+              "If this process crashes, other processes take over its keys after this time");
   AddSpanFlag(command, "--backoff", &flags->backoff,
               "Initial retry delay; doubles with each failure, up to 10m");
-  command->add_option(
-      "--tenant-separator", flags->tenant_separator,
-      "The text before this separator is a key's tenant; tenants are served round-robin");
-  command->add_option("--identity", flags->identity, "Recorded as the owner of running keys");
+  command->add_option("--tenant-separator", flags->tenant_separator,
+                      "Group keys by the text before this separator, such as a customer's ID, and "
+                      "let the groups take turns");
+  command->add_option("--identity", flags->identity,
+                      "Name to record as the owner of the keys that this process runs");
   command->add_option("--name", flags->name, "Queue name in metrics and events");
   command
       ->add_option("--event-url", flags->event_url,
@@ -172,12 +174,13 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
   command->add_option("--metrics-file", flags->metrics_file,
                       "Write Prometheus metrics to this file every 10 seconds");
   command
-      ->add_option("--task-attempts-threshold", flags->task_attempts_threshold,
-                   "Keys with more attempts appear in the metric workqueue_task_max_attempts")
+      ->add_option(
+          "--task-attempts-threshold", flags->task_attempts_threshold,
+          "Keys with more attempts than this appear in the metric workqueue_task_max_attempts")
       ->capture_default_str()
       ->check(CLI::NonNegativeNumber);
   AddSpanFlag(command, "--scheduled-wait-warning", &flags->scheduled_wait_warning,
-              "Warn when a key is claimed this long after it became due; 0: never");
+              "Warn when a key starts this long after it became due; 0: never");
 }
 
 CommandResult RunDispatcher(const std::vector<std::string>& stores,

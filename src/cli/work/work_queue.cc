@@ -87,7 +87,10 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std
   }
   if (std::error_code error; !std::filesystem::exists(location, error)) is_new_ = true;
   if (missing == Missing::kFail && DatabaseInode(location) == 0 && HasForeignFiles(location)) {
-    return NotFound("--store {}: this directory has other files, but no work queue", location);
+    return NotFound(
+        "--store {}: this directory has other files, but no work queue; check the path, or use an "
+        "empty directory for a new queue",
+        location);
   }
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<workqueue::ObjectStore> store,
                           workqueue::FolderStore::Open(location, missing));

@@ -73,9 +73,11 @@ void AddWorkRunCommand(Registry& work, const std::vector<std::string>* stores) {
       ->required();
   AddWorkDispatcherFlags(command, &flags->dispatcher);
   flags->dispatcher.failures.AddTo(command);
-  AddSpanFlag(command, "--later", &flags->later, "Retry delay after exit code 75");
+  AddSpanFlag(command, "--later", &flags->later,
+              "Retry delay when the command exits with code 75 (try later)");
   AddSpanFlag(command, "--grace", &flags->grace,
-              "On shutdown, time for commands to finish before SIGTERM, and again before SIGKILL");
+              "At shutdown, how long commands may run on before they get SIGTERM; SIGKILL follows "
+              "after the same time again");
   AddSpanFlag(command, "--timeout", &flags->timeout,
               "Stop a command after this time and count a failure; 0: no limit");
 }

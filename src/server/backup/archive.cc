@@ -104,7 +104,7 @@ StatusOr<Manifest> ReadManifest(Bucket& bucket, const std::string& path) {
   SLUICE_ASSIGN_OR_RETURN(const std::string text, bucket.Get(path));
   StatusOr<Manifest> manifest = Manifest::Decode(text);
   if (manifest.ok() && !path.ends_with(ManifestName::Of(0, {}, text).digest + ".json"))
-    manifest = DataLoss("its content does not have the digest in its name");
+    manifest = DataLoss("its content does not match the checksum in its name");
   if (manifest.ok()) return manifest;
   return Status(manifest.status().code(), fmt::format("the manifest {} cannot be used: {}", path,
                                                       Message(manifest.status())));

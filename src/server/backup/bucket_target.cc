@@ -41,9 +41,11 @@ class BucketTarget final : public BackupTarget {
     }
     SLUICE_ASSIGN_OR_RETURN(manifests_, ListManifests(*bucket_, generation_.name));
     if (mark.cluster_id == 0 && generation_.IsShared(manifests_)) {
-      log_.Warn("backup_generation_left",
-                {{"generation", generation_.name},
-                 {"reason", "it has a later backup of a copy of this data"}});
+      log_.Warn(
+          "backup_generation_left",
+          {{"generation", generation_.name},
+           {"reason",
+            "another server that runs on a copy of this data has written a later backup there"}});
       generation_ = Generation::Begin(series_, now);
       manifests_.clear();
       pruner_.emplace(parts_.context, *bucket_, generation_.name);

@@ -93,8 +93,8 @@ StatusOr<StoredBackup> ChooseNewest(std::span<const StoredBackup> backups,
     if (std::ranges::all_of(all, precedes)) return *candidate.last_written;
   }
   return AskForChoice(
-      "the generations overlap in time, so two copies of the server have run at once, or their "
-      "clocks differed",
+      "the backups come from copies of the server that overlap in time; either two copies ran at "
+      "once, or their clocks differed",
       all);
 }
 

@@ -58,7 +58,8 @@ StatusOr<Manifest> ReadManifest(const nlohmann::json& json) {
     }
     manifest.files.push_back(std::move(file));
   }
-  if (!names.contains("store/CURRENT")) return DataLoss("it lacks the store");
+  if (!names.contains("store/CURRENT"))
+    return DataLoss("it lacks the store, the part of a backup that holds resources and tasks");
   return manifest;
 }
 

@@ -89,8 +89,8 @@ Failure DownloadFailure(const StoredBackup& backup, const Status& status) {
       DataFailure(status).kind,
       absl::IsDataLoss(status)
           ? fmt::format(
-                "the newest backup, {}, is damaged: {}. To go on with an earlier backup or with "
-                "what is left of this one, run `sluice restore` with --time or --accept-damage",
+                "the newest backup, {}, is damaged: {}. Run `sluice restore` with --time to use an "
+                "earlier backup, or with --accept-damage to use what is left of this one",
                 backup.place, Message(status))
           : fmt::format("{}: {}", backup.place, Message(status))};
 }
@@ -162,11 +162,11 @@ std::optional<Failure> RefuseOutdatedData(const Context& context) {
   const auto newer = FindNewerBackup(files, options.data_dir,
                                      archive->List().value_or(std::vector<StoredBackup>()));
   if (!newer) return std::nullopt;
-  return SettingsFailure(InvalidArgument(
-      "the data in {0} is outdated, because another copy of this server has since written the "
-      "backup {1}. To go on from that backup, move {0} aside and start again. To go on from {0} "
-      "instead, start once without backup.restore_if_empty",
-      options.data_dir, newer->place));
+  return SettingsFailure(
+      InvalidArgument("the data in {0} is outdated, because another copy of this server has since "
+                      "written the backup {1}. To use that backup, move {0} aside and start again. "
+                      "To keep using {0} instead, start once without backup.restore_if_empty",
+                      options.data_dir, newer->place));
 }
 
 }  // namespace sluice::server

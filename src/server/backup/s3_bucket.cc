@@ -143,9 +143,10 @@ class S3Bucket final : public Bucket {
     if (are_keys_wrong && response.http_status == 403)
       return Status(error.code(), fmt::format("the credentials were refused: {}", Message(error)));
     if (code == "InvalidObjectState") {
-      return Status(error.code(), fmt::format("an object of the backup is in an archive storage "
-                                              "class, and must be thawed first: {}",
-                                              Message(error)));
+      return Status(error.code(),
+                    fmt::format("an object of the backup is in an archive storage class, and must "
+                                "be thawed first (`aws s3api restore-object`): {}",
+                                Message(error)));
     }
     const bool is_transient =
         has_expired || code == "RequestTimeout" || code == "XAmzContentSHA256Mismatch";

@@ -41,7 +41,7 @@ void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
   };
   const std::string parent = env::ParentPath(to.substr(0, to.find_last_not_of('/') + 1));
   if (to.starts_with("s3:") || to.starts_with("gs:")) {
-    warn("it is a local folder, because the URL of a bucket begins with s3:// or gs://");
+    warn("it is treated as a local folder; the URL of a bucket begins with s3:// or gs://");
   } else if (const auto stat = files.Stat(to); stat.ok() && !stat->is_directory) {
     warn("it is a file, so backups will fail");
   } else if (absl::IsNotFound(files.Stat(parent).status())) {
@@ -120,7 +120,9 @@ Status BackupSchedule::LookForOtherData() {
 }
 
 StatusOr<std::string> BackupSchedule::WriteNow() {
-  if (!is_started_) return FailedPrecondition("backups are held, because hold_deliveries is set");
+  if (!is_started_)
+    return FailedPrecondition(
+        "backups are held, because hold_deliveries is set; restart without it to make backups");
   StatusOr<std::string> place = Unavailable("the server is stopping");
   std::promise<void> end;  // broken when the job is destroyed, whether or not it has run
   const std::future<void> ended = end.get_future();

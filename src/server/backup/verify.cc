@@ -32,7 +32,8 @@ Status VerifyBackup(env::FileSystem& files, const std::string& dir, const engine
   const std::string keys = env::JoinPath(dir, engine::kSigningKeysName);
   if (absl::IsDataLoss(dispatch::KeyRing::Open({.files = &files, .path = keys}).status())) {
     return DataLoss(
-        "{} is damaged; copy it from a backup to the data directory, or remove it there",
+        "{} is damaged; copy it from a backup to the data directory, or delete it so that the "
+        "server generates new keys at its next start",
         engine::kSigningKeysName);
   }
   SLUICE_RETURN_IF_ERROR(engine::VerifyLogOpens(**store, files, dir));
