@@ -16,6 +16,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sluice/time.h"
+
 namespace sluice::core {
 
 /// A message counts once for each subscription that was to receive it. kTopicMessage stands for the
@@ -50,6 +52,9 @@ enum class RemovalCause : std::uint8_t {
 inline constexpr std::size_t kRemovalCauseCount =
     static_cast<std::size_t>(RemovalCause::kMessageNoSubscription) + 1;
 using RemovalCounts = std::array<std::uint64_t, kRemovalCauseCount>;
+
+/// How long the console shows a loss, which is a removal that nobody requested.
+inline constexpr Duration kLossMemory = absl::Hours(7 * 24);
 
 struct RemovalDescription {
   WorkKind kind = WorkKind::kTask;

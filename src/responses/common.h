@@ -40,7 +40,12 @@ struct Reason {
   std::string text;
   /// When the wait ends, if that is known.
   std::optional<std::string> until;
-  SLUICE_RESPONSE_FIELDS(reason, text, until);
+  /// The reason as one short sentence, without times, settings, commands or quoted responses. The
+  /// reasons of queues, keys and tasks have it.
+  std::optional<std::string> brief;
+  /// The key to which the reason applies, if it is the reason of a key.
+  std::optional<std::string> key;
+  SLUICE_RESPONSE_FIELDS(reason, text, until, brief, key);
 };
 
 /// The start of a target's response to a failed attempt or push, or the reason why it is withheld.

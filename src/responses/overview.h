@@ -21,7 +21,10 @@ struct Loss {
   std::string reason;
   std::uint64_t count = 0;
   std::string last_time;
-  SLUICE_RESPONSE_FIELDS(resource, kind, reason, count, last_time);
+  /// How many of the counted tasks have since been redriven. A task that then fails again is
+  /// counted again, so count minus redriven tasks remain undelivered. Only losses of tasks have it.
+  std::optional<std::uint64_t> redriven;
+  SLUICE_RESPONSE_FIELDS(resource, kind, reason, count, last_time, redriven);
 };
 
 /// A queue, a topic or the history, with its share of the data directory.

@@ -77,6 +77,8 @@ struct DeadLetter {
   Added<std::string> text;
   /// The status message of the last attempt, or the reason why there is none.
   Added<std::string> last_message;
+  /// The Sluice-Key of the task, or HOST:PORT of its destination if it has none.
+  Added<std::string> key;
   /// The headers of the task, by name. Only the view FULL has them.
   std::optional<std::map<std::string, std::string>> headers;
   /// Whether the task is sent with an OIDC or OAuth token. Only the view FULL has it.
@@ -87,7 +89,7 @@ struct DeadLetter {
   /// @schema "format": "byte"
   std::optional<std::string> body;
   SLUICE_RESPONSE_FIELDS(id, name, create_time, end_time, dispatch_count, response_count, method,
-                         url, attempts, cause, text, last_message, headers, has_token,
+                         url, attempts, cause, text, last_message, key, headers, has_token,
                          dispatch_deadline, body);
 };
 
@@ -437,6 +439,12 @@ struct Queue {
   Added<double> configured_rate;
   std::optional<std::string> next_schedule_time;
   std::optional<QueueFailure> last_failure;
+  /// The number of recent attempts on which the status is based, which is at most 20.
+  Added<std::int64_t> recent_attempts;
+  /// How many of the recent attempts failed.
+  Added<std::int64_t> recent_failures;
+  /// The User-Agent with which the queue sends HTTP tasks, if its option user-agent sets one.
+  std::optional<std::string> user_agent;
   std::optional<std::uint64_t> key_count;
   std::optional<std::vector<Key>> limited_keys;
   std::optional<std::uint64_t> failing_key_count;
@@ -448,8 +456,9 @@ struct Queue {
   SLUICE_RESPONSE_FIELDS(name, state, now, summary, waits, tasks, in_flight,
                          max_dispatches_per_second, max_concurrent_dispatches, effective_rate,
                          executed_last_minute, dead_letters, status, warnings, configured_rate,
-                         next_schedule_time, last_failure, key_count, limited_keys,
-                         failing_key_count, failing_keys, rank, position, shard);
+                         next_schedule_time, last_failure, recent_attempts, recent_failures,
+                         user_agent, key_count, limited_keys, failing_key_count, failing_keys, rank,
+                         position, shard);
 };
 
 /// `dead-letters:list`

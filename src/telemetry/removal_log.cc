@@ -38,7 +38,7 @@ void RemovalLog::Remember(const core::Removal& removal) {
         losses_, {}, [](const auto& entry) { return entry.second.last_time; }));
   }
   Loss& loss = losses_[subject];
-  const std::uint64_t earlier = now - loss.last_time < kLossMemory ? loss.removal.count : 0;
+  const std::uint64_t earlier = now - loss.last_time < core::kLossMemory ? loss.removal.count : 0;
   loss = {removal, now};
   loss.removal.count += earlier;
 }
@@ -71,7 +71,7 @@ core::RemovalCounts RemovalLog::totals() const {
 }
 
 std::vector<RemovalLog::Loss> RemovalLog::RecentLosses() const {
-  const Time since = clock_.Now() - kLossMemory;
+  const Time since = clock_.Now() - core::kLossMemory;
   std::vector<Loss> recent;
   {
     const env::MutexLock lock(mutex_);

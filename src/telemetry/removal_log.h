@@ -29,7 +29,6 @@ class Logger;
 /// Limits the pairs of resource and cause that are logged in a minute, and those that are
 /// remembered. Further resources are logged together as "others".
 inline constexpr std::size_t kRemovalSubjectsMax = 1000;
-inline constexpr Duration kLossMemory = absl::Hours(7 * 24);
 
 class RemovalLog {
  public:
@@ -49,7 +48,7 @@ class RemovalLog {
   void Stop() { timer_.Stop(); }
 
   [[nodiscard]] core::RemovalCounts totals() const;
-  /// Returns the losses that last occurred within kLossMemory, newest first.
+  /// Returns the losses that last occurred within core::kLossMemory, newest first.
   [[nodiscard]] std::vector<Loss> RecentLosses() const;
   void ForgetLosses();
 

@@ -64,6 +64,41 @@ class Removals(CommandTest):
         self.advance("2d")
         self.check({}, {"task expired": ("mail", 5), "dead_letter expired": ("mail", 2)})
 
+    def test_a_loss_says_how_many_of_its_tasks_were_redriven(self):
+        def losses():
+            return {each["reason"]: (each["count"], each["redriven"])
+                    for each in self.call("POST", "/admin/v1/overview", {})["losses"] if each["kind"] == "task"}
+
+        def expect(expected):
+            wait_until(lambda: losses() == expected, SOON, losses)
+
+        def redrive(index):
+            letters = self.call("POST", "/admin/v1/dead-letters:list", {"queue": f"{QUEUES}/mail"})["dead_letters"]
+            self.call("POST", "/admin/v1/dead-letters:redrive", {"queue": f"{QUEUES}/mail", "ids": [letters[index]["id"]]})
+
+        self.serve("--virtual-time", "--dispatch-throttle=false", "--config", self.write("sluice.yaml", "limits: {dead_letter_ttl: 100d}"))
+        self.sluice("queues", "create", "mail", "--max-attempts", "1")
+        self.create(3)
+        expect({"exhausted": (3, 0)})
+        redrive(0)  # and it fails again
+        expect({"exhausted": (4, 1)})
+
+        # After a week, the count starts again, and redriving an older dead letter must not hide the new loss.
+        self.advance("8d")
+        self.create(1)
+        expect({"exhausted": (1, 0)})
+        self.sluice("queues", "pause", "mail")
+        redrive(0)
+        expect({"exhausted": (1, 0)})
+        redrive(-1)
+        expect({"exhausted": (1, 1)})
+
+        self.advance("32d")
+        expect({"expired": (2, 0)})
+        redrive(-1)
+        expect({"expired": (2, 1)})
+        self.assertEqual(self.counted(), {"task exhausted": 5, "task expired": 2})
+
     def test_messages(self):
         self.serve("--virtual-time", "--topics", "jobs:old:gone:detached:skipped,unread")
         for name, settings in (("idle", {"expirationPolicy": {"ttl": "86400s"}, "messageRetentionDuration": "86400s"}),

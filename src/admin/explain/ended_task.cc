@@ -12,6 +12,7 @@
 #include "base/counted.h"
 #include "base/value_text.h"
 #include "core/tasks/flows/queue_options.h"
+#include "core/tasks/flows/task_key.h"
 #include "dispatch/webhook_signature.h"
 
 namespace sluice::admin {
@@ -68,6 +69,7 @@ responses::DeadLetter DeadLetterResponse(const QueueName& queue, const core::Dea
   result.method = core::MethodName(body.request.method);
   result.url = body.request.url;
   result.attempts = FailedAttemptsOf(progress.past, responses);
+  result.key = letter.key.empty() ? core::NamedKeyOf(body.request, {}) : letter.key;
   result.cause = failure.CauseKey(responses);
   result.text = failure.Describe(responses);
   if (progress.last_attempt) {
@@ -93,6 +95,7 @@ responses::Task ExplainDeadLetter(const QueueName& queue, const core::DeadLetter
   result.state = "DEAD_LETTER";
   result.end_time = TimeText(letter.end_time);
   result.dead_letter = DeadLetterResponse(queue, letter, /*is_full=*/false, responses);
+  result.key = result.dead_letter->key;
   result.summary = fmt::format("it is a dead letter after {}; last failure: {}",
                                Counted(letter.task.progress.dispatch_count, "attempt"),
                                FailureOf(letter).Describe(responses));

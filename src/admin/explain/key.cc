@@ -75,8 +75,8 @@ responses::Key KeyResponse(const core::KeyStatus& key, const std::string& queue,
   result.settings = KeySettingsResponse(key.settings);
   result.health = KeyHealthResponse(key);
   if (key.wait) {
-    result.waits.push_back(MakeReason(NameOf(key.wait->reason),
-                                      DescribeWait(*key.wait, queue, now, key), key.wait->until));
+    result.waits.push_back(ReasonOf(*key.wait, queue, now, key));
+    result.waits.back().key = key.key;
   }
   return result;
 }

@@ -64,29 +64,51 @@ std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& s
       stats.effective_rate, queue.config.rate.max_dispatches_per_second, kThrottleAdvice);
 }
 
+responses::Reason WithBrief(responses::Reason reason, std::string brief) {
+  reason.brief = std::move(brief);
+  return reason;
+}
+
+std::string BriefOfThrottle(const core::QueueStats& stats) {
+  if (stats.keys.are_all_throttled)
+    return "all active keys have slowed down, because their receivers are overloaded or failing";
+  if (stats.effective_rate <= 0)
+    return "the target has asked for a break, so nothing is sent until its Retry-After has passed";
+  return fmt::format(
+      "the queue has slowed down to {:.1f} attempts per second, and speeds up as attempts succeed",
+      stats.effective_rate);
+}
+
+responses::Reason ThrottleReason(const core::Queue& queue, const core::QueueStats& stats,
+                                 const std::optional<Time>& until) {
+  return WithBrief(MakeReason(NameOf(Reason::kThrottled), DescribeThrottle(queue, stats), until),
+                   BriefOfThrottle(stats));
+}
+
 std::vector<responses::Reason> WaitsOfQueue(const core::Queue& queue, const core::QueueStats& stats,
                                             Time now) {
   std::vector<responses::Reason> waits;
   const std::string name = queue.name.ToString();
   const auto add = [&](const core::Wait& wait) {
-    waits.push_back(MakeReason(NameOf(wait.reason),
-                               wait.reason == Reason::kThrottled ? DescribeThrottle(queue, stats)
-                                                                 : DescribeWait(wait, name, now),
-                               wait.until));
+    waits.push_back(wait.reason == Reason::kThrottled ? ThrottleReason(queue, stats, wait.until)
+                                                      : ReasonOf(wait, name, now));
   };
   if (stats.is_held) add({Reason::kHeld, std::nullopt});
   if (queue.state == core::QueueState::kPaused) add({Reason::kQueuePaused, std::nullopt});
   if (queue.state == core::QueueState::kDisabled) add({Reason::kQueueDisabled, std::nullopt});
   if (stats.task_count == 0) {
-    waits.push_back(MakeReason("NO_TASKS", "it has no tasks"));
+    waits.push_back(WithBrief(MakeReason("NO_TASKS", "it has no tasks"), "no task is waiting"));
   } else if (stats.task_count <=
              static_cast<std::uint64_t>(stats.in_flight - stats.in_flight_of_ended_tasks)) {
-    waits.push_back(MakeReason(NameOf(Reason::kInFlight), "all of its tasks are in flight"));
+    waits.push_back(
+        WithBrief(MakeReason(NameOf(Reason::kInFlight), "all of its tasks are in flight"),
+                  "all tasks are in flight"));
   } else if (stats.next_schedule_time && *stats.next_schedule_time > now) {
     waits.push_back(MakeReason(
         NameOf(Reason::kScheduled),
         fmt::format("its next task is due at {}", TimeAndDelay(stats.next_schedule_time, now)),
         stats.next_schedule_time));
+    waits.back().brief = "no task is due yet";
   } else {
     for (const core::Wait& wait : WaitsOfDueTasks(queue.config, stats, now)) add(wait);
   }
@@ -113,6 +135,8 @@ void AddSlotWarnings(const core::QueueStats& stats, responses::Queue* queue) {
         fmt::format("requests of purged or deleted tasks still hold {}; `sluice queues purge "
                     "--cancel-attempts` aborts them, and also deletes all waiting tasks",
                     Counted(stats.in_flight_of_ended_tasks, "slot"))));
+    queue->warnings->back().brief =
+        "requests of deleted tasks are still in flight, and count toward the concurrency limit";
   }
   if (stats.is_stalled) {
     queue->warnings->push_back(MakeReason(
@@ -120,6 +144,8 @@ void AddSlotWarnings(const core::QueueStats& stats, responses::Queue* queue) {
                                "attempt stays open until the body of its response has ended, and a "
                                "shorter dispatch deadline would free the slots sooner",
                                DescribeOpenAttempts(stats.in_flight, stats.in_flight_age))));
+    queue->warnings->back().brief =
+        "due tasks are waiting, because earlier requests have not returned";
   }
 }
 
@@ -145,7 +171,8 @@ void AddFailingKeys(const core::KeyStats& keys, responses::Queue* queue) {
   queue->failing_keys.emplace();
   for (const auto& [key, health] : keys.some_failing) queue->failing_keys->push_back(key);
   queue->warnings->insert(queue->warnings->begin(),
-                          MakeReason("KEYS_FAILING", DescribeFailingKeys(keys)));
+                          WithBrief(MakeReason("KEYS_FAILING", DescribeFailingKeys(keys)),
+                                    "every attempt has failed for ten minutes or more"));
 }
 
 bool IsThrottleWait(const responses::Reason& wait) { return wait.reason == "THROTTLED"; }
@@ -195,6 +222,9 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   result.effective_rate = stats.effective_rate;
   result.executed_last_minute = stats.executed_last_minute;
   result.dead_letters = stats.dead_letter_count;
+  result.recent_attempts = stats.activity.recent_attempts;
+  result.recent_failures = stats.activity.recent_failures;
+  if (!stats.user_agent.empty()) result.user_agent = stats.user_agent;
   if (stats.next_schedule_time) {
     result.next_schedule_time = TimeText(*stats.next_schedule_time);
   }
@@ -205,8 +235,7 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   AddLimitedKeys(stats.keys, now, &result);
   if (IsThrottled(stats) &&
       std::none_of(result.waits.begin(), result.waits.end(), IsThrottleWait)) {
-    result.warnings->push_back(
-        MakeReason(NameOf(Reason::kThrottled), DescribeThrottle(queue, stats)));
+    result.warnings->push_back(ThrottleReason(queue, stats, std::nullopt));
   }
   result.summary = SummaryOfQueue(result, status, stats);
   AddFailingKeys(stats.keys, &result);

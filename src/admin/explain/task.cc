@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/explain/brief.h"
 #include "admin/explain/failure.h"
 #include "base/value_text.h"
+#include "core/tasks/flows/task_key.h"
 #include "core/tasks/keys/key_request.h"
 
 namespace sluice::admin {
@@ -37,12 +39,8 @@ void AddWaitsAndSummary(const TaskName& name, const core::Explanation& explanati
   const std::string failure = last ? last->Describe(responses) : "";
   std::vector<responses::Reason>& waits = task->waits;
   for (const core::Wait& wait : explanation.waits) {
-    waits.push_back(MakeReason(
-        NameOf(wait.reason),
-        wait.reason == Reason::kBackoff
-            ? DescribeBackoff(wait, failure, now)
-            : DescribeWait(wait, queue, now, explanation.key.value_or(core::KeyStatus{})),
-        wait.until));
+    waits.push_back(ReasonOf(wait, queue, now, explanation.key.value_or(core::KeyStatus{})));
+    if (wait.reason == Reason::kBackoff) waits.back().text = DescribeBackoff(wait, failure, now);
   }
   std::string summary =
       waits.empty() ? "nothing blocks the task; it is about to be dispatched" : waits.front().text;
@@ -64,6 +62,14 @@ responses::Reason MakeReason(std::string_view code, std::string text,
                              const std::optional<Time>& until) {
   responses::Reason reason{std::string(code), std::move(text)};
   if (until) reason.until = TimeText(*until);
+  return reason;
+}
+
+responses::Reason ReasonOf(const core::Wait& wait, const std::string& queue, Time now,
+                           const core::KeyStatus& key) {
+  responses::Reason reason =
+      MakeReason(NameOf(wait.reason), DescribeWait(wait, queue, now, key), wait.until);
+  reason.brief = BriefOf(wait, key);
   return reason;
 }
 
@@ -257,6 +263,7 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
     result.method = core::MethodName(explanation.task.body->request.method);
     result.url = core::CurrentUrl(explanation.task.body->request,
                                   explanation.key.value_or(core::KeyStatus{}).settings);
+    result.key = core::NamedKeyOf(explanation.task.body->request, explanation.task.queue_targets);
     result.create_time = TimeText(explanation.task.body->create_time);
     result.dispatch_deadline = DurationText(explanation.task.body->dispatch_deadline);
   }

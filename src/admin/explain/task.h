@@ -55,6 +55,11 @@ inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGH
 [[nodiscard]] responses::Reason MakeReason(std::string_view code, std::string text,
                                            const std::optional<Time>& until = std::nullopt);
 
+/// Returns one reason with its code, its sentence and its short form. The parameters are those of
+/// DescribeWait.
+[[nodiscard]] responses::Reason ReasonOf(const core::Wait& wait, const std::string& queue, Time now,
+                                         const core::KeyStatus& key = {});
+
 /// Returns the code that responses use for the reason, such as `BACKOFF`.
 [[nodiscard]] std::string_view NameOf(core::Wait::Reason reason);
 

@@ -134,6 +134,23 @@ std::vector<responses::Loss> LossesOf(const OverviewRequest& request,
   return losses;
 }
 
+/// Says of each loss of tasks how many have been redriven since.
+void AddRedrives(const std::vector<NamedStats>& queues, std::vector<responses::Loss>* losses) {
+  const core::RemovalDescription expiry = core::DescribeRemoval(core::RemovalCause::kTaskExpired);
+  for (responses::Loss& loss : *losses) {
+    if (loss.kind != expiry.kind_name()) continue;
+    loss.redriven = 0;
+    const StatusOr<QueueName> name = QueueName::Parse(loss.resource);
+    const auto queue =
+        name.ok() ? std::ranges::find(queues, *name, &NamedStats::name) : queues.end();
+    if (queue == queues.end()) continue;  // it has been deleted
+    const core::ActivityStats& activity = queue->stats.activity;
+    const core::RedriveCount& redrives =
+        loss.reason == expiry.reason ? activity.expired_redrives : activity.exhausted_redrives;
+    loss.redriven = std::min(loss.count, redrives.count());
+  }
+}
+
 std::vector<responses::SpaceHolder> SpaceOf(const OverviewRequest& request,
                                             const engine::SpaceUse& use) {
   using Kind = engine::SpaceHolder::Kind;
@@ -295,6 +312,7 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
         return true;
       });
   SetHead(request, selection, engine_, removals_, &page);
+  if (page.losses) AddRedrives(rows, &*page.losses);
   std::vector<engine::Command> commands;
   std::vector<core::QueueStats> stats;
   for (const NamedStats* row : selection.page) {

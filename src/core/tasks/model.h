@@ -213,6 +213,7 @@ struct Task {
 struct DeadLetter {
   Time end_time;
   Task task;
+  std::string key = {};  // as in DeadLetterHead; only set in the results of commands
 };
 
 /// What has become of the latest copy that a replay or an edit has made of a dead letter.

@@ -197,7 +197,8 @@ struct QueueStats {
   bool lacks_server_capacity = false;
   bool is_stalled = false;  // whether due tasks wait for slots that overdue attempts occupy
   KeyStats keys = {};
-  bool is_held = false;  // whether the queue waits for the reason Wait::Reason::kHeld
+  bool is_held = false;         // whether the queue waits for the reason Wait::Reason::kHeld
+  std::string user_agent = {};  // the queue's option, or empty if it has none in force
 };
 
 /// A position in a queue's dead letters, which are ordered by end time.

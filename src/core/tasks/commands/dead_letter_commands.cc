@@ -97,6 +97,7 @@ Status LoadLetters(const MachineState& state, Incarnation queue,
     DeadLetter letter;
     switch (state.ledger.FindDeadLetter(queue, sequence, &letter)) {
       case Lookup::kFound:
+        letter.key = state.dead_letters.Find(queue)->heads.at(sequence).key;
         letters->push_back(std::move(letter));
         break;
       case Lookup::kCold:
@@ -112,6 +113,7 @@ Status LoadLetters(const MachineState& state, Incarnation queue,
 /// A dead letter that becomes a new task.
 struct Redrive {
   std::shared_ptr<const TaskBody> old;
+  Time end_time;  // of the dead letter
   std::string task_id;
   Sequence sequence = 0;
   std::optional<NameEntry> tombstone;  // of the name, usually the task's own
@@ -127,7 +129,9 @@ Status PlanRedrives(MachineState& state, QueueRuntime& queue, std::vector<DeadLe
   bool is_cold = false;
   std::set<std::string> names;  // of this step
   for (DeadLetter& letter : letters) {
-    Redrive redrive{.old = std::move(letter.task.body), .sequence = state.next_sequence};
+    Redrive redrive{.old = std::move(letter.task.body),
+                    .end_time = letter.end_time,
+                    .sequence = state.next_sequence};
     if (redrive.old->is_generated_id) {
       StatusOr<FreeName> name = FindFreeName(state, queue, "");
       if (!name.ok()) {
@@ -204,7 +208,12 @@ StatusOr<DeadLetterStep> RedriveDeadLetters(MachineState& state, const QueueName
       state.ledger.EraseName(queue->incarnation(), redrive.task_id, *redrive.tombstone);
       state.tombstones.Reused(queue->incarnation(), redrive.task_id);
     }
-    if (selection.only_frees_names) continue;
+    const bool was_expired = queue->IsExpired(*redrive.old, redrive.end_time);
+    if (selection.only_frees_names) {
+      queue->activity.EditBegan(redrive.old->sequence, was_expired, redrive.end_time);
+      continue;
+    }
+    queue->activity.Redriven(was_expired, redrive.end_time);
     RedriveLetter(state, *queue, redrive, now);
     EraseDeadLetter(state, *queue, redrive.old->sequence);
     step.sent.push_back({.sequence = redrive.old->sequence,
@@ -221,7 +230,10 @@ StatusOr<DeadLetterStep> DeleteDeadLetters(MachineState& state, const QueueName&
   DeadLetterStep step;
   step.deleted = Select(state, *queue, selection, &step);
   const QueueChange change(state, *queue);
-  for (const Sequence sequence : step.deleted) EraseDeadLetter(state, *change, sequence);
+  for (const Sequence sequence : step.deleted) {
+    change->activity.DeadLetterDeleted(sequence);
+    EraseDeadLetter(state, *change, sequence);
+  }
   state.dead_letters.stats.deleted += step.deleted.size();
   state.effects.removals.Add(RemovalCause::kDeadLetterDeleted, name.ToString(),
                              step.deleted.size());

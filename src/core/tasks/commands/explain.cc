@@ -62,6 +62,7 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
 StatusOr<Explanation> ExplainTask(MachineState& state, const TaskName& name, Time now) {
   SLUICE_ASSIGN_OR_RETURN(FoundTask found, FindTaskAndFlow(state, name, now));
   const QueueRuntime& queue = *found.queue;
+  found.task.queue_targets = queue.queue.config.targets;
   const ScheduleKey key = KeyOf(found.task);
   const Flow& flow = queue.flows.Of(*found.task.body);
   std::optional<KeyStatus> status;

@@ -112,7 +112,7 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
          .dispatch_count = progress.dispatch_count,
          .end = end});
   }
-  if (end == TaskEnd::kExhausted) queue.activity.Exhausted();
+  queue.activity.GaveUp(end == TaskEnd::kExpired, now);
   CountRemoval(
       state, queue.incarnation(),
       end == TaskEnd::kExpired ? RemovalCause::kTaskExpired : RemovalCause::kTaskExhausted);

@@ -16,6 +16,7 @@
 
 #include "core/kept_response.h"
 #include "core/tasks/model.h"
+#include "core/tasks/state/redrive_count.h"
 #include "sluice/time.h"
 
 namespace sluice::core {
@@ -54,12 +55,19 @@ struct ActivityStats {
   std::int32_t recent_attempts = 0;  // at most kRecentAttemptsMax
   std::int32_t recent_failures = 0;  // how many of the recent attempts failed
   std::shared_ptr<const QueueFailure> last_failure;
+  RedriveCount exhausted_redrives = {};
+  RedriveCount expired_redrives = {};
 };
 
 class QueueActivity {
  public:
   void Created() { ++stats_.created; }
-  void Exhausted() { ++stats_.exhausted; }
+  void GaveUp(bool is_expired, Time now);
+  void Redriven(bool was_expired, Time end_time);
+  /// An edit frees the name of a dead letter, creates a new task, and then deletes the dead letter.
+  /// It counts as a redrive once that last step is done.
+  void EditBegan(Sequence letter, bool was_expired, Time end_time);
+  void DeadLetterDeleted(Sequence letter);
   void Succeeded(const Task& task, std::string_view key, std::string_view url,
                  std::int32_t http_status, Time dispatch_time, Time now);
   void Failed(QueueFailure failure);
@@ -71,7 +79,14 @@ class QueueActivity {
   [[nodiscard]] std::vector<CompletedTask> Completed() const;
 
  private:
+  struct Edit {
+    Sequence letter = 0;
+    bool was_expired = false;
+    Time end_time;
+  };
+
   ActivityStats stats_;
+  Edit last_edit_;
   std::uint32_t failure_bits_ = 0;  // a set bit is a failure; bit 0 is the latest attempt
   // A ring buffer. Its strings are reused, so that recording a success allocates no memory.
   std::vector<CompletedTask> completed_;

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/explain/brief.h"
+
+#include <fmt/format.h>
+
+#include <string_view>
+
+namespace sluice::admin {
+
+std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
+  using enum core::Wait::Reason;
+  const auto of_key = [&key](std::string_view predicate) {
+    return fmt::format("the key {} {}", key.key, predicate);
+  };
+  switch (wait.reason) {
+    case kScheduled:
+      return "the task is scheduled for later";
+    case kBackoff:
+      return "the last attempt failed";
+    case kQueuePaused:
+      return "nothing is sent until the queue is resumed";
+    case kQueueDisabled:
+      return "nothing is sent while the queue is disabled";
+    case kRate:
+      return "the queue is sending as fast as its rate limit allows";
+    case kThrottled:
+      return "the queue has slowed down, because its target is overloaded or failing";
+    case kConcurrency:
+      return "the queue has as many requests in flight as its concurrency limit allows";
+    case kServerCapacity:
+      return "the server has as many requests in flight as it allows";
+    case kInFlight:
+      return "the request was sent, and its response is not complete yet";
+    case kBehind:
+      return "earlier tasks are sent first";
+    case kLoading:
+      return "the task is being read from disk";
+    case kKeyRate:
+      return of_key("is sending as fast as its rate limit allows");
+    case kKeyThrottled:
+      return of_key(wait.until ? "has slowed down, because its receiver is overloaded or failing"
+                               : "is waiting, because several keys have failed at its host");
+    case kKeyConcurrency:
+      return of_key("has as many requests in flight as its concurrency limit allows");
+    case kKeyUnresponsive:
+      return of_key("must wait until its receiver responds or other requests end");
+    case kKeyOrder:
+      return of_key(key.block ? "sends in order, and its oldest task is failing"
+                              : "sends in order, and its oldest task has not finished");
+    case kTurn:
+      return "keys take turns, and other keys come first";
+    case kKeyPaused:
+      return of_key("sends nothing until it is resumed");
+    case kHeld:
+      return "nothing is sent until an operator releases the deliveries, or a hand-over ends";
+  }
+  return "";
+}
+
+}  // namespace sluice::admin
