@@ -9,6 +9,7 @@ import path from 'node:path';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 
+export const LAPTOP = {width: 1366, height: 768};
 const SLOW_MS = 20_000;
 // Otherwise the browser looks for updates and services of its maker.
 const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run',
@@ -40,7 +41,7 @@ export class Browser {
   }
 
   async newTab(address, options = {}) {
-    const context = await this.#chromium.newContext({viewport: {width: 1280, height: 720}, locale: 'en-GB',
+    const context = await this.#chromium.newContext({viewport: LAPTOP, locale: 'en-GB',
                                                      permissions: ['clipboard-read', 'clipboard-write'], ...options});
     return new Tab(await context.newPage(), address, this.#axe);
   }
@@ -162,6 +163,26 @@ export class Tab {
     if (!await this.page.evaluate(() => 'axe' in window)) await this.page.evaluate(this.#axe);
     const found = await this.page.evaluate((context) => axe.run(context, {resultTypes: ['violations']}), selector);
     assert.deepEqual(found.violations.map((each) => `${each.id}: ${each.nodes.map((node) => node.html).slice(0, 3)}`), []);
+  }
+
+  // No column or button may be cut off. With `rows`, the tabs and that many rows must be visible without scrolling.
+  async checkLayout(rows = 0) {
+    const faults = await this.page.evaluate((wanted) => {
+      const all = (selector) => [...document.querySelectorAll(selector)];
+      const describe = (problem) => (element) => `${problem}: ${element.ariaLabel ?? element.textContent.slice(0, 60)}`;
+      const isCutOff = (element) => {
+        const frame = element.closest('.scroll, .card, .why, main').getBoundingClientRect();
+        return element.getBoundingClientRect().right > Math.min(frame.right, innerWidth) + 1 || element.scrollWidth > element.clientWidth + 1;
+      };
+      const firstRows = all('.tab tbody tr, .tab .groups li').slice(0, wanted);
+      const top = wanted ? [...all('.tabs'), ...firstRows] : [];
+      return [
+        ...all('main :is(table, th, button, .button)').filter(isCutOff).map(describe('cut off')),
+        ...top.filter((each) => each.getBoundingClientRect().bottom + scrollY > innerHeight).map(describe('below the window')),
+        ...(firstRows.length < wanted ? [`only ${firstRows.length} rows`] : []),
+      ];
+    }, rows);
+    assert.deepEqual(faults, [], this.page.url());
   }
 
   // For the whole life of the tab, since the browser may report an error late.

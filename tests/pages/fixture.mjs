@@ -11,7 +11,7 @@ import {after, afterEach, before} from 'node:test';
 import {parseArgs, promisify} from 'node:util';
 
 import {Server} from '../conformance/node/server.mjs';
-import {Browser} from './browser.mjs';
+import {Browser, LAPTOP} from './browser.mjs';
 import {Data, HOSTILE, Target} from './data.mjs';
 
 export const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, screenshots: {type: 'string'}}});
@@ -23,6 +23,7 @@ if (!Browser.isInstalled()) {
 }
 
 export const HOSTILE_SHOWN = HOSTILE.replace('\u202e', '\\u202e').replace('\u0007', '\\x07');
+const PHONE = {width: 390, height: 1100};
 const browser = new Browser();
 export const server = new Server();
 export const data = new Data(server);
@@ -30,6 +31,7 @@ export const data = new Data(server);
 export const responses = new Map();
 export const target = new Target((request) => responses.get(request.path.split('/')[1])?.(request) ?? {status: 200});
 
+export const overriding = (headers) => ({httpTarget: {headerOverrides: Object.entries(headers).map(([key, value]) => ({header: {key, value}}))}});
 export const pageOf = (kind, name, rest = '') => `#/${kind}?name=${encodeURIComponent(name)}${rest}`;
 
 const tabs = [];
@@ -74,14 +76,17 @@ export async function startShards(layout) {
   return Object.fromEntries(list.map(({name}, i) => [name, nodes[i]]));
 }
 
-// Checks that the page fits in light, dark and at phone width. With --screenshots FOLDER, it saves each.
-export async function look({page}, name) {
-  for (const [kind, colorScheme, width] of [['phone', 'light', 390], ['dark', 'dark', 1280], ['light', 'light', 1280]]) {
+// Checks that the page fits on a phone, and on a laptop in light and dark. With --screenshots FOLDER, it saves each.
+// `rows` must be visible on the laptop without scrolling.
+export async function look(tab, name, rows = 0) {
+  const {page} = tab;
+  for (const [kind, colorScheme, size] of [['phone', 'light', PHONE], ['dark', 'dark', LAPTOP], ['light', 'light', LAPTOP]]) {
     await page.emulateMedia({colorScheme});
-    await page.setViewportSize({width, height: 1100});
+    await page.setViewportSize(size);
     await page.waitForFunction('document.documentElement.scrollWidth <= innerWidth');
-    if (options.screenshots) await page.screenshot({path: path.join(options.screenshots, `${name}-${kind}.png`), fullPage: true});
+    if (options.screenshots) await page.screenshot({path: path.join(options.screenshots, `${name}-${kind}.png`), fullPage: size === PHONE});
   }
+  await tab.checkLayout(rows);
 }
 
 export const shell = (command) => promisify(execFile)('sh', ['-c', command], {env: {...process.env, no_proxy: '*'}});

@@ -63,7 +63,7 @@ test('a hidden tab asks for nothing, and a page outlasts a restart of the server
   await tab.go('#/queues');
   await own.stop();
   await tab.refresh();
-  await tab.says('The server cannot be reached. This page may be out of date.');
+  await tab.says('The server cannot be reached. Check that it is running. This page shows older data');
   await tab.link('mail').waitFor();
   await own.start();
   await tab.refresh();
@@ -153,7 +153,7 @@ test('the log-in reports a wrong token, opens the project of a reader, and logs 
     await tab.page.keyboard.press('Enter');
   };
   await logIn('wrong');
-  await tab.says('This token was refused.');
+  await tab.says('The server did not accept this token. Check that you copied all of it.');
   await tab.checkAccessibility();
   await logIn(` Bearer ${guest} `);
   await tab.follow('mail');
@@ -167,7 +167,7 @@ test('the log-in reports a wrong token, opens the project of a reader, and logs 
   await tab.says('export SLUICE_TOKEN_FILE=');
   await tab.choice('Project').selectOption('Other…');
   await tab.submit('Open', {Project: 'other'});
-  await tab.says('You may not see this');
+  await tab.says('You do not have permission to see this');
   await tab.press('Log out');
   assert.equal(await tab.page.evaluate((token) => JSON.stringify([sessionStorage, localStorage]).includes(token), guest), false);
 
@@ -177,5 +177,5 @@ test('the log-in reports a wrong token, opens the project of a reader, and logs 
   await waitUntil(async () => (await fetch(`http://${guarded.address}/admin/v1/whoami`, {headers: {Authorization: `Bearer ${app}`}})).status === 401,
                   () => 'the token is still valid');
   await tab.refresh();
-  await tab.says('This token was refused. It may have expired or been revoked.');
+  await tab.says('The server did not accept this token. It may have expired or been revoked.');
 });

@@ -10,7 +10,7 @@ import {after, test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data, HOSTILE} from './data.mjs';
-import {HOSTILE_SHOWN, look, open, options, pageOf, responses, startServer, target} from './fixture.mjs';
+import {HOSTILE_SHOWN, look, open, options, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
 
 const ODD_KEY = `z/<script>alert(1)</script>  "it's" 100% #1?a=b&c+\\`;
 const sluice = (...words) => execFileSync(options.server, words, {encoding: 'utf8', stdio: 'pipe'}).trim();
@@ -19,7 +19,6 @@ after(() => fs.rmSync(folder, {recursive: true}));
 const secrets = path.join(folder, 'secrets');
 fs.writeFileSync(secrets, `hooks * ${sluice('secret', 'create')}`);
 
-const overriding = (headers) => ({httpTarget: {headerOverrides: Object.entries(headers).map(([key, value]) => ({header: {key, value}}))}});
 const keyPage = (queue, key, rest = '') => pageOf('key', queue, `&key=${encodeURIComponent(key)}${rest}`);
 const panelOf = (tab) => tab.page.getByRole('region', {name: 'Explanation'});
 const firstCells = (tab, table) => tab.table(table).locator('tbody td.name a').allTextContents();
@@ -81,7 +80,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   const listed = await firstCells(tab, 'Keys');
   assert.equal(listed[0], ODD_KEY);
   await tab.checkAccessibility();
-  await look(tab, 'key-list');
+  await look(tab, 'key-list', 3);
   await tab.press('Next');
   await tab.link('acme-9').waitFor();
   listed.push(...(await firstCells(tab, 'Keys')));
@@ -95,7 +94,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   assert.deepEqual(await firstCells(tab, 'Tasks'), ['stuck', 'later']);
   assert.equal(await tab.page.locator('main img, main script').count(), 0);
   await tab.checkAccessibility();
-  await look(tab, 'key');
+  await look(tab, 'key', 2);
   await tab.press('Dead letters 1');
   await tab.link('lost').waitFor();
   assert.deepEqual(await firstCells(tab, 'Dead letters'), ['lost']);
@@ -106,7 +105,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   assert.deepEqual(await firstCells(tab, 'Finished tasks'), ['lost', 'done']);
   await tab.press('Replay by time');
   await tab.press('Count');
-  await tab.says('This leaves out 1 task that ended as exhausted or expired.');
+  await tab.says('This leaves out 1 task that failed or expired.');
   await look(tab, 'key-replay');
   await tab.press('Cancel');
 
@@ -117,8 +116,8 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.submit('Save', {URL: `${target.url.replace('127.0.0.1', 'localhost')}/moved?token=hush`, Rate: 'fast'}, /write a rate as/);
   await look(tab, 'key-edit');
   await tab.submit('Save', {'Rate': '50/s', 'Signing secret': 'hooks/2', 'Burst': '7'});
-  await tab.says('Ended the backoff of 1 task. Its dead letters stay until you retry them.');
-  await tab.says('Authorization and Cookie headers are not sent to another origin');
+  await tab.says('Retrying 1 failed task now. To send its dead letters too, press Retry.');
+  await tab.page.locator('#notices').getByText(/Authorization and Cookie/).waitFor();
   await tab.says('/moved?token=********');
   await look(tab, 'key-paused');
   await tab.press('Edit');
@@ -136,11 +135,11 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.press('Resume');
   await tab.press('Retry');
   await tab.submit('Retry');
-  await tab.says('Redrove 1 dead letter and ended the backoff of 0 tasks.');
+  await tab.says('Retrying 1 dead letter and 0 waiting tasks now.');
   await waitUntil(() => target.to('/moved?token=hush').length === 2, () => 'the failed tasks do not arrive');
 
   await tab.press('Erase');
-  await tab.submit('Erase key', {'Type the key to confirm': 'globex'}, 'This is not the key.');
+  await tab.submit('Erase key', {'Type the key to confirm': 'globex'}, 'What you typed does not match the key');
   await look(tab, 'key-erase');
   await tab.submit('Erase key', {'Type the key to confirm': ODD_KEY});
   await tab.says('with 1 task, 0 dead letters and');
@@ -163,7 +162,8 @@ test('while attempts fail, the explanation names their key and not a healthy one
   const tab = await open(pageOf('queue', queue), server.address);
   await tab.heading('Attempts are failing');
   assert.doesNotMatch(await panelOf(tab).textContent(), /healthy|Change limits/);
-  await look(tab, 'queue-failing');
+  await tab.says('3 of the last 4 attempts failed, most recently for the key broken.');
+  await look(tab, 'queue-failing', 3);
   await tab.click(tab.link('broken', panelOf(tab)));
   await tab.heading('broken');
   await look(tab, 'key-errors');
@@ -223,16 +223,15 @@ test('a finished task is found from the sidebar, read and replayed, and an edite
   for (const id of ['order-2', '']) await send(id, 'acme', 'refused');
   await drained();
 
-  const tab = await open(pageOf('queue', queue, '&state=COMPLETED&find=order-1'), server.address);
+  const tab = await open(pageOf('queue', queue, '&tab=history'), server.address);
   tab.expectErrors(/status of 409/);
   const search = async (id) => {
     await tab.page.getByLabel('Find a task by id').fill(id);
     await tab.page.keyboard.press('Enter');
     await tab.heading('Find a task');
   };
-  await tab.link('Open the history').waitFor();
-  await look(tab, 'completed');
-  await tab.follow('Search the history for this id');
+  await tab.table('Finished tasks').waitFor();
+  await search('order-1');
   await tab.says('This search covered waiting tasks, dead letters, and the history since');
   await tab.follow('order-1');
   await tab.says('body of order-1');

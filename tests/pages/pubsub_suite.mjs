@@ -100,7 +100,7 @@ test('the tail and the backlog show and search messages, and consume nothing', a
   await tab.row('<b>key</b>').waitFor();
   await data.publish('news', Array.from({length: 1000}, (_, i) => ({data: base64(`burst ${i}`)})));
   await tab.row('burst 999').waitFor();
-  await tab.says('The tail has skipped 800 messages.');
+  await tab.says('Skipped 800 messages');
 
   t.after(data.openStream(data.subscription('reader'), HOSTILE, 3));
   await tab.press(/^Receivers/);

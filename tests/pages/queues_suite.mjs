@@ -25,7 +25,7 @@ test('any of 100,000 tasks is found by text and state, with why it waits', async
   await tab.click(tab.page.getByLabel('Find tasks'));
   await tab.page.keyboard.type(`order-${TASKS - 2}`);
   await tab.follow(`order-${TASKS - 2}`);
-  await tab.says('The queue orders is paused; dispatching continues when it is resumed.');
+  await tab.says('Nothing is sent until the queue is resumed.');
   assert.equal(tab.clicks, 3);
 
   await tab.page.goBack();
@@ -89,7 +89,7 @@ test('a queue is created, edited, operated and deleted', async () => {
   await tab.press('Run first');
   await data.until(`${queue}/tasks/first`, ({state}) => state === 'COMPLETED');
   assert.deepEqual(target.to('/created').map(({body, headers}) => [body, headers['x-note']]), [['line 1\nline 2', 'mine']]);
-  await tab.press('Completed');
+  await tab.press('History');
   await tab.follow('first');
   await tab.heading('Completed after 1 attempt');
 
@@ -98,7 +98,7 @@ test('a queue is created, edited, operated and deleted', async () => {
   await tab.press('Delete t0');
   await tab.submit('Delete task');
   await tab.press('Purge');
-  await tab.says('all tasks of nightly in shop / local, now 2 tasks');
+  await tab.says('all tasks of nightly in shop / local. It now has 2 tasks');
   await tab.page.keyboard.press('Enter');  // Cancel has the focus
   assert.equal((await data.explain(queue)).tasks, 2);
   await tab.press('Purge');

@@ -58,7 +58,7 @@ test('the page of the nodes shows roles, lag and the age of the backup', async (
   const cluster = {name: 'shop', nodes, backups: {newest_age_seconds: 7 * 3600, restorable: false}};
   await tab.page.route('**/admin/v1/nodes', (route) => route.fulfill({json: {groups: [{cluster, version: '1.0'}]}}));
   await tab.go('#/nodes');
-  for (const text of ['Cluster shop', 'Catching up', '1,234 records', '5 of 900 MiB', 'Newest backup: 7 h', 'Would not survive']) await tab.says(text);
+  for (const text of ['Cluster shop', 'Catching up', '1,234 records', '5 of 900 MiB', 'Newest backup: 7 h', 'Not enough to recover']) await tab.says(text);
   await tab.checkAccessibility();
 });
 
@@ -68,7 +68,7 @@ test('a banner names a shard that started empty beside other backups', async () 
   await tab.page.route('**/admin/v1/shards', (route) => route.fulfill({json: {shards: []}}));
   for (const hash of ['#/', '#/nodes']) {
     await tab.go(hash);
-    await tab.says('The shard shop started empty');
+    await tab.says('The shard shop started without any data');
     assert.ok(!(await tab.text()).includes(HEALTHY), hash);
   }
   await tab.checkAccessibility();

@@ -95,7 +95,7 @@ test('one customer is down: the operator finds it, redrives what failed and repl
   await tab.follow('Queues');
   await tab.follow('Find a task');
   await tab.find('invoice-12');
-  await tab.row('invoice-12').getByText('Exhausted', {exact: true}).waitFor();
+  await tab.row('invoice-12').getByText('Failed', {exact: true}).waitFor();
   await tab.checkAccessibility();
   await look(tab, 'find');
   await tab.follow('invoice-12');
@@ -107,14 +107,14 @@ test('one customer is down: the operator finds it, redrives what failed and repl
   assert.equal(await tab.row('invoice-').count(), 7);
   await tab.checkAccessibility();
   await look(tab, 'history');
-  await tab.choice('Outcome').selectOption('Exhausted');
+  await tab.choice('Outcome').selectOption('Failed');
   await tab.row('invoice-0').waitFor({state: 'detached'});
 
   responses.delete('acme');
   await tab.follow('hooks');
   await tab.press('Dead letters 3');
   await tab.press('Redrive by key or time');
-  await tab.submit('Count', {Key: 'acne'}, 'No dead letter is selected');
+  await tab.submit('Count', {Key: 'acne'}, 'No dead letter matches');
   await tab.page.getByLabel('Key', {exact: true}).fill('acme');
   await tab.press('Count');
   await tab.heading('Redrive 3 dead letters of acme?');
@@ -135,7 +135,7 @@ test('one customer is down: the operator finds it, redrives what failed and repl
   await tab.submit('Replay 4 finished tasks');
   await tab.says('Replayed 4 finished tasks.');
   await tab.press('Replay by key or time');
-  await tab.submit('Count', {}, 'No finished task is selected. This leaves out 4 finished tasks already replayed');
+  await tab.submit('Count', {}, 'No finished task matches. This leaves out 4 finished tasks already replayed');
   await drained();
 
   assert.deepEqual(target.to('/acme').slice(7).map((each) => Number(each.body)).sort((a, b) => a - b), [0, 3, 6, 9, 12, 15, 18]);
@@ -186,7 +186,7 @@ test('credentials are masked until the viewer asks, and waiting tasks are expedi
     await tab.says(`${verb}d 600 ${noun} tasks.`);
   }
   await tab.go(pageOf('task', `${queue}/tasks/t0`));
-  await tab.says('It was deleted');
+  await tab.says(/was deleted/);
 });
 
 test('the overview names the subscription that holds the disk space', async () => {

@@ -52,7 +52,7 @@ export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
     text = await response.text();
     if (response.ok) return JSON.parse(text);
   } catch {
-    throw new Problem('The server cannot be reached.');
+    throw new Problem('The server cannot be reached. Check that it is running.');
   }
   try {
     text = JSON.parse(text).error.message;
@@ -66,7 +66,7 @@ export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
 export function pathOf(name) {
   const parts = name.split('/');
   // The browser would resolve dots, and call another path.
-  if (parts.some((each) => /^\.{0,2}$/.test(each))) throw new Problem(`"${name}" is not a resource name.`, 400);
+  if (parts.some((each) => /^\.{0,2}$/.test(each))) throw new Problem(`"${name}" is not a valid resource name.`, 400);
   return parts.map(encodeURIComponent).join('/');
 }
 

@@ -21,7 +21,7 @@ import {task} from './task.js';
 import {taskFinder} from './task_finder.js';
 import {capitalised, Problem} from './text.js';
 import {topic} from './topic.js';
-import {button, empty, heading} from './widgets.js';
+import {button, empty, heading, NO_PERMISSION} from './widgets.js';
 
 /** @type {Record<string, () => import('./live.js').Page>} */
 const PAGES = {
@@ -128,7 +128,7 @@ class Visit {
     const {page, error} = this;
     if (!error || (this.isLoaded && error.status !== 403 && error.status !== 404)) {
       return [
-        error && errorView(`${error.text} This page may be out of date.`),
+        error && errorView(`${error.text} This page shows older data, and will keep trying to refresh.`),
         unavailableShards.map(({reason}) => errorView(`Lists and totals are incomplete: ${reason}.`)),
         this.isLoaded && page.view(),
       ];
@@ -138,7 +138,7 @@ class Visit {
     const title = needsProject
       ? 'Choose a project'
       : isRefused
-        ? 'You may not see this'
+        ? NO_PERMISSION
         : error.status === 404
           ? 'Not found'
           : 'This page cannot be shown';

@@ -6,8 +6,8 @@ import {h} from './dom.js';
 import {icon} from './icons.js';
 import {copy, payload} from './payload.js';
 import {secretsButton, shownRequest, shownUrl} from './secrets.js';
-import {latency, sentence} from './text.js';
-import {ago, badge, button, card, clipped, facts} from './widgets.js';
+import {latency, parentOf, sentence} from './text.js';
+import {ago, badge, button, card, clipped, facts, keyLink} from './widgets.js';
 
 /**
  * @typedef {Partial<Admin.FailedAttempt & Admin.FailedPush &
@@ -15,7 +15,7 @@ import {ago, badge, button, card, clipped, facts} from './widgets.js';
  * @typedef {import('./dom.js').Child} Child
  */
 
-const UNSIGNED = 'The server signs each attempt. The curl command is unsigned, and omits the Sluice-* headers.';
+const UNSIGNED = 'The server signs each attempt. The curl command has no signature and no Sluice-* headers, so the receiver may reject it.';
 
 /** @param {Record<string, string> | undefined} headers @param {string} name */
 export const headerOf = (headers, name) => Object.entries(headers ?? {}).find(([each]) => each.toLowerCase() === name.toLowerCase())?.[1];
@@ -40,8 +40,12 @@ export const failureText = (attempt) =>
 export const responseCell = (attempt) =>
   attempt ? h('span', {class: 'inline'}, httpBadge(attempt.http_status), wordsOf(attempt) && clipped(wordsOf(attempt))) : '–';
 
-/** The method and URL of a task in a cell. @param {Admin.Task | Admin.DeadLetter} task */
-export const targetCell = ({method, url}) => clipped(`${method} ${shownUrl(url).replace(/^https?:\/\//, '')}`);
+/** The method and URL of a task, as the line below its name in a table. @param {Admin.Task | Admin.DeadLetter} task */
+export const targetLine = ({method, url}) => url && h('small', {}, clipped(`${method} ${shownUrl(url).replace(/^https?:\/\//, '')}`));
+
+export const KEY_COLUMN = {title: 'Key', style: 'key'};
+/** @param {Admin.Task | Admin.DeadLetter} task */
+export const keyCell = ({name, key}) => (key ? keyLink(parentOf(name), key) : '–');
 
 /** @param {Attempt} attempt @param {string} now */
 function responseView(attempt, now) {
@@ -54,10 +58,10 @@ function responseView(attempt, now) {
       !attempt.http_status
         ? wordsOf(attempt) || 'No response arrived.'
         : attempt.same_response
-          ? 'The same response as to the attempt before.'
+          ? 'The response was the same as in the previous attempt.'
           : attempt.isSuccess
-            ? 'Successful responses are not kept.'
-            : 'Nothing of this response is kept.',
+            ? 'The server does not keep the body of a successful response.'
+            : 'The server kept only the status of this response.',
     );
   }
   return [

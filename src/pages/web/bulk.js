@@ -20,8 +20,8 @@ const ACTIONS = {
     done: 'Replayed',
     noun: 'finished task',
     event: 'Ended',
-    consequence: 'Each is copied into a new task, oldest first. The limits of the queue apply.',
-    skipped: 'already replayed with this replay id',
+    consequence: "This creates a new task with the same request for each one, oldest first. The queue's limits still apply.",
+    skipped: 'that this replay id has already replayed',
   },
   redrive: {
     permission: 'sluice.deadLetters.redrive',
@@ -29,8 +29,8 @@ const ACTIONS = {
     done: 'Redrove',
     noun: 'dead letter',
     event: 'Ended',
-    consequence: 'Each is due immediately, with its attempts reset. The limits of the queue apply.',
-    skipped: 'gone in the meantime, or another task has the name',
+    consequence: "Each task goes back into the queue and starts again with its first attempt. The queue's limits still apply.",
+    skipped: 'that no longer existed, or whose name a waiting task has',
   },
   expedite: {
     permission: 'cloudtasks.tasks.run',
@@ -38,8 +38,8 @@ const ACTIONS = {
     done: 'Expedited',
     noun: 'delayed task',
     event: 'Created',
-    consequence: 'Each is due immediately, whatever its schedule time or backoff. The limits of the queue apply.',
-    skipped: 'ended in the meantime',
+    consequence: "Each task becomes due now, even if it was scheduled for later or is waiting to retry. The queue's limits still apply.",
+    skipped: 'that had ended in the meantime',
   },
   delete: {
     permission: 'cloudtasks.tasks.delete',
@@ -47,14 +47,14 @@ const ACTIONS = {
     done: 'Deleted',
     noun: 'waiting task',
     event: 'Created',
-    consequence: 'These tasks will not be sent.',
-    skipped: 'ended in the meantime',
+    consequence: 'This permanently deletes these tasks. They will not be sent.',
+    skipped: 'that had ended in the meantime',
   },
 };
 
 const COUNTS = /** @type {const} */ (['will_be_skipped', 'without_request', 'earlier_replays', 'failed', 'never_attempted']);
 
-export const OUTCOMES = {COMPLETED: 'Completed', EXHAUSTED: 'Exhausted', EXPIRED: 'Expired', DELETED: 'Deleted'};
+export const OUTCOMES = {COMPLETED: 'Completed', EXHAUSTED: 'Failed', EXPIRED: 'Expired', DELETED: 'Deleted'};
 
 /** @param {string} event @param {Values} values @returns {import('./dialogs.js').Field[]} */
 export const rangeFields = (event, {from, before}) => [
@@ -73,24 +73,24 @@ export async function rangeOf(queue, {from, before}) {
     return time.toISOString();
   };
   const range = {from: timeOf(from), before: timeOf(before)};
-  if (range.before && range.from > range.before) throw new Problem('The time range ends before it begins.');
+  if (range.before && range.from > range.before) throw new Problem('The end of the time range is before its start. Swap the two times.');
   return range;
 }
 
 /** What a selection leaves out, or includes although the user may not expect it.
  * @param {Kind} kind @param {Record<(typeof COUNTS)[number], number>} sums @param {string} [keptSince] */
 function notesOf(kind, sums, keptSince) {
-  const skipped = kind === 'replay' ? 'already replayed with this replay id' : 'whose name another task has';
+  const skipped = kind === 'replay' ? 'already replayed with this replay id' : 'whose name a waiting task has';
   /** @param {number} n @param {string} which @param {string} [noun] */
   const leftOut = (n, which, noun = 'task') => (n ? `This leaves out ${counted(n, noun)} ${which}.` : '');
   return [
     leftOut(sums.will_be_skipped, skipped, ACTIONS[kind].noun),
     leftOut(sums.without_request, "whose request was not kept, because the queue's history was not set to full, or had no space"),
     leftOut(sums.earlier_replays, 'that a replay created'),
-    leftOut(sums.failed, 'that ended as exhausted or expired. Retry the key, or redrive, to send those that are still dead letters'),
-    keptSince ? `This leaves out what ended before ${date(keptSince)}, where the history begins.` : '',
+    leftOut(sums.failed, 'that failed or expired. To send those again, redrive their dead letters'),
+    keptSince ? `The history only goes back to ${date(keptSince)}, so earlier tasks are left out.` : '',
     sums.never_attempted
-      ? `This includes ${counted(sums.never_attempted, 'task')} scheduled for later. To send only failed ones, retry the key on its page.`
+      ? `This includes ${counted(sums.never_attempted, 'task')} scheduled for later. To send only the tasks that have failed, open the key and press Retry.`
       : '',
   ].filter(Boolean);
 }
@@ -115,7 +115,7 @@ async function select(kind, queue, values, report) {
   } while (token);
   if (kind === 'replay') batches.reverse(); // the history is newest first
   const notes = notesOf(kind, sums, keptSince);
-  if (!total) throw new Problem([`No ${ACTIONS[kind].noun} is selected.`, ...notes].join(' '));
+  if (!total) throw new Problem([`No ${ACTIONS[kind].noun} matches.`, ...notes].join(' '));
   return {batches, total, notes, key: values.key, replayId: values.replay_id};
 }
 
@@ -148,8 +148,8 @@ function confirmAndApply(kind, queue, {batches, total, notes, key, replayId}) {
       }
       return (
         `${words.done} ${counted(changed, words.noun)}.` +
-        (skipped ? ` Skipped ${count(skipped)}: ${words.skipped}.` : '') +
-        (missing ? ` ${count(missing)} had left the history.` : '')
+        (skipped ? ` Skipped ${counted(skipped, words.noun)} ${words.skipped}.` : '') +
+        (missing ? ` Skipped ${counted(missing, 'task')} that the history no longer has.` : '')
       );
     },
   });
@@ -161,7 +161,7 @@ async function runBulkAction(kind, queue, preset, key) {
   /** @type {import('./dialogs.js').Field[]} */
   const replayFields = [
     {name: 'outcome', label: 'Outcome', choices: OUTCOMES, value: preset.outcome in OUTCOMES ? preset.outcome : 'COMPLETED', isHalf: true},
-    {name: 'replay_id', label: 'Replay id', value: '1', required: true, hint: 'A task is replayed only once for each id.', isHalf: true},
+    {name: 'replay_id', label: 'Replay id', value: '1', required: true, hint: 'Tasks already replayed with this id are skipped. Choose a new id to send them again.', isHalf: true},
   ];
   /** @type {Awaited<ReturnType<typeof select>> | undefined} */
   let selection;
@@ -169,7 +169,7 @@ async function runBulkAction(kind, queue, preset, key) {
     title: `${verb} ${noun}s${key && ` of ${key}`}`,
     action: 'Count',
     fields: [
-      ...(key ? [] : [{name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: 'The Sluice-Key, or else the host and port.'}]),
+      ...(key ? [] : [{name: 'key', label: 'Key', value: preset.key, placeholder: 'All keys', hint: "A task's Sluice-Key header or, without one, the host and port of its URL."}]),
       ...rangeFields(event, preset),
       ...(kind === 'replay' ? replayFields : []),
     ],

@@ -197,7 +197,7 @@ export class Charts {
           ),
           points.length > 1
             ? this.plot(chart, selected)
-            : h('p', {class: 'blank'}, this.history.refusal ? 'You may not see the history.' : 'Collecting samples…'),
+            : h('p', {class: 'blank'}, this.history.refusal ? 'You do not have permission to see this chart.' : 'Collecting samples…'),
         );
       }),
     );
@@ -205,7 +205,7 @@ export class Charts {
 
   /** When the backlog will be gone. @param {number} backlog */
   drain(backlog) {
-    if (!backlog) return 'nothing waits';
+    if (!backlog) return 'nothing is waiting';
     if (this.history.drain_seconds !== undefined) return `empty in about ${span(Math.max(this.history.drain_seconds, 1))}`;
     return this.points('backlog').length > 1 ? 'not shrinking' : '';
   }

@@ -164,12 +164,11 @@ export class Tabs {
     this.loadedPart = part;
   }
 
-  /** @param {Record<string, number>} [counts] @param {Child} [tools] shown above the part */
+  /** @param {Record<string, number>} [counts] @param {Child} [tools] shown beside the tabs */
   view(counts, tools) {
     const isLoaded = this.loadedPart === this.part;
     return [
-      this.choice.buttons('tabs', counts),
-      [tools].flat().some(Boolean) && h('div', {class: 'actions'}, tools),
+      h('div', {class: 'tab-bar'}, this.choice.buttons('tabs', counts), h('div', {class: 'actions'}, tools)),
       h('div', {key: this.choice.value, class: 'tab stack', 'aria-busy': String(!isLoaded)}, isLoaded && this.part.view()),
     ];
   }

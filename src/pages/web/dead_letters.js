@@ -90,7 +90,7 @@ function allLetters() {
     view: () => [
       heading({
         title: 'Dead letters',
-        about: 'Tasks and messages whose retries are exhausted, by cause.',
+        about: 'Tasks and messages that have failed and are no longer retried, grouped by cause.',
         actions: search.view(),
       }),
       found.holders.length
@@ -100,7 +100,7 @@ function allLetters() {
             {class: 'card'},
             search.value
               ? NO_MATCH
-              : empty('check', 'No dead letters', 'A queue keeps its own. A subscription needs a dead letter topic.'),
+              : empty('check', 'No dead letters', 'A task appears here when it has failed and is no longer retried. So does a failed message, if its subscription has a dead letter topic.'),
           ),
       pager.view(),
     ],

@@ -76,7 +76,7 @@ export class HistoryList {
   nothing() {
     const {found} = this;
     if (found.refusal) return refused(found);
-    if (!found.enabled) return empty('info', 'This server keeps no history', "It is turned off, or the cluster's format is below 5.");
+    if (!found.enabled) return empty('info', 'This server keeps no history', 'The history is turned off, or this cluster has not been upgraded to format 5. The Tasks tab lists the last 100 completed tasks.');
     if (found.next_page_token) return empty('search', 'Searching…');
     const isFiltered = Object.values({...this.filter, key: this.search.value}).some(Boolean);
     return isFiltered ? empty('search', 'No finished task matches') : empty('clock', 'No finished tasks');

@@ -117,7 +117,7 @@ export async function editJob(name) {
     preview: PREVIEW,
     async submit(values) {
       const current = await get(jobPath(name));
-      if (!(target in current)) throw new Problem('The target of this job has been replaced. Cancel, and edit it again.');
+      if (!(target in current)) throw new Problem('Someone has changed the kind of this job in the meantime. Cancel, and edit it again.');
       const {resource, paths} = applyChanges(settingsOf(target), values, before, current);
       if (!paths.length) return 'Nothing was changed.';
       await call('PATCH', `${jobPath(name)}?updateMask=${paths.join()}`, named(resource, name));

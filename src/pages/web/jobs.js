@@ -38,7 +38,7 @@ export function jobs() {
   const pager = new Pager();
   const search = new Search('Find jobs', 'Find by name or description', pager.restart);
   const shown = new Choice('Status', {all: 'All jobs', failing: 'Failing jobs'}, pager.restart);
-  const columns = [{title: 'Job', style: 'name'}, {title: 'Status'}, {title: 'Schedule'}, {title: 'Next run'}, {title: 'Last success'}];
+  const columns = [{title: 'Job', style: 'name'}, {title: 'Status'}, {title: 'Schedule', style: 'wide'}, {title: 'Next run'}, {title: 'Last success'}];
   /** @type {Admin.JobPage} */
   let found = notLoaded();
   return {
@@ -87,7 +87,7 @@ const tableCard = (title, columns, lines, otherwise) =>
   card(
     title,
     null,
-    table(title, columns.map((column) => ({title: column})), lines.map((cells, index) => ({key: String(index), cells})), empty('clock', otherwise)),
+    table(title, columns.map((column) => ({title: column, style: column === 'Details' ? 'wide' : ''})), lines.map((cells, index) => ({key: String(index), cells})), empty('clock', otherwise)),
   );
 
 /** @param {Admin.Job} job */

@@ -12,21 +12,24 @@ import {address, cache, parameter} from './live.js';
 import {may} from './permissions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {TaskList} from './task_list.js';
-import {count, counted, dateAndAge, Problem, rateLimit, relative, sentence} from './text.js';
-import {evidence, heldBanner, isHeld, statusBadge, toneOf, whyPanel} from './why.js';
-import {action, ago, card, facts, heading, link} from './widgets.js';
+import {count, counted, dateAndAge, Problem, rateLimit, relative} from './text.js';
+import {causeList, evidence, heldBanner, isHeld, reasonLine, statusBadge, toneOf, whyPanel} from './why.js';
+import {action, ago, facts, heading, link} from './widgets.js';
 
 const QUEUE_MS = 10_000;
 
-/** @param {Admin.Key} key @param {string} now */
-function explanationOf({settings, health, waits: [wait], tasks}, now) {
+/** One line for each cause. @param {Admin.Key} key @param {string} now */
+function causesOf({settings, health, waits: [wait], tasks}, now) {
   const streak = health.failing_since && `Every attempt has failed since ${dateAndAge(health.failing_since, now)}.`;
-  let reason = tasks ? 'Its tasks are being sent.' : 'It has no tasks.';
-  if (settings.paused) reason = 'It accepts new tasks, but sends nothing until it is resumed.';
-  else if (wait?.reason === 'SCHEDULED' && wait.until) reason = `Its next attempt is due ${relative(wait.until, now)}.`;
-  else if (wait) reason = sentence(wait.text, now);
-  return [streak, reason].filter(Boolean).join(' ');
+  if (settings.paused) return [streak, 'The key accepts new tasks, but sends nothing until you resume it.'];
+  if (wait?.reason === 'SCHEDULED' && wait.until) return [streak, `The next attempt is due ${relative(wait.until, now)}.`];
+  if (wait) return [streak, reasonLine(wait, now)];
+  return [streak, tasks ? 'Its tasks are being sent.' : 'No task is waiting.'];
 }
+
+/** Values side by side, which leaves room for the tabs below.
+ * @param {string} title @param {import('./dom.js').Child} tools @param {[string, import('./dom.js').Child][]} list */
+const strip = (title, tools, list) => h('section', {class: 'strip'}, h('h2', {}, title), facts(list, 'figures'), tools);
 
 class KeyPage {
   section = 'queues';
@@ -48,7 +51,7 @@ class KeyPage {
 
   async load() {
     const {queue, name} = this;
-    if (!name) throw new Problem('This address names no key.', 404);
+    if (!name) throw new Problem("This link does not name a key. Open one from a queue's Keys tab.", 404);
     const [page, areDeliveriesHeld] = await Promise.all([
       query('keys:list', {queue, idle: true, key: name}),
       this.cached('', async () => may(['sluice.resources.explain', queue]) && isHeld(await optional(explainQueue(queue)))),
@@ -84,47 +87,37 @@ class KeyPage {
     return whyPanel({
       tone: toneOf(key.status),
       headline: keyHeadline(key, now),
-      text: h('p', {}, explanationOf(key, now)),
+      text: causeList(causesOf(key, now)),
       evidence: error && key.status !== 'HEALTHY' && evidence(['Last failure, ', ago(error.time, now)], error.text),
     });
   }
 
   /** @param {Admin.Key} key */
-  healthCard(key) {
+  health(key) {
     const {health} = key;
     const error = health.last_error;
     /** @param {string | undefined} time */
     const when = (time) => time && dateAndAge(time, this.now);
-    return card(
-      'Health',
-      null,
-      facts([
-        ['Last success', when(health.last_success) ?? 'None recorded'],
-        ['Last failure', error ? [when(error.time), h('div', {}, h('code', {}, error.text))] : 'None recorded'],
-        ['Failing since', when(health.failing_since)],
-        ['Blocked since', when(health.blocked_since)],
-        ['Backlog', `${counted(key.tasks, 'task')}, ${count(key.in_flight)} in flight`],
-        ['Current rate limit', keyRate(key)],
-      ]),
-    );
+    return strip('Health', null, [
+      ['Last success', when(health.last_success) ?? 'None recorded'],
+      ['Last failure', error ? h('span', {title: error.text}, when(error.time)) : 'None recorded'],
+      ['Backlog', `${counted(key.tasks, 'task')}, ${count(key.in_flight)} in flight`],
+      ['Current rate limit', keyRate(key)],
+    ]);
   }
 
   /** @param {Admin.Key} key */
-  settingsCard(key) {
+  settings(key) {
     const {url = '', sign, rate, burst, concurrency} = key.settings;
     /** @param {string} text */
     const unset = (text) => h('span', {class: 'soft'}, text);
-    return card(
-      'Settings',
-      url && secretsButton(url, shownUrl(url)),
-      facts([
-        ['URL', url ? h('code', {}, shownUrl(url)) : unset("Each task's own")],
-        ['Signing secret', sign ? h('code', {}, sign) : unset("Each task's own")],
-        ['Rate', rate ?? unset(`Not set; ${rateLimit(key.configured_rate)} applies`)],
-        ['Burst', burst ? count(burst) : unset(`Not set; ${count(key.burst)} applies`)],
-        ['Concurrency', concurrency ? count(concurrency) : unset(`Not set; ${count(key.concurrency)} applies`)],
-      ]),
-    );
+    return strip('Settings', url && secretsButton(url, shownUrl(url)), [
+      [url ? "URL, used instead of each task's own until you clear it" : 'URL', url ? h('code', {}, shownUrl(url)) : unset("Each task's own")],
+      ['Signing secret', sign ? h('code', {}, sign) : unset("Each task's own")],
+      ['Rate', rate ?? unset(`${rateLimit(key.configured_rate)} by default`)],
+      ['Burst', burst ? count(burst) : unset(`${count(key.burst)} by default`)],
+      ['Concurrency', concurrency ? count(concurrency) : unset(`${count(key.concurrency)} by default`)],
+    ]);
   }
 
   view() {
@@ -144,7 +137,7 @@ class KeyPage {
       key
         ? [
             !(this.isHeld && key.status === 'HEALTHY') && this.why(key),
-            h('div', {class: 'columns even'}, this.healthCard(key), this.settingsCard(key)),
+            h('div', {class: 'card'}, this.health(key), this.settings(key)),
           ]
         : whyPanel({
             tone: 'calm',

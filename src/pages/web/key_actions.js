@@ -19,18 +19,18 @@ const SETTINGS = [
     kind: TEXT,
     isHalf: false,
     placeholder: "Each task's own",
-    hint: "For tasks with this Sluice-Key. A task's Authorization and Cookie headers are not sent to another origin.",
+    hint: "Replaces the URL of every task with this key, also of future ones, until you clear it. If the host differs, a task's Authorization and Cookie headers are not sent.",
   },
   {
     name: 'sign',
     label: 'Signing secret',
     kind: TEXT,
     placeholder: "Each task's own",
-    hint: 'NAME/LABEL, or two of them during a rotation.',
+    hint: 'Enter NAME/LABEL. While you rotate a secret, enter both, with a space between them.',
   },
   {name: 'rate', label: 'Rate', kind: TEXT, placeholder: 'Not set', hint: 'Such as 5/s, 100/m or 20/h.'},
-  {name: 'burst', label: 'Burst', kind: TEXT, placeholder: 'Not set', hint: 'Attempts that may start at once.'},
-  {name: 'concurrency', label: 'Concurrency', kind: TEXT, placeholder: 'Not set', hint: 'Attempts in flight.'},
+  {name: 'burst', label: 'Burst', kind: TEXT, placeholder: 'Not set', hint: 'How many attempts can start at once after the key has been idle.'},
+  {name: 'concurrency', label: 'Concurrency', kind: TEXT, placeholder: 'Not set', hint: 'How many requests can be in flight at a time.'},
 ];
 
 /** @param {string} queue @param {string} key @returns {Promise<Admin.Key | undefined>} */
@@ -41,8 +41,8 @@ const remarksOf = ({notes, already_replayed: replayed, name_taken: taken, unattr
   [
     ...notes.map((note) => `${capitalised(note)}.`),
     replayed && `This left out ${counted(replayed, 'dead letter')} that a replay has already copied.`,
-    taken && `This left out ${counted(taken, 'dead letter')} whose name another task has now.`,
-    unattributed && `This does not affect ${counted(unattributed, 'task')} that cannot be attributed to a key.`,
+    taken && `This left out ${counted(taken, 'dead letter')} whose name a waiting task has.`,
+    unattributed && `This does not affect ${counted(unattributed, 'task')} whose key the server cannot tell.`,
   ].filter(Boolean);
 
 /** Repeats the call until the action is complete, and adds up the counts. After an error, it can be run again.
@@ -68,7 +68,7 @@ export async function editKey(queue, key) {
   return ask({
     title: `Edit the key ${key}`,
     action: 'Save',
-    text: 'These settings also apply to waiting tasks, and a new URL or secret ends their backoff. Empty a field to clear its setting.',
+    text: 'These settings also apply to waiting tasks. After you change the URL or the secret, failed tasks are retried at once. To clear a setting, empty its field.',
     fields: fieldsOf(SETTINGS, before),
     async submit(values, report) {
       const {paths} = applyChanges(SETTINGS, values, before);
@@ -77,8 +77,8 @@ export async function editKey(queue, key) {
       const done = await changeKey('update', {queue, key, ...changes, clear: paths.filter((name) => !values[name])}, report);
       return (
         `Saved the settings of ${key}.` +
-        (done.made_due ? ` Ended the backoff of ${counted(done.made_due, 'task')}.` : '') +
-        (done.key.dead_letters ? ' Its dead letters stay until you retry them.' : '')
+        (done.made_due ? ` Retrying ${counted(done.made_due, 'failed task')} now.` : '') +
+        (done.key.dead_letters ? ' To send its dead letters too, press Retry.' : '')
       );
     },
   });
@@ -94,14 +94,14 @@ export async function setKeyPaused(queue, key, isPaused) {
 export async function retryKey(queue, key) {
   const letters = (await readKey(queue, key))?.dead_letters ?? 0;
   return ask({
-    title: `Retry what has failed for ${key}?`,
+    title: `Retry the failed tasks of ${key}?`,
     action: 'Retry',
     text:
-      `This sends its ${letters ? `${counted(letters, 'dead letter')} and its ` : ''}tasks in backoff now, within the limits of the key. ` +
-      'Tasks that are scheduled for later or already delivered are not sent.',
+      `This sends ${letters ? `the key's ${counted(letters, 'dead letter')} and ` : ''}all tasks that are waiting to retry, as fast as the key's limits allow. ` +
+      'It does not send tasks that are scheduled for later or were already delivered.',
     async submit(_values, report) {
       const done = await changeKey('retry', {queue, key}, report);
-      return `Redrove ${counted(done.redriven, 'dead letter')} and ended the backoff of ${counted(done.made_due, 'task')}.`;
+      return `Retrying ${counted(done.redriven, 'dead letter')} and ${counted(done.made_due, 'waiting task')} now.`;
     },
   });
 }
@@ -119,7 +119,7 @@ export async function eraseKey(queue, key) {
     quote: key,
     fields: [{name: 'key', label: 'Type the key to confirm'}],
     async submit(values, report) {
-      if (values.key !== key.trim()) throw new Problem('This is not the key. Nothing was erased.');
+      if (values.key !== key.trim()) throw new Problem('What you typed does not match the key, so nothing was erased.');
       const done = await changeKey('erase', {queue, key}, report);
       go('queue', {name: queue, tab: 'keys'});
       return (

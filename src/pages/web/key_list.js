@@ -19,7 +19,7 @@ export function keyHeadline(key, now) {
   if (key.status === 'FAILING' && failing) return `Failing for ${span(between(failing, now))}`;
   if (key.status === 'BLOCKED' && blocked) return `Blocked for ${span(between(blocked, now))} by a failing task`;
   const [wait] = key.waits;
-  if (key.status === 'ERRORS' && (!wait || wait.reason === 'SCHEDULED')) return 'Its last attempt failed';
+  if (key.status === 'ERRORS' && (!wait || wait.reason === 'SCHEDULED')) return 'The last attempt failed';
   if (wait) return waitOf(key, now);
   return key.in_flight ? 'Waiting for the response' : 'Nothing to send';
 }
@@ -108,7 +108,7 @@ export class KeyList {
         keys.map((key) => ({key: key.key, cells: cellsOf(this.queue, key, this.found.now)})),
         this.nothing(),
       ),
-      this.pager.view(isShared && "Flow control is not in use, so only the queue's limits apply.", !keys.length),
+      this.pager.view(isShared && "This queue does not limit its keys separately, so only the queue's own limits apply.", !keys.length),
     );
   }
 }

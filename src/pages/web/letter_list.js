@@ -8,14 +8,14 @@ import {h} from './dom.js';
 import {cache, live, parameter, remember} from './live.js';
 import {session} from './session.js';
 import {count, counted, idOf} from './text.js';
-import {action, ago, button, card, empty, refused, table} from './widgets.js';
+import {action, ago, button, card, empty, refused, table, tooltipOf} from './widgets.js';
 
 /**
  * @typedef {import('./api.js').Json} Json
  * @typedef {import('./dom.js').Child} Child
  * `which` has the members of a request that select dead letters. `names` or `cause` say the same to the user.
  * @typedef {{which: Json, count: number, names?: string[], cause?: string}} Selection
- * @typedef {{id: string, name: string, href: string, cells: Child[]}} Letter
+ * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[]}} Letter  `detail` is shown below the name
  * A queue or subscription with dead letters. `groups` returns `{count, groups: [{key, text, count, time}]}`.
  * `select` returns the `which` of some of these groups, or null if the API cannot express it.
  * @typedef {{name: string, noun: string, hint: string, consequence: string, columns: import('./widgets.js').Column[],
@@ -23,7 +23,7 @@ import {action, ago, button, card, empty, refused, table} from './widgets.js';
  *   list: (filter: string, cause: string, token: string, now: string) => Promise<{letters: Letter[], next?: string}>,
  *   select: (filter: string, groups: Json[], cause?: string) => Json | null,
  *   redrive: (which: Json) => Promise<string>, remove: (which: Json) => Promise<string>,
- *   edit: (id: string) => Promise<string | void>}} Source
+ *   edit: (id: string) => Promise<string | void>, editNeeds: string[]}} Source
  */
 
 const GROUPS_MS = 10_000;
@@ -56,7 +56,7 @@ export function deleteLetters(source, selection, then) {
   const isExact = selection.which.ids || selection.which.ended_before;
   return ask({
     title: `Delete ${what} of ${idOf(source.name)}?`,
-    text: `Deleted dead letters cannot be restored.${isExact ? '' : ' Any that were not counted yet are deleted too.'}`,
+    text: `Deleted dead letters cannot be restored.${isExact ? '' : ' This also deletes matching dead letters that arrive before you confirm.'}`,
     quote: quoteOf(selection),
     action: `Delete ${what}`,
     isDangerous: true,
@@ -191,7 +191,7 @@ export class LetterList {
       key: id,
       cells: [
         this.checkbox([letter], `Select ${name}`),
-        h('a', {href: letter.href}, name),
+        [h('a', {href: letter.href, title: tooltipOf(name)}, name), letter.detail],
         ...letter.cells,
         [
           action(['sluice.deadLetters.redrive', source.name], '', () => redriveLetters(source, selection, unselect), {
@@ -199,7 +199,7 @@ export class LetterList {
             style: 'quiet',
             label: `Redrive ${name}`,
           }),
-          action(['sluice.deadLetters.redrive', source.name], '', () => source.edit(id), {icon: 'edit', style: 'quiet', label: `Edit ${name}`}),
+          action([source.editNeeds, source.name], '', () => source.edit(id), {icon: 'edit', style: 'quiet', label: `Edit ${name}`}),
           action(['sluice.deadLetters.delete', source.name], '', () => deleteLetters(source, selection, unselect), {icon: 'trash', style: 'quiet', label: `Delete ${name}`}),
         ],
       ],
@@ -244,9 +244,9 @@ export class LetterList {
         ? groupsView(source, found, this.groupsShown, show, this.restart)
         : empty('search', 'No dead letter matches this search'),
       found.other_count > 0 &&
-        h('div', {class: 'foot'}, `${count(found.other_count)} more have rarer causes. A search finds them.`),
+        h('div', {class: 'foot'}, `Not shown: ${counted(found.other_count, 'dead letter')} with rarer causes. Use the search to find them.`),
       found.is_complete === false &&
-        h('div', {class: 'foot'}, 'Only the first part of the backlog is counted. An action on a group applies to all of it.'),
+        h('div', {class: 'foot'}, 'There are too many dead letters to count them all. Redriving or deleting a group also affects those that were not counted.'),
       groups.length > this.groupsShown &&
         h(
           'div',
@@ -284,7 +284,7 @@ export class LetterList {
           {title: 'Actions', style: 'tools'},
         ],
         letters.map((letter) => this.row(letter)),
-        empty('search', 'None on this page'),
+        empty('search', 'No dead letter matches on this page'),
       ),
       this.pager.view(null, !letters.length),
     );
@@ -297,7 +297,7 @@ export class LetterList {
       return h(
         'div',
         {class: 'card'},
-        empty('check', 'No dead letters', `A ${source.noun} appears here when its retries are exhausted.`),
+        empty('check', 'No dead letters', `A ${source.noun} appears here when it has failed and is no longer retried.`),
       );
     const total = rows(found.groups).find((group) => found.cause && group.key === found.cause)?.count ?? found.count;
     return [

@@ -27,7 +27,7 @@ let noticeCount = 0;
 export function messageOf(error) {
   if (error instanceof Problem) return error.message;
   console.error(error);
-  return `Internal error in this page: ${error}`;
+  return `Internal error in the console: ${error}. Reload the page, and please report the error if it happens again.`;
 }
 
 /** @param {typeof notices} list */

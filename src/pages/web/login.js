@@ -14,7 +14,7 @@ const FIELD = {
   required: true,
   hint: 'It stays in this tab until you log out or close the tab.',
 };
-const REFUSED = 'This token was refused.';
+const REFUSED = 'The server did not accept this token.';
 
 export class LogIn {
   /** @param {boolean} wasRefused the token that the tab had is not valid any more @param {() => void} onsuccess */
@@ -43,7 +43,7 @@ export class LogIn {
       this.onsuccess();
     } catch (error) {
       token.clear();
-      this.error = /** @type {{status?: number}} */ (error).status === 401 ? REFUSED : messageOf(error);
+      this.error = /** @type {{status?: number}} */ (error).status === 401 ? `${REFUSED} Check that you copied all of it.` : messageOf(error);
     } finally {
       live.draw();
     }

@@ -7,15 +7,20 @@ import {ago, card, link, table} from './widgets.js';
 
 /** @type {Record<string, string>} */
 const CAUSES = {
-  'task exhausted': 'The last attempt failed',
-  'task expired': "Older than the queue's task TTL",
-  'dead_letter evicted': "The queue's dead letters reached their limit",
-  'dead_letter expired': 'Older than the dead letter TTL',
+  'task exhausted': 'The last attempt failed, and was not retried',
+  'task expired': "Not delivered within the queue's task TTL",
+  'dead_letter evicted': 'Deleted to make room for newer dead letters',
+  'dead_letter expired': 'Deleted after the time for which dead letters are kept',
   'message expired': "Not acknowledged within the subscription's retention",
   'message subscription_expired': 'The subscription expired because it was not used',
   'message lost': 'Stored in a damaged part of the log',
   'message no_subscription': 'The topic had no subscription',
 };
+
+/** Leaves out the tasks that a redrive has put back into their queue. If one fails again, the server counts it again.
+ * @param {Admin.Loss[]} losses */
+export const withoutRedriven = (losses) =>
+  losses.map((loss) => ({...loss, count: loss.count - (loss.redriven ?? 0)})).filter(({count}) => count > 0);
 
 /** @param {Admin.Loss} loss */
 function resourceCell({resource, reason}) {
@@ -28,7 +33,7 @@ function resourceCell({resource, reason}) {
 export const lossesCard = (losses, now) =>
   card(
     'Not delivered',
-    h('span', {class: 'soft'}, 'Last 7 days, since the server started'),
+    h('span', {class: 'soft'}, 'In the last 7 days, or since the server started'),
     table(
       'Not delivered',
       [{title: 'Resource', style: 'name'}, {title: 'Removed'}, {title: 'Why', style: 'wide'}, {title: 'Most recently'}],

@@ -59,7 +59,7 @@ const contentCard = (message) =>
     'Content',
     null,
     message.data === undefined
-      ? empty('lock', 'The content is not available', 'It is no longer stored, or you may not see it.')
+      ? empty('lock', 'The content is not available', 'Either the message is no longer stored, or you do not have permission to read it.')
       : h(
           'div',
           {class: 'body'},
@@ -87,7 +87,7 @@ function inSubscription(name, id) {
     const selection = {which: {ids: [id]}, count: 1, names: [title]};
     return [
       action(['sluice.deadLetters.redrive', source.name], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
-      action(['sluice.deadLetters.redrive', source.name], 'Edit and republish', () => source.edit(id), {icon: 'edit'}),
+      action([source.editNeeds, source.name], 'Edit and republish', () => source.edit(id), {icon: 'edit'}),
       action(['sluice.deadLetters.delete', source.name], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];
   };
@@ -123,7 +123,7 @@ function inSubscription(name, id) {
         isLetter
           ? whyPanel({
               tone: 'bad',
-              headline: `Retries were exhausted after ${counted(deliveriesOf(message), 'attempt')}`,
+              headline: `Failed after ${counted(deliveriesOf(message), 'attempt')}`,
               text: h(
                 'p',
                 {},

@@ -32,9 +32,9 @@ async function edit(subscription, id, then) {
   const {
     messages: [message],
   } = await query('messages:peek', {subscription, page_size: 1, after: String(BigInt(id) - 1n)});
-  if (message?.message_id !== id) throw new Problem('This dead letter no longer exists.');
+  if (message?.message_id !== id) throw new Problem('This dead letter no longer exists. Someone may have redriven or deleted it.');
   const text = fromBase64(message.data)?.replace(/\r\n?/g, '\n');
-  if (text === undefined || !sourceOf(message)) throw new Problem('Only dead letters whose data is text can be edited here.');
+  if (text === undefined || !sourceOf(message)) throw new Problem('The console cannot edit this message, because its data is binary or it is not a dead letter.');
   const {topic} = await get(pubsubPath(sourceOf(message)));
   /** Kept, so that submitting again after a failed deletion publishes no second message. @type {Json | undefined} */
   let published;
@@ -67,11 +67,11 @@ export const messageLetters = (subscription, then) => ({
   name: subscription,
   noun: 'message',
   hint: 'Find in data, attributes or key',
-  consequence: 'Each is redelivered only to the subscription in which it failed.',
+  consequence: 'Each message is delivered again, but only to the subscription in which it failed.',
   columns: [
     {title: 'Message', style: 'name'},
     {title: 'Data', style: 'wide'},
-    {title: 'Failed in'},
+    {title: 'Failed in', style: 'key'},
     {title: 'Attempts', style: 'n'},
     {title: 'Failed', style: 'n'},
   ],
@@ -124,7 +124,7 @@ export const messageLetters = (subscription, then) => ({
     const [refusal] = rows(done.refused);
     if (refusal && !done.redriven) throw new Problem(`Message ${refusal.id} was not redriven: ${refusal.text}`);
     then?.();
-    return `Redrove ${counted(done.redriven, 'message')}.${refusal ? ` Others stayed, such as message ${refusal.id}: ${refusal.text}` : ''}`;
+    return `Redrove ${counted(done.redriven, 'message')}.${refusal ? ` Some could not be redriven, such as message ${refusal.id}: ${refusal.text}` : ''}`;
   },
   async remove(which) {
     const done = await command('messages:delete', {subscription, ...which});
@@ -132,4 +132,5 @@ export const messageLetters = (subscription, then) => ({
     return `Deleted ${counted(done.deleted, 'dead letter')}.`;
   },
   edit: (id) => edit(subscription, id, then),
+  editNeeds: ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete'],
 });

@@ -64,7 +64,7 @@ export class Backlog {
     return h(
       'div',
       {class: 'card'},
-      h('div', {class: 'head'}, h('span', {class: 'soft'}, 'Shown without leasing them.'), this.search.view()),
+      h('div', {class: 'head'}, h('span', {class: 'soft'}, 'Looking at messages here does not affect their delivery.'), this.search.view()),
       table(
         'Messages',
         [
@@ -209,7 +209,7 @@ export class Tail {
           h(
             'span',
             {class: `pulse ${isLive ? 'good' : 'calm'}`},
-            `Messages of ${idOf(this.topic)} as they are published. Nothing is consumed.`,
+            `Messages of ${idOf(this.topic)} as they are published. Watching does not consume them.`,
           ),
         ),
         this.search.view(),
@@ -235,7 +235,7 @@ export class Tail {
                   commandView(publishCommand(this.topic)),
                 ),
           ),
-      this.skipped > 0 && h('div', {class: 'foot'}, `The tail has skipped ${counted(this.skipped, 'message')}.`),
+      this.skipped > 0 && h('div', {class: 'foot'}, `Skipped ${counted(this.skipped, 'message')}, because they arrived faster than this page can show them.`),
     );
   }
 }

@@ -25,7 +25,7 @@ function backupState({cluster, backup_age_seconds}) {
     'span',
     {class: 'soft'},
     age === undefined ? 'No backup' : `Newest backup: ${span(age)} ago`,
-    cluster?.backups?.restorable === false && [' ', badge('Would not survive the loss of all disks', 'warn')],
+    cluster?.backups?.restorable === false && [' ', badge('Not enough to recover if all disks are lost', 'warn')],
   );
 }
 
@@ -39,7 +39,7 @@ export const startedEmptyBanner = ({shard, started_empty}) =>
     h(
       'span',
       {},
-      `${shard ? `The shard ${shard}` : 'This server'} started empty within the last day, beside backups of other data. `,
+      `${shard ? `The shard ${shard}` : 'This server'} started without any data within the last day, although backups of earlier data exist. `,
       'If it has lost its disk, stop it and run ',
       h('code', {}, 'sluice restore'),
       '.',

@@ -8,7 +8,7 @@ import {h} from './dom.js';
 import {icon} from './icons.js';
 import {listTopics} from './lists.js';
 import {address, cache} from './live.js';
-import {lossesCard} from './losses.js';
+import {lossesCard, withoutRedriven} from './losses.js';
 import {startedEmptyBanner} from './nodes.js';
 import {may} from './permissions.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
@@ -62,7 +62,7 @@ function attentionItem(row) {
       {class: 'cause'},
       isTroubled(row)
         ? headlineOf(row)
-        : `Retries were exhausted${sources && ` in ${sources}`}${words ? '. The last failure:' : ''}`,
+        : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried${words ? '. The last failure:' : ''}`,
       row.failing_key_count
         ? [row.status === 'PAUSED' ? '. Failing: ' : ': ', failingKeyLinks(row)]
         : row.status === 'FAILING' && failure?.key && [', last for the key ', keyLink(row.name, failure.key)],
@@ -137,7 +137,7 @@ class Overview {
     const banners = this.startedEmpty.map(startedEmptyBanner);
     if (this.isEmpty) return [banners, welcome()];
     const {queues, subscriptions, attention} = this;
-    const losses = [queues.losses, subscriptions.losses].flatMap(rows);
+    const losses = withoutRedriven([queues.losses, subscriptions.losses].flatMap(rows));
     const space = [queues.space, subscriptions.space].flatMap(rows);
     const areHeld = [queues.queues, subscriptions.subscriptions].some((list) => rows(/** @type {Row[]} */ (list)).some(isHeld));
     // Exhausted tasks need attention only for as long as their dead letters exist.
@@ -163,7 +163,7 @@ class Overview {
       troubles > 0
         ? card(
             'Needs attention',
-            troubles > items.length && h('span', {class: 'soft'}, `The first ${items.length}`),
+            troubles > items.length && h('span', {class: 'soft'}, `Showing the first ${items.length}`),
             h('ul', {class: 'attention'}, items),
           )
         : isFine && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),

@@ -30,7 +30,7 @@ export async function copy(text, what) {
     isCopied = document.execCommand('copy');
     document.oncopy = null;
   }
-  notice(isCopied ? `Copied the ${what}.` : 'The browser does not allow copying.', !isCopied);
+  notice(isCopied ? `Copied the ${what}.` : 'The browser blocked access to the clipboard. Select the text and copy it yourself.', !isCopied);
 }
 
 /** @param {string} what @param {() => string} text */

@@ -28,7 +28,7 @@ export const TOPIC_SETTINGS = [
     label: 'Retention',
     kind: DURATION,
     placeholder: 'None',
-    hint: 'Keeps acknowledged messages for seeks: 10m to 31d.',
+    hint: 'How long to keep messages so that a subscription can seek back to them, from 10m to 31d.',
   },
   LABELS,
 ];
@@ -273,8 +273,8 @@ export async function seek(name) {
     action: 'Seek',
     isDangerous: true,
     text:
-      `Earlier messages are acknowledged without a delivery; ${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. ` +
-      'Later ones are redelivered, if the subscription or its topic has retained them.',
+      `${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. Messages from before the point that you choose are acknowledged without being delivered. ` +
+      'Later messages are delivered again, if the subscription or its topic has retained them.',
     fields: [
       {name: 'ago', label: 'Go back by', placeholder: '10m', isHalf: true},
       {name: 'time', label: 'Or to a local time', type: 'datetime-local', isHalf: true},

@@ -15,28 +15,29 @@ import {settingsTab} from './settings.js';
 import {taskLetters} from './task_letters.js';
 import {TaskList} from './task_list.js';
 import {count, counted, idOf, placeOf, rate} from './text.js';
-import {evidence, failingKeyLinks, headlineOf, reasonsOf, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
+import {causeList, evidence, failingKeyLinks, headlineOf, reasonLine, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
 import {action, ago, heading, keyLink, link} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
 const GROUPS_MS = 30_000;
 
-/** A failing queue without the reasons that would point to a healthy key, and without the warning that has its own line.
- * @param {Admin.Queue} queue @returns {Admin.Queue} */
-function withRelevantReasons(queue) {
-  const [limited] = rows(queue.limited_keys);
-  const harmless = queue.status === 'FAILING' && limited?.status === 'HEALTHY' ? limited.waits[0] : undefined;
-  /** @param {Admin.Reason} each */
-  const isRelevant = ({reason, text}) => reason !== 'KEYS_FAILING' && !(harmless && text.startsWith(harmless.text));
-  const waits = queue.waits.filter(isRelevant);
-  const warnings = queue.warnings.filter(isRelevant);
-  if (queue.failing_key_count) {
-    const keys = queue.failing_key_count === 1 ? 'one key' : `${count(queue.failing_key_count)} keys`;
-    const text = `the attempts of ${keys} have failed for at least ten minutes, without a success`;
-    warnings.unshift({reason: 'KEYS_FAILING', text, until: ''});
-  }
-  return {...queue, waits, warnings};
+/** How many of the recent attempts failed, and for which key. @param {Admin.Queue} queue */
+function failuresLine({name, recent_attempts: attempts, recent_failures: failures, last_failure: last}) {
+  const share = attempts === 1 ? 'The last attempt failed' : `${count(failures)} of the last ${count(attempts)} attempts failed`;
+  return [share, last?.key && [attempts === 1 ? ', for the key ' : ', most recently for the key ', keyLink(name, last.key)], '.'];
+}
+
+/** One line for each cause. While a queue is failing, a healthy key at its limit is left out, since it would seem to be the cause.
+ * @param {Admin.Queue} queue */
+function causesOf(queue) {
+  const isFailing = queue.status === 'FAILING';
+  const harmless = rows(queue.limited_keys).filter(({status}) => isFailing && status === 'HEALTHY');
+  const lines = [...queue.warnings, ...queue.waits]
+    .filter((each) => !harmless.some(({key}) => key === each.key))
+    .map((each) => [reasonLine(each, queue.now), each.reason === 'KEYS_FAILING' && [' Affected: ', failingKeyLinks(queue)]]);
+  if (isFailing && !queue.failing_key_count) return [failuresLine(queue), ...lines];
+  return lines.length ? lines : ['The next task is about to be sent.'];
 }
 
 class Queue {
@@ -77,22 +78,15 @@ class Queue {
   why() {
     const {name, queue, group} = this;
     const failure = queue.last_failure;
-    const isKeyInText = queue.status === 'FAILING' && !queue.failing_key_count && Boolean(failure);
+    const isKeyInText = queue.status === 'FAILING' && !queue.failing_key_count;
     const isLimited =
       queue.status !== 'FAILING' && ['RATE', 'CONCURRENCY', 'KEY_RATE', 'KEY_CONCURRENCY'].includes(queue.waits[0]?.reason);
     return whyPanel({
       tone: toneOf(statusOf(queue)),
       headline: headlineOf(queue),
-      text:
-        queue.status === 'HEALTHY' && queue.waits.length === 1 && queue.waits[0].reason === 'RATE'
-          ? h('p', {}, `Tasks are due, but max_dispatches_per_second allows only ${rate(queue.configured_rate)}.`)
-          : [
-              reasonsOf(withRelevantReasons(queue), queue.now),
-              isKeyInText && failure.key && h('p', {}, 'The last failed attempt had the key ', keyLink(name, failure.key), '.'),
-            ],
+      text: causeList(causesOf(queue)),
       remedy: isLimited && action(['cloudtasks.queues.update', name], 'Change limits', () => editQueue(name)),
       evidence: [
-        Boolean(queue.failing_key_count) && h('div', {class: 'evidence'}, h('span', {}, 'Failing keys'), failingKeyLinks(queue)),
         failure &&
           (queue.status !== 'HEALTHY' || failure.text !== group?.text) &&
           evidence(['Last failure, ', ago(failure.time, queue.now)], failure.text, [

@@ -19,14 +19,14 @@ export const QUEUE_SETTINGS = [
     kind: NOT_ZERO,
     placeholder: '100',
     group: 'Retries',
-    hint: 'Then the task becomes a dead letter. -1: no limit.',
+    hint: 'After this many attempts, a task becomes a dead letter. Enter -1 for no limit.',
   },
   {
     name: 'retryConfig.maxRetryDuration',
     label: 'Retry duration',
     kind: DURATION,
     placeholder: 'None',
-    hint: 'If set, retries end only when this has passed too.',
+    hint: 'If set, a task is retried for at least this long, even beyond the maximum attempts.',
   },
   {name: 'retryConfig.minBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: '100ms'},
   {name: 'retryConfig.maxBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: '1h'},
@@ -89,7 +89,7 @@ export async function purgeQueue(name) {
     title: `Purge ${idOf(name)}?`,
     action: 'Purge queue',
     isDangerous: true,
-    text: `This permanently deletes all tasks of ${idOf(name)} in ${placeOf(name)}, now ${counted(tasks, 'task')}. Dead letters are kept.`,
+    text: `This permanently deletes all tasks of ${idOf(name)} in ${placeOf(name)}. It now has ${counted(tasks, 'task')}. Dead letters are kept.`,
     fields: in_flight ? [{name: 'cancel', type: 'checkbox', label: `Also abort ${counted(in_flight, 'open request')}`}] : [],
     async submit({cancel}) {
       await (cancel ? command('queues:purge', {queue: name, cancel_attempts: true}) : post(`${tasksPath(name)}:purge`));
@@ -126,7 +126,7 @@ export const requestFields = (request) => [
     value: request.method ?? 'POST',
     choices: Object.fromEntries(METHODS.map((each) => [each, each])),
   },
-  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'One name: value per line.'},
+  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'Write one header per line, as Name: value.'},
   {name: 'body', label: 'Body', rows: 6, value: request.text},
 ];
 
@@ -174,10 +174,10 @@ export function replayTask(name, historyId) {
   return ask({
     title: `Replay ${id}?`,
     action: 'Replay task',
-    text: 'This creates a new task with the same request. Unless the request sets its own webhook-id, the receiver gets a new one.',
+    text: 'This sends the same request again, as a new task. The copy gets a new webhook-id unless the request sets its own, so the receiver may process it a second time.',
     async submit() {
       const {missing} = await command('tasks:replay', request);
-      if (missing) throw new Problem('The history no longer has this request.');
+      if (missing) throw new Problem('The history no longer has this request, so it cannot be replayed.');
       go('find-task', {find: originalId(id)});
       return `Created a copy of ${id}.`;
     },

@@ -23,7 +23,7 @@ const nameCell = ({kind, resource}) =>
 export const spaceCard = (holders) =>
   card(
     'Disk space',
-    h('span', {class: 'soft'}, 'The largest holders, updated every 30 seconds'),
+    h('span', {class: 'soft'}, 'What uses the most, updated every 30 seconds'),
     table(
       'Disk space',
       [{title: 'Resource', style: 'name'}, {title: 'Size'}, {title: 'Contents', style: 'wide'}],

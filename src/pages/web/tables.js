@@ -86,7 +86,7 @@ export const subscriptionTable = (subscriptions, rates, otherwise) =>
       {title: 'Subscription', style: 'name'},
       {title: 'Status'},
       {title: 'Why', style: 'wide'},
-      {title: 'Topic'},
+      {title: 'Topic', style: 'key'},
       {title: 'Backlog', style: 'n'},
       {title: 'Leased', style: 'n'},
       {title: 'Oldest', style: 'n'},

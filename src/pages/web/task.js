@@ -2,7 +2,7 @@
 // Task: why it waits or how it ended, its request, and the response to each attempt. The parameter `letter` selects one of
 // several dead letters with the same name.
 
-import {explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
+import {explainQueue, explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
 import {attemptsView, failureText, headerOf, requestCard, requestLine} from './attempts.js';
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
@@ -20,7 +20,7 @@ import {action, card, empty, facts, heading, keyLink, link, refused} from './wid
 /** @typedef {Admin.Task & Admin.DeadLetter} Details */
 
 const REQUEST_MS = 60_000;
-const EDIT_PERMISSIONS = ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete', 'cloudtasks.tasks.create'];
+const NOT_KEPT = "The headers and body were not kept, so this task cannot be replayed. To keep them from now on, set the queue's history to Full.";
 
 /** Whether only a summary of the task is left. @param {Details} task */
 const isFinished = (task) => task.state === 'COMPLETED' || Boolean(task.history_id);
@@ -54,6 +54,10 @@ class Task {
   request = {};
   /** @type {ReturnType<typeof cache<Json>>} */
   cached = cache(REQUEST_MS);
+  /** The User-Agent that the queue sends in place of the stored one, if any. */
+  userAgent = '';
+  /** @type {ReturnType<typeof cache<Admin.Queue>>} */
+  cachedQueue = cache(REQUEST_MS);
 
   async find() {
     const id = parameter('letter');
@@ -88,15 +92,14 @@ class Task {
     return {
       ...request,
       key,
-      isOverridden:
-        Object.keys(httpTarget).some((name) => name !== 'headerOverrides') ||
-        overrides.some((line) => !/^sluice-/i.test(line) || line.includes('user-agent=')),
+      isOverridden: Object.keys(httpTarget).some((name) => name !== 'headerOverrides') || overrides.some((line) => !/^sluice-/i.test(line)),
       isSigned: overrides.some((line) => /^sluice-sign:/i.test(line)) || Boolean(page?.keys?.[0]?.settings.sign),
     };
   }
 
   async load() {
-    const task = await this.find();
+    const [task, queue] = await Promise.all([this.find(), this.cachedQueue('', () => optional(explainQueue(this.queue)))]);
+    this.userAgent = queue.user_agent ?? '';
     this.request = isFinished(task)
       ? {...task.request}
       : await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
@@ -126,7 +129,7 @@ class Task {
     return [
       copies,
       action(['sluice.deadLetters.redrive', queue], 'Redrive', () => redriveLetters(source, selection), {icon: 'redrive', style: 'primary'}),
-      action([EDIT_PERMISSIONS, queue], 'Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
+      action([source.editNeeds, queue], 'Edit and redrive', () => source.edit(task.id), {icon: 'edit'}),
       action(['sluice.deadLetters.delete', queue], 'Delete', () => deleteLetters(source, selection), {style: 'danger'}),
     ];
   }
@@ -143,7 +146,7 @@ class Task {
         text: h('p', {}, `The target responded with ${task.http_status} after ${latency(task.latency_seconds)}.`),
       });
     }
-    if (isFinished(task)) return whyPanel({tone, headline: 'Not completed', text: h('p', {}, sentence(task.summary, task.now))});
+    if (isFinished(task)) return whyPanel({tone, headline: 'Not delivered', text: h('p', {}, sentence(task.summary, task.now))});
     const failure = attempts.find((each) => !each.isInFlight);
     const words =
       failure &&
@@ -156,9 +159,9 @@ class Task {
       return whyPanel({tone, icon: 'clock', headline: waitOf(task, task.now), text: reasonsOf(task, task.now), evidence: words});
     return whyPanel({
       tone,
-      headline: `Retries were exhausted after ${tries}`,
+      headline: `Failed after ${tries}`,
       evidence: words,
-      text: h('p', {}, 'The queue keeps this task as a dead letter. A redrive starts its attempts again.'),
+      text: h('p', {}, 'The task is kept as a dead letter. Once the cause is fixed, redrive it to send it again.'),
     });
   }
 
@@ -168,12 +171,15 @@ class Task {
       // The copied command must not take credentials to a host that the server keeps them from.
       const isMoved = request.url && originOf(request.url) !== originOf(task.url);
       const headers = Object.fromEntries(Object.entries(request.headers).filter(([name]) => !(isMoved && /^(authorization|cookie)$/i.test(name))));
+      // An App Engine task, whose URL is relative, keeps its own User-Agent.
+      const hasQueueAgent = Boolean(this.userAgent) && URL.canParse(task.url);
+      if (hasQueueAgent) headers['User-Agent'] = this.userAgent;
       const notes = isFinished(task)
-        ? ['This is the request as it was created. Settings of its key or queue may have changed what was sent.']
+        ? [`This is the request as it was created${hasQueueAgent ? ", with the queue's current User-Agent" : ''}. Settings of its key or queue may have changed what was sent.`]
         : [
             `Each attempt also has the X-CloudTasks headers${request.has_token ? ' and an Authorization header with a new token' : ''}.`,
-            isMoved && "This is the URL of its key. The task's own Authorization and Cookie headers are not sent there.",
-            request.isOverridden && "The queue's HTTP target overrides parts of this request.",
+            isMoved && "The key's URL replaces the task's own. The task's Authorization and Cookie headers are not sent to that address.",
+            request.isOverridden && "The queue changes parts of this request before it is sent. See httpTarget in the queue's settings.",
           ];
       // Only signing adds a webhook-id.
       const isSigned = request.isSigned || Boolean(task.webhook_id && !headerOf(headers, 'webhook-id'));
@@ -187,7 +193,7 @@ class Task {
         {class: 'body'},
         task.url && requestLine(task.method, task.url),
         isFinished(task)
-          ? h('p', {class: 'soft'}, task.replayable ? 'The history keeps this request, but you may not read it.' : 'The headers and body are not kept.')
+          ? h('p', {class: 'soft'}, task.replayable ? 'The history has this request, but you do not have permission to read it.' : NOT_KEPT)
           : refused(request),
       ),
     );

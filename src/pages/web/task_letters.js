@@ -2,7 +2,7 @@
 // Dead letters of a queue (docs/reference/admin-api.md).
 
 import {command, explainQueue, post, query, rows, tasksPath} from './api.js';
-import {responseCell, targetCell} from './attempts.js';
+import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask} from './dialogs.js';
 import {address} from './live.js';
 import {requestFields, requestOf} from './queue_actions.js';
@@ -31,17 +31,17 @@ async function createSuccessor(queue, letter, httpRequest) {
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
 async function edit(queue, id, then) {
   const [letter] = (await query('dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters;
-  if (!letter) throw new Problem('This dead letter no longer exists.');
+  if (!letter) throw new Problem('This dead letter no longer exists. Someone may have redriven or deleted it.');
   const text = fromBase64(letter.body)?.replace(/\r\n?/g, '\n');
   if (!/^https?:/i.test(letter.url) || letter.has_token || text === undefined) {
-    throw new Problem('Only tasks with a URL, without a token and with a text body can be edited here.');
+    throw new Problem('The console cannot edit this task, because it has a binary body, a token or an App Engine target. You can still redrive it unchanged.');
   }
   /** Kept, so that submitting again after a failed deletion creates no second task. @type {import('./api.js').Json | undefined} */
   let created;
   return ask({
     title: `Edit and redrive ${idOf(letter.name)}`,
     action: 'Redrive',
-    text: 'This replaces the dead letter with a new task, which keeps its name unless that was generated.',
+    text: 'This replaces the dead letter with a new task. If you chose the name of the task, the new one has the same name.',
     fields: requestFields({...letter, text}),
     async submit(values) {
       // A form changes line breaks, so a body that was not edited keeps its bytes.
@@ -62,11 +62,11 @@ export const taskLetters = (queue, then, key = '') => ({
   name: queue,
   noun: 'task',
   hint: 'Find in name, URL, body or response',
-  consequence: 'Each is due immediately, with its attempts reset. The limits of the queue apply.',
+  consequence: "Each task goes back into the queue and starts again with its first attempt. The queue's limits still apply.",
   columns: [
     {title: 'Task', style: 'name'},
+    ...(key ? [] : [KEY_COLUMN]),
     {title: 'Last response', style: 'wide'},
-    {title: 'Target', style: 'wide'},
     {title: 'Attempts', style: 'n'},
     {title: 'Failed', style: 'n'},
   ],
@@ -86,9 +86,10 @@ export const taskLetters = (queue, then, key = '') => ({
         id: letter.id,
         name: idOf(letter.name),
         href: address('task', {name: letter.name, letter: letter.id}),
+        detail: targetLine(letter),
         cells: [
+          ...(key ? [] : [keyCell(letter)]),
           responseCell({message: letter.last_message, ...letter.attempts.at(-1)}),
-          targetCell(letter),
           count(letter.dispatch_count),
           ago(letter.end_time, now),
         ],
@@ -108,7 +109,7 @@ export const taskLetters = (queue, then, key = '') => ({
     const done = await command('dead-letters:redrive', {queue, ...which});
     const left = done.name_taken.length;
     if (done.redriven) then?.(done.tasks[0].name);
-    return `Redrove ${counted(done.redriven, 'task')}.${left ? ` ${count(left)} stayed, because other tasks have their names.` : ''}`;
+    return `Redrove ${counted(done.redriven, 'task')}.${left ? ` Skipped ${counted(left, 'dead letter')}, because a waiting task has the same name.` : ''}`;
   },
   async remove(which) {
     const done = await command('dead-letters:delete', {queue, ...which});
@@ -116,4 +117,5 @@ export const taskLetters = (queue, then, key = '') => ({
     return `Deleted ${done.deleted === 1 ? `the dead letter ${idOf(done.deleted_tasks[0])}` : counted(done.deleted, 'dead letter')}.`;
   },
   edit: (id) => edit(queue, id, then),
+  editNeeds: ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete', 'cloudtasks.tasks.create'],
 });

@@ -2,10 +2,10 @@
 // The tasks of a queue, or of one of its keys, by state and text, and why each waits.
 
 import {notLoaded, optional, query, rows} from './api.js';
-import {httpBadge, responseCell, targetCell} from './attempts.js';
+import {httpBadge, KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {address} from './live.js';
+import {address, cache, here} from './live.js';
 import {commandView} from './payload.js';
 import {deleteTask, runTask} from './queue_actions.js';
 import {count, idOf, latency} from './text.js';
@@ -22,29 +22,30 @@ const STATES = {
   'COMPLETED': 'Completed',
 };
 
-/** @param {Admin.Task[]} tasks @param {string} now @param {import('./dom.js').Child} otherwise */
-function backlogTable(tasks, now, otherwise) {
-  const hasFailures = tasks.some((row) => row.attempts.length);
+/** The history shows completed tasks better, so only a server without one offers that state. */
+const {COMPLETED: _, ...WAITING_STATES} = STATES;
+const HISTORY_MS = 60_000;
+
+/** @param {Admin.Task[]} tasks @param {string} now @param {boolean} showsKey @param {import('./dom.js').Child} otherwise */
+function backlogTable(tasks, now, showsKey, otherwise) {
   return table(
     'Tasks',
     [
       {title: 'Task', style: 'name'},
-      {title: 'State'},
-      {title: 'Why'},
+      ...(showsKey ? [KEY_COLUMN] : []),
+      {title: 'State', style: 'wide'},
       {title: 'Attempts', style: 'n'},
-      {title: 'Last response', style: hasFailures ? 'wide' : ''},
-      {title: 'Target', style: 'wide'},
+      {title: 'Last response', style: 'wide'},
       {title: 'Actions', style: 'tools'},
     ],
     tasks.map((row) => ({
       key: row.name,
       cells: [
-        link('task', row.name),
-        statusBadge(row.state),
-        waitOf(row, now),
+        [link('task', row.name), targetLine(row)],
+        ...(showsKey ? [keyCell(row)] : []),
+        h('div', {}, statusBadge(row.state), h('small', {}, waitOf(row, now))),
         count(row.dispatch_count),
         responseCell(row.attempts.at(-1)),
-        targetCell(row),
         [
           action(['cloudtasks.tasks.run', row.name], '', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${idOf(row.name)}`}),
           action(['cloudtasks.tasks.delete', row.name], '', () => deleteTask(row.name), {icon: 'trash', style: 'quiet', label: `Delete ${idOf(row.name)}`}),
@@ -61,8 +62,7 @@ const completedTable = (tasks, now, otherwise) =>
     'Completed tasks',
     [
       {title: 'Task', style: 'name'},
-      {title: 'Response'},
-      {title: 'Target', style: 'wide'},
+      {title: 'Response', style: 'wide'},
       {title: 'Attempts', style: 'n'},
       {title: 'Latency', style: 'n'},
       {title: 'Completed', style: 'n'},
@@ -70,9 +70,8 @@ const completedTable = (tasks, now, otherwise) =>
     tasks.map((row) => ({
       key: `${row.name} ${row.end_time}`,
       cells: [
-        link('task', row.name),
+        [link('task', row.name), targetLine(row)],
         httpBadge(row.http_status),
-        targetCell(row),
         count(row.dispatch_count),
         latency(row.latency_seconds),
         ago(row.end_time, now),
@@ -87,6 +86,9 @@ export class TaskList {
   state = new Choice('State', STATES, this.pager.restart);
   /** @type {import('./api.js').Optional<Admin.TaskPage> & {filter: string, state: string, page_token: string, isSearching: unknown}} */
   found = notLoaded();
+  hasHistory = false;
+  /** @type {ReturnType<typeof cache<import('./api.js').Optional<Admin.TaskHistory>>>} */
+  cachedHistory = cache(HISTORY_MS);
 
   /** @param {string} queue @param {() => boolean} hasRun whether the queue has sent anything lately
    * @param {string} [key] */
@@ -96,8 +98,16 @@ export class TaskList {
     this.hasRun = hasRun;
   }
 
+  get historyAddress() {
+    return address(this.key ? 'key' : 'queue', {name: this.queue, key: this.key, tab: 'history'});
+  }
+
   async load() {
     const {queue, key} = this;
+    this.hasHistory = Boolean((await this.cachedHistory('', () => optional(query('tasks:history', {queue, page_size: 1})))).enabled);
+    this.state.options = this.hasHistory ? WAITING_STATES : STATES;
+    // A bookmark may still name the completed tasks.
+    if (this.hasHistory && here().parameters.state === 'COMPLETED') return location.replace(this.historyAddress);
     const request = {queue, key, filter: this.search.value, state: this.state.value, page_token: this.pager.token};
     const list = await optional(query('tasks:list', request));
     if (request.filter !== this.search.value || request.state !== this.state.value) return; // the next refresh has the new request
@@ -109,17 +119,10 @@ export class TaskList {
   }
 
   noCompletedTask() {
-    const {queue, key} = this;
-    const {filter} = this.found;
-    return empty(
-      filter || key ? 'search' : 'check',
-      filter || key ? "None of the queue's last 100 completed tasks matches" : 'No task has completed since the server started',
-      'The history has earlier tasks.',
-      [
-        /^[\w-]+$/.test(filter) && h('a', {class: 'button', href: address('find-task', {find: filter})}, 'Search the history for this id'),
-        h('a', {class: 'button', href: address(key ? 'key' : 'queue', {name: queue, key, tab: 'history'})}, 'Open the history'),
-      ],
-    );
+    const about = "This server keeps no history, so it remembers only the queue's last 100 completed tasks.";
+    return this.found.filter || this.key
+      ? empty('search', 'No completed task matches', about)
+      : empty('check', 'No task has completed since the server started', about);
   }
 
   nothing() {
@@ -127,13 +130,15 @@ export class TaskList {
     if (found.refusal) return refused(found);
     if (found.isSearching) return empty('search', 'Searching…');
     if (found.state === 'COMPLETED') return this.noCompletedTask();
-    if (found.filter || found.state || found.page_token || found.next_page_token) return empty('search', 'No task matches here');
+    if (found.filter || found.state || found.page_token || found.next_page_token) return empty('search', found.next_page_token ? 'No task matches so far' : 'No waiting task matches');
     return this.hasRun()
       ? empty(
           'check',
           'The backlog is empty',
           null,
-          button('Show completed tasks', () => this.state.choose('COMPLETED')),
+          this.hasHistory
+            ? h('a', {class: 'button', href: this.historyAddress}, 'Show finished tasks')
+            : button('Show completed tasks', () => this.state.choose('COMPLETED')),
         )
       : empty(
           'queue',
@@ -150,9 +155,9 @@ export class TaskList {
       'div',
       {class: 'card'},
       h('div', {class: 'head'}, this.state.buttons(), this.search.view()),
-      (state === 'COMPLETED' ? completedTable : backlogTable)(tasks, now, this.nothing()),
+      state === 'COMPLETED' ? completedTable(tasks, now, this.nothing()) : backlogTable(tasks, now, !this.key, this.nothing()),
       this.pager.view(
-        state === 'COMPLETED' && tasks.length > 0 && "This covers only the queue's last 100 since the server started. The History tab has more.",
+        state === 'COMPLETED' && tasks.length > 0 && "This list has only the queue's last 100 completed tasks since the server started.",
         !tasks.length,
       ),
     );

@@ -101,8 +101,8 @@ export function parsePairs(text) {
   for (const line of text.split('\n').filter((each) => each.trim())) {
     const colon = line.indexOf(':');
     const name = line.slice(0, Math.max(colon, 0)).trim();
-    if (!name) throw new Problem(`"${line}" does not have the form name: value.`);
-    if (pairs.has(name)) throw new Problem(`"${name}" is given twice.`);
+    if (!name) throw new Problem(`"${line}" needs a colon between the name and the value.`);
+    if (pairs.has(name)) throw new Problem(`"${name}" appears twice. Remove one of the lines.`);
     pairs.set(name, line.slice(colon + 1).trim());
   }
   return Object.fromEntries(pairs);

@@ -6,7 +6,7 @@ import {h} from './dom.js';
 import {icon} from './icons.js';
 import {address} from './live.js';
 import {between, capitalised, count, counted, relative, sentence} from './text.js';
-import {badge, keyLink} from './widgets.js';
+import {badge, clipped, keyLink} from './widgets.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
@@ -16,7 +16,7 @@ import {badge, keyLink} from './widgets.js';
 /** @type {Record<string, string>} */
 const REASONS = {
   SCHEDULED: 'Scheduled',
-  BACKOFF: 'Backing off',
+  BACKOFF: 'Waiting to retry',
   QUEUE_PAUSED: 'The queue is paused',
   QUEUE_DISABLED: 'The queue is disabled',
   RATE: 'At the rate limit',
@@ -24,13 +24,13 @@ const REASONS = {
   CONCURRENCY: 'At the concurrency limit',
   SERVER_CAPACITY: 'The server is at capacity',
   IN_FLIGHT: 'Waiting for the response',
-  BEHIND: 'Behind earlier ones',
+  BEHIND: 'Waiting in line',
   LOADING: 'Being read from disk',
   KEY_RATE: "At the key's rate limit",
   KEY_THROTTLED: "The key's receiver is overloaded",
   KEY_CONCURRENCY: "At the key's concurrency limit",
   KEY_UNRESPONSIVE: "The key's receiver is not responding",
-  KEY_ORDER: 'Behind the oldest task of the key',
+  KEY_ORDER: "Waiting for the key's oldest task",
   KEY_PAUSED: 'The key is paused',
   HELD: 'Deliveries are held',
   TURN: "Waiting for the key's turn",
@@ -43,22 +43,21 @@ const REASONS = {
   ALL_RETRIED: 'Waiting for redelivery',
   LEASE_LIMIT: 'At the limit of leased messages',
   KEYS_TAKEN: 'Ordering keys are blocked',
-  PUSH_PAUSED: 'Backing off after a failed push',
+  PUSH_PAUSED: 'Waiting after a failed push',
   PUSH_BUSY: 'The endpoint is busy',
   READING: 'Being read from disk',
   LEASED: 'Leased to a receiver',
   RETRIED: 'Waiting for redelivery',
-  BEHIND_KEY: 'Behind earlier ones of its key',
+  BEHIND_KEY: 'Behind an earlier message with its key',
   FORWARDING: 'Moving to the dead letter topic',
   EXPIRED: 'Expired',
   NOT_STORED: 'No longer stored',
-  ACKNOWLEDGED_EARLY: 'Acknowledged before an earlier one of its key',
+  ACKNOWLEDGED_EARLY: 'Acknowledged ahead of an earlier message',
   DONE: 'Acknowledged or skipped',
   FILTERED: 'Excluded by the filter',
   DEAD_LETTERED: 'Moved to the dead letter topic',
   BEFORE_SUBSCRIPTION: 'Published before the subscription existed',
 };
-const QUOTED_MAX = 240;
 const FAILING_KEYS_SHOWN = 3;
 /** The reasons whose time is that of the next attempt. */
 const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED', 'KEY_RATE', 'KEY_THROTTLED']);
@@ -92,6 +91,8 @@ const TONES = {
   EXHAUSTED: 'bad',
   EXPIRED: 'warn',
 };
+/** The API also calls a task EXHAUSTED if a status in `no-retry` ended it at once. @type {Record<string, string>} */
+const STATE_NAMES = {EXHAUSTED: 'Failed'};
 /** @type {Record<Tone, import('./icons.js').Icon>} */
 const ICONS = {good: 'check', warn: 'clock', bad: 'alert', calm: 'pause', info: 'clock'};
 
@@ -100,7 +101,7 @@ export const toneOf = (status) => TONES[status] ?? 'calm';
 /** @param {string} constant */
 const wordsOf = (constant) => capitalised(constant.toLowerCase().replaceAll('_', ' '));
 /** @param {string} status of a queue, subscription or key, or the state of a task */
-export const statusBadge = (status) => badge(wordsOf(status), toneOf(status));
+export const statusBadge = (status) => badge(STATE_NAMES[status] ?? wordsOf(status), toneOf(status));
 
 /** Whether the server holds its deliveries. @param {{waits: Admin.Reason[]}} resource */
 export const isHeld = (resource) => rows(resource.waits).some(({reason}) => reason === 'HELD');
@@ -112,7 +113,7 @@ export const heldBanner = () =>
     'p',
     {class: 'banner warn'},
     icon('alert'),
-    h('span', {}, 'Deliveries are held. They continue when the server is started without ', h('code', {}, '--hold-deliveries'), ', or when a hand-over has ended.'),
+    h('span', {}, 'The server is holding all deliveries. To release them, restart it without ', h('code', {}, '--hold-deliveries'), '. During a hand-over, they continue when the next node has taken over.'),
   );
 
 /** Links to the first failing keys of a queue, and to the list of the others. @param {Admin.Queue} queue */
@@ -129,12 +130,15 @@ export function failingKeyLinks({name, failing_keys: some, failing_key_count: to
   );
 }
 
+/** When the next attempt is due, such as `in 3 min`, if the reason tells. @param {Admin.Reason} reason @param {string} now */
+const dueOf = ({reason, until}, now) => (TIMED.has(reason) && until && between(now, until) >= 1 ? relative(until, now) : '');
+
 /** The first reason in a few words. @param {{waits: Admin.Reason[]}} resource @param {string} now */
 export function waitOf(resource, now) {
   const [wait] = rows(resource.waits);
-  if (!wait) return 'Nothing blocks it';
-  const isTimed = TIMED.has(wait.reason) && wait.until && between(now, wait.until) >= 1;
-  return (REASONS[wait.reason] ?? wordsOf(wait.reason)) + (isTimed ? `, due ${relative(wait.until, now)}` : '');
+  if (!wait) return 'Ready to send';
+  const due = dueOf(wait, now);
+  return (REASONS[wait.reason] ?? wordsOf(wait.reason)) + (due && `, due ${due}`);
 }
 
 /** What matters most about a queue or subscription, in a few words.
@@ -150,22 +154,28 @@ export function headlineOf(resource) {
   return waitOf(resource, resource.now);
 }
 
-/** All warnings and reasons as sentences, without the response that they quote: the panel has a line for it.
+/** A reason as one line. Pointing at it shows the server's full explanation. @param {Admin.Reason} reason @param {string} now */
+export function reasonLine(reason, now) {
+  const full = sentence(reason.text, now);
+  if (!reason.brief) return full;
+  const due = dueOf(reason, now);
+  return h('span', {title: full}, sentence(reason.brief, now), due && ` The next attempt is due ${due}.`);
+}
+
+/** The lines below the headline of a panel. @param {Child[]} lines */
+export const causeList = (lines) =>
+  h(
+    'ul',
+    {class: 'causes'},
+    lines.map((line) => line && h('li', {}, line)),
+  );
+
+/** One line for each warning and reason. PUSH_FAILING is left out, because the panel quotes that failure below.
  * @param {{summary: string} & Partial<Pick<Admin.Queue, 'status' | 'waits' | 'warnings'>>} resource @param {string} now */
 export function reasonsOf(resource, now) {
-  const texts = [...rows(resource.warnings).filter(({reason}) => reason !== 'PUSH_FAILING'), ...rows(resource.waits)].map(
-    ({text}) => text,
-  );
-  if (!resource.waits?.length && resource.status !== 'FAILING') texts.push(resource.summary);
-  const failures = resource.status === 'FAILING' && resource.summary.match(/^[^(;]* last [^(;]*failed(?= \()/);
-  if (failures) texts.unshift(failures[0]);
-  return h(
-    'p',
-    {},
-    (texts.length ? texts : [resource.summary])
-      .map((text) => sentence(text.replace(/^(its last attempt failed) \(.*\);/, '$1;'), now))
-      .join(' '),
-  );
+  const reasons = [...rows(resource.warnings).filter(({reason}) => reason !== 'PUSH_FAILING'), ...rows(resource.waits)];
+  const needsSummary = !reasons.length || (!resource.waits?.length && resource.status !== 'FAILING');
+  return causeList([...reasons.map((each) => reasonLine(each, now)), needsSummary && sentence(resource.summary, now)]);
 }
 
 /** A line of a panel that quotes a failure. @param {Child} label @param {string} text @param {Child} [tools] */
@@ -174,7 +184,7 @@ export const evidence = (label, text, tools) =>
     'div',
     {class: 'evidence'},
     h('span', {}, label),
-    h('code', {}, text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}…` : text),
+    clipped(text),
     tools,
   );
 

@@ -16,6 +16,8 @@ import {date, idOf, placeOf, relative} from './text.js';
  * @typedef {{icon?: Icon, style?: string, label?: string}} Look
  */
 
+const SHORT_NAME_MAX = 16;
+
 /** @param {string} text @param {() => void} onclick @param {Look} [look] */
 export const button = (text, onclick, look = {}) =>
   h(
@@ -29,14 +31,18 @@ export const button = (text, onclick, look = {}) =>
  * @param {import('./permissions.js').Need} need @param {string} text @param {() => Promise<string | void>} run @param {Look} [look] */
 export const action = (need, text, run, look) => session.hasActions && may(need) && button(text, () => act(run), look);
 
+/** A table may shorten a long name, so pointing at it shows all of it. @param {Child} text */
+export const tooltipOf = (text) => typeof text === 'string' && text.length > SHORT_NAME_MAX && text;
+
 /** A link to the page of a resource. @param {string} page @param {string} name @param {Child} [text] */
-export const link = (page, name, text = idOf(name)) => h('a', {href: address(page, {name})}, text);
+export const link = (page, name, text = idOf(name)) => h('a', {href: address(page, {name}), title: tooltipOf(text)}, text);
 
 /** @param {string} name of a subscription or topic @param {string} id @param {string} [text] */
 export const messageLink = (name, id, text = id) => h('a', {href: address('message', {name, id})}, text);
 
 /** @param {string} queue @param {string} key @param {string} [text] */
-export const keyLink = (queue, key, text = key) => h('a', {class: 'verbatim', href: address('key', {name: queue, key})}, text);
+export const keyLink = (queue, key, text = key) =>
+  h('a', {class: 'verbatim', href: address('key', {name: queue, key}), title: tooltipOf(text)}, text);
 
 /** The first cell of a row: the id of a resource, and where it is. @param {string} page @param {string} name @param {string} [shard] */
 export const nameCell = (page, name, shard) => [link(page, name), h('small', {}, placeOf(name), shard && ` · shard ${shard}`)];
@@ -85,8 +91,10 @@ export const empty = (symbol, title, text, tools) =>
     tools && h('div', {class: 'actions'}, tools),
   );
 
+export const NO_PERMISSION = 'You do not have permission to see this';
+
 /** In place of a part that the server did not provide. @param {import('./api.js').Json} response of `optional` */
-export const refused = (response) => empty('lock', response.isMissing ? 'Not found' : 'You may not see this', response.refusal);
+export const refused = (response) => empty('lock', response.isMissing ? 'Not found' : NO_PERMISSION, response.refusal);
 
 /** Values with their names; those without a value are left out. @param {[string, Child][]} list @param {string} [style] */
 export const facts = (list, style = 'facts') =>
@@ -97,7 +105,7 @@ export const facts = (list, style = 'facts') =>
   );
 
 /**
- * `style`: `n` for numbers, `wide` takes the remaining width, `tools` hides the title.
+ * `style`: `n` is for numbers, `name` and `key` shorten long texts, `wide` takes the remaining width, and `tools` hides the title.
  * @typedef {{title: string, style?: string, head?: Child}} Column
  * @typedef {{key: string, cells: Child[], more?: Child}} Row  `more` is shown below the row
  */
