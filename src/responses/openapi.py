@@ -130,6 +130,9 @@ def document(version: str) -> Schema:
 
 
 if __name__ == "__main__":
+    # The document is too long for a string literal, which compilers may limit to 64 KiB.
+    text = json.dumps(document(sys.argv[2]), indent=1) + "\n"
+    rows = "".join("".join(f"{byte}," for byte in line.encode()) + "\n" for line in text.splitlines(keepends=True))
     pathlib.Path(sys.argv[1]).write_text(
-        "namespace sluice::admin {\nextern const char* const kOpenApiDocument;\n"
-        f'const char* const kOpenApiDocument = R"json({json.dumps(document(sys.argv[2]), indent=1)}\n)json";\n}}\n')
+        f"namespace sluice::admin {{\nconst char kOpenApiBytes[] = {{\n{rows}0}};\n"
+        "extern const char* const kOpenApiDocument;\nconst char* const kOpenApiDocument = kOpenApiBytes;\n}\n")
