@@ -13,6 +13,7 @@ namespace sluice::config {
 struct DeliveryOptions {
   std::vector<std::string> allow;  // dispatch::HostPattern
   std::vector<std::string> deny;
+  bool public_only = false;
   std::string proxy;                  // dispatch::HttpProxy; empty: none
   std::vector<std::string> no_proxy;  // dispatch::ProxyTable::AddException
   bool proxy_from_environment = false;

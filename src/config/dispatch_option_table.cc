@@ -92,6 +92,10 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                  "Targets that tasks and pushes must not reach. Use * to block everything that is "
                  "not in dispatch.allow. The most specific rule wins.",
                  ParseOutboundRules, &O::delivery, &D::deny));
+  add(SwitchOption("dispatch.public_only",
+                   "Send tasks, pushes and the requests of jobs only to public addresses, and to "
+                   "the exact names and private ranges in dispatch.allow.",
+                   &O::delivery, &D::public_only));
   add(ParsedTextOption("dispatch.proxy", "URL",
                        "HTTP proxy for tasks and pushes: http://[USER:PASSWORD@]HOST:PORT.",
                        ParseProxyUrl, &O::delivery, &D::proxy));

@@ -219,6 +219,25 @@ TEST_F(DnsTest, ANameThatOnlyTheProxyResolvesIsCheckedByTheRulesForNames) {
   EXPECT_EQ(target_->requests().at(0).target, "http://unknown.test/");
 }
 
+TEST_F(DnsTest, PublicOnlyPassesAnUnresolvedNameToTheProxyOnlyIfTheNameIsAllowed) {
+  HttpClient client(
+      {.policy = OutboundPolicy({*HostPattern::Parse(kUnknownName), *HostPattern::Parse("*.test"),
+                                 *HostPattern::Parse("127.0.0.2")},
+                                {}, /*is_public_only=*/true),
+       .proxies = {.for_http = *HttpProxy::Parse(target_->Url(""))}});
+  State().moving_address = nullptr;
+  EXPECT_THAT(Fetch(client, UrlAt(kMovingName), kTestTimeout).message,
+              testing::HasSubstr("public_only, because this server could not resolve"));
+  EXPECT_THAT(Fetch(client, UrlAt(kManyName), kTestTimeout).message,
+              testing::HasSubstr("public_only, because the host's address is not public"));
+  EXPECT_EQ(target_->request_count(), 0u);
+
+  EXPECT_EQ(Fetch(client, UrlAt(kUnknownName), kTestTimeout).http_status, 200);
+  // The denial ends as soon as the name resolves to an allowed address.
+  State().moving_address = "127.0.0.2";
+  EXPECT_EQ(Fetch(client, UrlAt(kMovingName), kTestTimeout).http_status, 200);
+}
+
 TEST_F(DnsTest, AHangingLookupDoesNotDelayOthers) {
   constexpr int kNames = 50;
   std::vector<Pending> hanging(kNames);

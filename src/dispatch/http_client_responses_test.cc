@@ -90,7 +90,7 @@ TEST(ExposedResponses, PrivateAddressesNeedARuleThatNamesThem) {
   EXPECT_FALSE(exposes("10.0.0.0/8:443", "10.1.2.3"));
   EXPECT_FALSE(exposes("*", "168.63.129.16"));
   EXPECT_TRUE(exposes("other.example", "172.32.0.1"));
-  EXPECT_TRUE(exposes("other.example", "2001:db8::1"));
+  EXPECT_TRUE(exposes("other.example", "2a00::1"));
 }
 
 }  // namespace

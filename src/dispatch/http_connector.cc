@@ -99,7 +99,9 @@ void HttpConnector::CheckAddressesForProxy(const HostLookup& lookup, env::Monoto
   route_->lookup_expiry = (is_resolved ? lookup.done_at : now) + kAddressLifetime;
   route_->has_exposed_addresses = is_resolved;
   if (!is_resolved) {
-    route_->failure = policy_.Denial(route_->destination);
+    route_->failure = policy_.DenialOfUnresolved(route_->destination);
+    // The name may be allowed once it resolves, so a failed lookup must not deny it for a minute.
+    if (route_->failure.has_value()) route_->lookup_expiry = env::MonotonicTime::min();
     return;
   }
   for (const std::string& text : lookup.addresses) {

@@ -46,9 +46,17 @@ const std::vector<HostPattern>& PrivateRanges() {
   static const std::vector<HostPattern> kRanges = [] {
     std::vector<HostPattern> ranges;
     for (const std::string_view range :
-         {"0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "172.16.0.0/12",
-          "192.0.0.0/24", "192.168.0.0/16", "198.18.0.0/15", "240.0.0.0/4", "::1", "64:ff9b:1::/48",
-          "fc00::/7", "fec0::/10"}) {
+         {// Loopback, private networks and carrier-grade NAT.
+          "0.0.0.0/8", "10.0.0.0/8", "100.64.0.0/10", "127.0.0.0/8", "172.16.0.0/12",
+          "192.168.0.0/16", "::1", "64:ff9b:1::/48", "fc00::/7", "fec0::/10",
+          // Ranges for protocols, documentation, benchmarks, multicast and future use. Some
+          // networks use them as further private ranges.
+          "192.0.0.0/24", "192.0.2.0/24", "192.88.99.0/24", "198.18.0.0/15", "198.51.100.0/24",
+          "203.0.113.0/24", "224.0.0.0/4", "240.0.0.0/4", "2001:db8::/32", "3fff::/20",
+          // Teredo and 6to4 addresses contain an IPv4 address, which may be private.
+          "2001::/23", "2002::/16",
+          // Public IPv6 addresses are assigned only from 2000::/3.
+          "::/3", "4000::/2", "8000::/1"}) {
       ranges.push_back(*HostPattern::Parse(range));
     }
     for (const DefaultRule& rule : DefaultRules()) {
@@ -75,10 +83,18 @@ std::string DefaultDenial(std::string_view rule, std::string_view remedy) {
                      remedy);
 }
 
+/// The message omits the address of a name, because the customer who chose the URL may read it.
+std::string PublicOnlyDenial(const Destination& destination, std::string_view cause) {
+  return fmt::format(
+      "denied by dispatch.public_only, because {}; to allow it, add {} to dispatch.allow", cause,
+      destination.ToString());
+}
+
 }  // namespace
 
-OutboundPolicy::OutboundPolicy(std::vector<HostPattern> allowed, std::vector<HostPattern> denied)
-    : allowed_(std::move(allowed)), denied_(std::move(denied)) {}
+OutboundPolicy::OutboundPolicy(std::vector<HostPattern> allowed, std::vector<HostPattern> denied,
+                               bool is_public_only)
+    : allowed_(std::move(allowed)), denied_(std::move(denied)), is_public_only_(is_public_only) {}
 
 std::optional<std::string> OutboundPolicy::Denial(const Destination& destination) const {
   if (const HostPattern* const denied = MostSpecific(denied_, destination)) {
@@ -94,7 +110,18 @@ std::optional<std::string> OutboundPolicy::Denial(const Destination& destination
         fmt::format("{} ({})", pattern.text(), what),
         is_range && destination.address ? destination.address->ToString() : destination.name);
   }
+  if (is_public_only_ && destination.address && !IsPublicOrExplicitlyAllowed(destination)) {
+    return PublicOnlyDenial(destination, "the host's address is not public");
+  }
   return std::nullopt;
+}
+
+std::optional<std::string> OutboundPolicy::DenialOfUnresolved(
+    const Destination& destination) const {
+  std::optional<std::string> denial = Denial(destination);
+  if (denial || !is_public_only_ || IsPublicOrExplicitlyAllowed(destination)) return denial;
+  return PublicOnlyDenial(destination,
+                          "this server could not resolve the host to check its address");
 }
 
 bool OutboundPolicy::Overrides(const HostPattern& default_rule,
@@ -128,7 +155,7 @@ bool OutboundPolicy::AllowsAdminApi(const Destination& destination) const {
   });
 }
 
-bool OutboundPolicy::ExposesResponses(const Destination& destination) const {
+bool OutboundPolicy::IsPublicOrExplicitlyAllowed(const Destination& destination) const {
   const HostPattern* const allowed = MostSpecific(allowed_, destination);
   if (allowed != nullptr && allowed->kind() == HostPattern::Kind::kName) return true;
   if (!destination.address.has_value()) return false;

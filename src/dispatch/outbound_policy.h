@@ -11,6 +11,9 @@
 // as specific. A wide allow rule therefore cannot open these destinations by accident, and the
 // owner of an allowed name cannot reach them by changing the name's address.
 //
+// Finally, dispatch.public_only denies all other private addresses, unless an allow rule names the
+// destination explicitly. The rule must have its exact name, or a range within its private network.
+//
 // Threading: a policy is immutable, so any thread may use it.
 
 #include <optional>
@@ -24,11 +27,16 @@ namespace sluice::dispatch {
 class OutboundPolicy {
  public:
   OutboundPolicy() = default;
-  OutboundPolicy(std::vector<HostPattern> allowed, std::vector<HostPattern> denied);
+  OutboundPolicy(std::vector<HostPattern> allowed, std::vector<HostPattern> denied,
+                 bool is_public_only = false);
 
   /// Returns the reason why `destination` is denied, or nullopt if it is allowed. The reason names
   /// the rule. Address rules do not match a destination whose name has not been resolved.
   [[nodiscard]] std::optional<std::string> Denial(const Destination& destination) const;
+
+  /// Works like Denial, for a name that we cannot resolve but would pass to a proxy. Its address
+  /// will never be checked, so dispatch.public_only denies it unless a rule allows the exact name.
+  [[nodiscard]] std::optional<std::string> DenialOfUnresolved(const Destination& destination) const;
 
   /// Returns the reason why `url` is denied, if the denial is certain without resolving its host.
   /// For a URL that cannot be sent at all, returns the reason for that.
@@ -46,14 +54,18 @@ class OutboundPolicy {
   /// Returns whether clients may read the responses of `destination`. They may if it has a public
   /// address, if an allow rule has exactly its name, or if it matches an allowed range that lies
   /// within its private network. An unknown address counts as private.
-  [[nodiscard]] bool ExposesResponses(const Destination& destination) const;
+  [[nodiscard]] bool ExposesResponses(const Destination& destination) const {
+    return IsPublicOrExplicitlyAllowed(destination);
+  }
 
  private:
+  [[nodiscard]] bool IsPublicOrExplicitlyAllowed(const Destination& destination) const;
   [[nodiscard]] bool Overrides(const HostPattern& default_rule,
                                const Destination& destination) const;
 
   std::vector<HostPattern> allowed_;
   std::vector<HostPattern> denied_;
+  bool is_public_only_ = false;
 };
 
 /// Returns the message which explains that a delivery to the admin API at `destination` is denied.

@@ -69,7 +69,8 @@ StatusOr<dispatch::HttpClient::Options> LoadDeliverySettings(
   dispatch::HttpClient::Options client;
   SLUICE_ASSIGN_OR_RETURN(auto allowed, HostPatterns(delivery.allow));
   SLUICE_ASSIGN_OR_RETURN(auto denied, HostPatterns(delivery.deny));
-  client.policy = dispatch::OutboundPolicy(std::move(allowed), std::move(denied));
+  client.policy =
+      dispatch::OutboundPolicy(std::move(allowed), std::move(denied), delivery.public_only);
   SLUICE_ASSIGN_OR_RETURN(client.proxies, LoadProxies(delivery, read_variable));
   client.transfer.is_tls_verified = !options.dispatch_skip_tls_verification;
   SLUICE_RETURN_IF_ERROR(CheckCertificates(delivery, client.transfer.is_tls_verified));

@@ -100,6 +100,7 @@ front::cluster::OwnerLink::Settings ComparedSettings(const Context& context) {
            std::to_string(context.access == nullptr ? 0 : context.access->tokens_digest())},
           {"dispatch.allow", as_set(options.delivery.allow)},
           {"dispatch.deny", as_set(options.delivery.deny)},
+          {"dispatch.public_only", options.delivery.public_only ? "true" : "false"},
           {"dispatch.signing_secrets", std::to_string(context.signing_file->digest())},
           {"tokens.issuer", options.tokens_issuer},
           {"tokens.service_accounts", as_set(options.tokens_service_accounts)}};

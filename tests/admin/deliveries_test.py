@@ -115,6 +115,59 @@ class Policy(DeliveryTest):
         wait_until(target.count, SOON, server.output)
 
 
+class PublicOnly(DeliveryTest):
+    """All targets here are on loopback. src/dispatch/outbound_policy_test.cc classifies other addresses."""
+
+    DENIAL = "denied by dispatch.public_only"
+
+    @staticmethod
+    def by_name(url):
+        return url.replace("127.0.0.1", "localhost")
+
+    def test_tasks_pushes_and_jobs_reach_a_private_address_only_once_it_is_allowed(self):
+        target = self.target()
+        server = self.start("--dispatch-public-only", "--dispatch-allow", "*")
+        job = "projects/local/locations/local/jobs/report"
+        request = {"uri": self.by_name(target.url), "httpMethod": "POST", "body": base64.b64encode(b"job").decode()}
+        self.call(server, "POST", "/v1/projects/local/locations/local/jobs", {"name": job, "schedule": "0 3 1 6 *", "httpTarget": request})
+        self.call(server, "POST", f"/v1/{job}:run", {})
+        for name in (self.create_task(server, target.url, b"task"), self.create_task(server, self.by_name(target.url), b"name"),
+                     self.push(server, target.url, b"push"), job):
+            self.assert_explained(server, name, self.DENIAL)
+        self.assertEqual(target.count(), 0)
+        server.stop()
+        server = self.start("--dispatch-public-only", "--dispatch-allow", target.url.removeprefix("http://"))
+        self.call(server, "POST", f"/v1/{job}:run", {})
+        wait_until(lambda: set(target.bodies()) == {b"task", b"name", b"push", b"job"}, SOON, server.output)
+
+    def test_neither_a_redirect_nor_the_url_of_a_key_leads_to_a_private_address(self):
+        private = self.target()
+        allowed = self.target(answer=lambda _: (307, {"Location": private.url}))
+        server = self.start("--dispatch-public-only", "--dispatch-follow-redirects", "--dispatch-allow", allowed.url.removeprefix("http://"))
+        self.assert_explained(server, self.create_task(server, allowed.url), self.DENIAL)
+        self.assertGreater(allowed.count(), 0)
+
+        update = "POST", "/admin/v1/keys:update"
+        self.assertIn(self.DENIAL, send_request(server.address, *update, {"queue": QUEUE, "key": "acme", "url": private.url}, status=400).text)
+        # A name is accepted, because its address can change. Each connection is checked instead.
+        self.call(server, *update, {"queue": QUEUE, "key": "acme", "url": self.by_name(private.url)})
+        request = {"url": allowed.url + "/replaced", "headers": {"Sluice-Key": "acme"}}
+        task = self.call(server, "POST", f"/v2/{QUEUE}/tasks", {"task": {"httpRequest": request}})
+        self.assert_explained(server, task["name"], f"add {self.by_name(private.url).removeprefix('http://')} to dispatch.allow")
+        self.assertEqual(private.count(), 0)
+
+    def test_the_proxy_may_be_private_but_the_targets_behind_it_may_not(self):
+        proxy, private, allowed = self.target(), self.target(), self.target()
+        server = self.start("--dispatch-public-only", "--dispatch-proxy", proxy.url,
+                            "--dispatch-allow", self.by_name(allowed.url).removeprefix("http://"))
+        for name in (self.create_task(server, private.url), self.create_task(server, self.by_name(private.url).replace("http:", "https:")),
+                     self.push(server, self.by_name(private.url))):
+            self.assert_explained(server, name, self.DENIAL)
+        self.create_task(server, self.by_name(allowed.url) + "/x")
+        wait_until(proxy.count, SOON, server.output)
+        self.assertEqual([each.path for each in proxy.requests], [self.by_name(allowed.url) + "/x"])
+
+
 class StrictMode(DeliveryTest):
     def moved_target(self):
         return self.target(answer=lambda request: (302, {"Location": "new"}) if request.path == "/old" else 200)

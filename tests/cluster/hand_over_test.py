@@ -165,9 +165,10 @@ class HandOver(PostgresCase):
         files[0].write_text(SECRET + "\n")
         files[1].write_text("# nothing yet\n")
         self.cluster = self.new_cluster(self.url, size=0)
-        owner = self.cluster.add("--dispatch-signing-secrets", str(files[0]))
+        owner = self.cluster.add("--dispatch-signing-secrets", str(files[0]), "--dispatch-allow", "127.0.0.1")
         self.cluster.start()
-        standby = self.cluster.add("--dispatch-signing-secrets", str(files[1]), "--dispatch-deny", "10.0.0.0/8")
+        standby = self.cluster.add("--dispatch-signing-secrets", str(files[1]), "--dispatch-allow", "127.0.0.1",
+                                   "--dispatch-deny", "10.0.0.0/8", "--dispatch-public-only")
         self.cluster.start()
         self.command(owner, "queues", "create", "hooks", "--max-attempts=1")
         self.command(owner, "queues", "pause", "hooks")
@@ -175,15 +176,15 @@ class HandOver(PostgresCase):
 
         def await_differences(node, keys):
             wait_until(lambda: [each.get("differences") for each in node.status()["nodes"]] == [None, keys], READY_SECONDS, node.status)
-        await_differences(owner, ["dispatch.deny", "dispatch.signing_secrets"])
-        self.assertIn(f'sluice_cluster_differing_settings{{standby="{standby.address}"}} 2', owner.http("GET", "/metrics")[1])
+        await_differences(owner, ["dispatch.deny", "dispatch.public_only", "dispatch.signing_secrets"])
+        self.assertIn(f'sluice_cluster_differing_settings{{standby="{standby.address}"}} 3', owner.http("GET", "/metrics")[1])
         self.assertIn("dispatch.signing_secrets", self.command(standby, "cluster").stdout)
         self.assertIn("dispatch.signing_secrets", self.command(standby, "cluster", "hand-over").stderr)
         self.command(standby, "queues", "resume", "hooks")
         wait_until(lambda: "cannot be signed" in standby.http("GET", f"/v2/{name}")[1], READY_SECONDS, standby.output)
         files[1].write_text(f"\ufeff  {SECRET}  # the same secret\r\n")
         self.assertEqual(target.wait_for(1)[0].header("X-CloudTasks-TaskRetryCount"), "0")
-        await_differences(standby, ["dispatch.deny"])
+        await_differences(standby, ["dispatch.deny", "dispatch.public_only"])
 
     def test_a_mistyped_journal_founds_no_second_cluster(self):
         store = Minio(self.folder)
