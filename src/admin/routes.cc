@@ -32,6 +32,7 @@ std::span<const Route> Routes() {
 
       {{"GET",    "/admin/v1/whoami",               {}, kCaller},                                         &GetCaller, kNone, &ShardApi::ShowCaller},
       {{"GET",    "/admin/v1/openapi.json",         {}, kCaller},                                         &GetOpenApiDocument, kNodeLocal},
+      {{"GET",    "/admin/v1/presets",              {}, kCaller},                                         &GetQueuePresets, kNodeLocal},
       {{"GET",    "/metrics",                       P("sluice.metrics.get")},                             &GetMetrics, kNodeLocal},
       {{"GET",    "/admin/v1/explain/*",            P("sluice.resources.explain"), kPath},                &GetExplanation},
       {{"POST",   "/admin/v1/overview",             P("sluice.resources.overview"), kProject, "project"}, &GetOverview, kNone, &ShardApi::ShowOverview},

@@ -57,8 +57,9 @@ TEST(Routes, NoAdminRouteIsOpenToAllOrHiddenByAnEarlierOne) {
     EXPECT_FALSE(rule->is_open_to_all()) << rule->path;
     // These two return only what the caller may read.
     if (rule->path == "/admin/v1/whoami" || rule->path == "/admin/v1/tasks:find") continue;
-    // These two read no data.
+    // These read no data.
     if (rule->path == "/admin/v1/jobs:preview" || rule->path == "/admin/v1/openapi.json") continue;
+    if (rule->path == "/admin/v1/presets") continue;
     ASSERT_TRUE(rule->permission.has_value()) << rule->path;
     EXPECT_TRUE(access::FindRole("admin")->permissions.Has(*rule->permission)) << rule->path;
     EXPECT_FALSE(access::FindRole("sender")->permissions.Has(*rule->permission)) << rule->path;

@@ -11,7 +11,7 @@ sluice_library(sluice_config
     access_bindings.cc access_option_table.cc access_options.cc app_engine_defaults.cc cluster_option_table.cc config.cc
     dispatch_option_table.cc engine_call.cc key_text.cc limit_options.cc messaging_declarations.cc messaging_rules.cc
     cron_list.cc header_options.cc job_declarations.cc notes.cc option_table.cc
-    other_files.cc queue_apply.cc queue_list.cc queue_settings.cc resource_changes.cc target_changes.cc resource_yaml.cc server_options.cc short_declarations.cc
+    other_files.cc queue_apply.cc queue_list.cc queue_preset.cc queue_settings.cc resource_changes.cc target_changes.cc resource_yaml.cc server_options.cc short_declarations.cc
     shard_list_reader.cc shard_rules.cc undone_changes.cc yaml_reader.cc
   DEPS
     sluice_access sluice_api_jobs sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener sluice_front_services

@@ -62,6 +62,7 @@ queues:
     jitter: true
     user_agent: Shop/1.0
     sign: hooks
+    preset: webhooks
 )",
                                               kFile);
   ASSERT_TRUE(config.ok()) << config.status();

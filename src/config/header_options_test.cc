@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/sluice_headers.h"
+#include "base/value_text.h"
 #include "config/config.h"
 #include "config/engine_call.h"
 #include "config/queue_apply.h"
@@ -164,6 +165,48 @@ TEST(HeaderOptions, TheFileChangesOnlyTheOptionsThatItDeclares) {
               ElementsAre("dispatch_deadline unset -> 30s", "flow_control.rate 5/s -> unset"));
   EXPECT_THAT(stored(), ElementsAre("X-A: b", "Sluice-Queue: history=full deadline=30s"));
   EXPECT_THAT(apply(second), IsEmpty());
+}
+
+/// Applies an entry to an empty engine, and returns the retry settings and headers of its queue.
+std::vector<std::string> SettingsOfNewQueue(const std::string& keys) {
+  front::testing::MachineEngine engine;
+  EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).failures, IsEmpty());
+  EXPECT_THAT(ApplyQueues(Entry(keys).value(), engine).changes, IsEmpty());
+  const engine::Reply reply =
+      Call(engine, engine::GetQueue{QueueName::Parse(kHooks).value()}, absl::Seconds(5));
+  const core::QueueConfig& config = std::get<core::Queue>(*reply).config;
+  std::vector<std::string> lines = Lines(config.targets.http().headers);
+  lines.push_back(fmt::format("{} attempts, {} to {}", config.retry.max_attempts,
+                              DurationText(config.retry.min_backoff),
+                              DurationText(config.retry.max_backoff)));
+  return lines;
+}
+
+TEST(QueuePreset, TheFileAcceptsIt) {
+  EXPECT_THAT(
+      SettingsOfNewQueue("  preset: webhooks"),
+      ElementsAre("Sluice-Flow-Control: concurrency=10",
+                  "Sluice-Queue: deadline=30s history=full jitter", "19 attempts, 5s to 4h"));
+  EXPECT_THAT(
+      ErrorOf("  preset: webhook"),
+      EndsWith("f.yaml:3:11: queues[0].preset: there is no preset \"webhook\"; choose webhooks"));
+}
+
+TEST(QueuePreset, OtherKeysTakePrecedenceWhereverTheyAre) {
+  const std::pair<std::string, std::vector<std::string>> cases[] = {
+      {"  jitter: false\n  history: default\n  flow_control: {ordered: true}\n"
+       "  retry_config: {max_attempts: 3, max_backoff: 2s}\n",
+       {"Sluice-Flow-Control: ordered", "Sluice-Queue: deadline=30s", "3 attempts, 2s to 2s"}},
+      {"  flow_control: {mode: 'off'}\n  retry_parameters: {min_backoff_seconds: 18000}\n",
+       {"Sluice-Flow-Control: off", "Sluice-Queue: deadline=30s history=full jitter",
+        "19 attempts, 5h to 5h"}},
+      {"  http_target: {header_overrides: [{header: {key: Sluice-Queue, value: deadline=1m}}]}\n",
+       {"Sluice-Queue: deadline=1m history=full jitter", "Sluice-Flow-Control: concurrency=10",
+        "19 attempts, 5s to 4h"}}};
+  for (const auto& [keys, expected] : cases) {
+    EXPECT_EQ(SettingsOfNewQueue("  preset: webhooks\n" + keys), expected);
+    EXPECT_EQ(SettingsOfNewQueue(keys + "  preset: webhooks"), expected);
+  }
 }
 
 }  // namespace

@@ -159,6 +159,7 @@ void QueueListReader::ReadEntry(const YAML::Node& entry, const std::string& path
   FinishQueue(&queue, [&](std::string_view key, const std::string& text) {
     reader_.AddError(queue.PositionOf(key), fmt::format("{}.{}: {}", path, key, text));
   });
+  if (draft.preset != nullptr) AddPresetSettings(*draft.preset, &queue);
   notes_.AddUnknownHeaders(queue.PositionOf("http_target"), queue.header_overrides());
   queue.always_resumes = resumes_;
   if (resumes_) queue.origin.source += "resumes\n";

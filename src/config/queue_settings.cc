@@ -106,6 +106,11 @@ Status SetName(QueueDraft& draft, std::string_view text) {
   return {};
 }
 
+Status SetPreset(QueueDraft& draft, std::string_view text) {
+  SLUICE_ASSIGN_OR_RETURN(draft.preset, FindQueuePreset(text));
+  return {};
+}
+
 Status SetMode(QueueDraft& /*draft*/, std::string_view text) {
   if (text == "push" || text == "PUSH") return {};
   return InvalidArgument("\"{}\": only push queues are supported", text);
@@ -218,6 +223,10 @@ std::vector<QueueSetting> MakeSettings() {
   std::vector<QueueSetting> settings = {
       Setting(kQueueNameKey, "Q or projects/P/locations/L/queues/Q",
               "Required, and unique in the file.", SetName),
+      Setting("preset", "webhooks",
+              "Settings for a common use, as with `sluice queues create --preset`. Other keys take "
+              "precedence.",
+              SetPreset),
       Setting(kRate, "NUMBER", "Rate limit: attempts per second, including retries.",
               Store(DoubleIn(kRateMin, kRateMax), &QueuePatch::max_dispatches_per_second)),
       Setting(kBurst, "N",
@@ -354,6 +363,16 @@ void FinishQueue(QueueDeclaration* queue,
   if (targets.ok()) return;
   report(queue->positions.contains(kHttpTarget) ? kHttpTarget : kRouting,
          std::string(Message(targets.status())));
+}
+
+void AddPresetSettings(const QueuePreset& preset, QueueDeclaration* queue) {
+  QueuePatch& settings = queue->settings;
+  const Duration given_min = settings.min_backoff.value_or(absl::ZeroDuration());
+  const Duration given_max = settings.max_backoff.value_or(absl::ZeroDuration());
+  if (!settings.max_attempts) settings.max_attempts = preset.max_attempts;
+  if (!settings.min_backoff) settings.min_backoff = preset.MinBackoffUpTo(given_max);
+  if (!settings.max_backoff) settings.max_backoff = preset.MaxBackoffFrom(given_min);
+  queue->options.merge(preset.OptionsToAdd(queue->header_overrides(), queue->options));
 }
 
 }  // namespace sluice::config

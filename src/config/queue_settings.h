@@ -13,6 +13,7 @@
 
 #include "base/option_row.h"
 #include "config/queue_declaration.h"
+#include "config/queue_preset.h"
 #include "config/server_options.h"
 
 namespace google::protobuf {
@@ -27,6 +28,7 @@ inline constexpr std::string_view kQueueNameKey = "name";
 struct QueueDraft {
   const ServerOptions* options = nullptr;  // for short names and strict mode
   QueueDeclaration queue;
+  const QueuePreset* preset = nullptr;
 };
 
 /// Keys are in snake_case. `set` gets a map as the API's JSON.
@@ -51,5 +53,8 @@ struct QueueSetting : OptionRow<QueueDraft> {
 /// Checks that need all keys of an entry. `report` gets the key of the setting at fault.
 void FinishQueue(QueueDeclaration* queue,
                  const std::function<void(std::string_view key, std::string text)>& report);
+
+/// Adds the settings of `preset` that the entry does not declare itself.
+void AddPresetSettings(const QueuePreset& preset, QueueDeclaration* queue);
 
 }  // namespace sluice::config

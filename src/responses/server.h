@@ -40,6 +40,25 @@ struct Caller {
                          grants, iam_policies);
 };
 
+/// A shorthand for several settings of a queue. The values are written as in the Cloud Tasks API.
+struct QueuePreset {
+  std::string name;
+  std::string description;
+  std::int64_t max_attempts = 0;
+  std::string min_backoff;
+  std::string max_backoff;
+  /// The value of each header override, by the header's name.
+  std::map<std::string, std::string> header_overrides;
+  SLUICE_RESPONSE_FIELDS(name, description, max_attempts, min_backoff, max_backoff,
+                         header_overrides);
+};
+
+/// `presets`
+struct QueuePresets {
+  std::vector<QueuePreset> presets;
+  SLUICE_RESPONSE_FIELDS(presets);
+};
+
 /// `GET history`
 struct ServerHistory {
   std::int64_t step_seconds = 0;

@@ -10,6 +10,8 @@
 #include "admin/submit_all.h"
 #include "base/text.h"
 #include "base/value_text.h"
+#include "config/queue_preset.h"
+#include "responses/server.h"
 
 namespace sluice::admin::handlers {
 namespace {
@@ -33,6 +35,25 @@ StatusOr<engine::RedriveDeadLetters> ParseFreeName(std::string_view body) {
 }
 
 }  // namespace
+
+Response GetQueuePresets(Context& /*api*/, const Request& /*request*/) {
+  const auto seconds = [](Duration span) {
+    return fmt::format("{}s", absl::ToDoubleSeconds(span));
+  };
+  responses::QueuePresets result;
+  for (const config::QueuePreset& preset : config::QueuePresets()) {
+    responses::QueuePreset& shown = result.presets.emplace_back();
+    shown.name = preset.name;
+    shown.description = preset.description;
+    shown.max_attempts = preset.max_attempts;
+    shown.min_backoff = seconds(preset.min_backoff);
+    shown.max_backoff = seconds(preset.max_backoff);
+    for (const core::Header& header : config::WithHeaderOptions({}, preset.OptionsToAdd({}, {}))) {
+      shown.header_overrides[header.name] = header.value;
+    }
+  }
+  return OkResponse(result);
+}
 
 void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond) {
   requests::DeleteEmptyQueue fields;

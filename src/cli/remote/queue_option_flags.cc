@@ -11,9 +11,10 @@
 #include <utility>
 
 #include "base/http_headers.h"
+#include "base/value_text.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
-#include "core/tasks/flows/queue_options.h"
+#include "config/queue_preset.h"
 
 namespace sluice::cli {
 namespace {
@@ -23,18 +24,6 @@ using HeaderOverrides = std::vector<core::Header>;
 
 constexpr const char* kOverridesPointer = "/httpTarget/headerOverrides";
 constexpr const char* kOptionGroup = "Options of Sluice";
-
-struct PresetFlag {
-  std::string_view flag;
-  std::string_view value;
-};
-constexpr PresetFlag kWebhookOptions[] = {{"key-concurrency", "10"},
-                                          {"dispatch-deadline", "30s"},
-                                          {"history", "full"},
-                                          {"jitter", "true"}};
-// With jitter, the last attempt is about 26 hours after the first.
-constexpr PresetFlag kWebhookRetries[] = {
-    {"max-attempts", "19"}, {"min-backoff", "5s"}, {"max-backoff", "4h"}};
 
 HeaderOverrides OverridesOfQueue(const Json& queue) {
   HeaderOverrides overrides;
@@ -54,49 +43,36 @@ HeaderOverrides EditedOverrides(const QueueEdit& edit, HeaderOverrides overrides
   return config::WithHeaderOptions(std::move(overrides), edit.options);
 }
 
-/// The preset's value, or the other backoff if that was given and the two would contradict.
-std::string PresetRetryValue(const PresetFlag& preset, const SettingFlags& given) {
-  std::string value(preset.value);
-  if (!preset.flag.ends_with("-backoff")) return value;
-  const bool is_min = preset.flag == "min-backoff";
-  const std::string other = given.ValueOf(is_min ? "max-backoff" : "min-backoff").value_or("");
-  const Duration limit = ParseSpan("", other).value_or(absl::ZeroDuration());
-  const Duration own = ParseSpan("", value).value_or(limit);
-  const bool contradicts = is_min ? own > limit : own < limit;
-  return limit > absl::ZeroDuration() && contradicts ? other : value;
-}
-
-void AddPresetRetries(SettingFlags* settings, std::vector<std::string>* chosen) {
-  for (const PresetFlag& preset : kWebhookRetries) {
-    if (settings->ValueOf(preset.flag).has_value()) continue;
-    const std::string value = PresetRetryValue(preset, *settings);
-    settings->Set(preset.flag, value);
-    chosen->push_back(fmt::format("--{} {}", preset.flag, value));
+void AddPresetRetries(const config::QueuePreset& preset, SettingFlags* settings,
+                      std::vector<std::string>* chosen) {
+  // An invalid value counts as zero here, and SettingFlags::Patch reports it.
+  const auto given = [settings](std::string_view flag) {
+    return ParseSpan("", settings->ValueOf(flag).value_or("")).value_or(absl::ZeroDuration());
+  };
+  const std::pair<std::string_view, std::string> values[] = {
+      {"max-attempts", std::to_string(preset.max_attempts)},
+      {"min-backoff", DurationText(preset.MinBackoffUpTo(given("max-backoff")))},
+      {"max-backoff", DurationText(preset.MaxBackoffFrom(given("min-backoff")))}};
+  for (const auto& [flag, value] : values) {
+    if (settings->ValueOf(flag).has_value()) continue;
+    settings->Set(flag, value);
+    chosen->push_back(fmt::format("--{} {}", flag, value));
   }
 }
 
-/// Leaves out what the command line sets, resets or excludes, as `--ordered` does a concurrency.
-void AddPresetOptions(bool supports_jitter, QueueEdit* edit, std::vector<std::string>* chosen) {
-  for (const PresetFlag& preset : kWebhookOptions) {
-    if (preset.flag == "jitter" && !supports_jitter) continue;
-    const config::HeaderOption* const option =
-        &*std::ranges::find(config::HeaderOptions(), preset.flag, &config::HeaderOption::flag);
-    const HeaderOverrides given = EditedOverrides(*edit, {});
-    const bool is_reset = std::ranges::any_of(edit->fields.headers, [&](const auto& header) {
-      return header.first == option->header && header.second.empty();
+void AddPresetOptions(const config::QueuePreset& preset, bool supports_jitter, QueueEdit* edit,
+                      std::vector<std::string>* chosen) {
+  for (const auto& [option, value] :
+       preset.OptionsToAdd(EditedOverrides(*edit, {}), edit->options)) {
+    // `--options default` and `--flow-control default` reset all options of their header.
+    const std::string_view name = option->header;
+    const bool is_reset = std::ranges::any_of(edit->fields.headers, [name](const auto& header) {
+      return header.first == name && header.second.empty();
     });
-    if (is_reset || edit->options.contains(option) ||
-        config::ReadHeaderOptions(given).contains(option)) {
-      continue;
-    }
-    const std::string value(preset.value);
-    const HeaderOverrides with = config::WithHeaderOptions(given, {{option, value}});
-    // A preset neither contradicts nor replaces what was given.
-    if (core::ParseQueueOptions(given).ok() && !core::ParseQueueOptions(with).ok()) continue;
-    if (config::ReadHeaderOptions(with).size() <= config::ReadHeaderOptions(given).size()) continue;
+    if (is_reset || (option->flag == "jitter" && !supports_jitter)) continue;
     edit->options[option] = value;
     const bool is_switch = option->kind == config::HeaderOption::Kind::kSwitch;
-    chosen->push_back(fmt::format("--{}{}", preset.flag, is_switch ? "" : " " + value));
+    chosen->push_back(fmt::format("--{}{}", option->flag, is_switch ? "" : " " + value));
   }
 }
 
@@ -134,12 +110,15 @@ std::vector<std::string> QueueEdit::Warnings(const Json& queue) const {
 }
 
 void QueueOptionFlags::AddTo(CLI::App* create, CLI::App* update) {
-  create
-      ->add_option("--preset", preset_,
-                   "webhooks: a short deadline, a concurrency limit for each key, a day of "
-                   "retries with jitter, and a full history. Other flags take precedence")
+  std::vector<std::string> presets;
+  std::string help;
+  for (const config::QueuePreset& preset : config::QueuePresets()) {
+    presets.emplace_back(preset.name);
+    help += fmt::format("{}: {}. ", preset.name, preset.description);
+  }
+  create->add_option("--preset", preset_, help + "Other flags take precedence")
       ->type_name("NAME")
-      ->check(CLI::IsMember({"webhooks"}).description(""))
+      ->check(CLI::IsMember(presets).description(""))
       ->group(kOptionGroup);
   for (const config::HeaderOption& option : config::HeaderOptions()) {
     Add(create, option);
@@ -182,12 +161,16 @@ StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNam
     edit.options[option] = *std::move(value);
   }
   std::vector<std::string> chosen;
-  if (!preset_.empty()) AddPresetRetries(&settings, &chosen);
+  const config::QueuePreset* preset = nullptr;
+  if (!preset_.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(preset, config::FindQueuePreset(preset_));
+    AddPresetRetries(*preset, &settings, &chosen);
+  }
   if (!settings.empty() || given_.empty()) {
     SLUICE_ASSIGN_OR_RETURN(edit.fields, settings.Patch(names));
   }
-  if (preset_.empty()) return edit;
-  AddPresetOptions(supports_jitter, &edit, &chosen);
+  if (preset == nullptr) return edit;
+  AddPresetOptions(*preset, supports_jitter, &edit, &chosen);
   if (chosen.empty()) chosen.emplace_back("nothing");
   edit.preset_note = fmt::format("the preset {} chose {}", preset_, fmt::join(chosen, " "));
   return edit;
