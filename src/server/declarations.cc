@@ -9,6 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "base/message_names.h"
+#include "config/engine_call.h"
+#include "config/header_options.h"
+#include "core/tasks/flows/queue_options.h"
 #include "dispatch/app_engine.h"
 #include "front/jobs/service.h"
 #include "telemetry/warning_limiter.h"
@@ -43,6 +47,7 @@ std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
     log.Error("resource_refused", {{"reason", failure}});
   }
   LogJobWarnings(warnings, log);
+  WarnOfMissingEventsTopics(config, engine, "events are dropped until you create the topic", log);
   return std::move(report.failures);
 }
 
@@ -59,6 +64,26 @@ void WarnOfUndoneChanges(const std::vector<config::UndoneChanges>& undone,
     log.Warn("api_change_undone", {{"name", each.name},
                                    {"changes", fmt::format("{}", fmt::join(each.changes, ", "))},
                                    {"advice", "to keep a change, make it in the declaration too"}});
+  }
+}
+
+void WarnOfMissingEventsTopics(const config::Config& config, engine::Engine& engine,
+                               std::string_view advice, telemetry::Logger& log) {
+  std::map<std::string, std::string> queue_by_topic;  // one queue is enough to find the mistake
+  for (const config::QueueDeclaration& queue : config.queues) {
+    queue_by_topic.try_emplace(
+        core::EventsTopicIn(queue.name.location.project,
+                            config::WithHeaderOptions(queue.header_overrides(), queue.options)),
+        queue.name.ToString());
+  }
+  for (const auto& [topic, queue] : queue_by_topic) {
+    const StatusOr<TopicName> name = TopicName::Parse(topic);
+    if (!name.ok()) continue;  // the queues without events have the empty name
+    const engine::Reply reply = config::Call(
+        engine, engine::MessageCommand(engine::GetTopic{*name}), config::kDeclarationWaitMax);
+    if (absl::IsNotFound(reply.status())) {
+      log.Warn("events_topic_missing", {{"queue", queue}, {"topic", topic}, {"advice", advice}});
+    }
   }
 }
 

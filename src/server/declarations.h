@@ -5,6 +5,10 @@
 //
 // Threading: any thread except the lane (the engine's thread). The functions block.
 
+#include <string>
+#include <string_view>
+#include <vector>
+
 #include "config/config.h"
 #include "config/queue_apply.h"
 #include "config/server_options.h"
@@ -37,6 +41,11 @@ void WarnOfUndoneChanges(const std::vector<config::UndoneChanges>& undone,
 /// controls the declarations and the list.
 void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
                             telemetry::Logger& log);
+
+/// Warns about declared queues whose events topic `engine` does not have. This is not an error,
+/// because the topic can be created later. Call it after the topics have been applied.
+void WarnOfMissingEventsTopics(const config::Config& config, engine::Engine& engine,
+                               std::string_view advice, telemetry::Logger& log);
 
 /// Logs up to telemetry::kWarningSubjectsMax warnings of each kind, and the number left out.
 void LogJobWarnings(const std::vector<core::JobWarning>& warnings, telemetry::Logger& log);

@@ -145,6 +145,8 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
       each.reason += " in the file; ignore this if it already exists on the server";
   }
   LogJobWarnings(warnings, log);
+  WarnOfMissingEventsTopics(declared, trial,
+                            "declare the topic, unless you create it through the API", log);
   errors.insert(errors.end(), jobs.failures.begin(), jobs.failures.end());
   return errors;
 }

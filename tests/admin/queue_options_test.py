@@ -2,6 +2,7 @@
 """Sluice's own options of a queue have flags and keys, and none is lost without a warning."""
 
 import json
+import re
 
 from commands import NOWHERE, QUEUES, CommandTest
 from pubsub import SOON
@@ -106,6 +107,33 @@ class QueueOptions(CommandTest):
         self.sluice("queues", "create", "hooks", "--preset", "webhooks", "--max-attempts", "3", "--max-backoff", "2s")
         retry = self.stored()["retryConfig"]
         self.assertEqual((retry["maxAttempts"], retry["minBackoff"], retry["maxBackoff"]), (3, "2s", "2s"))
+
+    def test_the_command_the_file_and_the_console_have_the_same_preset(self):
+        self.serve("--config", self.write("sluice.yaml", "queues: [{name: declared, preset: webhooks}]"))
+        self.sluice("queues", "create", "hooks", "--preset", "webhooks")
+        self.assertEqual({**self.stored("declared"), "name": ""}, {**self.stored(), "name": ""})
+        [preset] = self.call("GET", "/admin/v1/presets")["presets"]
+        retry = self.stored()["retryConfig"]
+        self.assertEqual([preset[key] for key in ("name", "max_attempts", "min_backoff", "max_backoff", "header_overrides")],
+                         ["webhooks", retry["maxAttempts"], retry["minBackoff"], retry["maxBackoff"], self.overrides()])
+
+    def test_a_missing_events_topic_is_a_warning_until_it_is_created(self):
+        file = self.write("sluice.yaml", "topics: [{name: alerts}]\nqueues: [{name: hooks, events: alert}, {name: fine, events: alerts}]")
+        checked = self.sluice("serve", "--config", file, "--check").stderr
+        self.serve("--config", file)
+        self.wait_for("events_topic_missing", "data.out")
+        for output in checked, self.read("data.out"):
+            self.assertEqual(re.findall(r"WARN events_topic_missing queue=(\S+) topic=(\S+)", output),
+                             [(f"{QUEUES}/hooks", "projects/local/topics/alert")])
+
+        def explained(name):
+            queue = self.call("GET", f"/admin/v1/explain/{QUEUES}/{name}")
+            return queue["status"], [each["reason"] for each in queue["warnings"]]
+
+        self.assertEqual([explained("hooks"), explained("fine")], [("HEALTHY", ["EVENTS_TOPIC_MISSING"]), ("HEALTHY", [])])
+        self.assertIn("projects/local/topics/alert does not exist", self.sluice("explain", "queues/hooks").stdout)
+        self.sluice("topics", "create", "alert")
+        self.assertEqual(explained("hooks"), ("HEALTHY", []))
 
     def test_the_file_keeps_the_options_that_it_omits(self):
         config = {"topics": [{"name": "hook-events"}],

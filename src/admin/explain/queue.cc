@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,8 +18,10 @@
 #include "admin/explain/task.h"
 #include "admin/submit_all.h"
 #include "base/counted.h"
+#include "base/message_names.h"
 #include "base/value_text.h"
 #include "config/queue_settings.h"
+#include "core/tasks/flows/queue_options.h"
 
 namespace sluice::admin {
 namespace {
@@ -202,10 +205,24 @@ std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
   return fmt::format("{}", fmt::join(parts, "; "));
 }
 
+/// Calls `then` with the name of the queue's events topic if that topic does not exist, and with an
+/// empty name otherwise. The topic is always on the queue's shard.
+void FindMissingEventsTopic(const core::Queue& queue, engine::Engine& engine, env::Executor& worker,
+                            std::function<void(std::string_view)> then) {
+  const StatusOr<TopicName> topic = TopicName::Parse(
+      core::EventsTopicIn(queue.name.location.project, queue.config.targets.http().headers));
+  if (!topic.ok()) return then({});
+  SubmitAll(engine, worker, Commands(engine::MessageCommand(engine::GetTopic{*topic})),
+            [name = topic->ToString(),
+             then = std::move(then)](const std::vector<engine::Reply>& replies) {
+              then(absl::IsNotFound(replies[0].status()) ? name : std::string_view());
+            });
+}
+
 }  // namespace
 
 responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats& stats, Time now,
-                               ResponseAccess responses) {
+                               ResponseAccess responses, std::string_view missing_events_topic) {
   const QueueStatus status = StatusOfQueue(queue.state, stats, now);
   responses::Queue result;
   result.name = queue.name.ToString();
@@ -237,6 +254,12 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
       std::none_of(result.waits.begin(), result.waits.end(), IsThrottleWait)) {
     result.warnings->push_back(ThrottleReason(queue, stats, std::nullopt));
   }
+  if (!missing_events_topic.empty()) {
+    result.warnings->push_back(MakeReason(
+        "EVENTS_TOPIC_MISSING",
+        fmt::format("its events topic {} does not exist, so events are dropped until you create it",
+                    missing_events_topic)));
+  }
   result.summary = SummaryOfQueue(result, status, stats);
   AddFailingKeys(stats.keys, &result);
   return result;
@@ -244,7 +267,8 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
 
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
                   const Respond& respond, ResponseAccess responses) {
-  const auto render = [&engine, respond, responses](const std::vector<engine::Reply>& replies) {
+  const auto render = [&engine, &worker, respond,
+                       responses](const std::vector<engine::Reply>& replies) {
     for (const engine::Reply& reply : replies) {
       if (!reply.ok()) return respond(ErrorResponse(reply.status()));
     }
@@ -252,7 +276,12 @@ void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& 
     const auto& stats = std::get<std::vector<engine::NamedStats>>(*replies[1]);
     // The queue was deleted between the two commands.
     if (stats.empty()) return respond(ErrorResponse(NotFound("queue {}", queue.name.ToString())));
-    respond(OkResponse(QueueResponse(queue, stats.front().stats, engine.now(), responses)));
+    FindMissingEventsTopic(
+        queue, engine, worker,
+        [queue, own = stats.front().stats, now = engine.now(), respond,
+         responses](std::string_view missing) {
+          respond(OkResponse(QueueResponse(queue, own, now, responses, missing)));
+        });
   };
   SubmitAll(engine, worker,
             Commands(engine::GetQueue{name}, engine::CollectStats{std::vector<QueueName>{name}}),

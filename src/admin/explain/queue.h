@@ -8,6 +8,8 @@
 // Ownership: the engine and the worker must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 
+#include <string_view>
+
 #include "admin/explain/response.h"
 #include "admin/json_response.h"
 #include "base/names.h"
@@ -21,8 +23,11 @@ namespace sluice::admin {
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
                   const Respond& respond, ResponseAccess responses = ResponseAccess::kDenied);
 
+/// `missing_events_topic` is the name of the queue's events topic if that topic does not exist.
+/// Only ExplainQueue looks it up, so the rows of lists lack this warning.
 [[nodiscard]] responses::Queue QueueResponse(const core::Queue& queue,
                                              const core::QueueStats& stats, Time now,
-                                             ResponseAccess responses = ResponseAccess::kDenied);
+                                             ResponseAccess responses = ResponseAccess::kDenied,
+                                             std::string_view missing_events_topic = {});
 
 }  // namespace sluice::admin
