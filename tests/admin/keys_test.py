@@ -116,6 +116,11 @@ class Keys(KeysCase):
         self.sluice("queues", "create", "plain", "--flow-control", "off")
         self.assertIn("ignores keys", self.sluice("keys", "pause", "plain", "acme", code=1).stderr)
 
+    def test_a_new_url_comes_with_a_note_that_it_stays_until_it_is_cleared(self):
+        self.begin()
+        self.assertIn("--clear url", self.sluice("keys", "update", "hooks", "acme", "--url", self.receiver.url).stderr)
+        self.assertNotIn("--clear url", self.sluice("keys", "update", "hooks", "acme", "--clear", "url").stderr)
+
     def test_a_command_for_queues_changes_nothing_if_it_is_given_a_key(self):
         self.begin()
         self.receiver.answer = lambda _: 200

@@ -81,6 +81,10 @@ std::vector<std::string> NotesOnUpdate(const KeyActionRequest& request,
     notes.emplace_back(
         "the URL applies to tasks with this Sluice-Key; their own Authorization and Cookie headers "
         "are not sent to another origin");
+    notes.emplace_back(
+        "the URL stays in force, even for new tasks with another URL, until you change it or "
+        "remove "
+        "it with `sluice keys update --clear url`");
     if (overrides.uri != core::UriOverride{})
       notes.emplace_back("the queue's uri_override still replaces parts of this URL");
   }
