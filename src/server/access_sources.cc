@@ -60,7 +60,13 @@ AccessSources::AccessSources(const config::AccessOptions& options,
 Status AccessSources::ReadFiles() {
   for (Source& source : sources_) {
     const Status status = source.is_url ? absl::OkStatus() : Read(&source);
-    if (!status.ok()) return InvalidArgument("{}", Message(status));
+    if (status.ok()) continue;
+    if (!source.is_blank) return InvalidArgument("{}", Message(status));
+    log_.Warn("access_source_empty",
+              {{"source", source.location},
+               {"effect", "tokens of its issuer are refused until the file has keys"}});
+    source.last_error = Message(status);
+    source.is_missing = true;
   }
   return absl::OkStatus();
 }
@@ -147,9 +153,10 @@ Status AccessSources::Read(Source* source) {
   source->tried_at = clock_.Read().passed;
   StatusOr<std::string> text = source->is_url ? Download(source->location, kBytesMax, reader_)
                                               : env::ReadFile(files_, source->location, kBytesMax);
+  source->is_blank = text.ok() && !source->issuer.empty() &&
+                     text->find_first_not_of(" \t\r\n") == std::string::npos;
   if (!text.ok()) return AtSource(source->location, text.status());
-  if (text->empty() && source->is_url)
-    return NotFound("{}: the response is empty", source->location);
+  if (source->is_blank) return NotFound("{}: the key set is empty", source->location);
   if (*text != source->text) {
     if (const Status status = Apply(*source, *text); !status.ok()) {
       return AtSource(source->location, status);
@@ -171,8 +178,6 @@ Status AccessSources::Apply(const Source& source, const std::string& text) {
     tokens_digest_ = DigestOfLines(text);
     return absl::OkStatus();
   }
-  if (text.find_first_not_of(" \t\r\n") == std::string::npos)
-    return NotFound("the key set is empty");
   SLUICE_ASSIGN_OR_RETURN(access::KeySet keys, access::KeySet::Parse(text));
   authenticator_.SetKeys(source.issuer, std::move(keys));
   return absl::OkStatus();

@@ -11,10 +11,11 @@
 // Threading: call Load first. After that, any thread may call Refresh, and only the thread of
 // `reader_` touches the sources.
 // Ownership: the authenticator, the clock, the file system and the log must outlive this object.
-// Failure: a file that cannot be read at startup makes the start fail. Later errors, and all errors
-// of URLs, are logged once. If a source is missing or empty, its tokens or keys are revoked. After
-// any other error, the last valid tokens or keys stay in use, but keys expire when they reach
-// access.keys_max_age.
+// Failure: a file that cannot be read at startup makes the start fail. An empty key file is only a
+// warning then, because another process may be about to fill it, or an operator may have emptied it
+// to revoke its keys. Later errors, and all errors of URLs, are logged once. If a source is missing
+// or empty, its tokens or keys are revoked. After any other error, the last valid tokens or keys
+// stay in use, but keys expire when they reach access.keys_max_age.
 
 #include <atomic>
 #include <cstdint>
@@ -64,6 +65,7 @@ class AccessSources {
     Duration read_at = {};       // the time of the last successful read
     bool is_key_wanted = false;  // a token has used an unknown key since the last attempt
     bool is_missing = false;     // the last attempt found the source missing or empty
+    bool is_blank = false;       // the last attempt found a key set with nothing but white space
     bool has_expired = false;
   };
 

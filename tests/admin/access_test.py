@@ -4,6 +4,7 @@
 import http.server
 import json
 import pathlib
+import re
 import signal
 import ssl
 import threading
@@ -728,6 +729,26 @@ class Revocation(OwnServer):
             pathlib.Path(f"{file}.away").rename(file)
         for who in ("alice", "root"):
             self.await_status(200, who)
+
+    def test_a_key_file_that_is_empty_at_startup_is_reported_and_can_be_filled(self):
+        access = {"issuers": [f"{self.ISSUER}={self.key_file}"], "tokens": self.make_tokens("root"),
+                  "bindings": [{"role": "admin", "members": ["user:alice@example.com", "serviceAccount:root"]}]}
+        self.config.write_text(json.dumps({"access": access}))
+        for text, code, message in ("", 0, "access_source_empty"), ("\r\n", 0, "access_source_empty"), ('{"keys": []}', 2, "has no key"):
+            self.key_file.write_text(text)
+            self.assertIn(message, run_program(BINARY, "serve", "--in-memory", "--check", "--config", self.config, code=code).stderr)
+
+        def await_failure(value):
+            wait_until(lambda: re.search(f'reload_failed.*"access"}} {value}', self.expect(200, "root", "GET", "/metrics")), SOON, self.log)
+
+        self.key_file.write_text("")
+        self.start({"access": access})
+        await_failure(1)
+        self.assertEqual(self.log().count("access_source_"), 1)
+        self.expect(503, "alice", "GET", "/metrics")
+        self.key_file.write_bytes(self.good[1])
+        self.await_status(200)
+        await_failure(0)
 
     def test_an_idle_stream_ends_with_its_key(self):
         self.trust(self.url)
