@@ -151,7 +151,7 @@ foreach(suite google google_pubsub)
 endforeach()
 sluice_pytest(conformance_google_sink_here conformance/google/google_sink_test.py LABELS server TIMEOUT 120)
 
-foreach(suite access access_methods audit client_identity commands daily_commands dead_letters deliveries failure_commands
+foreach(suite access access_methods access_roles audit client_identity commands daily_commands dead_letters deliveries failure_commands
     connection_reuse flow_control help history http_in_practice https jobs keys openapi operations parser_limits project_hints pubsub_explain pubsub_faults
     pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures unique_ids wrong_server)
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)

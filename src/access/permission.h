@@ -15,7 +15,7 @@
 
 namespace sluice::access {
 
-inline constexpr std::array<std::string_view, 84> kPermissionNames{
+inline constexpr std::array<std::string_view, 87> kPermissionNames{
     "cloudscheduler.jobs.create",
     "cloudscheduler.jobs.delete",
     "cloudscheduler.jobs.enable",
@@ -91,6 +91,9 @@ inline constexpr std::array<std::string_view, 84> kPermissionNames{
     "sluice.faults.get",
     "sluice.faults.update",
     "sluice.history.replay",
+    "sluice.keys.list",
+    "sluice.keys.pause",
+    "sluice.keys.update",
     "sluice.messages.peek",
     "sluice.metrics.get",
     "sluice.resources.explain",

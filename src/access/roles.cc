@@ -16,9 +16,11 @@ constexpr PermissionSet kPolicies{
     "pubsub.topics.getIamPolicy",        "pubsub.topics.setIamPolicy"};
 
 // --- Cloud Tasks ---
+constexpr PermissionSet kKeyAdmin{"sluice.keys.list", "sluice.keys.pause", "sluice.keys.update"};
 constexpr PermissionSet kTasksViewer{"cloudtasks.locations.*", "cloudtasks.queues.get",
                                      "cloudtasks.queues.list", "cloudtasks.tasks.fullView",
-                                     "cloudtasks.tasks.get",   "cloudtasks.tasks.list"};
+                                     "cloudtasks.tasks.get",   "cloudtasks.tasks.list",
+                                     "sluice.keys.list"};
 constexpr PermissionSet kEnqueuer{"cloudtasks.tasks.create", "cloudtasks.tasks.fullView"};
 
 // --- Pub/Sub ---
@@ -42,6 +44,15 @@ constexpr PermissionSet kReader =
                   "sluice.faults.get",         "sluice.messages.peek", "sluice.metrics.get",
                   "sluice.resources.*",        "sluice.responses.get", "sluice.time.get"};
 
+// It lacks cloudtasks.tasks.run, which sends future tasks early and ignores a pause.
+constexpr PermissionSet kSupport =
+    kTasksViewer | PermissionSet{"sluice.deadLetters.list", "sluice.deadLetters.redrive",
+                                 "sluice.history.replay",   "sluice.keys.pause",
+                                 "sluice.resources.*",      "sluice.responses.get",
+                                 "sluice.time.get"};
+
+constexpr PermissionSet kProjectOwner =
+    kKeyAdmin | PermissionSet{"cloudscheduler.*", "cloudtasks.*", "iam.*", "pubsub.*"};
 constexpr PermissionSet kProjectViewer =
     kTasksViewer | kPubsubViewer | kJobsViewer | PermissionSet{"cloudtasks.cmekConfig.get"};
 
@@ -55,6 +66,10 @@ constexpr std::array kRoles{
              PermissionSet{"cloudtasks.queues.get", "pubsub.schemas.get", "pubsub.topics.get"}},
     Role{"receiver", "receives and acknowledges messages, and seeks",
          kSubscriber | PermissionSet{"pubsub.subscriptions.get"}},
+    Role{"support", "reads, searches and resends tasks, and pauses keys; deletes nothing",
+         kSupport},
+    Role{"keyAdmin", "lists keys, pauses them, and changes their URLs, secrets and limits",
+         kKeyAdmin},
     Role{"operator",
          "everything except access policies, encryption keys, backups, reset and shutdown",
          kAll - kPolicies -
@@ -62,10 +77,11 @@ constexpr std::array kRoles{
                            "sluice.server.*"}},
     Role{"admin", "everything", kAll},
 
-    Role{"roles/cloudtasks.admin", "queues and tasks", PermissionSet{"cloudtasks.*"}},
+    Role{"roles/cloudtasks.admin", "queues and tasks", kKeyAdmin | PermissionSet{"cloudtasks.*"}},
     Role{"roles/cloudtasks.enqueuer", "creates tasks", kEnqueuer},
     Role{"roles/cloudtasks.queueAdmin", "queues, but not their tasks",
-         PermissionSet{"cloudtasks.locations.*", "cloudtasks.queues.*"}},
+         PermissionSet{"cloudtasks.locations.*", "cloudtasks.queues.*", "sluice.keys.pause",
+                       "sluice.keys.update"}},
     Role{"roles/cloudtasks.taskDeleter", "deletes tasks", PermissionSet{"cloudtasks.tasks.delete"}},
     Role{"roles/cloudtasks.taskRunner", "runs tasks now",
          PermissionSet{"cloudtasks.tasks.fullView", "cloudtasks.tasks.run"}},
@@ -90,10 +106,8 @@ constexpr std::array kRoles{
 
     Role{"roles/viewer", "reads everything in Google's APIs", kProjectViewer},
     Role{"roles/editor", "Google's APIs except access policies and encryption keys",
-         PermissionSet{"cloudscheduler.*", "cloudtasks.*", "iam.*", "pubsub.*"} - kPolicies -
-             PermissionSet{"cloudtasks.cmekConfig.update"}},
-    Role{"roles/owner", "all of Google's APIs",
-         PermissionSet{"cloudscheduler.*", "cloudtasks.*", "iam.*", "pubsub.*"}},
+         kProjectOwner - kPolicies - PermissionSet{"cloudtasks.cmekConfig.update"}},
+    Role{"roles/owner", "all of Google's APIs", kProjectOwner},
 };
 
 }  // namespace

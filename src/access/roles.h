@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The roles that members can have: five of Sluice's own, and the predefined ones of Google for
-// Cloud Tasks, Pub/Sub and whole projects, with the same permissions. docs/reference/access.md is
-// compared with the table.
+// The roles that members can have: Sluice's own, and Google's predefined roles for its APIs and for
+// whole projects. Google's roles have the same permissions as at Google. In addition, those that
+// may list tasks or change a queue may do the same with the queue's keys. A test compares
+// docs/reference/access.md with the table.
 //
 // Constant data; any thread.
 

@@ -51,19 +51,19 @@ TEST(Roles, ReadersChangeNothing) {
 TEST(Roles, DeletesAndFaultsNeedOperatorOrAdmin) {
   for (const std::string_view name : kPermissionNames) {
     if (!name.ends_with(".delete") && !name.starts_with("sluice.faults.update")) continue;
-    for (const std::string_view role : {"reader", "sender", "receiver"}) {
+    for (const std::string_view role : {"reader", "sender", "receiver", "support", "keyAdmin"}) {
       EXPECT_FALSE(Has(role, name)) << role << " " << name;
     }
     EXPECT_TRUE(Has("operator", name)) << name;
   }
 }
 
-TEST(Roles, OnlyReaderOperatorAndAdminReadResponses) {
+TEST(Roles, OnlyReaderSupportOperatorAndAdminReadResponses) {
   std::set<std::string_view> names;
   for (const Role& role : Roles()) {
     if (Has(role.name, "sluice.responses.get")) names.insert(role.name);
   }
-  EXPECT_EQ(names, (std::set<std::string_view>{"admin", "operator", "reader"}));
+  EXPECT_EQ(names, (std::set<std::string_view>{"admin", "operator", "reader", "support"}));
 }
 
 TEST(Roles, GoogleRolesHaveNothingOfTheServer) {

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each method of each API, over gRPC and REST, and each call of the admin API, with each role: the server allows
 what docs/reference/access.md says. The methods are those that the server itself describes, so that none is left out.
+The roles of the last release must also allow the same calls as they did there.
 """
 
+import configparser
 import json
 import pathlib
 import re
@@ -18,10 +20,12 @@ from options import BINARY
 from server import Server, scratch
 
 SOON = 20  # seconds; the limit for waiting
-ROLES = ("reader", "sender", "receiver", "operator", "admin")
+ROLES = ("reader", "sender", "receiver", "support", "keyAdmin", "operator", "admin")
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/access.md"
 REFUSED = (grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED)
 BODY = {}
+QUEUE = "projects/local/locations/local/queues/q"
+TOPIC = "projects/local/topics/top"
 REST_PACKAGES = ("google.cloud.scheduler", "google.cloud.tasks", "google.pubsub")
 
 
@@ -53,6 +57,17 @@ def read_page():
     return methods, routes
 
 
+def read_release():
+    """The permissions of each role in the last release, and the permissions that each call needed there."""
+    record = configparser.ConfigParser(delimiters="=")
+    record.optionxform = str
+    record.read(pathlib.Path(__file__).with_name("released_roles.ini"))
+    return [{name: set(text.split()) for name, text in record[section].items()} for section in ("roles", "calls")]
+
+
+RELEASED_ROLES, RELEASED_CALLS = read_release()
+
+
 class WithToken(grpc.StreamStreamClientInterceptor):
     """For the reflection client, which sends no headers of its own."""
 
@@ -72,8 +87,9 @@ class Methods(unittest.TestCase):
         cls.scratch = scratch()
         data = cls.scratch.__enter__()
         tokens, config = pathlib.Path(data + ".tokens"), pathlib.Path(data + ".yaml")
-        cls.tokens = {role: create_token(BINARY, role, tokens) for role in ROLES}
-        bindings = [{"role": role, "members": f"serviceAccount:{role}"} for role in ROLES]
+        members = {role: role.replace("/", "-") for role in (*ROLES, *RELEASED_ROLES)}
+        cls.tokens = {role: create_token(BINARY, member, tokens) for role, member in members.items()}
+        bindings = [{"role": role, "members": f"serviceAccount:{member}"} for role, member in members.items()]
         config.write_text(json.dumps({"access": {"tokens": str(tokens), "bindings": bindings}}))
         cls.server = Server(BINARY, data, "--config", str(config), "--enable-fault-injection", "--virtual-time").start()
         cls.channel = grpc.insecure_channel(cls.server.address)
@@ -144,3 +160,56 @@ class Methods(unittest.TestCase):
                 with self.subTest(request=f"{verb} {path}", role=role):
                     status = self.request(verb, path, role, None if verb == "GET" else BODY)
                     self.assertEqual(status not in (401, 403), allowed is None or role in allowed, status)
+
+    def test_what_the_narrow_roles_may_do(self):
+        # The tests above have shown that the server follows the page.
+        calls = {path: roles for (_, path), roles in self.routes.items()}
+        calls |= {f"{service}/{method}": roles for service, methods in self.page.items() for method, roles in methods.items()}
+
+        def allowed_beyond(role, other):
+            return {call.removeprefix("/admin/v1/") for call, roles in calls.items() if roles and role in roles and other not in roles}
+
+        # A reader changes nothing. access_roles_test.py tries to misuse each of the further calls.
+        self.assertEqual(allowed_beyond("support", "reader"),
+                         {"tasks:replay", "dead-letters:redrive", "messages:redrive", "keys:retry", "keys:pause", "keys:resume"})
+        # A sender and a receiver have in common only what every caller may do.
+        self.assertEqual(allowed_beyond("keyAdmin", "sender") | allowed_beyond("keyAdmin", "receiver"),
+                         {"keys:list", "keys:update", "keys:pause", "keys:resume"})
+
+    def test_released_roles_allow_the_same_calls(self):
+        self.assertEqual((len(RELEASED_ROLES), len(RELEASED_CALLS)), (24, 123))
+        for call, needed in RELEASED_CALLS.items():
+            verb, _, path = call.rpartition(" ")
+            # The handlers of keys check further permissions, but only for a valid request.
+            body = None if verb == "GET" else {"queue": QUEUE, "key": "acme"} if "/keys:" in path else BODY
+
+            def is_allowed(role):
+                if verb:
+                    return self.request(verb, path.replace("*", "x"), role, body) not in (401, 403)  # noqa: B023
+                return self.call(path, role) not in REFUSED  # noqa: B023
+
+            with self.subTest(call):
+                self.assertEqual({role for role in RELEASED_ROLES if is_allowed(role)},
+                                 {role for role, held in RELEASED_ROLES.items() if needed <= held})
+
+
+class StoredPolicies(unittest.TestCase):
+    def test_released_roles_grant_the_same_permissions(self):
+        data = self.enterContext(scratch())
+        tokens, config = pathlib.Path(data + ".tokens"), pathlib.Path(data + ".yaml")
+        root, member = create_token(BINARY, "root", tokens), create_token(BINARY, "member", tokens)
+        config.write_text(json.dumps({"access": {"tokens": str(tokens), "iam_policies": True,
+                                                 "bindings": [{"role": "admin", "members": "serviceAccount:root"}]}}))
+        server = Server(BINARY, data, "--config", str(config), "--queues", "q", "--topics", "top").start()
+        self.addCleanup(server.stop)
+        asked = {"permissions": sorted(RELEASED_ROLES["admin"])}
+        for role, held in RELEASED_ROLES.items():
+            # TestIamPermissions reports only the permissions that concern its kind of resource.
+            for path, kinds, read in ((f"/v2/{QUEUE}", ("cloudtasks.queues.", "cloudtasks.tasks."), "cloudtasks.queues.get"),
+                                      (f"/v1/{TOPIC}", "pubsub.", "pubsub.topics.get")):
+                with self.subTest(role=role, resource=path):
+                    policy = {"bindings": [{"role": role, "members": ["serviceAccount:member"]}]}
+                    send_request(server.address, "POST", f"{path}:setIamPolicy", {"policy": policy}, token=root)
+                    granted = send_request(server.address, "POST", f"{path}:testIamPermissions", asked, token=member).json()
+                    self.assertEqual(set(granted.get("permissions", [])), {each for each in held if each.startswith(kinds)})
+                    send_request(server.address, "GET", path, token=member, status=200 if read in held else 403)

@@ -36,14 +36,13 @@ std::vector<KeyPhase> NeededPhases(const KeyActionRequest& request) {
   return is_needed ? PhasesOf(request.action) : std::vector<KeyPhase>();
 }
 
-/// The route has checked the first permission of each action.
-Status CheckFurtherPermissions(const Context& api, const Request& http,
+/// An erasure also removes dead letters and settings, but its route checks only the permission to
+/// delete tasks.
+Status CheckErasurePermissions(const Context& api, const Request& http,
                                const KeyActionRequest& request) {
-  std::vector<std::string_view> needed;
-  if (request.action == KeyAction::kRetry) needed = {"sluice.deadLetters.redrive"};
-  if (request.action == KeyAction::kErase)
-    needed = {"sluice.deadLetters.delete", "cloudtasks.queues.update"};
-  for (const std::string_view permission : needed) {
+  if (request.action != KeyAction::kErase) return {};
+  for (const std::string_view permission :
+       {"sluice.deadLetters.delete", "cloudtasks.queues.update"}) {
     if (Allows(api, http, permission, request.name.queue.ToString())) continue;
     return absl::PermissionDeniedError(fmt::format("this also needs the permission {} on {}",
                                                    permission, request.name.queue.ToString()));
@@ -266,7 +265,7 @@ void ActOnKey(Context& api, const Request& request, const Respond& respond) {
   const StatusOr<KeyActionRequest> parsed = KeyActionRequest::Parse(
       request.path.substr(request.path.rfind(':') + 1), request.body, api.parts.outbound_policy);
   const Status status =
-      parsed.ok() ? CheckFurtherPermissions(api, request, *parsed) : parsed.status();
+      parsed.ok() ? CheckErasurePermissions(api, request, *parsed) : parsed.status();
   if (!status.ok()) return respond(ErrorResponse(status));
   const auto action = std::make_shared<RunningKeyAction>(api, *parsed, respond);
   if (!parsed->patch.url || !api.parts.requires_act_as) return action->Begin();

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The narrow roles suffice for their jobs, and the calls that they allow cannot be misused.
+
+access_methods_test.py checks which calls each role allows.
+"""
+
+import json
+import time
+
+from calls import create_token, send_request
+from commands import QUEUES, CommandTest
+from pubsub import SOON
+from server import Target, wait_until
+
+HOOKS, OTHER = f"{QUEUES}/hooks", f"{QUEUES}/other"
+TOPIC = "projects/local/topics/orders"
+SUBSCRIPTION = "projects/local/subscriptions/worker"
+
+
+class RoleTest(CommandTest):
+    def make_tokens(self, *names):
+        self.tokens = {name: create_token(self.binary, name, self.folder / "tokens") for name in names}
+        return str(self.folder / "tokens")
+
+    def start(self, config):
+        self.serve("--config", self.write("sluice.yaml", json.dumps(config)))
+
+    def expect(self, status, who, method, path, body=None):
+        return send_request(self.server.address, method, path, body, status=status, token=self.tokens[who]).text
+
+    def sluice_as(self, who, *words):
+        self.environment["SLUICE_TOKEN_FILE"] = str(self.write("token", self.tokens[who]))
+        return self.sluice(*words)
+
+
+class NarrowRoles(RoleTest):
+    """`support` and `app` have their roles on HOOKS only. Each queue has one dead letter, which is in its history too."""
+
+    def setUp(self):
+        super().setUp()
+        self.customer, self.elsewhere = self.enterContext(Target(lambda _: 500)), self.enterContext(Target())
+        self.start({
+            "queues": [{"name": name, "preset": "webhooks", "retry_config": {"max_attempts": 1}} for name in (HOOKS, OTHER)],
+            "topics": [{"name": TOPIC}], "subscriptions": [{"name": SUBSCRIPTION, "topic": TOPIC}],
+            "access": {"tokens": self.make_tokens("root", "support", "app"), "bindings": [
+                {"role": "admin", "members": "serviceAccount:root"},
+                {"role": "support", "members": "serviceAccount:support", "resources": [HOOKS, SUBSCRIPTION]},
+                {"role": "keyAdmin", "members": "serviceAccount:app", "resources": HOOKS}]}})
+        for queue in HOOKS, OTHER:
+            self.create(queue, "order")
+        self.settle()
+
+    def create(self, queue, name, **fields):
+        request = {"url": f"{self.customer.url}/{queue.rpartition('/')[2]}", "headers": {"Sluice-Key": "acme"}, "body": "eA=="}
+        self.expect(200, "root", "POST", f"/v2/{queue}/tasks", {"task": {"name": f"{queue}/tasks/{name}", "httpRequest": request, **fields}})
+
+    def admin(self, who, route, status=200, **fields):
+        return json.loads(self.expect(status, who, "POST", f"/admin/v1/{route}", {"queue": HOOKS, **fields}))
+
+    def settle(self):
+        self.expect(200, "root", "POST", "/admin/v1/wait", {"names": [HOOKS, OTHER], "ignore_scheduled": True})
+
+    def selected(self, who, action, **fields):
+        return self.admin(who, "tasks:select", action=action, **fields)["ids"]
+
+    def test_support_finds_and_resends_a_task_and_pauses_its_key(self):
+        self.assertIn("500", self.sluice_as("support", "explain", f"{HOOKS}/tasks/order").stdout)
+        self.assertIn("order", self.sluice_as("support", "tasks", "history", HOOKS).stdout)
+        self.admin("support", "dead-letters:redrive", all=True)
+        self.settle()
+        for verb in "pause", "resume", "retry":
+            self.sluice_as("support", "keys", verb, HOOKS, "acme")
+        self.settle()
+        self.admin("support", "tasks:replay", replay_id="1", ids=self.selected("support", "replay", replay_id="1", outcome="EXHAUSTED")[:1])
+        self.settle()
+        self.assertEqual([(each.path, each.body) for each in self.customer.requests[2:]], [("/hooks", b"x")] * 3)
+
+    def test_support_cannot_change_what_it_resends(self):
+        replay = {"replay_id": "1", "ids": self.selected("support", "replay", replay_id="1", outcome="EXHAUSTED")}
+        changes = {"url": self.elsewhere.url, "to": OTHER, "key": "other", "headers": {"Sluice-Key": "other"}, "body": "eQ==",
+                   "sign": "other", "clear": ["url"]}
+        for route, fields in (("tasks:replay", replay), ("dead-letters:redrive", {"all": True}), ("keys:retry", {"key": "acme"}),
+                              ("keys:pause", {"key": "acme"}), ("keys:resume", {"key": "acme"})):
+            for name in changes.keys() - fields.keys():
+                with self.subTest(route=route, field=name):
+                    self.admin("support", route, 400, **fields, **{name: changes[name]})
+        self.admin("support", "keys:update", 403, key="acme", url=self.elsewhere.url)
+        self.settle()
+        self.assertEqual((self.customer.count(), self.elsewhere.count()), (2, 0))
+
+    def test_support_cannot_bring_in_the_tasks_of_another_queue(self):
+        entries = self.selected("root", "replay", queue=OTHER, replay_id="1", outcome="EXHAUSTED")
+        self.assertEqual(self.admin("support", "tasks:replay", replay_id="1", ids=entries)["missing"], 1)
+        letters = self.selected("root", "redrive", queue=OTHER)
+        self.expect(None, "support", "POST", "/admin/v1/dead-letters:redrive", {"queue": HOOKS, "ids": letters})
+        self.admin("support", "dead-letters:redrive", 403, queue=OTHER, ids=letters)
+        # The guard and the handler must agree on which of two values counts.
+        for first, second in (HOOKS, OTHER), (OTHER, HOOKS):
+            self.expect(None, "support", "POST", "/admin/v1/dead-letters:redrive", f'{{"queue": "{first}", "queue": "{second}", "ids": {json.dumps(letters)}}}')
+        self.settle()
+        self.assertEqual((self.customer.count(), self.selected("root", "redrive", queue=OTHER)), (2, letters))
+
+    def test_support_cannot_send_a_task_early_or_release_a_name(self):
+        self.create(HOOKS, "later", scheduleTime=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 86400)))
+        self.admin("support", "dead-letters:unlock", 403, id=self.selected("support", "redrive")[0])
+        self.assertEqual(self.admin("support", "keys:retry", key="acme")["made_due"], 0)
+        self.assertNotIn("dispatchCount", self.expect(200, "support", "GET", f"/v2/{HOOKS}/tasks/later"))
+
+    def test_support_can_neither_publish_nor_remove_a_message_by_a_redrive(self):
+        source = {"CloudPubSubDeadLetterSourceSubscription": "worker", "CloudPubSubDeadLetterSourceSubscriptionProject": "local"}
+        published = self.expect(200, "root", "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA==", "attributes": source}]})
+        redriven = self.expect(200, "support", "POST", "/admin/v1/messages:redrive", {"subscription": SUBSCRIPTION, "all": True})
+        self.assertIn("needs the permission pubsub.topics.publish", redriven)
+        left = json.loads(self.expect(200, "root", "POST", "/admin/v1/messages:peek", {"subscription": SUBSCRIPTION}))["messages"]
+        self.assertEqual([each["message_id"] for each in left], json.loads(published)["messageIds"])
+
+    def test_an_application_manages_its_keys_and_nothing_else(self):
+        self.sluice_as("app", "keys", "update", HOOKS, "acme", "--url", self.elsewhere.url, "--rate", "5/s")
+        for verb in "pause", "resume", "show":
+            self.assertIn("acme", self.sluice_as("app", "keys", verb, HOOKS, "acme").stdout)
+        self.assertIn("acme", self.sluice_as("app", "keys", "list", HOOKS).stdout)
+        self.create(HOOKS, "next")
+        wait_until(self.elsewhere.count, SOON, self.server.output)
+        self.admin("app", "keys:update", 403, queue=OTHER, key="acme", rate="5/s")
+        for route in "keys:retry", "keys:erase", "tasks:history":
+            self.admin("app", route, 403, key="acme")
+
+
+class Receivers(RoleTest):
+    def test_the_role_suffices_to_consume_once_the_file_declares_the_dead_letter_policy(self):
+        policy = {"dead_letter_topic": "failed", "max_delivery_attempts": 5}
+        self.start({"topics": [{"name": "orders"}, {"name": "failed"}],
+                    "subscriptions": [{"name": "billing", "topic": "orders", "dead_letter_policy": policy}, {"name": "failed-sub", "topic": "failed"}],
+                    "access": {"tokens": self.make_tokens("root", "worker"), "bindings": [
+                        {"role": "admin", "members": "serviceAccount:root"}, {"role": "receiver", "members": "serviceAccount:worker"}]}})
+        self.expect(200, "root", "POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": "Ym9vaw=="}]})
+        done = self.sluice_as("worker", "consume", "billing", "--topic", "orders", "--max-attempts", "5", "--dead-letter", "failed",
+                              "--until-empty", "--", "cat")
+        self.assertIn("book", done.stdout)
