@@ -153,9 +153,9 @@ StatusOr<Time> ParseScheduleTime(const std::string& text) {
   Time time;
   std::string why;
   const auto is_in = [&](const char* format) { return absl::ParseTime(format, text, &time, &why); };
-  // PostgreSQL and BigQuery export the last two forms.
+  // PostgreSQL and BigQuery export the last three forms. A date means midnight UTC.
   if (!is_in(absl::RFC3339_full) && !is_in("%Y-%m-%d %H:%M:%E*S %Ez") &&
-      !is_in("%Y-%m-%d %H:%M:%E*S UTC")) {
+      !is_in("%Y-%m-%d %H:%M:%E*S UTC") && !is_in("%E4Y-%m-%d")) {
     return InvalidArgument("schedule-time gives neither RFC 3339 nor seconds since 1970");
   }
   if (IsTimestamp(absl::ToUnixSeconds(time))) return FloorToMicros(time);

@@ -10,6 +10,7 @@
 #include "base/nearest.h"
 #include "base/nesting.h"
 #include "base/text.h"
+#include "base/value_text.h"
 
 namespace sluice::admin {
 namespace {
@@ -129,8 +130,12 @@ std::string TextOrEmpty(const requests::UncheckedValue& field) {
 StatusOr<std::optional<Time>> OptionalTime(std::string_view name,
                                            const std::optional<std::string>& field) {
   if (!field || field->empty()) return std::nullopt;
+  // Unlike ParseTime, this keeps nanoseconds and accepts infinite times, as these fields always
+  // have.
   if (Time time; absl::ParseTime(absl::RFC3339_full, *field, &time, nullptr)) return time;
-  return InvalidArgument("{}: \"{}\" is not a time such as 2030-01-31T10:00:00Z", name, *field);
+  const StatusOr<Time> date = ParseTime(*field);
+  if (!date.ok()) return InvalidArgument("{}: {}", name, Message(date.status()));
+  return *date;
 }
 
 StatusOr<std::size_t> PageSize(const requests::UncheckedValue& field, std::size_t fallback,

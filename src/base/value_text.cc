@@ -81,11 +81,13 @@ std::string DurationText(Duration span) {
 
 StatusOr<Time> ParseTime(std::string_view text) {
   Time time;
-  std::string error;
-  if (!absl::ParseTime(absl::RFC3339_full, absl::string_view(text.data(), text.size()), &time,
-                       &error) ||
+  const bool is_date = text.size() == std::string_view("2030-01-31").size();
+  if (!absl::ParseTime(is_date ? "%E4Y-%m-%d" : absl::RFC3339_full,
+                       absl::string_view(text.data(), text.size()), &time, nullptr) ||
       time == absl::InfiniteFuture() || time == absl::InfinitePast()) {
-    return InvalidArgument("\"{}\" is not a time; write it as 2030-01-31T10:00:00Z", text);
+    return InvalidArgument(
+        "\"{}\" is not a time; write it as 2030-01-31T10:00:00Z, or as 2030-01-31 for midnight UTC",
+        text);
   }
   return FloorToMicros(time);
 }

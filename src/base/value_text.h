@@ -31,7 +31,7 @@ StatusOr<Duration> ParseDuration(std::string_view text, Duration min, Duration m
 /// What ParseDuration reads as the same value.
 [[nodiscard]] std::string DurationText(Duration span);
 
-/// RFC 3339 with a zone: `2030-01-31T10:00:00Z`.
+/// RFC 3339 with a zone, such as `2030-01-31T10:00:00Z`, or a date, which means midnight UTC.
 StatusOr<Time> ParseTime(std::string_view text);
 [[nodiscard]] std::string TimeText(Time time);
 /// With 0, 3, 6 or 9 decimals, as in the JSON of Protocol Buffers, because some parsers read no

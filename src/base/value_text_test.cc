@@ -64,7 +64,14 @@ TEST(ValueText, TimesNeedAZone) {
   EXPECT_EQ(ParseTime("2030-01-31T10:00:00Z").value(), absl::FromUnixSeconds(1896084000));
   EXPECT_EQ(ParseTime("2030-01-31T12:00:00.5+02:00").value(), absl::FromUnixMillis(1896084000500));
   EXPECT_EQ(TimeText(absl::FromUnixMillis(1896084000500)), "2030-01-31T10:00:00.5Z");
-  for (const std::string_view text : {"", "2030-01-31", "2030-01-31T10:00:00", "infinite-future"}) {
+  for (const std::string_view text : {"", "2030-01-31T10:00:00", "infinite-future"}) {
+    EXPECT_FALSE(ParseTime(text).ok()) << text;
+  }
+}
+
+TEST(ValueText, ADateMeansMidnightUtc) {
+  EXPECT_EQ(TimeText(ParseTime("2030-01-31").value()), "2030-01-31T00:00:00Z");
+  for (const std::string_view text : {"2030-02-30", "31-01-20", "31-01-2030", "2030-1-31"}) {
     EXPECT_FALSE(ParseTime(text).ok()) << text;
   }
 }
