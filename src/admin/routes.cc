@@ -10,6 +10,7 @@
 #include "admin/tasks/history_handlers.h"
 #include "admin/tasks/id_search.h"
 #include "admin/tasks/queue_handlers.h"
+#include "admin/tasks/queue_search.h"
 #include "admin/tasks/webhook_ids.h"
 
 namespace sluice::admin {
@@ -42,6 +43,7 @@ std::span<const Route> Routes() {
       {{"POST",   "/admin/v1/tasks:webhook-ids",    P("cloudtasks.tasks.list"), kBody, "queue"},          &GetWebhookIds},
       {{"POST",   "/admin/v1/tasks:history",        P("cloudtasks.tasks.list"), kBody, "queue"},          &ListHistory},
       {{"POST",   "/admin/v1/tasks:find",           {}, kCaller},                                         &FindTasks, kNone, &ShardApi::FindTasks},
+      {{"POST",   "/admin/v1/tasks:search",         P("cloudtasks.tasks.list"), kBody, "queue"},          &SearchTasks},
       {{"POST",   "/admin/v1/tasks:select",         P("cloudtasks.tasks.list"), kBody, "queue"},          &SelectTasks},
       {{"POST",   "/admin/v1/tasks:delete",         P("cloudtasks.tasks.delete"), kBody, "queue"},        &DeleteTasks, kAudited},
       {{"POST",   "/admin/v1/tasks:expedite",       P("cloudtasks.tasks.run"), kBody, "queue"},           &ExpediteTasks, kAudited},

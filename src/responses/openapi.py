@@ -55,6 +55,7 @@ ROUTES = [
     Route("keys:erase", "EraseKey", "ActOnKey", "KeyChanged", "Remove the settings, tasks, dead letters and history of a key"),
     Route("tasks:history", "ListHistory", "ListHistory", "TaskHistory", "List the finished tasks of a queue"),
     Route("tasks:find", "FindTasks", "FindTasks", "FoundTasks", "Find a task id in all queues"),
+    Route("tasks:search", "SearchTasks", "SearchTasks", "SearchedTasks", "Search the waiting tasks, dead letters and history of a queue for a text"),
     Route("tasks:select", "SelectTasks", "SelectTasks", "SelectedTasks", "Select tasks for a bulk action",
           "Read all pages, and pass the ids of each that has any to the call of the action, which is dead-letters:redrive for a redrive. "
           "For a replay, begin with the last page, so that the tasks keep their order."),

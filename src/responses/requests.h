@@ -56,19 +56,19 @@ using PageToken = std::optional<std::string>;
 /// How the tasks ended.
 /// @schema "enum": ["COMPLETED", "DELETED", "PURGED", "EXPIRED", "EXHAUSTED"]
 using Outcome = std::optional<std::string>;
-/// The start of the time range, which is inclusive.
+/// The start of the time range, which is inclusive. A plain date means midnight UTC.
 /// @schema "format": "date-time"
 using RangeStart = std::optional<std::string>;
-/// The end of the time range, which is exclusive.
+/// The end of the time range, which is exclusive. A plain date means midnight UTC.
 /// @schema "format": "date-time"
 using RangeEnd = std::optional<std::string>;
 /// The ids of dead letters, from dead-letters:list or tasks:select. For task ids, use tasks.
 /// @schema "minItems": 1, "maxItems": 1000
 using LetterIds = Unchecked<std::vector<std::string>>;
-/// Selects tasks that ended at this time or later.
+/// Selects tasks that ended at this time or later. A plain date means midnight UTC.
 /// @schema "format": "date-time"
 using EndedFrom = std::optional<std::string>;
-/// Selects tasks that ended before this time.
+/// Selects tasks that ended before this time. A plain date means midnight UTC.
 /// @schema "format": "date-time"
 using EndedBefore = std::optional<std::string>;
 /// The HTTP status of the last attempt, or 0 for no response.
@@ -132,12 +132,32 @@ struct ListHistory {
   RangeEnd before;
   PageSize page_size;
   PageToken page_token;
-  SLUICE_RESPONSE_FIELDS(queue, key, outcome, from, before, page_size, page_token);
+  /// Selects only the tasks that match this text, by the rules of tasks:search. Exact matches then
+  /// come first, and a page has at most 200 tasks.
+  /// @schema "minLength": 1, "maxLength": 1000
+  std::optional<std::string> search;
+  SLUICE_RESPONSE_FIELDS(queue, key, outcome, from, before, page_size, page_token, search);
+};
+
+/// `tasks:search`
+struct SearchTasks {
+  QueueField queue;
+  /// A task's id, name or webhook-id, the task-id that the sink has hashed, or a part of a task's
+  /// id, URL or body. Parts ignore the case of ASCII letters. The text is not a pattern, and may
+  /// have up to 1,000 bytes.
+  /// @schema "minLength": 1, "maxLength": 1000
+  std::string text;
+  KeyFilter key;
+  /// The maximum number of tasks in the page.
+  /// @schema "minimum": 1, "maximum": 200
+  Unchecked<std::int64_t> page_size;
+  PageToken page_token;
+  SLUICE_RESPONSE_FIELDS(queue, text, key, page_size, page_token);
 };
 
 /// `tasks:find`
 struct FindTasks {
-  /// The id of a task.
+  /// The id of a task, or the task-id from which the sink has computed it.
   std::string id;
   SLUICE_RESPONSE_FIELDS(id);
 };
@@ -254,7 +274,8 @@ struct GroupDeadLetters {
   LetterTasks tasks;
   LetterText filter;
   LetterCause cause;
-  SLUICE_RESPONSE_FIELDS(queue, ended_from, ended_before, last_status, tasks, filter, cause);
+  KeyFilter key;
+  SLUICE_RESPONSE_FIELDS(queue, ended_from, ended_before, last_status, tasks, filter, cause, key);
 };
 
 /// `dead-letters:redrive` and `dead-letters:delete`
@@ -269,8 +290,9 @@ struct ChangeDeadLetters {
   LetterCause cause;
   /// Selects all dead letters of the queue.
   std::optional<bool> all;
+  KeyFilter key;
   SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, cause,
-                         all);
+                         all, key);
 };
 
 /// `dead-letters:unlock`
@@ -404,7 +426,7 @@ struct WaitUntilIdle {
 struct AdvanceTime {
   /// How far to move the clock, such as 10s.
   std::optional<std::string> by;
-  /// The time to which the clock moves.
+  /// The time to which the clock moves. A plain date means midnight UTC.
   std::optional<std::string> to;
   SLUICE_RESPONSE_FIELDS(by, to);
 };

@@ -249,6 +249,23 @@ struct KeptRequest {
   SLUICE_RESPONSE_FIELDS(headers, body);
 };
 
+/// Why a search has found a task.
+struct TextMatch {
+  /// How the text matches.
+  /// - ID: it is the id or the name of the task, or the id of the task that this one is a copy of.
+  /// - HASHED_ID: it is the task-id from which the sink has computed that id.
+  /// - WEBHOOK_ID: it is the task's webhook-id.
+  /// - NAME: it is a part of the task's id.
+  /// - URL: it is a part of the task's URL.
+  /// - BODY: it is a part of the task's body.
+  std::string field;
+  /// Whether the field is ID, HASHED_ID or WEBHOOK_ID. Exact matches come before all others.
+  bool exact = false;
+  /// The part of the body around the text, if the field is BODY.
+  std::optional<std::string> excerpt;
+  SLUICE_RESPONSE_FIELDS(field, exact, excerpt);
+};
+
 /// `explain` of a task, and a row of `tasks:list`.
 struct Task {
   /// The full name of the task: projects/P/locations/L/queues/Q/tasks/T. The history entry of a
@@ -318,11 +335,13 @@ struct Task {
   /// The headers and body of a finished task. Only tasks:find returns them, if the history has kept
   /// them and the caller has the permission cloudtasks.tasks.fullView.
   std::optional<KeptRequest> request;
+  /// Why the task was found. Only the results of a search have this field.
+  std::optional<TextMatch> match;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
-                         purged_tasks, webhook_id, request);
+                         purged_tasks, webhook_id, request, match);
 };
 
 /// `tasks:list`
@@ -339,6 +358,36 @@ struct WebhookIds {
   SLUICE_RESPONSE_FIELDS(webhook_ids);
 };
 
+/// How far a search has looked.
+struct SearchExtent {
+  /// Sentences that say what all calls of the search have covered so far, and what they had to
+  /// skip.
+  std::string summary;
+  /// The number of tasks that this call has compared with the text.
+  std::uint64_t tasks_read = 0;
+  /// Whether bodies were searched, which needs the permission cloudtasks.tasks.fullView.
+  bool bodies = false;
+  /// Whether the server keeps a history. It is absent if this call has not reached the history.
+  std::optional<bool> history_enabled;
+  /// The time at which the history begins, if this call has reached it and it is not empty.
+  std::optional<std::string> kept_since;
+  SLUICE_RESPONSE_FIELDS(summary, tasks_read, bodies, history_enabled, kept_since);
+};
+
+/// `tasks:search`
+struct SearchedTasks {
+  /// The server's time.
+  std::string now;
+  /// The matching tasks. All exact matches come before the partial ones, also across pages. Within
+  /// each kind, waiting tasks come first, then dead letters, and then the history, newest first.
+  std::vector<Task> tasks;
+  /// How far the search has looked.
+  SearchExtent searched;
+  /// Pass this as page_token to continue the search. It is absent once the search is complete.
+  std::optional<std::string> next_page_token;
+  SLUICE_RESPONSE_FIELDS(now, tasks, searched, next_page_token);
+};
+
 /// `tasks:history`
 struct TaskHistory {
   /// The server's time, to which the other times refer.
@@ -351,7 +400,9 @@ struct TaskHistory {
   std::optional<std::string> kept_since;
   /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
-  SLUICE_RESPONSE_FIELDS(now, enabled, tasks, kept_since, next_page_token);
+  /// How far the search has looked, if the request has the field search.
+  std::optional<SearchExtent> searched;
+  SLUICE_RESPONSE_FIELDS(now, enabled, tasks, kept_since, next_page_token, searched);
 };
 
 /// `tasks:find`

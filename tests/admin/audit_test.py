@@ -81,6 +81,12 @@ class Audit(CommandTest):
             self.sluice("tasks", "delete", f"{queue}/b")
         for each in "ab":
             self.assertEqual([len(self.send(role, "/admin/v1/tasks:find", {"id": each}).json()["tasks"]) for role in self.tokens], [2, 1, 0])
+        search = {"queue": f"{QUEUES}/other", "text": "paused.test", "page_size": 1}
+        page_token = self.send("admin", "/admin/v1/tasks:search", search).json()["next_page_token"]
+        self.assertEqual(self.send("reader", "/admin/v1/tasks:search", {**search, "page_token": page_token}).status, 403)
+        found = self.send("reader", "/admin/v1/tasks:search", {**search, "queue": HOOKS, "page_token": page_token}).json()["tasks"]
+        self.assertEqual([task["name"] for task in found], [f"{HOOKS}/tasks/b"])
+        self.assertEqual(self.send("reader", "/admin/v1/tasks:search", {"queue": HOOKS, "text": f"{QUEUES}/other/tasks/a"}).json()["tasks"], [])
         for verb in "replay", "delete", "expedite":
             self.assertEqual(self.send("reader", f"/admin/v1/tasks:{verb}", {"queue": HOOKS, "ids": ["1"]}).status, 403)
         paths = "/metrics", "/healthz", f"/v2/{HOOKS}", f"/admin/v1/explain/{HOOKS}"

@@ -69,6 +69,8 @@ class OpenApi(CommandTest):
         self.assertIn("last_error", self.checked("keys:list", idle=True, page_size=1)["keys"][0]["health"])
         self.assertEqual(len(self.checked("tasks:history", key="acme")["tasks"]), 3)
         self.assertIn("dead_letter", self.checked("tasks:find", id="bad")["tasks"][0])
+        self.assertEqual(self.checked("tasks:search", text="x", key="acme", page_size=1)["tasks"][0]["match"]["excerpt"], "x")
+        self.assertEqual(len(self.checked("tasks:history", search="worse")["tasks"]), 1)
         self.assertEqual(self.checked("dead-letters:groups", last_status=500)["count"], 2)
         self.assertEqual(self.checked("dead-letters:list", view="FULL")["dead_letters"][0]["body"], "eA==")
         self.assertEqual(self.checked("dead-letters:redrive", tasks=["bad"])["redriven"], 1)
@@ -124,7 +126,7 @@ class Requests(CommandTest):
     # With these values, the handlers get as far as checking each of the other fields.
     REQUIRED = {
         "queue": QUEUE, "subscription": SUBSCRIPTION, "key": "acme", "replay_id": "1", "topic": "projects/local/topics/jobs",
-        "method": "*", "when": "before_commit", "action": "fail", "version": 1}
+        "method": "*", "when": "before_commit", "action": "fail", "version": 1, "text": "order"}
 
     def setUp(self):
         super().setUp()

@@ -71,6 +71,7 @@ Status ReadFilters(const Fields& fields, DeadLetterRequest* request) {
     }
     selection.last_status = status.get<std::int32_t>();
   }
+  selection.key = fields.key.value_or("");
   SLUICE_RETURN_IF_ERROR(ReadTaskIds(fields.tasks, request));
   request->filter = TextFilter(fields.filter.value_or(""));
   request->cause = fields.cause.value_or("");
@@ -120,7 +121,6 @@ Status ParseLetterListing(std::string_view body, DeadLetterRequest* request) {
   requests::ListDeadLetters fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   SLUICE_RETURN_IF_ERROR(ReadFilters(fields, request));
-  request->selection.key = fields.key.value_or("");
   SLUICE_RETURN_IF_ERROR(ReadIds(fields.ids, &request->selection.sequences));
   SLUICE_RETURN_IF_ERROR(
       CheckIdsAreAlone(*request, fields.page_size.is_set() || fields.page_token));
@@ -139,6 +139,7 @@ Status ParseLetterChange(std::string_view body, DeadLetterRequest* request) {
   SLUICE_RETURN_IF_ERROR(ReadFilters(fields, request));
   SLUICE_RETURN_IF_ERROR(ReadIds(fields.ids, &request->selection.sequences));
   SLUICE_RETURN_IF_ERROR(CheckIdsAreAlone(*request, /*has_page=*/false));
+  if (fields.key == "") return InvalidArgument("key: the key is empty; omit it to select all keys");
   if (fields.all.value_or(false) == (HasLetterFilter(*request) || fields.ids.is_set())) {
     return InvalidArgument("select dead letters with exactly one of ids, a filter, or all");
   }

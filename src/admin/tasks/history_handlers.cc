@@ -1,8 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/tasks/history_handlers.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "admin/explain/ended_task.h"
 #include "admin/submit_all.h"
+#include "admin/tasks/queue_search.h"
+#include "admin/tasks/search_text.h"
+#include "admin/tasks/task_list.h"
 #include "admin/tasks/task_selection.h"
 #include "base/value_text.h"
 
@@ -12,15 +18,6 @@ namespace {
 constexpr std::size_t kHistoryPageDefault = 50;
 constexpr std::size_t kHistoryPageMax = 1000;
 
-StatusOr<engine::HistoryQuery> ParseHistoryRequest(std::string_view body) {
-  requests::ListHistory fields;
-  SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
-  SLUICE_ASSIGN_OR_RETURN(const std::size_t size,
-                          PageSize(fields.page_size, kHistoryPageDefault, kHistoryPageMax));
-  return selection.ToHistoryQuery(size);
-}
-
 responses::TaskHistory HistoryResponse(const engine::HistoryPage& page, Time now) {
   responses::TaskHistory result{.now = TimeText(now), .enabled = page.is_enabled};
   for (const engine::HistoryRow& row : page.rows) result.tasks.push_back(FinishedTaskResponse(row));
@@ -29,16 +26,44 @@ responses::TaskHistory HistoryResponse(const engine::HistoryPage& page, Time now
   return result;
 }
 
-}  // namespace
+responses::TaskHistory HistoryResponse(responses::SearchedTasks page) {
+  return {.now = page.now,
+          .enabled = page.searched.history_enabled.value_or(false),
+          .tasks = std::move(page.tasks),
+          .kept_since = page.searched.kept_since,
+          .next_page_token = page.next_page_token,
+          .searched = page.searched};
+}
 
-void ListHistory(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<engine::HistoryQuery> query = ParseHistoryRequest(request.body);
-  if (!query.ok()) return respond(ErrorResponse(query.status()));
+Status BeginHistoryListing(const Context& api, const Request& request, const Respond& respond) {
+  requests::ListHistory fields;
+  SLUICE_RETURN_IF_ERROR(ParseRequest(request.body, &fields));
+  SLUICE_ASSIGN_OR_RETURN(const TaskSelection selection, TaskSelection::Parse(fields));
+  SLUICE_ASSIGN_OR_RETURN(const std::size_t size,
+                          PageSize(fields.page_size, kHistoryPageDefault, kHistoryPageMax));
+  if (fields.search) {
+    SLUICE_RETURN_IF_ERROR(CheckSearchText("search", *fields.search));
+    SearchQueue(api, request,
+                {selection, *fields.search, std::min(size, kTaskPageMax), /*is_history_only=*/true},
+                respond, [respond](responses::SearchedTasks page) {
+                  respond(OkResponse(HistoryResponse(std::move(page))));
+                });
+    return {};
+  }
+  SLUICE_ASSIGN_OR_RETURN(engine::HistoryQuery query, selection.ToHistoryQuery(size));
   SubmitOne<engine::HistoryPage>(
-      api, engine::ReadHistory{*std::move(query)}, respond,
+      api, engine::ReadHistory{std::move(query)}, respond,
       [&api, respond](const engine::HistoryPage& page) {
         respond(OkResponse(HistoryResponse(page, api.parts.engine->now())));
       });
+  return {};
+}
+
+}  // namespace
+
+void ListHistory(Context& api, const Request& request, const Respond& respond) {
+  const Status status = BeginHistoryListing(api, request, respond);
+  if (!status.ok()) respond(ErrorResponse(status));
 }
 
 }  // namespace sluice::admin::handlers

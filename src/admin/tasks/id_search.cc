@@ -6,19 +6,24 @@
 
 #include "admin/explain/ended_task.h"
 #include "admin/explain/task.h"
+#include "admin/tasks/search_text.h"
 #include "base/value_text.h"
 
 namespace sluice::admin::handlers {
 namespace {
 
-constexpr std::size_t kQueuesPerSearchStep = 200;
+constexpr std::size_t kQueuesPerSearchStep = 100;
 
-StatusOr<std::string> ParseFindRequest(std::string_view body) {
+/// Returns the ids that the task can have.
+StatusOr<std::vector<std::string>> ParseFindRequest(std::string_view body) {
   requests::FindTasks fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  if (TaskName::Parse("projects/p/locations/l/queues/q/tasks/" + fields.id).ok()) return fields.id;
-  return InvalidArgument("id: a task id has 1 to {} letters, digits, hyphens or underscores",
-                         kTaskIdLengthMax);
+  SLUICE_RETURN_IF_ERROR(CheckSearchText("id", fields.id));
+  std::vector<std::string> ids = {HashedTaskId(fields.id)};
+  if (TaskName::Parse("projects/p/locations/l/queues/q/tasks/" + fields.id).ok()) {
+    ids.push_back(fields.id);
+  }
+  return ids;
 }
 
 /// A running search, which takes some queues at a time. Its callbacks keep it alive.
@@ -27,8 +32,11 @@ StatusOr<std::string> ParseFindRequest(std::string_view body) {
 /// the search is not missed. The first round looks for the id, and the second for its copies.
 class IdSearch : public std::enable_shared_from_this<IdSearch> {
  public:
-  IdSearch(const Context& api, Request request, std::string id, Respond respond)
-      : api_(api), request_(std::move(request)), id_(std::move(id)), respond_(std::move(respond)) {}
+  IdSearch(const Context& api, Request request, std::vector<std::string> ids, Respond respond)
+      : api_(api),
+        request_(std::move(request)),
+        ids_(std::move(ids)),
+        respond_(std::move(respond)) {}
 
   void Step() {
     SubmitOne<std::vector<engine::NamedStats>>(
@@ -51,7 +59,8 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
     names_.clear();
     is_first_round_ = true;
     for (const engine::NamedStats& queue : all) {
-      if (May("cloudtasks.tasks.list", queue.name)) names_.push_back({queue.name, id_});
+      if (!May("cloudtasks.tasks.list", queue.name)) continue;
+      for (const std::string& id : ids_) names_.push_back({queue.name, id});
     }
     FindLiveTasks();
   }
@@ -134,7 +143,7 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
   void Finish() {
     std::multimap<core::Sequence, responses::Task> copies;
     for (auto& [name, latest] : found_) {
-      if (name.ends_with("/" + id_)) {
+      if (std::ranges::count(ids_, name.substr(name.rfind('/') + 1)) > 0) {
         result_.tasks.push_back(std::move(latest.task));
       } else {
         copies.emplace(latest.sequence, std::move(latest.task));
@@ -166,7 +175,7 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
 
   const Context& api_;
   const Request request_;
-  const std::string id_;
+  const std::vector<std::string> ids_;
   const Respond respond_;
   std::optional<QueueName> after_;
   bool is_first_round_ = true;
@@ -179,9 +188,9 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
 }  // namespace
 
 void FindTasks(Context& api, const Request& request, const Respond& respond) {
-  StatusOr<std::string> id = ParseFindRequest(request.body);
-  if (!id.ok()) return respond(ErrorResponse(id.status()));
-  std::make_shared<IdSearch>(api, request, *std::move(id), respond)->Step();
+  StatusOr<std::vector<std::string>> ids = ParseFindRequest(request.body);
+  if (!ids.ok()) return respond(ErrorResponse(ids.status()));
+  std::make_shared<IdSearch>(api, request, *std::move(ids), respond)->Step();
 }
 
 }  // namespace sluice::admin::handlers

@@ -44,7 +44,9 @@ class FakeEngine final : public Engine {
   std::vector<NamedStats> stats;
   std::vector<core::SubscriptionStats> subscriptions;
   std::map<TaskName, core::Explanation> explanations;
-  std::vector<core::Task> tasks;  // of every queue, by sequence
+  std::vector<core::Task> tasks;               // of every queue, by sequence
+  std::vector<core::DeadLetter> dead_letters;  // of every queue; each listing returns them all
+  std::vector<HistoryRow> history;             // of every queue, newest first
   EngineMetrics metrics;
   Status update_status;  // the reply to UpdateQueue if it is an error
   Status backup_status;
@@ -103,6 +105,21 @@ class FakeEngine final : public Engine {
         break;
       }
       page.tasks.push_back(task);
+    }
+    return Result(std::move(page));
+  }
+  Reply Handle(const ListDeadLetters&) {
+    return Result(core::DeadLetterStep{.letters = dead_letters});
+  }
+  Reply Handle(const ReadHistory& c) {
+    HistoryPage page{.is_enabled = true};
+    for (const HistoryRow& row : history) {
+      if (row.number > c.query.first) continue;
+      if (page.rows.size() == c.query.count_max) {
+        page.next = row.number;
+        break;
+      }
+      page.rows.push_back(row);
     }
     return Result(std::move(page));
   }
