@@ -2,6 +2,8 @@
 """The history of finished tasks, replays and the other bulk actions."""
 
 import base64
+import json
+import random
 import time
 
 from commands import QUEUES, CommandTest
@@ -115,6 +117,135 @@ class History(HistoryCase):
                               ("delete", {"ids": []}), ("replay", {"ids": ["x"], "replay_id": "1"}), ("replay", {"replay_id": "a b"})):
             status, response = http_call(self.server, "POST", f"/admin/v1/tasks:{verb}", {"queue": HOOKS, **members})
             self.assertEqual((status, response["error"]["message"].partition(":")[0]), (400, next(iter(members))))
+
+
+class Search(HistoryCase):
+    def find(self, text, *flags):
+        return [(row["name"].rpartition("/")[2], row["state"], row["match"]["field"])
+                for row in self.rows("tasks", "find", text, "--queue", "hooks", *flags)]
+
+    def assert_not_found(self, text, *flags):
+        return self.sluice("tasks", "find", text, "--queue", "hooks", *flags, code=1).stderr
+
+    def test_any_page_size_gives_each_match_once_with_the_exact_ones_first(self):
+        seed = random.randrange(2**32)
+        print("seed", seed)
+        chance = random.Random(seed)
+        self.begin("--dispatch-throttle=false")
+        tasks = []
+        for number in chance.sample(range(1, 200), 40):
+            state = chance.choice(["SCHEDULED", "DEAD_LETTER", "COMPLETED"])
+            task = {"id": f"t{number}", "state": state, "key": chance.choice("ab"), "webhook": f"w{chance.randrange(1, 20)}",
+                    "body": f"W{chance.randrange(1, 200)}"}
+            request = {"url": self.receiver.url + ("/bad" if state == "DEAD_LETTER" else "/"), "body": base64.b64encode(task["body"].encode()).decode(),
+                       "headers": {"Sluice-Key": task["key"], "webhook-id": task["webhook"]}}
+            self.call("POST", f"/v2/{HOOKS}/tasks", {"task": {"name": f"{HOOKS}/tasks/{task['id']}", "httpRequest": request,
+                                                              **(FUTURE if state == "SCHEDULED" else {})}})
+            tasks.append(task)
+        self.sluice("wait", "--ignore-scheduled")
+        for text in "t1", "w1", "T", "/BAD", tasks[0]["id"], tasks[1]["webhook"], tasks[2]["body"]:
+            key, size = chance.choice(["", "a", "b"]), chance.choice([1, 2, 7])
+            request, rows = {"queue": HOOKS, "text": text, "key": key, "page_size": size}, []
+            while request.get("page_token", "") is not None:
+                page = self.call("POST", "/admin/v1/tasks:search", request)
+                self.assertLessEqual(len(page["tasks"]), size)
+                rows += [(not row["match"]["exact"], row["name"].rpartition("/")[2], row["state"], row["key"]) for row in page["tasks"]]
+                request["page_token"] = page.get("next_page_token")
+            expected = []
+            for task in tasks:
+                is_exact = text in (task["id"], task["webhook"])
+                url = self.receiver.url + ("/bad" if task["state"] == "DEAD_LETTER" else "/")
+                if key in ("", task["key"]) and (is_exact or any(text.lower() in part.lower() for part in (task["id"], task["body"], url))):
+                    expected.append((not is_exact, task["id"], task["state"], task["key"]))
+            self.assertEqual(sorted(rows), sorted(expected), request)
+            self.assertEqual(rows, sorted(rows, key=lambda row: row[0]), request)
+
+    def test_a_task_of_the_sink_and_its_replay_are_found_by_the_applications_id(self):
+        self.begin()
+        self.sluice("sink", "--from", "-", "--queue", "hooks", "--http.url", self.receiver.url, "--task-id", "${event}",
+                    text="".join(json.dumps({"event": event}) + "\n" for event in ("order:1", "order:10")))
+        self.drain()
+        [found] = self.rows("tasks", "find", "order:1")
+        self.sluice("tasks", "replay", found["name"])
+        self.drain()
+        self.assertEqual(len(self.rows("tasks", "find", "order:1")[0]["copies"]), 1)
+        self.assertEqual([field for _, _, field in self.find("order:1")], ["HASHED_ID", "HASHED_ID", "BODY"])
+        self.assertEqual(self.history("--search", "order:1"), [name for name, _, _ in self.find("order:1")])
+        for name in found["name"], found["name"].partition("queues/")[2].replace("/tasks", ""):
+            self.assertEqual([field for _, _, field in self.find(name)], ["ID", "ID"])
+        self.assertRegex(self.sluice("tasks", "history", "hooks", "--search", "RDER:10").stdout, r'COMPLETED.*\n +in the body: {"event": ?"order:10"}')
+        self.assertEqual(self.history("--search", "order:1", "--outcome", "deleted"), [])
+        # The filters of lists preview a delete, so they do not match a hashed id.
+        self.sluice("sink", "--from", "-", "--queue", "hooks", "--http.url", self.receiver.url + "/bad", "--task-id", "order:${n}", text='{"n": 2}')
+        self.drain()
+        self.assertEqual([row[1:] for row in self.find("order:2")], [("DEAD_LETTER", "HASHED_ID")])
+        self.assertEqual(self.rows("tasks", "dead-letters", "list", "hooks", "--search", "order:2"), [])
+        self.sluice("tasks", "dead-letters", "delete", "hooks", "--all")
+        self.assertEqual([row[1:] for row in self.find("order:2")], [("EXHAUSTED", "HASHED_ID")])
+
+    def test_a_search_says_what_it_has_covered_and_can_be_continued(self):
+        self.begin(options="history=basic", flow="ordered")
+        self.create(["a1", "a2", "a3"], padding=" invoice")
+        self.drain()
+        self.assertRegex(self.assert_not_found("invoice"), "covered waiting tasks, dead letters, and the history since .* 3 finished tasks.*history=full")
+        self.assertEqual(len(self.find(self.receiver.url.removeprefix("http://"))), 3)
+        first = self.sluice("tasks", "history", "hooks", "--search", "a", "--limit", "2")
+        self.assertIn("the history back to", first.stderr)
+        self.assertEqual(self.history("--search", "a", "--page-token", first.stderr.split("--page-token ")[1].split()[0]), ["a1"])
+        self.serve("--history-retention", "0s")
+        self.assertIn("the history, which is turned off", self.assert_not_found("a1"))
+        self.assertIn("keeps no history", self.sluice("tasks", "history", "hooks", "--search", "a1", code=1).stderr)
+
+    def test_the_text_is_only_text(self):
+        self.begin()
+        self.create(["odd"], padding=" " + "é" * 30 + " [a-z]* 100% \x1b[2J " + "é" * 30, **FUTURE)
+        self.create(["plain"], **FUTURE)
+        for text in "[a-z]*", "%", "\x1b[2J":
+            self.assertEqual(self.find(text), [("odd", "SCHEDULED", "BODY")])
+        shown = self.sluice("tasks", "find", "\x1b[2J", "--queue", "hooks").stdout
+        self.assertRegex(shown, r"in the body: \.\.\.é+ \[a-z\]\* 100% \S+2J é+\.\.\.")
+        for text in ".*", "pl_in", "\x1b[3J", "x" * 1000:
+            shown += self.assert_not_found(text) + self.sluice("tasks", "find", text, code=1).stderr
+        self.assertNotIn("\x1b", shown)
+        for words in ("find", "x" * 1001), ("find", "x" * 1001, "--queue", "hooks"), ("history", "hooks", "--search", "x" * 1001):
+            self.assertIn("the limit is 1000", self.sluice("tasks", *words, code=2).stderr)
+        self.assertIn("--queue", self.sluice("tasks", "find", "odd", "--key", "a", code=2).stderr)
+        self.assertIn("page_token", self.sluice("tasks", "find", "odd", "--queue", "hooks", "--page-token", "1_9.0.0_3.0.0_0", code=2).stderr)
+
+    def test_lists_take_a_key(self):
+        self.begin()
+        for key in "abc":
+            self.create([f"{key}-dead"], key, "/bad")
+        self.drain()
+        for key in "ab":
+            self.create([f"{key}-later"], key, **FUTURE)
+        self.assertEqual([row["name"] for row in self.rows("tasks", "list", "hooks", "--key", "b")], [f"{HOOKS}/tasks/b-later"])
+        self.assertEqual([row["name"] for row in self.rows("tasks", "dead-letters", "list", "hooks", "--key", "b")], [f"{HOOKS}/tasks/b-dead"])
+        self.assertEqual([row["count"] for row in self.rows("tasks", "dead-letters", "groups", "hooks", "--key", "b")], [1])
+        self.sluice("tasks", "dead-letters", "delete", "hooks", "--key", "", "--last-status", "422", code=2)
+        self.assertEqual(http_call(self.server, "POST", "/admin/v1/dead-letters:delete", {"queue": HOOKS, "key": "", "last_status": 422})[0], 400)
+        self.assertEqual(self.rows("tasks", "dead-letters", "delete", "hooks", "--key", "b")[0]["deleted_tasks"], [f"{HOOKS}/tasks/b-dead"])
+        self.assertEqual([row["name"] for row in self.rows("tasks", "dead-letters", "redrive", "hooks", "--key", "c")[0]["tasks"]], [f"{HOOKS}/tasks/c-dead"])
+
+    def test_a_date_means_midnight_utc(self):
+        self.environment["TZ"] = "JST-9"
+        self.begin("--virtual-time")
+        self.call("POST", "/admin/v1/time:advance", {"to": time.strftime("%Y-%m-%d", time.gmtime(time.time() + 2 * DAY))})
+        days = []
+        for name, seconds in ("late", DAY - 1), ("early", 1):
+            days.append(self.advance(seconds)[:10])
+            self.create([name], name, "/bad")
+            self.drain()
+        self.assertEqual((self.history("--before", days[1]), self.history("--from", days[1])), (["late"], ["early"]))
+        self.assertEqual(len(self.call("POST", "/admin/v1/tasks:history", {"queue": HOOKS, "from": days[0], "before": days[1]})["tasks"]), 1)
+        self.assertEqual(len(self.rows("tasks", "dead-letters", "list", "hooks", "--ended-from", days[1])), 1)
+        self.assertEqual(len(self.call("POST", "/admin/v1/dead-letters:list", {"queue": HOOKS, "ended_before": days[1]})["dead_letters"]), 1)
+        self.subscription([])
+        self.sluice("subscriptions", "seek", "jobs", "--time", days[0])
+        date = FUTURE["scheduleTime"][:10]
+        self.sluice("tasks", "create", "hooks", self.receiver.url, "--schedule-time", date)
+        self.sluice("sink", "--from", "-", "--queue", "hooks", "--http.url", self.receiver.url, "--schedule-time", "${at}", text=json.dumps({"at": date}))
+        self.assertEqual([task["scheduleTime"] for task in self.tasks("hooks")], [f"{date}T00:00:00Z"] * 2)
 
 
 class BulkActions(HistoryCase):

@@ -394,6 +394,8 @@ class Changes(ClusterTest):
         self.sluice(new, "cluster", "hand-over")
         cluster.settle()
         self.assertRegex(self.sluice(new, "tasks", "history", "mail"), r"DELETED +\d+ +422")
+        for node in old, new:
+            self.assertIn("DELETED", self.sluice(node, "tasks", "find", "127.0.0.1", "--queue", "mail"))
 
         old.stop()
         alone = Server(self.BINARY, old.data_dir, "--cluster-detach").start()

@@ -4,6 +4,7 @@
 import base64
 import hmac
 import json
+import re
 import unittest
 from collections.abc import Callable
 from typing import Any
@@ -87,6 +88,14 @@ def run_story(test: unittest.TestCase, run: Callable[..., str], advance: Callabl
     test.assertEqual(rows("tasks", "find", "gone")[0]["webhook_id"], first_id)
     test.assertEqual(rows("explain", queue)[0].get("failing_keys"), None)
 
+    def found(text: str, *flags: str) -> list[tuple[str, str]]:
+        return [(row["name"].rpartition("/")[2], row["state"]) for row in rows("tasks", "find", text, "--queue", queue, *flags)]
+
+    test.assertEqual(found("delivered"), [("delivered", "COMPLETED"), ("other-delivered", "COMPLETED")])
+    test.assertEqual(found("LATER", "--key", "globex"), [("other-later", "SCHEDULED")])
+    test.assertEqual(found(first_id), [("gone", "COMPLETED"), ("gone", "EXHAUSTED")])
+    [page_token] = re.findall(r"--page-token ([\w.]+)", run("tasks", "find", "other-", "--queue", queue, "--limit", "2"))
+
     events = [json.loads(base64.b64decode(row["data"])) for row in rows("subscriptions", "peek", subscription)]
     test.assertEqual([(event["type"], event["key"], event["http_status"]) for event in events],
                      [("task.dead_letter", "acme", 410), ("key.failing", "acme", 500), ("key.recovered", "acme", 500)])
@@ -95,6 +104,8 @@ def run_story(test: unittest.TestCase, run: Callable[..., str], advance: Callabl
     [erased] = rows("keys", "erase", queue, "acme", "--yes")
     test.assertEqual((erased["erased_tasks"], erased["erased_history"]), (1, 4))
     interrupt()
+    test.assertEqual(found("delivered"), [("other-delivered", "COMPLETED")])
+    test.assertEqual(found("other-", "--page-token", page_token), [("other-delivered", "COMPLETED")])
     test.assertEqual([(row["key"], row["tasks"]) for row in rows("keys", "list", queue)], [("globex", 1)])
     test.assertEqual({row["key"] for row in rows("tasks", "history", queue)}, {"globex"})
     test.assertEqual(names(other), ["other-delivered", "other-meanwhile"])

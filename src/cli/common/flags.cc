@@ -48,13 +48,24 @@ void AddSearchOption(CLI::App* command, std::string* text, const char* help) {
   command->add_option("--search,--filter", *text, help)->check(&CheckNotEmpty);
 }
 
+void AddKeyFilter(CLI::App* command, std::string* key) {
+  command
+      ->add_option("--key", *key, "Only tasks with this key: their Sluice-Key, or else HOST:PORT")
+      ->type_name("KEY")
+      ->check(&CheckNotEmpty);
+}
+
 StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text) {
-  if (ParseTime(text).ok()) return text;
+  if (const StatusOr<Time> time = ParseTime(text); time.ok()) {
+    // Google's APIs and earlier releases do not accept a plain date.
+    return text.find(':') == std::string::npos ? TimeText(*time) : text;
+  }
   if (const StatusOr<Duration> ago = ParseSpan(flag, text); ago.ok()) {
     return TimeText(env::SystemClock().Now() - *ago);
   }
   return InvalidArgument(
-      "--{} {}: expected a time such as 2030-01-31T10:00:00Z, or a duration before now such as 2h",
+      "--{} {}: expected a time such as 2030-01-31T10:00:00Z, a date such as 2030-01-31, or a "
+      "duration before now such as 2h",
       flag, text);
 }
 

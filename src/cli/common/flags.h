@@ -35,7 +35,11 @@ void AddSearchOption(CLI::App* command, std::string* text, const char* help);
 inline constexpr const char* kMessageSearchHelp =
     "Only messages with this text in their data, attributes, ordering key or ID";
 
-/// The value of `--flag`, a time or a duration before now, in RFC 3339. Errors: INVALID_ARGUMENT.
+/// `--key`, which limits a command to the tasks of one key.
+void AddKeyFilter(CLI::App* command, std::string* key);
+
+/// Returns the value of `--flag` in RFC 3339. The value may be a time, a date, which means midnight
+/// UTC, or a duration before now. Errors: INVALID_ARGUMENT.
 StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text);
 
 /// Adds a flag for a duration, which ParseSpan reads.

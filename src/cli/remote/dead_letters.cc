@@ -141,6 +141,7 @@ class DeadLetterCommands {
   struct Selection {
     LetterNames names;
     std::string search;
+    std::string key;
     std::string group;
     std::string ended_from;
     std::string ended_before;
@@ -202,6 +203,7 @@ void DeadLetterCommands::AddNames(CLI::App* command) {
 void DeadLetterCommands::AddFilters(CLI::App* command) {
   AddSearchOption(command, &selection_.search,
                   "Only tasks with this text in their name, URL, body, error or responses");
+  AddKeyFilter(command, &selection_.key);
   command
       ->add_option("--group,--cause", selection_.group,
                    "Only this group, as printed by the command groups")
@@ -256,7 +258,7 @@ void DeadLetterCommands::AddTo(Registry& tasks) {
 int DeadLetterCommands::FilterCount() const {
   return int{!selection_.search.empty()} + int{!selection_.group.empty()} +
          int{selection_.last_status.has_value()} + int{!selection_.ended_from.empty()} +
-         int{!selection_.ended_before.empty()};
+         int{!selection_.ended_before.empty()} + int{!selection_.key.empty()};
 }
 
 template <typename Request>
@@ -264,6 +266,7 @@ StatusOr<Request> DeadLetterCommands::FilterRequest(bool needs_selection) const 
   SLUICE_RETURN_IF_ERROR(QueueName::Parse(Queue()).status());
   Request request{.queue = Queue()};
   if (!selection_.search.empty()) request.filter = selection_.search;
+  if (!selection_.key.empty()) request.key = selection_.key;
   if (!selection_.group.empty()) request.cause = selection_.group;
   if (selection_.last_status) request.last_status = *selection_.last_status;
   if (!selection_.ended_from.empty()) {

@@ -14,7 +14,7 @@ void SelectionFlags::AddTo(CLI::App* command, std::string_view event) {
     command->add_option(name, *value, help)->type_name(type)->check(CheckNotEmpty);
   };
   command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
-  add("--key", &key_, "KEY", "Only tasks with this key: their Sluice-Key, or else HOST:PORT");
+  AddKeyFilter(command, &key_);
   add("--from", &from_, "TIME",
       fmt::format("Only tasks that {} at or after this time, or this duration before now", event));
   add("--before", &before_, "TIME", fmt::format("Only tasks that {} before this time", event));

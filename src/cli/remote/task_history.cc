@@ -6,10 +6,12 @@
 #include "base/names.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
+#include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
+#include "cli/remote/search_pages.h"
 #include "cli/remote/selection_flags.h"
 #include "responses/tasks.h"
 
@@ -21,6 +23,18 @@ constexpr PagedMethod<requests::ListHistory, responses::TaskHistory, responses::
     "tasks:history", &responses::TaskHistory::tasks, kPageMax,
     &responses::TaskHistory::next_page_token, &requests::ListHistory::page_token};
 
+constexpr std::uint64_t kFoundTasksDefault = 50;
+
+Status NoHistory() {
+  return FailedPrecondition(
+      "the server keeps no history: it is turned off, or the cluster's format is below 5");
+}
+
+/// The sink's task names say nothing to a reader, so a search shows where the text is in the body.
+void PrintExcerpt(const responses::Task& task) {
+  if (task.match && task.match->excerpt) PrintLine("  in the body: {}", *task.match->excerpt);
+}
+
 void PrintHistoryRow(const responses::Task& task) {
   PrintLine(kHistoryRow, task.end_time.value_or("-"), task.state.value_or("-"), task.dispatch_count,
             task.http_status ? std::to_string(*task.http_status) : "-",
@@ -28,6 +42,13 @@ void PrintHistoryRow(const responses::Task& task) {
             task.key.value_or("-"),
             task.purged_tasks ? fmt::format("({})", Counted(*task.purged_tasks, "task"))
                               : task.name.substr(task.name.rfind('/') + 1));
+  PrintExcerpt(task);
+}
+
+Listing<responses::Task> HistoryListing(bool is_json) {
+  return {is_json,
+          fmt::format(kHistoryRow, "ENDED", "OUTCOME", "ATTEMPTS", "LAST", "LATENCY", "KEY", "ID"),
+          &PrintHistoryRow};
 }
 
 void PrintFoundTask(const responses::Task& task) {
@@ -35,6 +56,14 @@ void PrintFoundTask(const responses::Task& task) {
   PrintLine("  {}: {}", task.state.value_or("-"), task.summary);
   if (task.key) PrintLine("  key {}", *task.key);
   PrintSentRequest(task);
+}
+
+void PrintMatchingTask(const responses::Task& task) {
+  PrintFoundTask(task);
+  const responses::TextMatch match = task.match.value_or(responses::TextMatch{});
+  if (match.field == "HASHED_ID") PrintLine("  exact match: the sink has named it after this id");
+  if (match.field == "URL" && task.url != "") PrintLine("  URL {}", task.url.value_or(""));
+  PrintExcerpt(task);
 }
 
 std::string_view QueueOfFoundTask(const responses::Task& task) {
@@ -88,8 +117,14 @@ class HistoryCommands {
   void AddTo(Registry& tasks);
 
  private:
+  void AddFind(CLI::App* find);
+  void AddPageToken(CLI::App* command, const char* search_flag);
+
   CommandResult List() const;
-  CommandResult Find() const;
+  CommandResult SearchHistory(requests::ListHistory request) const;
+  CommandResult Find() const { return queue_.empty() ? FindInAllQueues() : SearchQueue(); }
+  CommandResult FindInAllQueues() const;
+  CommandResult SearchQueue() const;
   CommandResult Replay() const;
 
   SelectionFlags selection_;
@@ -97,20 +132,53 @@ class HistoryCommands {
   std::string replay_id_ = "1";
   std::string server_;
   std::string id_;
+  std::string text_;
+  std::string queue_;
+  std::string key_;
+  std::optional<std::string> page_token_;
   std::uint64_t limit_ = kUnlimited;
+  std::uint64_t find_limit_ = kFoundTasksDefault;
   bool is_json_ = false;
 };
+
+void HistoryCommands::AddPageToken(CLI::App* command, const char* search_flag) {
+  command->add_option("--page-token", page_token_, "Continue a search where it has stopped")
+      ->type_name("TOKEN")
+      ->needs(search_flag);
+}
+
+void HistoryCommands::AddFind(CLI::App* find) {
+  find->add_option("TEXT", text_,
+                   "A task's ID, or the task-id that the sink has hashed. With --queue, also a "
+                   "webhook-id, or a part of an ID, URL or body")
+      ->required();
+  find->add_option("--queue", queue_,
+                   "Search the waiting tasks, dead letters and history of this queue for the text")
+      ->type_name("QUEUE")
+      ->check(&CheckNotEmpty);
+  AddKeyFilter(find, &key_);
+  AddLimitOption(find, &find_limit_);
+  find->get_option("--limit")->capture_default_str();
+  AddPageToken(find, "--queue");
+  names_.AddLocationOptions(find);
+  for (const char* flag : {"--key", "--limit", "--project", "--location"}) {
+    find->get_option(flag)->needs("--queue");
+  }
+}
 
 void HistoryCommands::AddTo(Registry& tasks) {
   CLI::App* const list = tasks.Add("history", "List the finished tasks of a queue, newest first.",
                                    this, &HistoryCommands::List);
   selection_.AddTo(list, "ended");
   selection_.AddOutcomeTo(list, "Only completed, exhausted, expired, deleted or purged tasks");
+  AddSearchOption(list, &text_,
+                  "Only tasks that `tasks find --queue` finds for this text, exact matches first");
   AddLimitOption(list, &limit_);
+  AddPageToken(list, "--search");
   CLI::App* const find =
-      tasks.Add("find", "Find a task and its copies in all queues, whatever its state.", this,
+      tasks.Add("find", "Find a task by its ID in all queues, or by any text in one queue.", this,
                 &HistoryCommands::Find);
-  find->add_option("ID", id_, "The last part of the task's name")->required();
+  AddFind(find);
   CLI::App* const replay = tasks.Add("replay", "Send one finished task again, as a new task.", this,
                                      &HistoryCommands::Replay);
   replay->add_option("TASK", id_, "QUEUE/ID or a full name")->required();
@@ -127,10 +195,8 @@ void HistoryCommands::AddTo(Registry& tasks) {
 
 CommandResult HistoryCommands::List() const {
   SLUICE_ASSIGN_OR_RETURN(const requests::ListHistory request, selection_.Request());
-  Listing listing(
-      is_json_,
-      fmt::format(kHistoryRow, "ENDED", "OUTCOME", "ATTEMPTS", "LAST", "LATENCY", "KEY", "ID"),
-      &PrintHistoryRow);
+  if (!text_.empty()) return SearchHistory(request);
+  Listing listing = HistoryListing(is_json_);
   std::uint64_t left = limit_;
   SLUICE_RETURN_IF_ERROR(
       listing.End(ListAdmin(server_, kListHistory, request, &left,
@@ -139,26 +205,61 @@ CommandResult HistoryCommands::List() const {
   // An empty list must not be mistaken for proof that nothing was sent.
   SLUICE_ASSIGN_OR_RETURN(const auto page,
                           PostAdmin<responses::TaskHistory>(server_, kListHistory.method, request));
-  if (!page.enabled) {
-    return FailedPrecondition(
-        "the server keeps no history: it is turned off, or the cluster's format is below 5");
-  }
+  if (!page.enabled) return NoHistory();
   if (page.kept_since) PrintError("no task matches; the history begins at {}", *page.kept_since);
   return ExitCode::kOk;
 }
 
-CommandResult HistoryCommands::Find() const {
+CommandResult HistoryCommands::SearchHistory(requests::ListHistory request) const {
+  request.search = text_;
+  request.page_token = page_token_;
+  Listing listing = HistoryListing(is_json_);
+  SLUICE_ASSIGN_OR_RETURN(const SearchResult result,
+                          ReadSearchPages<responses::TaskHistory>(
+                              server_, kListHistory.method, request, limit_,
+                              [&listing](const responses::Task& task) { listing.Add(task); }));
+  if (result.match_count == 0 && result.extent.history_enabled == false) return NoHistory();
+  FlushOutput();
+  PrintError("{}{}", result.match_count == 0 ? "no task matches. " : "", result.Summary());
+  return ExitCode::kOk;
+}
+
+CommandResult HistoryCommands::SearchQueue() const {
+  requests::SearchTasks request{
+      .queue = names_.Queue(queue_), .text = text_, .page_token = page_token_};
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(request.queue).status());
+  if (!key_.empty()) request.key = key_;
+  Listing listing(is_json_, "", &PrintMatchingTask);
+  SLUICE_ASSIGN_OR_RETURN(const SearchResult result,
+                          ReadSearchPages<responses::SearchedTasks>(
+                              server_, "tasks:search", request, find_limit_,
+                              [&listing](const responses::Task& task) { listing.Add(task); }));
+  if (result.match_count == 0) {
+    return NotFound("found no task of queue {}{} that matches \"{}\". {}", request.queue,
+                    key_.empty() ? "" : " with the key " + key_, text_, result.Summary());
+  }
+  if (is_json_) {
+    PrintError("{}", result.Summary());
+  } else {
+    PrintLine("{}", result.Summary());
+  }
+  return ExitCode::kOk;
+}
+
+CommandResult HistoryCommands::FindInAllQueues() const {
   SLUICE_ASSIGN_OR_RETURN(
       const auto found,
-      PostAdmin<responses::FoundTasks>(server_, "tasks:find", requests::FindTasks{.id = id_}));
+      PostAdmin<responses::FoundTasks>(server_, "tasks:find", requests::FindTasks{.id = text_}));
   PrintFoundTasks(found, is_json_);
   if (found.unavailable_shards) {
     return Unavailable("{} could not be searched; see `sluice shards`",
                        Counted(found.unavailable_shards->size(), "shard"));
   }
   if (found.tasks.empty() && OrEmpty(found.copies).empty()) {
-    return NotFound("no queue that you may read has a task {}; the search covered {}", id_,
-                    ExtentOfSearch(found));
+    return NotFound(
+        "no queue that you may read has a task {}; the search covered {}. With --queue, it also "
+        "looks at webhook-ids, URLs and bodies",
+        text_, ExtentOfSearch(found));
   }
   if (!is_json_) PrintLine("The search covered {}.", ExtentOfSearch(found));
   return ExitCode::kOk;

@@ -74,16 +74,18 @@ void TaskListing::AddTo(CLI::App* list) {
   list->add_flag("--completed", is_completed_, "The latest tasks that succeeded, latest first")
       ->excludes(state);
   AddSearchOption(list, &search_, "Only tasks with this text in their ID or URL");
+  AddKeyFilter(list, &key_);
   AddLimitOption(list, &limit_);
 }
 
 Status TaskListing::Print(const std::string& server, const std::string& queue, bool is_json) const {
   requests::ListTasks body{.queue = queue};
   if (!search_.empty()) body.filter = search_;
+  if (!key_.empty()) body.key = key_;
   if (is_completed_ || !state_.empty()) {
     SLUICE_ASSIGN_OR_RETURN(body.state, ApiStateName(is_completed_ ? "completed" : state_));
   }
-  const bool is_selection = body.filter || body.state;
+  const bool is_selection = body.filter || body.key || body.state;
   const char* const time = body.state == "COMPLETED" ? "ENDED" : "DUE";
   const std::string headings = fmt::format(kTaskRow, time, "ATTEMPTS", "LAST", "NAME");
   const PublicApi service(server);
@@ -93,7 +95,7 @@ Status TaskListing::Print(const std::string& server, const std::string& queue, b
     return listing.End(
         service.List(queue, "tasks", "", &left, [&](const Json& task) { listing.Add(task); }));
   }
-  if (!search_.empty() && body.state == "COMPLETED") {
+  if ((body.filter || body.key) && body.state == "COMPLETED") {
     PrintError(
         "this searches only the last 100 tasks that completed since the server started; `sluice "
         "tasks find ID` and `sluice tasks history` cover the history");

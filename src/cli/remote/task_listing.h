@@ -24,6 +24,7 @@ class TaskListing {
  private:
   std::string state_;
   std::string search_;
+  std::string key_;
   std::uint64_t limit_ = kUnlimited;
   bool is_completed_ = false;
 };
