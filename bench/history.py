@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import json
 import statistics
 import subprocess
@@ -10,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 
 from broker_rounds import OURS, Result, ratio
-from flows import Judge, measure_backlog
+from flows import GOOD_RATE, Judge, measure_backlog
 from https import CONFIG, QUEUE, Load, Rig, call, peak_mb
 from server import Server
 
@@ -18,6 +19,7 @@ OFF = {"history": {"retention": "0s"}}
 LARGE = {"history": {"bytes_max": 2 << 30}}
 CUSTOMERS = 1000
 TASKS_PER_RUN = 100_000
+TASKS_IN_FULL_HISTORY = 500_000  # more than the default size holds
 
 
 def seconds_of(action: Callable[[], object]) -> float:
@@ -74,4 +76,56 @@ def bench_size(rig: Rig, judge: Judge) -> None:
     judge("longer restart, ms", large["restart_ms"] - off["restart_ms"], 20, at_most=True)
 
 
-PARTS = {"history-cost": bench_cost, "history-size": bench_size}
+def fill_history(rig: Rig, server: Server, url: str, count: int) -> None:
+    """Delivers the orders of 20 customers. Only the newest orders have large bodies, because the history drops older bodies anyway."""
+    for first in range(0, count, TASKS_PER_RUN):
+        numbers = range(first, min(count, first + TASKS_PER_RUN))
+        padding = "x" * 1000 if numbers.stop == count else ""
+        records = "".join(json.dumps({"order": f"order-{n}", "key": f"customer-{n % 20}", "padding": padding}) + "\n" for n in numbers)
+        subprocess.run([rig.builds[OURS], "sink", "--from", "-", "--server", server.address, "--queue", QUEUE, "--http.url", url,
+                        "--task-id", "${order}", "--http.headers.Sluice-Key", "${key}"], input=records, text=True, check=True, capture_output=True)
+        subprocess.run([rig.builds[OURS], "wait", "--timeout", "10m", "--server", server.address], check=True, capture_output=True)
+
+
+def search_seconds(rig: Rig, server: Server, text: str, *flags: str) -> float:
+    command: list[str] = [str(rig.builds[OURS]), "tasks", "find", text, "--queue", QUEUE, "--server", server.address, *flags]
+    begin = time.monotonic()
+    output = subprocess.run(command, check=True, capture_output=True, text=True).stdout
+    if "The search covered" not in output:
+        raise RuntimeError(f"the search has not finished: {output}")
+    return time.monotonic() - begin
+
+
+def measure_other_queue(rig: Rig, server: Server, queue: str, meanwhile: Callable[[], object]) -> float:
+    """Returns the p99 from create to request in milliseconds, while `meanwhile` runs again and again."""
+    count = int(10 * GOOD_RATE * rig.b.scale)
+    with rig.receivers(Load("good", 0, 1)) as (urls, wait_for), concurrent.futures.ThreadPoolExecutor(1) as pool:
+        sending = pool.submit(rig.send, count, f"-queue=http://{server.address}/v2/{queue}", f"-rate={GOOD_RATE}", *urls)
+        while not sending.done():
+            meanwhile()
+        sending.result()
+        return wait_for(count)["p99_ms"]
+
+
+def bench_search(rig: Rig, judge: Judge) -> None:
+    count = int(TASKS_IN_FULL_HISTORY * rig.b.scale)
+    print(f"history-search: `tasks find --queue` in a history of the default size, after {count:,} tasks of 20 keys with history=full")
+    other = QUEUE + "-other"
+    queue = {"name": QUEUE, "rate_limits": {"max_dispatches_per_second": 1_000_000, "max_concurrent_dispatches": 100}, "history": "full"}
+    with rig.server(rig.builds[OURS], {**CONFIG, "queues": [queue, {"name": other}]}) as server:
+        with rig.receivers(Load("one host", 0, 1, ["-timeout=1h"])) as ([url], wait_for):
+            fill_history(rig, server, url, count)
+            wait_for(0)
+        # A part of the newest body is the worst case: the search reads everything once for exact matches, and again for partial ones.
+        text, key = f"rder-{count - 1}", f"customer-{(count - 1) % 20}"
+        one_key = [search_seconds(rig, server, text, "--key", key) for _ in range(3)]
+        whole = [search_seconds(rig, server, text) for _ in range(3)]
+        alone = measure_other_queue(rig, server, other, lambda: time.sleep(0.1))
+        beside = measure_other_queue(rig, server, other, lambda: search_seconds(rig, server, text))
+    print(f"  p99 from create to request in another queue: {alone:.0f} ms alone, {beside:.0f} ms during searches")
+    judge("slowest search of one key, s", max(one_key), 1, at_most=True)
+    judge("slowest search of the queue, s", max(whole), 10, at_most=True)
+    judge("added p99, ms", beside - alone, 25, at_most=True)
+
+
+PARTS = {"history-cost": bench_cost, "history-size": bench_size, "history-search": bench_search}
