@@ -2,10 +2,12 @@
 """Every command that calls a server notices when its address leads to another service."""
 
 import http.server
+import json
 import re
 import threading
 
 from commands import CommandTest
+from server import Target
 
 QUEUE = "projects/p/locations/l/queues/orders"
 TOPIC = "projects/p/topics/events"
@@ -70,6 +72,17 @@ class WrongServer(CommandTest):
         done = self.sluice("sink", "--from", "-", "--endpoint", self.environment["SLUICE_SERVER"], "--queue", QUEUE,
                            "--http.url", "http://127.0.0.1:1", text="{}\n", code=1)
         self.assertIn("is not a Sluice server", done.stderr)
+
+    def test_an_older_server_refuses_what_it_does_not_know(self):
+        for command, code, status, message in (
+                ("tasks find a --queue q", 404, "NOT_FOUND", "POST /admin/v1/tasks:search: there is nothing at this path"),
+                ("tasks history q --search a", 400, "INVALID_ARGUMENT", "search: unknown member"),
+                ("tasks dead-letters delete q --key a", 400, "INVALID_ARGUMENT", "key: unknown member")):
+            body = json.dumps({"error": {"code": code, "status": status, "message": message}}).encode()
+            with Target(lambda _, response=(code, {}, body): response) as older:
+                done = self.sluice(*command.split(), "--server", older.url, code=1 if code == 404 else 2)
+                self.assertIn("the server is probably older", done.stderr)
+                self.assertEqual((done.stdout, older.count()), ("", 1))
 
     def test_the_list_has_every_command(self):
         pending = [[]]

@@ -68,6 +68,13 @@ Status CredentialsRefused(const std::string& server) {
                   has_token ? identity.token_file : identity.certificate_file, kAdvice));
 }
 
+/// Whether the server has refused a route or a field of the admin API that it does not know.
+bool IsUnknownToServer(const std::string& path, const std::string& message) {
+  if (!path.starts_with("/admin/")) return false;
+  return message.ends_with(path + ": there is nothing at this path") ||
+         message.find(": unknown member") != std::string::npos;
+}
+
 /// `subject` contains the name of what was not found.
 std::string FetchProjectHint(const std::string& server, std::string_view subject) {
   const std::string project = FirstProjectIn(subject);
@@ -147,12 +154,13 @@ StatusOr<Json> CallForJson(const AdminRequest& request) {
       !error.value("message", Json("")).is_string()) {
     return Internal("HTTP {}", response.http_status);
   }
-  return Status(
-      StatusCodeNamed(error.value("status", "")),
-      error.value("message", fmt::format("HTTP {}", response.http_status)) +
-          (response.http_status == 404
-               ? FetchProjectHint(request.server, request.path + request.json_body.value_or(""))
-               : ""));
+  std::string message = error.value("message", fmt::format("HTTP {}", response.http_status));
+  if (IsUnknownToServer(request.path, message)) {
+    message += "; the server is probably older than this command, and needs an upgrade for it";
+  } else if (response.http_status == 404) {
+    message += FetchProjectHint(request.server, request.path + request.json_body.value_or(""));
+  }
+  return Status(StatusCodeNamed(error.value("status", "")), message);
 }
 
 void PrintEmptyListHint(const std::string& server, std::string_view parent,
