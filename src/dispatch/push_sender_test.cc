@@ -156,7 +156,9 @@ TEST_F(PushSenderTest, WithoutAnIssuerAPushWithATokenFails) {
   push_.target.has_token = true;
   EXPECT_FALSE(Send());
   EXPECT_EQ(last_.kind, core::PushOutcome::Kind::kConnectionFailed);
-  EXPECT_EQ(last_.message, "this server issues no tokens");
+  EXPECT_EQ(last_.message,
+            "this server issues no tokens; this attempt does not count, because the cause is on "
+            "the server's side");
   EXPECT_TRUE(target_->requests().empty());
 }
 

@@ -351,6 +351,7 @@ class Company(DeliveryTest):
         task = self.create_task(server, target.url, b"task")
         for name in task, self.push(server, target.url, b"push"):
             self.assert_explained(server, name, "through the proxy")
+            self.assert_explained(server, name, "this attempt does not count")
         self.assertGreaterEqual(metric(server, "sluice_dispatch_local_failures_total", "http_proxy"), 2)
         wait_until(lambda: "cannot_send cause=http_proxy" in server.output(), SOON, server.output)
         server.stop()
