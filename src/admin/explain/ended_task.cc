@@ -28,7 +28,7 @@ std::string DescribeEnd(const core::HistoryEntry& entry) {
                        attempts);
   const char* const what = entry.end == core::TaskEnd::kDeleted   ? "it was deleted"
                            : entry.end == core::TaskEnd::kExpired ? "it expired"
-                                                                  : "its retries were exhausted";
+                                                                  : "it used up its retries";
   const std::string end = fmt::format("{} at {}, after {}", what, time, attempts);
   if (entry.http_status != 0)
     return fmt::format("{}; last failure: HTTP {}", end, entry.http_status);

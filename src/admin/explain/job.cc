@@ -26,16 +26,19 @@ std::string JobOutcomeText(const core::JobOutcome& outcome, const core::SharedRe
 std::pair<const char*, std::string> JobStatusAndSummary(const core::Job& job) {
   const Time due = job.DueTimeOnClock(job.copied_at);
   const core::JobProgress& progress = job.progress;
-  if (progress.is_paused) return {"PAUSED", "the job does not run until it is resumed"};
+  if (progress.is_paused)
+    return {"PAUSED", "the job does not run until it is resumed with `sluice jobs resume`"};
   if (const auto& zone = job.definition->zone; !zone.ok())
     return {"FAILING", fmt::format("the job cannot be scheduled: {}", Message(zone.status()))};
   if (due < job.copied_at.clock - core::kOnTimeWithin) {
     return {"OVERDUE",
-            fmt::format("an attempt has been due since {}; either deliveries are held, or {}",
-                        TimeText(due),
-                        job.definition->message() != nullptr
-                            ? "the server has no room for messages"
-                            : "limits.in_flight_max leaves no slot for it")};
+            fmt::format(
+                "an attempt has been due since {}; either deliveries are held (--hold-deliveries), "
+                "or {}",
+                TimeText(due),
+                job.definition->message() != nullptr
+                    ? "the server has no room for messages, usually because its disk is nearly full"
+                    : "the server has as many requests in flight as limits.in_flight_max allows")};
   }
   if (job.has_open_attempt()) return {"RUNNING", "an attempt is waiting for the target's response"};
   if (std::ranges::any_of(progress.runs, &core::JobRun::is_interrupted)) {
@@ -138,8 +141,9 @@ responses::Job JobExplanation(const core::Job& job, ResponseAccess access) {
       position && position->after > now + core::kOnTimeWithin) {
     result.warnings.push_back(
         {"CLOCK_SET_BACK",
-         fmt::format("the clock was set back; the occurrences up to {} are not repeated",
-                     TimeText(position->after))});
+         fmt::format(
+             "the clock was set back; the runs that were scheduled up to {} are not repeated",
+             TimeText(position->after))});
   }
   return result;
 }

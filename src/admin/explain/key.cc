@@ -93,7 +93,7 @@ std::string DescribeFailingKeys(const core::KeyStats& keys) {
   const std::string count =
       keys.failing == 1 ? "1 key is failing" : fmt::format("{} keys are failing", keys.failing);
   if (names.size() == keys.failing) return fmt::format("{}: {}", count, fmt::join(names, ", "));
-  return fmt::format("{}{}{}; `sluice keys list --failing` names all", count,
+  return fmt::format("{}{}{}; `sluice keys list --failing` names all of them", count,
                      names.empty() ? "" : ", including ", fmt::join(names, ", "));
 }
 

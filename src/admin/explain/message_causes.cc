@@ -73,11 +73,13 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek,
 }
 
 std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool may_peek) {
-  std::string text = fmt::format("its filter, {}, matches no message: {} checked",
+  std::string text = fmt::format("its filter, {}, matches no message: {} checked so far",
                                  e.resource.config.filter, Counted(e.filter.dropped, "message"));
   if (!may_peek) return text;
   const auto& names = e.filter.dropped_attributes;
-  if (names.empty()) return text + "; the first has no attributes, and filters do not read data";
+  if (names.empty())
+    return text +
+           "; the first has no attributes, and filters look only at attributes, not at the data";
   return fmt::format("{}; attributes of the first: {}", text, fmt::join(names, ", "));
 }
 

@@ -64,24 +64,26 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
 std::string DescribeWait(const core::MessageWait& wait, Time now) {
   switch (wait.reason) {
     case MessageReason::kDetached:
-      return "the subscription is detached: it no longer receives messages";
+      return "the subscription is detached from its topic, so it no longer receives messages";
     case MessageReason::kNoBacklog:
       return "it has no unacknowledged messages";
     case MessageReason::kAllLeased:
-      return fmt::format("all messages are leased; the first lease expires at {}",
-                         TimeAndDelay(wait.until, now));
+      return fmt::format(
+          "all messages are leased to subscribers that have not acknowledged them yet; the first "
+          "lease expires at {}",
+          TimeAndDelay(wait.until, now));
     case MessageReason::kAllRetried:
       return fmt::format("failed messages are waiting for redelivery; the first is due at {}",
                          TimeAndDelay(wait.until, now));
     case MessageReason::kLeaseLimit:
-      return "as many messages are leased or waiting for redelivery as "
-             "limits.leased_per_subscription_max allows; "
-             "some must be acknowledged first";
+      return "too many messages are leased or waiting for redelivery; acknowledge some, or raise "
+             "limits.leased_per_subscription_max";
     case MessageReason::kNoReceiver:
-      return "no receiver is connected: there is neither a stream nor a pull";
+      return "no receiver is connected; start a subscriber, or read the messages with `sluice "
+             "pull`";
     case MessageReason::kNoCredit:
-      return "every receiver is at its flow control limit; some messages must be "
-             "acknowledged first";
+      return "every receiver is at its flow control limit and holds all the messages that it asked "
+             "for; it gets more when it acknowledges some";
     case MessageReason::kKeysTaken:
       return "the remaining messages have ordering keys whose earlier messages are not "
              "acknowledged "
@@ -92,11 +94,13 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kPushHeld:
       return std::string(kDeliveriesAreHeld);
     case MessageReason::kPushBusy:
-      return "the push endpoint has the maximum number of requests in flight";
+      return "the push endpoint has the maximum number of requests in flight; the next push waits "
+             "for a response";
     case MessageReason::kReading:
       return "it is being read from disk";
     case MessageReason::kDone:
-      return "it was acknowledged, or skipped by a seek or because it predates the subscription";
+      return "it was acknowledged, skipped by a seek, or published before the subscription was "
+             "created";
     case MessageReason::kFiltered:
       return "the subscription's filter excludes it";
     case MessageReason::kDeadLettered:
@@ -107,7 +111,7 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "it is no longer stored: it was acknowledged, filtered out or published before the "
              "subscription was created, or it expired";
     case MessageReason::kExpired:
-      return "it is older than the retention and is about to be dropped";
+      return "it is older than the subscription's retention period and is about to be deleted";
     case MessageReason::kLeased:
       return fmt::format("it is leased to a receiver; the lease expires at {}",
                          TimeAndDelay(wait.until, now));

@@ -50,30 +50,33 @@ std::vector<responses::Reason> WarningsOf(const core::SubscriptionExplanation& e
     warnings.push_back({std::string(reason), std::move(text)});
   };
   if (e.resource.is_topic_deleted && !e.resource.is_detached) {
-    warn("TOPIC_DELETED", "its topic was deleted: it receives no new messages");
+    warn("TOPIC_DELETED",
+         "its topic was deleted, so it receives no new messages; create a new subscription to get "
+         "more");
   }
   if (const auto& policy = e.resource.config.dead_letters) {
     const std::string topic = policy->topic.ToString();
     if (e.is_dead_letter_topic_gone) {
       warn("DEAD_LETTER_TOPIC_DELETED",
-           fmt::format(
-               "dead letter topic {} was deleted: failing messages are redelivered indefinitely",
-               topic));
+           fmt::format("dead letter topic {} was deleted: failing messages are redelivered until "
+                       "they expire, unless you create the topic again",
+                       topic));
     } else if (e.dead_letter_subscriptions == 0) {
-      warn(
-          "DEAD_LETTERS_UNREAD",
-          fmt::format("dead letter topic {} has no subscription: messages forwarded there are lost",
-                      topic));
+      warn("DEAD_LETTERS_UNREAD",
+           fmt::format("dead letter topic {} has no subscription: messages forwarded there are "
+                       "lost; create a subscription to keep them",
+                       topic));
     }
   }
   if (const std::string_view field = api::ExportField(e.resource.config); !field.empty()) {
-    warn("EXPORT_INACTIVE",
-         fmt::format("its {} is inactive: messages stay in the backlog until they are pulled",
-                     field));
+    warn("EXPORT_INACTIVE", fmt::format("its {} is inactive, because Sluice does not export "
+                                        "messages; they stay in the backlog until they are pulled",
+                                        field));
   }
   if (e.retention < e.resource.config.retention) {
     warn("RETENTION_CUT",
-         fmt::format("messages are kept for {}, not {}: pubsub.retention_max",
+         fmt::format("messages are kept for {}, not {}, because the server's setting "
+                     "pubsub.retention_max is lower",
                      DurationText(e.retention), DurationText(e.resource.config.retention)));
   }
   return warnings;
@@ -89,8 +92,9 @@ responses::Topic TopicResponse(const core::TopicExplanation& e, Time now) {
   result.messages_published = e.end;
   result.warnings.emplace();
   if (api::HasIngestion(e.resource.config)) {
-    result.warnings->push_back(
-        {"INGESTION_INACTIVE", "its ingestion is inactive: it receives only published messages"});
+    result.warnings->push_back({"INGESTION_INACTIVE",
+                                "its ingestion is inactive, because Sluice does not import from "
+                                "other services; it receives only published messages"});
   }
   if (e.unsubscribed.count > 0) AddUnsubscribed(e.unsubscribed, &result);
   if (e.end > 0) result.last_publish_time = TimeText(e.end_time);
@@ -105,7 +109,9 @@ responses::Topic TopicResponse(const core::TopicExplanation& e, Time now) {
         "it has no subscription: messages are kept for {}, and a new subscription can seek to them",
         DurationText(*e.retention));
   } else {
-    result.summary = "it has no subscription and no retention: published messages are dropped";
+    result.summary =
+        "it has no subscription and no retention: published messages are dropped until you create "
+        "a subscription";
   }
   return result;
 }

@@ -55,10 +55,13 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
 }
 
 std::string DescribeThrottle(const core::Queue& queue, const core::QueueStats& stats) {
-  if (stats.keys.are_all_throttled) return "all of its active keys are throttled";
+  if (stats.keys.are_all_throttled)
+    return "all of its active keys are throttled, because their receivers are overloaded or "
+           "failing";
   if (stats.effective_rate <= 0) {
     return fmt::format(
-        "it is throttled and sends nothing until its target's Retry-After has passed; {}",
+        "it is throttled and sends nothing until the delay that its target asked for (Retry-After) "
+        "has passed; {}",
         kThrottleAdvice);
   }
   return fmt::format(
@@ -133,19 +136,20 @@ responses::QueueFailure QueueFailureOf(const core::QueueFailure& failure,
 
 void AddSlotWarnings(const core::QueueStats& stats, responses::Queue* queue) {
   if (stats.in_flight_of_ended_tasks > 0) {
-    queue->warnings->push_back(MakeReason(
-        "ORPHANED_ATTEMPTS",
-        fmt::format("requests of purged or deleted tasks still hold {}; `sluice queues purge "
-                    "--cancel-attempts` aborts them, and also deletes all waiting tasks",
-                    Counted(stats.in_flight_of_ended_tasks, "slot"))));
+    queue->warnings->push_back(
+        MakeReason("ORPHANED_ATTEMPTS",
+                   fmt::format("requests of purged or deleted tasks are still in flight and hold "
+                               "{} of the concurrency limit; `sluice queues purge "
+                               "--cancel-attempts` aborts them, and also deletes all waiting tasks",
+                               Counted(stats.in_flight_of_ended_tasks, "slot"))));
     queue->warnings->back().brief =
         "requests of deleted tasks are still in flight, and count toward the concurrency limit";
   }
   if (stats.is_stalled) {
     queue->warnings->push_back(MakeReason(
-        "STALLED", fmt::format("tasks wait for slots that are held by open attempts ({}); an "
-                               "attempt stays open until the body of its response has ended, and a "
-                               "shorter dispatch deadline would free the slots sooner",
+        "STALLED", fmt::format("tasks are waiting for slow attempts to finish ({}); an attempt "
+                               "stays open until the body of its response has ended, so speed up "
+                               "the receiver or set a shorter dispatch deadline",
                                DescribeOpenAttempts(stats.in_flight, stats.in_flight_age))));
     queue->warnings->back().brief =
         "due tasks are waiting, because earlier requests have not returned";

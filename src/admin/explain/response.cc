@@ -68,8 +68,9 @@ std::optional<responses::TargetResponse> TargetResponseOf(const core::SharedResp
   } else if (response->is_withheld) {
     result.withheld = "PRIVATE_TARGET";
     result.explanation =
-        "the target has a private address and any client may read this server; to keep its "
-        "responses, turn on access control or add the target to dispatch.allow";
+        "the response was not kept, because the target has a private address and any client could "
+        "read it here; to keep its responses, turn on access control or add the target to "
+        "dispatch.allow";
   } else {
     result.body = absl::Base64Escape(response->body);
     result.text = DescribeCompression(response->body);

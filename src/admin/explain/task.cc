@@ -171,7 +171,7 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
       return fmt::format("{} is disabled", queue);
     case Reason::kRate:
       return fmt::format(
-          "{} is at its rate limit, max_dispatches_per_second; its next attempt may start at {}",
+          "{} is at its rate limit (max_dispatches_per_second); its next attempt may start at {}",
           queue, TimeAndDelay(wait.until, now));
     case Reason::kThrottled:
       return fmt::format(
@@ -184,9 +184,9 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           "one of them must finish first",
           queue);
     case Reason::kServerCapacity:
-      return "this server has as many attempts in flight as limits.in_flight_max and "
-             "limits.in_flight_bytes_max allow, apart from a reserve for receivers that respond; "
-             "one of them must finish first";
+      return "this server has too many attempts in flight, and keeps any remaining capacity for "
+             "receivers that are responding; wait for an attempt to finish, or raise "
+             "limits.in_flight_max and limits.in_flight_bytes_max";
     case Reason::kInFlight:
       return fmt::format(
           "an attempt is in flight, and stays open until the body of its response has ended{}",
@@ -218,29 +218,32 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
     case Reason::kKeyUnresponsive:
       if (key.in_flight == 0) {
         return fmt::format(
-            "the key {} waits for a slot: the remaining ones are reserved for keys with a recent "
-            "success",
+            "the key {} waits for other attempts to finish, because the remaining concurrency is "
+            "reserved for keys with a recent success",
             key.key);
       }
       return fmt::format(
-          "the key {} has its share of the slots: {}, and the remaining ones are reserved for "
+          "the key {} is using its full share of the concurrency ({}); the rest is reserved for "
           "other keys",
           key.key, DescribeOpenAttempts(key.in_flight, key.in_flight_age));
     case Reason::kKeyOrder:
       if (key.block) {
         return fmt::format(
-            "the key {} is ordered, and has been blocked for {} by its failing task {}{}", key.key,
-            absl::FormatDuration(absl::Ceil(now - key.block->since, absl::Seconds(1))),
+            "the key {} sends its tasks in order, and has been blocked for {} by its failing task "
+            "{}{}",
+            key.key, absl::FormatDuration(absl::Ceil(now - key.block->since, absl::Seconds(1))),
             key.block->task_id,
             wait.until ? ", which is retried at " + TimeAndDelay(wait.until, now) : "");
       }
       return fmt::format(
-          "the key {} is ordered, and its oldest task {}", key.key,
+          "the key {} sends its tasks in order, and its oldest task {}", key.key,
           wait.until ? "is due at " + TimeAndDelay(wait.until, now) : "has not finished");
     case Reason::kTurn:
-      return fmt::format("its key waits for its turn within the limits of {}", queue);
+      return fmt::format(
+          "its key waits for its turn, because it shares the limits of {} with other keys", queue);
     case Reason::kKeyPaused:
-      return fmt::format("the key {} is paused; `sluice keys resume` continues it", key.key);
+      return fmt::format("the key {} is paused; run `sluice keys resume` to send its tasks",
+                         key.key);
     case Reason::kHeld:
       return std::string(kDeliveriesAreHeld);
   }

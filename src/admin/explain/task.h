@@ -26,11 +26,11 @@ namespace sluice::admin {
 inline constexpr std::size_t kRepeatedResponsesShownMax = 10;
 
 inline constexpr std::string_view kThrottleAdvice =
-    "the setting dispatch.throttle turns throttling off (--dispatch-throttle=false)";
+    "to turn throttling off, set dispatch.throttle to false (--dispatch-throttle=false)";
 
 inline constexpr std::string_view kDeliveriesAreHeld =
-    "deliveries are held until the server is started without --hold-deliveries, or, during a "
-    "hand-over, until the next owner takes over";
+    "deliveries are held; restart the server without --hold-deliveries or, if the cluster is "
+    "changing its owner, wait until the next owner takes over";
 
 enum class TaskState : std::uint8_t {
   kScheduled,  // The first attempt is due in the future.

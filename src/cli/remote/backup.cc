@@ -50,8 +50,8 @@ CommandResult Backup(const std::string& server, const std::string& dir) {
   if (!is_bucket &&
       std::filesystem::status(path, error).type() == std::filesystem::file_type::not_found) {
     PrintError(
-        "warning: only the server sees this folder; a container's own files and a service's "
-        "private /tmp are deleted with it");
+        "warning: only the server sees this folder; if it is inside a container or a service's "
+        "private /tmp, copy the backup elsewhere before it is deleted");
   }
   return ExitCode::kOk;
 }
@@ -64,7 +64,8 @@ void AddBackupCommand(Registry& registry) {
                                          [flags] { return Backup(flags->server, flags->dir); });
   command
       ->add_option("DIR", flags->dir,
-                   "A new directory on the server's machine, or the bucket of its backup.to")
+                   "A new directory on the server's machine, or the bucket named in the server's "
+                   "backup.to setting")
       ->required();
   AddServerOption(command, &flags->server);
 }

@@ -52,7 +52,8 @@ StatusOr<responses::Cluster> AwaitNextOwner(const std::string& server, std::uint
   return RetryWhileUnavailable(kHandOverWaitMax, [&]() -> StatusOr<responses::Cluster> {
     SLUICE_ASSIGN_OR_RETURN(responses::Cluster cluster, GetCluster(server));
     if (cluster.epoch != epoch && !cluster.problem) return cluster;
-    return Unavailable("the hand-over has started, but no node has taken over yet");
+    return Unavailable(
+        "the hand-over has started, but no node has taken over yet; check with `sluice cluster`");
   });
 }
 
@@ -102,8 +103,8 @@ void PrintChoices(const responses::ClusterRecovery& choices) {
   }
   for (const responses::RecoverySource& source : choices.sources) PrintLosses(source);
   PrintLine(
-      "Start any node that is missing above, since it may have more. Then run `sluice cluster "
-      "recover --from SOURCE`.");
+      "Start any node that is missing above, since it may have more recent data. Then run `sluice "
+      "cluster recover --from SOURCE`.");
 }
 
 /// Returns the owner once the node has read the recovery, and knows of an owner that follows it.
@@ -158,7 +159,7 @@ void ClusterCommands::AddTo(Registry& registry) {
                                         "Continue after the journal has lost confirmed records. "
                                         "Without --from, only show the choices.",
                                         this, &ClusterCommands::Recover);
-  recover->add_option("--from", from_, "The address of the node whose data is kept, or \"journal\"")
+  recover->add_option("--from", from_, "Whose data to keep: the address of a node, or \"journal\"")
       ->type_name("SOURCE");
   for (CLI::App* command : {cluster.parser(), hand_over, raise_format, recover}) {
     AddServerOption(command, &server_);
@@ -226,7 +227,7 @@ CommandResult ClusterCommands::Recover() const {
     if (!is_json_ && source.name == from_) PrintLosses(source);
   }
   SLUICE_ASSIGN_OR_RETURN(const std::string owner, AwaitRecovery(server_, choices.recoveries));
-  if (!is_json_) PrintLine("The owner is {}. The other nodes follow by themselves.", owner);
+  if (!is_json_) PrintLine("The owner is {}. The other nodes catch up automatically.", owner);
   return ExitCode::kOk;
 }
 

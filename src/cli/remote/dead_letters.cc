@@ -196,7 +196,9 @@ void DeadLetterCommands::AddNames(CLI::App* command) {
   command->add_option("LETTER", names.words, "ID of a dead letter, or the name of its task");
   command->add_option("--id", names.ids, "ID of a dead letter, as printed by list")
       ->type_name("ID");
-  command->add_option("--task", names.tasks, "Name of its task; with --id, both must match")
+  command
+      ->add_option("--task", names.tasks,
+                   "Name of the dead letter's task; with --id, both must match")
       ->type_name("TASK");
 }
 
@@ -206,7 +208,7 @@ void DeadLetterCommands::AddFilters(CLI::App* command) {
   AddKeyFilter(command, &selection_.key);
   command
       ->add_option("--group,--cause", selection_.group,
-                   "Only this group, as printed by the command groups")
+                   "Only dead letters in this group; `dead-letters groups` lists the groups")
       ->type_name("GROUP")
       ->check(&CheckNotEmpty);
   command
@@ -218,15 +220,16 @@ void DeadLetterCommands::AddFilters(CLI::App* command) {
                    "Only tasks that ended before this time")
       ->type_name("TIME");
   command->add_option("--last-status", selection_.last_status,
-                      "Only tasks with this last HTTP status; 0: no response");
+                      "Only tasks whose last attempt got this HTTP status; use 0 for no response");
 }
 
 void DeadLetterCommands::AddTo(Registry& tasks) {
-  Registry& letters = tasks.AddGroup("dead-letters", "Manage tasks whose retries are exhausted.");
+  Registry& letters = tasks.AddGroup(
+      "dead-letters", "Inspect, resend or delete tasks that have used up their retries.");
   const auto add = [&](const char* name, const char* help,
                        CommandResult (DeadLetterCommands::*run)() const) {
     CLI::App* const command = letters.Add(name, help, this, run);
-    command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
+    command->add_option("QUEUE", queue_, "The queue's ID or full name")->required();
     return command;
   };
   CLI::App* const list = add("list", "List dead letters, oldest first.", &DeadLetterCommands::List);
@@ -390,7 +393,7 @@ CommandResult DeadLetterCommands::DeleteSelected(const requests::ChangeDeadLette
 CommandResult DeadLetterCommands::ReportChanges(const LetterChanges& changes) const {
   FlushOutput();
   for (const std::string& id : changes.name_taken) {
-    PrintError("dead letter {} not redriven: its task name is in use", id);
+    PrintError("dead letter {} not redriven: its task name is in use by another task", id);
   }
   for (const std::string& id : changes.not_found) {
     PrintError("queue {} has no dead letter {}", Queue(), id);

@@ -30,8 +30,8 @@ StatusOr<std::string> OnlySubscriptionOf(const PublicApi& service, const std::st
   if (holders.size() == 1) return holders.front();
   if (holders.empty()) {
     return FailedPrecondition(
-        "dead letter topic {} has no subscription, so nothing keeps its messages; "
-        "`sluice subscriptions create` makes one",
+        "dead letter topic {} has no subscription, so nothing keeps its messages; add one with "
+        "`sluice subscriptions create`",
         topic);
   }
   return InvalidArgument("dead letter topic {} has several subscriptions; choose with --from: {}",

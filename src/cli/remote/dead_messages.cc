@@ -206,7 +206,8 @@ void DeadMessageCommands::AddFilters(CLI::App* command) {
 
 void DeadMessageCommands::AddTo(Registry& subscriptions) {
   Registry& letters = subscriptions.AddGroup(
-      "dead-letters", "Manage messages whose delivery attempts are exhausted.");
+      "dead-letters",
+      "Inspect, resend or delete messages that have used up their delivery attempts.");
   const auto add = [&](const char* name, const char* help,
                        CommandResult (DeadMessageCommands::*run)() const) {
     CLI::App* const command = letters.Add(name, help, this, run);
@@ -241,7 +242,7 @@ void DeadMessageCommands::AddTo(Registry& subscriptions) {
   for (CLI::App* command : letters.commands()) {
     command
         ->add_option("--from", holder_,
-                     "The subscription of the dead letter topic [default: its only one]")
+                     "Which subscription of the dead letter topic to read, if it has several")
         ->type_name("SUBSCRIPTION")
         ->check(&CheckNotEmpty);
     AddJsonFlag(command, &is_json_);

@@ -30,21 +30,22 @@ using SettingKind = SettingFlag::Kind;
 constexpr SettingFlag kJobFlags[] = {
     {"schedule", "schedule", SettingKind::kText, R"(Such as "30 3 * * *" or "every 5 minutes")"},
     {"time-zone", "timeZone", SettingKind::kText, "Such as Europe/Berlin [default: UTC]"},
-    {"description", "description", SettingKind::kText, "Shown in lists"},
+    {"description", "description", SettingKind::kText, "A description to show in lists of jobs"},
     {"url", "httpTarget.uri", SettingKind::kText, "Send a request to this URL"},
     {"method", "httpTarget.httpMethod", SettingKind::kText, "HTTP method [default: POST]"},
-    {"header", "httpTarget.headers", SettingKind::kPairs, "Repeatable; replaces all headers"},
+    {"header", "httpTarget.headers", SettingKind::kPairs,
+     "A header of the request; repeatable. An update replaces all headers"},
     {"body", "httpTarget.body", SettingKind::kBytes, "Request body"},
     {"service-account", "httpTarget.oidcToken.serviceAccountEmail", SettingKind::kMainText,
      "Send an OIDC token for this account"},
     {"topic", "pubsubTarget.topicName", SettingKind::kTopic, "Publish a message to this topic"},
     {"message", "pubsubTarget.data", SettingKind::kBytes, "Data of the message"},
     {"attribute", "pubsubTarget.attributes", SettingKind::kPairs,
-     "Repeatable; replaces all attributes"},
-    {"attempt-deadline", "attemptDeadline", SettingKind::kDuration, "Time limit of a request",
-     SettingFlag::kNotZero},
+     "An attribute of the message; repeatable. An update replaces all attributes"},
+    {"attempt-deadline", "attemptDeadline", SettingKind::kDuration,
+     "How long to wait for the response", SettingFlag::kNotZero},
     {"max-retry-attempts", "retryConfig.retryCount", SettingKind::kInteger,
-     "Retries of a run, from 0 to 5"},
+     "How many times to retry a failed run, from 0 to 5"},
     {"max-retry-duration", "retryConfig.maxRetryDuration", SettingKind::kWholeDuration,
      "Keep retrying a run for this time"},
     {"min-backoff", "retryConfig.minBackoffDuration", SettingKind::kDuration,
@@ -52,7 +53,7 @@ constexpr SettingFlag kJobFlags[] = {
     {"max-backoff", "retryConfig.maxBackoffDuration", SettingKind::kDuration,
      "Longest delay between retries", SettingFlag::kNotZero},
     {"max-doublings", "retryConfig.maxDoublings", SettingKind::kInteger,
-     "How often the delay doubles", SettingFlag::kNotZero},
+     "How many times the retry delay doubles", SettingFlag::kNotZero},
 };
 
 class JobCommands {
@@ -106,7 +107,8 @@ void JobCommands::AddTo(Registry& registry) {
       AddVerb(group, "update", "Change the settings of jobs.", &JobCommands::Update);
   settings_.AddTo(create, update, kJobFlags);
   AddVerb(group, "pause", "Stop scheduling jobs, and cancel their retries.", &JobCommands::Pause);
-  AddVerb(group, "resume", "Schedule paused jobs from now on.", &JobCommands::Resume);
+  AddVerb(group, "resume", "Resume paused jobs. Runs that they missed are skipped.",
+          &JobCommands::Resume);
   AddVerb(group, "run", "Start an additional run now.", &JobCommands::RunNow)
       ->add_flag("--even-if-paused", runs_if_paused_, "Run a paused job once; it stays paused");
   AddJobArguments(

@@ -73,7 +73,7 @@ void PrintKeyChange(const responses::KeyChanged& change) {
 void PrintKeyUpdate(const responses::KeyChanged& change) {
   PrintKeyChange(change);
   if (change.key.dead_letters > 0)
-    PrintLine("its dead letters stay; `sluice keys retry` sends them");
+    PrintLine("its dead letters stay where they are; `sluice keys retry` sends them");
 }
 
 void PrintKeyRetry(const responses::KeyChanged& change) {
@@ -90,7 +90,8 @@ void PrintKeyErasure(const responses::KeyChanged& change) {
 
 // The reasons why a task cannot be attributed to a key.
 constexpr const char* kQueueHadNoKeys = "the queue did not use keys when they were created";
-constexpr const char* kTasksHaveNoKey = "they predate flow control and have no Sluice-Key";
+constexpr const char* kTasksHaveNoKey =
+    "they were created before the queue used keys, and have no Sluice-Key header";
 
 void PrintKeyOmissions(const responses::KeyChanged& change, const char* why_unattributed) {
   if (change.already_replayed > 0) {
@@ -163,7 +164,7 @@ void KeyCommands::AddTo(Registry& registry) {
   const auto add = [&](const char* name, const char* help,
                        CommandResult (KeyCommands::*run)() const, bool has_key = true) {
     CLI::App* const command = keys.Add(name, help, this, run);
-    command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
+    command->add_option("QUEUE", queue_, "The queue's ID or full name")->required();
     if (has_key) {
       command
           ->add_option("KEY", key_, "The value of Sluice-Key, or HOST:PORT for tasks without one")
@@ -177,19 +178,21 @@ void KeyCommands::AddTo(Registry& registry) {
   };
   CLI::App* const list = add("list", "List the keys with tasks or settings, failing ones first.",
                              &KeyCommands::List, /*has_key=*/false);
-  list->add_flag("--failing", only_failing_, "Only keys that have failed for ten minutes");
+  list->add_flag("--failing", only_failing_,
+                 "Only keys that have been failing for at least ten minutes");
   AddLimitOption(list, &limit_);
   add("show", "Show the health and the settings of a key.", &KeyCommands::Show);
   CLI::App* const update =
-      add("update", "Change the named settings of a key, also for its waiting tasks.",
+      add("update", "Change a key's settings. The change also applies to its waiting tasks.",
           &KeyCommands::Update);
   for (const auto& [flag, value, type, help] :
        {std::tuple("--url", &url_, "URL", "Send its tasks here instead of to their own URL"),
         std::tuple("--sign", &sign_, "NAME/LABEL",
                    "Sign with this secret, or with two separated by a space"),
-        std::tuple("--rate", &rate_, "RATE", "Attempts, such as 5/s, 100/m or 20/h"),
-        std::tuple("--burst", &burst_, "N", "Attempts that may start at once after a pause"),
-        std::tuple("--concurrency", &concurrency_, "N", "Attempts in flight")}) {
+        std::tuple("--rate", &rate_, "RATE", "Rate limit of the key, such as 5/s, 100/m or 20/h"),
+        std::tuple("--burst", &burst_, "N",
+                   "Number of attempts that can start at once after the key has been idle"),
+        std::tuple("--concurrency", &concurrency_, "N", "Maximum number of attempts in flight")}) {
     update->add_option(flag, *value, help)->type_name(type)->check(&CheckNotEmpty);
   }
   update->add_option("--clear", cleared_, "Remove a setting, such as url; repeatable")
@@ -199,7 +202,7 @@ void KeyCommands::AddTo(Registry& registry) {
   add("pause", "Stop sending the tasks of a key. New tasks are still accepted.",
       &KeyCommands::Pause);
   add("resume", "Send the tasks of a paused key again.", &KeyCommands::Resume);
-  add("retry", "Send the dead letters of a key and its tasks in backoff now, within its limits.",
+  add("retry", "Retry a key's failed tasks and dead letters now. The key's limits still apply.",
       &KeyCommands::Retry);
   add("erase", "Remove the settings, tasks, dead letters and history of a key.",
       &KeyCommands::Erase)

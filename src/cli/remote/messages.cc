@@ -159,12 +159,12 @@ class PublishCommand {
 void PublishCommand::AddTo(Registry& registry) {
   CLI::App* const command =
       registry.Add("publish", "Publish messages and print their IDs.", this, &PublishCommand::Run);
-  command->add_option("TOPIC", topic_, "T or projects/P/topics/T")->required();
+  command->add_option("TOPIC", topic_, "The topic's ID or full name")->required();
   CLI::Option* const data = command->add_option(
       "MESSAGE", messages_, "Message data, or - to publish each line of standard input");
   command
       ->add_option("--file", files_,
-                   "Publish this file, or with - standard input, as one message; repeatable")
+                   "Publish this file as one message; use - for standard input. Repeatable")
       ->type_name("FILE")
       ->allow_extra_args(false)
       ->excludes(data);
@@ -224,7 +224,8 @@ void PullCommand::AddTo(Registry& registry) {
   CLI::App* const command = registry.Add(
       "pull", "Print messages from a subscription. Without --ack, they are redelivered.", this,
       &PullCommand::Run);
-  command->add_option("SUBSCRIPTION", subscription_, "S or projects/P/subscriptions/S")->required();
+  command->add_option("SUBSCRIPTION", subscription_, "The subscription's ID or full name")
+      ->required();
   command->add_option("--limit,--max", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();

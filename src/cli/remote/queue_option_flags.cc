@@ -23,7 +23,7 @@ using Json = nlohmann::json;
 using HeaderOverrides = std::vector<core::Header>;
 
 constexpr const char* kOverridesPointer = "/httpTarget/headerOverrides";
-constexpr const char* kOptionGroup = "Options of Sluice";
+constexpr const char* kOptionGroup = "Options that Sluice adds to Cloud Tasks";
 
 HeaderOverrides OverridesOfQueue(const Json& queue) {
   HeaderOverrides overrides;

@@ -44,7 +44,8 @@ constexpr SettingFlag kQueueFlags[] = {
     {"max-dispatches-per-second", "rateLimits.maxDispatchesPerSecond", SettingFlag::Kind::kNumber,
      "Rate limit of the queue", SettingFlag::kNotZero},
     {"max-burst-size", "rateLimits.maxBurstSize", SettingFlag::Kind::kInteger,
-     "Attempts that may start at once after an idle period", SettingFlag::kNotZero},
+     "Number of attempts that can start at once after the queue has been idle",
+     SettingFlag::kNotZero},
     {"max-concurrent-dispatches", "rateLimits.maxConcurrentDispatches", SettingFlag::Kind::kInteger,
      "Maximum number of requests in flight", SettingFlag::kNotZero},
     {"max-attempts", "retryConfig.maxAttempts", SettingFlag::Kind::kInteger,
@@ -62,7 +63,7 @@ constexpr SettingFlag kQueueFlags[] = {
     {"tombstone-ttl", "tombstoneTtl", SettingFlag::Kind::kDuration,
      "How long the name of a finished task stays reserved", SettingFlag::kNotZero},
     {"log-sampling-ratio", "stackdriverLoggingConfig.samplingRatio", SettingFlag::Kind::kNumber,
-     "Share of attempts that are logged, 0 to 1"},
+     "Fraction of attempts to log, from 0 to 1"},
     {"flow-control", kFlowControlHeader.data(), SettingFlag::Kind::kHeader,
      "Replace all limits for each key: \"rate=5/s concurrency=2\", \"ordered\", on, off or "
      "default"},
@@ -205,7 +206,7 @@ class QueueCommands {
 void QueueCommands::AddTo(Registry& registry) {
   Registry& group =
       registry.AddGroup("queues", "Create, list, show, update, pause, purge and delete queues.");
-  constexpr const char* kOneQueue = "Q or projects/P/locations/L/queues/Q";
+  constexpr const char* kOneQueue = "The queue's ID or full name";
   const auto add_for_several = [&](const char* name, const char* help, Verb verb,
                                    const char* key_command) {
     CLI::App* const command = AddVerb(group, name, help, verb, key_command);
@@ -233,12 +234,13 @@ void QueueCommands::AddTo(Registry& registry) {
   add_for_several("purge", "Delete all tasks. This cannot be undone.", &QueueCommands::Purge,
                   "`sluice tasks bulk delete --key` or `sluice keys erase`")
       ->add_flag("--cancel-attempts", cancels_attempts_,
-                 "Also abort the requests in flight, which frees their slots");
+                 "Also abort the requests in flight, so that new tasks need not wait for them");
   add_for_several("delete", "Delete queues with all their tasks. This cannot be undone.",
                   &QueueCommands::Delete, "`sluice keys erase`")
-      ->add_flag("--if-empty", requires_empty_, "Refuse a queue that has tasks or dead letters");
+      ->add_flag("--if-empty", requires_empty_,
+                 "Delete a queue only if it has no tasks or dead letters");
   CLI::App* const keys = AddVerb(
-      group, "keys", "Show the backlog and the pace of each key of a queue, and why it waits.",
+      group, "keys", "Show each key's backlog and current rate, and what it is waiting for.",
       &QueueCommands::Keys);
   keys->add_option("QUEUE", queues_, kOneQueue)->required()->expected(1)->allow_extra_args(false);
   keys->add_option("KEY", key_, "A Sluice-Key or HOST:PORT [default: all keys]");

@@ -13,7 +13,7 @@ void SelectionFlags::AddTo(CLI::App* command, std::string_view event) {
                              const std::string& help) {
     command->add_option(name, *value, help)->type_name(type)->check(CheckNotEmpty);
   };
-  command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
+  command->add_option("QUEUE", queue_, "The queue's ID or full name")->required();
   AddKeyFilter(command, &key_);
   add("--from", &from_, "TIME",
       fmt::format("Only tasks that {} at or after this time, or this duration before now", event));

@@ -45,8 +45,9 @@ const char* TypeNameOf(SettingKind kind) {
 }
 
 Json DefaultForZero(const SettingFlag& flag, const std::string& text) {
-  PrintError("warning: --{} {} selects the default value, as zero does in the API", flag.name,
-             text);
+  PrintError(
+      "warning: --{} {} selects the default value, because Google's API treats zero as unset",
+      flag.name, text);
   return nullptr;
 }
 

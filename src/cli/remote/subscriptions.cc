@@ -27,13 +27,13 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kSubscription = "S or projects/P/subscriptions/S";
+constexpr const char* kSubscription = "The subscription's ID or full name";
 constexpr std::string_view kSubscriptionRow = "{:>9} {:>9} {:>12}  {:<12}  {:<9}  {}";
 /// A seek to it acknowledges all messages, whatever the clocks of client and server say.
 constexpr const char* kEndOfTime = "9999-01-01T00:00:00Z";
 
 constexpr SettingFlag kSubscriptionFlags[] = {
-    {"topic", "topic", SettingFlag::Kind::kTopic, "T or projects/P/topics/T",
+    {"topic", "topic", SettingFlag::Kind::kTopic, "The topic's ID or full name",
      SettingFlag::kCreateOnly},
     {"message-filter", "filter", SettingFlag::Kind::kText,
      "Deliver only messages that match this filter", SettingFlag::kCreateOnly},
@@ -46,9 +46,9 @@ constexpr SettingFlag kSubscriptionFlags[] = {
     {"message-retention-duration", "messageRetentionDuration", SettingFlag::Kind::kWholeDuration,
      "How long messages are kept"},
     {"retain-acked-messages", "retainAckedMessages", SettingFlag::Kind::kSwitch,
-     "Keep acknowledged messages too, for seek"},
+     "Keep acknowledged messages too, so that `seek` can deliver them again"},
     {"expiration-period", "expirationPolicy", SettingFlag::Kind::kExpiration,
-     "Delete the subscription after this time without use, or never"},
+     "Delete the subscription when it has been unused for this long, or \"never\""},
     {"min-retry-delay", "retryPolicy.minimumBackoff", SettingFlag::Kind::kDuration,
      "Backoff before the first redelivery"},
     {"max-retry-delay", "retryPolicy.maximumBackoff", SettingFlag::Kind::kDuration,
@@ -64,7 +64,8 @@ constexpr SettingFlag kSubscriptionFlags[] = {
     {"push-endpoint", "pushConfig.pushEndpoint", SettingFlag::Kind::kMainText,
      "Push messages to this URL; an empty value switches to pull delivery"},
     {"push-auth-service-account", "pushConfig.oidcToken.serviceAccountEmail",
-     SettingFlag::Kind::kMainText, "Send a token of this account with each push; empty: none"},
+     SettingFlag::Kind::kMainText,
+     "Send a token for this service account with each push; an empty value turns this off"},
     {"push-auth-token-audience", "pushConfig.oidcToken.audience", SettingFlag::Kind::kText,
      "Audience of the token that is sent with each push"},
 };
@@ -170,7 +171,7 @@ void SubscriptionCommands::AddTo(Registry& registry) {
   CLI::App* const list =
       group.Add("list", "List the subscriptions of a project and their backlogs.", this,
                 &SubscriptionCommands::List);
-  list->add_option("PROJECT", project_, "P or projects/P [default: --project]");
+  list->add_option("PROJECT", project_, "The project to list [default: --project]");
   AddLimitOption(list, &limit_);
   CLI::App* const peek =
       AddVerb(group, "peek", "Show messages in the backlog without leasing them.",
@@ -218,8 +219,8 @@ void SubscriptionCommands::AddPeekOptions(CLI::App* peek) {
 void SubscriptionCommands::AddSeekOptions(CLI::App* seek) {
   CLI::Option* const time =
       seek->add_option("--time", seek_time_,
-                       "Deliver the messages published since this time, or this duration before "
-                       "now, and acknowledge older ones")
+                       "Deliver the messages published since this time, and acknowledge older "
+                       "ones. A duration such as 2h means that long ago")
           ->type_name("TIME");
   seek->add_option("--snapshot", snapshot_, "Restore the backlog of this snapshot")
       ->type_name("SNAPSHOT")

@@ -30,7 +30,7 @@ struct BulkAction {
 };
 
 constexpr BulkAction kBulkReplay{
-    "replay",        "Send finished tasks again; the queue needs Sluice-Queue: history=full.",
+    "replay",        "Send finished tasks again. The queue needs --history full.",
     "finished task", "ended",
     "replayed",      "already replayed with this --replay-id; another id sends them again"};
 constexpr BulkAction kBulkRedrive{
@@ -89,12 +89,12 @@ void BulkCommands::AddTo(Registry& tasks) {
       selection_.AddOutcomeTo(
           command, "Replay completed (the default), exhausted, expired or deleted tasks");
       command
-          ->add_option(
-              "--replay-id", replay_id_,
-              "Repeating the command creates no duplicates; use a new ID to replay tasks again")
+          ->add_option("--replay-id", replay_id_,
+                       "Names this replay. Repeating the command with the same ID creates no "
+                       "duplicates; use a new ID to replay tasks again")
           ->capture_default_str();
     }
-    command->add_flag("--all", is_all_, "Select without a key or a time range")
+    command->add_flag("--all", is_all_, "Select all tasks, whatever their key or time")
         ->excludes("--key", "--from", "--before");
     command->add_flag("--dry-run", is_dry_run_, "Only count the tasks");
     command->add_flag("--yes", is_confirmed_, "Do not ask for confirmation");
@@ -177,8 +177,9 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
   }
   if (without_request == 0) return batches;
   Status problem = FailedPrecondition(
-      "{} cannot be replayed, because the queue did not have the header override Sluice-Queue: "
-      "history=full at the time, or because the history was full and dropped the request",
+      "{} cannot be replayed, because the history lacks the request: either the queue did not have "
+      "history=full at the time (`sluice queues update --history full`), or the history ran out of "
+      "space",
       Counted(without_request, "task"));
   if (batches.count == 0) return problem;
   PrintError("{}", Message(problem));

@@ -27,7 +27,8 @@ constexpr std::uint64_t kFoundTasksDefault = 50;
 
 Status NoHistory() {
   return FailedPrecondition(
-      "the server keeps no history: it is turned off, or the cluster's format is below 5");
+      "the server keeps no history: it is turned off (history.retention), or the cluster's format "
+      "is below 5 (`sluice cluster raise-format`)");
 }
 
 /// The sink's task names say nothing to a reader, so a search shows where the text is in the body.
@@ -184,7 +185,8 @@ void HistoryCommands::AddTo(Registry& tasks) {
   replay->add_option("TASK", id_, "QUEUE/ID or a full name")->required();
   replay
       ->add_option("--replay-id", replay_id_,
-                   "Repeating the command creates no duplicate; use a new ID to replay it again")
+                   "Names this replay. Repeating the command with the same ID creates no "
+                   "duplicate; use a new ID to replay the task again")
       ->capture_default_str();
   names_.AddLocationOptions(replay);
   for (CLI::App* command : {list, find, replay}) {

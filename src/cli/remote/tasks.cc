@@ -39,7 +39,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr const char* kQueue = "Q or projects/P/locations/L/queues/Q";
+constexpr const char* kQueue = "The queue's ID or full name";
 
 /// Only bounds the memory of the command; the server has its own limit.
 constexpr std::size_t kBodyFileBytesMax = std::size_t{32} << 20;
@@ -166,11 +166,15 @@ void TaskCommands::AddCreate(Registry& tasks) {
   create->add_option("QUEUE", queue_, kQueue)->required();
   create->add_option("URL", new_.url, "Target URL")->required();
   create->add_option("--method", new_.method, "HTTP method")->capture_default_str();
-  create->add_option("--header", new_.headers, "NAME: VALUE; repeatable")->allow_extra_args(false);
-  CLI::Option* const body = create->add_option(
-      "--body", new_.body, "Request body; @FILE reads a file, and - standard input");
+  create->add_option("--header", new_.headers, "A request header, as NAME: VALUE; repeatable")
+      ->allow_extra_args(false);
+  CLI::Option* const body =
+      create->add_option("--body", new_.body,
+                         "Request body. Use @FILE to read it from a file, or - for standard input");
   CLI::Option* const raw =
-      create->add_option("--body-raw", new_.raw_body, "Request body, in which @ and - mean nothing")
+      create
+          ->add_option("--body-raw", new_.raw_body,
+                       "Request body, taken literally even if it begins with @ or is -")
           ->excludes(body);
   create
       ->add_option("--body-file", new_.body_file, "File with the request body; - is standard input")
@@ -208,7 +212,7 @@ void TaskCommands::AddTo(Registry& registry) {
   CLI::App* const list = tasks.Add("list", "List the tasks of a queue.", this, &TaskCommands::List);
   list->add_option("QUEUE", queue_, kQueue)->required();
   listing_.AddTo(list);
-  constexpr const char* kTask = "Q/T or projects/P/locations/L/queues/Q/tasks/T";
+  constexpr const char* kTask = "QUEUE/TASK, or the task's full name";
   const std::string several = fmt::format("{}; one or more", kTask);
   tasks.Add("show", "Show a task with its body and failed attempts.", this, &TaskCommands::Show)
       ->add_option("TASK", tasks_, kTask)

@@ -68,7 +68,7 @@ void TopicCommands::AddTo(Registry& registry) {
   CLI::App* const create = AddVerb(group, "create", "Create topics.", &TopicCommands::Create);
   CLI::App* const list =
       group.Add("list", "List the topics of a project.", this, &TopicCommands::List);
-  list->add_option("PROJECT", project_, "P or projects/P [default: --project]");
+  list->add_option("PROJECT", project_, "The project to list [default: --project]");
   AddLimitOption(list, &limit_);
   CLI::App* const show =
       AddVerb(group, "show", "Show all settings of a topic.", &TopicCommands::Show);
@@ -82,7 +82,7 @@ void TopicCommands::AddTo(Registry& registry) {
       group, "tail", "Print the latest messages and follow new ones, without consuming them.",
       &TopicCommands::Tail);
   tail_flags_.AddTo(tail);
-  constexpr const char* kTopic = "T or projects/P/topics/T";
+  constexpr const char* kTopic = "The topic's ID or full name";
   for (CLI::App* command : {show, tail}) {
     command->add_option("TOPIC", topics_, kTopic)->required()->expected(1);
   }

@@ -88,8 +88,8 @@ void WaitCommand::AddTo(Registry& registry) {
   command_ = registry.Add("wait", "Wait until queues, subscriptions and jobs are idle.", this,
                           &WaitCommand::Run);
   command_->add_option("NAME", resources_,
-                       "queues/Q, subscriptions/S, or a full name; default: all, or with "
-                       "--project all of that project");
+                       "What to wait for: queues/Q, subscriptions/S or a full name [default: "
+                       "everything, or everything in --project]");
   timeout_ = DurationText(admin::kIdleTimeoutDefault);
   command_
       ->add_option("--timeout", timeout_,
@@ -116,7 +116,9 @@ CommandResult WaitCommand::Run() const {
   if (!names.empty()) {
     body.project = CommonProject(names);
   } else if (command_->count("--location") > 0) {
-    return InvalidArgument("--location completes the names of queues, but there is none");
+    return InvalidArgument(
+        "--location applies only to queue names, but you gave none; name a queue or remove "
+        "--location");
   } else if (command_->count("--project") > 0) {
     body.project = names_.Project();
   }

@@ -42,8 +42,8 @@ class TaskExporter {
     }
     if (rules_.overrides_requests()) {
       PrintError(
-          "warning: the queue overrides the URL, method, headers or routing of its tasks, "
-          "and the export has only their own; give the other queue the same overrides");
+          "warning: the queue overrides the URL, method, headers or routing of its tasks, and the "
+          "export does not include these overrides; give the other queue the same overrides");
     }
   }
 

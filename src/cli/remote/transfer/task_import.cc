@@ -71,7 +71,7 @@ void ExplainLeftOutTasks(const ImportCounts& counts, const ImportOptions& option
         Counted(counts.name_taken, "task"));
   }
   if (counts.held_back > 0) {
-    PrintError("left out {} that the queue must send after one of those",
+    PrintError("left out {} that the queue must send after a task that was left out",
                Counted(counts.held_back, "more task"));
   }
   if (options.rename_suffix.empty()) {

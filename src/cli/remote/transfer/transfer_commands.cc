@@ -52,7 +52,7 @@ void TransferCommands::AddTo(Registry& tasks) {
       "--allow-running", import_options_.allows_running,
       "Import into a running queue; repeating the import may then create duplicates");
   for (CLI::App* command : {export_command, import_command}) {
-    command->add_option("QUEUE", queue_, "Q or projects/P/locations/L/queues/Q")->required();
+    command->add_option("QUEUE", queue_, "The queue's ID or full name")->required();
     names_.AddLocationOptions(command);
     AddServerOption(command, &server_);
     command->footer("For Google's Cloud Tasks, use --server https://cloudtasks.googleapis.com.");
