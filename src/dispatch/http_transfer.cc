@@ -513,7 +513,7 @@ void HttpTransfer::MarkLocal(LocalCause cause, Duration age) {
   result_.is_local = true;
   result_.repeat_after = options_.local_failures->Report(cause, age, result_.message);
   if (result_.repeat_after == absl::ZeroDuration()) return;
-  // Whoever reads this failure, in `explain` or in the console, would otherwise expect the retries
+  // A person who sees this failure in `explain` or the console would otherwise expect the retries
   // to run out.
   constexpr std::string_view kNote =
       "; this attempt does not count, because the cause is on the server's side";
