@@ -98,7 +98,7 @@ TEST_F(ProgramInFolder, AMissingInterpreterIsNamed) {
   EXPECT_EQ(ErrorOfScript("#! /no/python -u"), prefix + "/no/python: No such file or directory");
   EXPECT_EQ(ErrorOfScript("#!/usr/bin/env no-python\n"), prefix + "no-python: no such program");
   EXPECT_THAT(ErrorOfScript("#!" + folder_ + "/handler\n"),
-              testing::EndsWith("too many interpreters"));
+              testing::HasSubstr("too many interpreters; check whether its #! line"));
   EXPECT_EQ(Message(CheckProgram(folder_)), folder_ + ": not a regular file");
 }
 
