@@ -58,6 +58,7 @@ sluice_library(sluice_core
     tasks/attempts/dispatch.cc
     tasks/attempts/open_attempts.cc
     tasks/attempts/outcome.cc
+    tasks/attempts/past_attempts.cc
     tasks/attempts/prefetch.cc
     tasks/attempts/retry.cc
     tasks/attempts/throttle.cc

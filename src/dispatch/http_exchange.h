@@ -73,6 +73,9 @@ struct HttpResult {
   bool is_local = false;
   /// If this delay is not zero, the attempt does not count, and is repeated after the delay.
   Duration repeat_after = absl::ZeroDuration();
+  /// The URL of the request, or empty if Describe has not given one. After a redirect, it is only
+  /// the origin of the last request: the rest comes from a response, which not everyone may read.
+  std::string url = {};
 };
 
 inline constexpr std::size_t kMessageBytesMax = 512;

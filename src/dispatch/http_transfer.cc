@@ -134,7 +134,6 @@ HttpTransfer::State HttpTransfer::Begin(std::unique_ptr<HttpExchange> exchange) 
   begun_at_ = std::chrono::steady_clock::now();
   if (EndIfCancelled()) return State::kEnded;
   headers_.Clear();
-  parts_.url.clear();
   parts_.body = {};
   parts_.may_redirect = true;
   parts_.is_signed = false;
@@ -533,6 +532,8 @@ void HttpTransfer::ClearLocalCauses() {
 
 HttpTransfer::Ended HttpTransfer::Take() {
   result_.latency = absl::FromChrono(std::chrono::steady_clock::now() - begun_at_);
+  result_.url = std::exchange(parts_.url, {});
+  if (!is_first_hop()) result_.url = Origin(result_.url);
   return {std::move(exchange_), std::move(result_)};
 }
 

@@ -34,6 +34,7 @@ core::AttemptOutcome OutcomeOf(HttpResult result) {
   outcome.is_unreachable = result.is_unreachable;
   outcome.is_local = result.is_local;
   outcome.repeat_after = result.repeat_after;
+  outcome.url = std::move(result.url);
   return outcome;
 }
 

@@ -8,7 +8,7 @@ sluice_library(sluice_engine
     lane/publish_times.cc lane/queue_events.cc lane/task_lane.cc
     ledger/history_reads.cc ledger/key_reads.cc ledger/merged_reads.cc ledger/message_cache.cc ledger/message_ledger.cc
     ledger/message_reads.cc ledger/overlay.cc ledger/read_ahead.cc ledger/reads.cc ledger/store_ledger.cc
-    ledger/task_cache.cc ledger/task_history.cc
+    ledger/recent_keys.cc ledger/task_cache.cc ledger/task_history.cc
     records/checkpoint.cc records/cluster_records.cc records/erasure_records.cc records/frame.cc
     records/history_records.cc records/id_blocks.cc
     records/job_records.cc records/key_records.cc records/message_records.cc records/task_records.cc

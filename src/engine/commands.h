@@ -119,6 +119,10 @@ struct ListTasks {
 struct ListKeys {
   QueueName queue;
   core::KeySelection selection;
+  /// If this is set, the command instead lists the keys that have a success in the history, in the
+  /// order of their positions and beginning at this one. With `selection.key`, it returns that key
+  /// if the history or the queue knows it. Of the rest of `selection`, only `count_max` applies.
+  std::optional<KeyPosition> recent_from = std::nullopt;
 };
 /// This command and the next two call the core::TaskMachine methods of the same names.
 struct UpdateKey {

@@ -19,6 +19,10 @@ namespace sluice::engine {
 using HistoryNumber = std::uint64_t;
 inline constexpr HistoryNumber kHistoryNumberMax = std::numeric_limits<HistoryNumber>::max();
 
+/// The place of a key in the history's index by key, which is sorted by a hash. Different keys can
+/// have the same position.
+using KeyPosition = std::uint32_t;
+
 struct HistoryQuery {
   /// The queues to search. Only a search by task id may name several. Queues that do not exist are
   /// skipped, as long as one of the queues exists.

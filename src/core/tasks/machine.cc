@@ -131,6 +131,9 @@ Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor
 void TaskMachine::AllowFlowRecords(bool is_allowed) { impl_->state.can_store_flows = is_allowed; }
 void TaskMachine::AllowKeyRecords(bool is_allowed) { impl_->state.can_store_keys = is_allowed; }
 void TaskMachine::AllowJitter(bool is_allowed) { impl_->state.can_store_jitter = is_allowed; }
+void TaskMachine::AllowAttemptDetails(bool is_allowed) {
+  impl_->state.can_store_attempt_details = is_allowed;
+}
 
 // --- Queues ---
 
@@ -250,6 +253,13 @@ StatusOr<KeyPage> TaskMachine::DescribeKeys(Incarnation queue, const KeySelectio
   if (found == nullptr) return NotFound("the queue was deleted while its keys were read");
   return core::DescribeKeys(impl_->state, *found, selection, std::move(records), is_complete,
                             impl_->Tick(now));
+}
+
+StatusOr<KeyPage> TaskMachine::DescribeRecentKeys(Incarnation queue, std::vector<RecentKey> keys,
+                                                  Time now) {
+  const QueueRuntime* found = impl_->state.catalogue.Find(queue);
+  if (found == nullptr) return NotFound("the queue was deleted while its keys were read");
+  return core::DescribeRecentKeys(impl_->state, *found, std::move(keys), impl_->Tick(now));
 }
 
 StatusOr<KeyUpdate> TaskMachine::UpdateKey(const KeyName& name, const KeyPatch& patch, Time now) {

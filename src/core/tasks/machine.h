@@ -84,6 +84,9 @@ class TaskMachine {
   /// Sets whether queues may use the option `jitter`. It can be called at the same times
   /// as AllowFlowRecords.
   void AllowJitter(bool is_allowed);
+  /// Sets whether the URLs and errors of attempts are stored, and whether the history keeps failed
+  /// attempts. It can be called at the same times as AllowFlowRecords.
+  void AllowAttemptDetails(bool is_allowed);
 
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;
@@ -171,6 +174,9 @@ class TaskMachine {
   /// Errors: NOT_FOUND if the queue has been deleted.
   StatusOr<KeyPage> DescribeKeys(Incarnation queue, const KeySelection& selection,
                                  std::vector<StoredKey> records, bool is_complete, Time now);
+  /// Returns the state of keys that were looked up in the history. It leaves out a key of which
+  /// nothing is known. Errors: as for DescribeKeys.
+  StatusOr<KeyPage> DescribeRecentKeys(Incarnation queue, std::vector<RecentKey> keys, Time now);
 
   // --- Actions on one key. These commands return NOT_FOUND if the queue does not exist, and
   // FAILED_PRECONDITION if the queue ignores keys or the cluster format is below 6. ---

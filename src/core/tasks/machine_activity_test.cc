@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
+#include "base/sluice_headers.h"
+#include "core/tasks/attempts/past_attempts.h"
+#include "core/tasks/testing/flow_requests.h"
 #include "core/tasks/testing/machine_harness.h"
 
-// What the machine keeps for operators: responses of failed attempts, and a queue's activity.
+// What the machine keeps for operators: the details of failed attempts, and a queue's activity.
 
 namespace sluice::core::activity_test {
 namespace {
@@ -73,6 +78,91 @@ TEST(MachineActivity, ResponsesAreKeptAlsoWithoutDeadLetters) {
   ASSERT_TRUE(h.CreateTask("q", {.task_id = "t"}).ok());
   Fail(h, "a");
   EXPECT_EQ(Bodies(h.GetTask("q", "t")->progress), "a");
+}
+
+void EndNextAttempt(MachineHarness& h, const AttemptOutcome& outcome) {
+  h.RunFor(absl::Seconds(1));
+  ASSERT_EQ(h.open().size(), 1U);
+  h.Finish(h.open().front().id, outcome);
+}
+
+std::string TextOf(const SharedText& text) { return text == nullptr ? "" : *text; }
+
+/// Returns a failure whose URL and error are one of a few, so that they often repeat.
+AttemptOutcome RandomFailure(std::mt19937& random) {
+  AttemptOutcome outcome{.url = fmt::format("http://user:secret@h{}/{}", random() % 3,
+                                            std::string(random() % 2 * 1000, 'p'))};
+  if (random() % 3 == 0) {
+    outcome.http_status = 500;
+    outcome.response = std::make_shared<const KeptResponse>(KeptResponse{.body = "down"});
+  } else {
+    outcome.kind = AttemptOutcome::Kind::kConnectionFailed;
+    outcome.message = std::string(1 + random() % 4 * 100, 'e');
+  }
+  return outcome;
+}
+
+void ExpectKeptFailure(const PastAttempt& kept, const AttemptOutcome& outcome) {
+  EXPECT_EQ(kept.http_status, outcome.http_status);
+  EXPECT_EQ(TextOf(kept.url), "http://" + outcome.url.substr(outcome.url.find('@') + 1, 2));
+  EXPECT_EQ(TextOf(kept.error).size(), std::min(outcome.message.size(), kKeptErrorBytesMax));
+  EXPECT_EQ(kept.response, nullptr);
+}
+
+TEST(MachineActivity, TheHistoryKeepsTheFirstAndTheLatestFailuresWithinLimits) {
+  for (unsigned seed = 1; seed <= 30; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random(seed);
+    TaskLimits limits;
+    limits.dead_letters_max = seed % 2;
+    MachineHarness h(limits);
+    CreateQueue(h, 100);
+    ASSERT_TRUE(h.CreateTask("q", {.task_id = "t"}).ok());
+    std::vector<AttemptOutcome> expected;
+    for (unsigned i = 0; i < seed; ++i) {
+      if (expected.size() == kFailuresInHistoryMax) expected.erase(expected.begin() + 1);
+      EndNextAttempt(h, expected.emplace_back(RandomFailure(random)));
+    }
+    EXPECT_LE(DetailBytesOf(h.GetTask("q", "t")->progress),
+              kFailuresInHistoryMax * (kKeptUrlBytesMax + kKeptErrorBytesMax) + 4);
+    EndNextAttempt(h, {.http_status = 200});
+    const std::vector<PastAttempt>& failures = h.history().at(0).failures;
+    ASSERT_EQ(failures.size(), expected.size());
+    for (std::size_t i = 0; i < failures.size(); ++i) ExpectKeptFailure(failures[i], expected[i]);
+  }
+}
+
+TEST(MachineActivity, ASuccessKeepsItsUrlOnlyIfTheDestinationDoesNotNameItsHost) {
+  MachineHarness h;
+  CreateQueue(h, 1);
+  for (const auto& [sent, kept] : {std::pair("http://h/own", ""), std::pair("http://h:80/x", ""),
+                                   std::pair("http://h:8/x", "http://h:8")}) {
+    ASSERT_TRUE(h.CreateTask("q", {.request = {.url = "http://h/own"}}).ok());
+    EndNextAttempt(h, {.http_status = 200, .url = sent});
+    EXPECT_EQ(h.history().back().sent_url, kept);
+    EXPECT_TRUE(h.history().back().failures.empty());
+  }
+}
+
+TEST(MachineActivity, AnEarlierClusterFormatStoresNoDetailsOfAttempts) {
+  for (const bool is_allowed : {false, true}) {
+    MachineHarness h;
+    h.machine().AllowAttemptDetails(is_allowed);
+    const QueuePatch settings = testing::WithFlowControl(
+        "history=full no-retry=410", {.min_backoff = absl::Seconds(1)}, kQueueOptionsHeader);
+    ASSERT_TRUE(h.CreateQueue("q", settings).ok());
+    for (const std::int32_t last_status : {410, 200}) {
+      ASSERT_TRUE(h.CreateTask("q").ok());
+      EndNextAttempt(h, {.kind = AttemptOutcome::Kind::kTimedOut, .message = "late"});
+      EndNextAttempt(h, {.http_status = last_status, .url = "http://h/new"});
+    }
+    const TaskProgress progress = h.ListDeadLetters("q", {})->letters.at(0).task.progress;
+    EXPECT_EQ(DetailBytesOf(progress) > 0, is_allowed);
+    EXPECT_EQ(progress.has_final_status, is_allowed);
+    EXPECT_EQ(h.history().at(0).has_final_status, is_allowed);
+    EXPECT_EQ(h.history().at(1).failures.size(), is_allowed ? 1U : 0U);
+    EXPECT_EQ(h.history().at(1).sent_url, is_allowed ? "http://h/new" : "");
+  }
 }
 
 TEST(MachineActivity, AQueueRemembersItsLastCompletedTasksAndItsLastFailure) {

@@ -285,6 +285,7 @@ TEST_F(DeadLetters, APurgeKeepsThem) {
 TEST(DeadLettersOff, NeitherLettersNorPastAttemptsAreStored) {
   TaskLimits limits;
   limits.dead_letters_max = 0;
+  limits.history_bytes_max = 0;  // the history would need the attempts too
   MachineHarness h{limits};
   ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 2}).ok());
   ASSERT_TRUE(h.CreateTask("q", {.task_id = "t"}).ok());

@@ -19,13 +19,18 @@ std::size_t BytesOf(const HttpRequest& request) {
   return bytes;
 }
 
-std::size_t ResponseBytesOf(const TaskProgress& progress) {
+std::size_t DetailBytesOf(const TaskProgress& progress) {
   std::size_t bytes = 0;
-  SharedResponse previous;
+  PastAttempt previous;
+  const auto is_new = [](const auto& value, auto& latest) {
+    if (value == nullptr || AreEqual(value, latest)) return false;
+    latest = value;
+    return true;
+  };
   for (const PastAttempt& attempt : progress.past) {
-    if (attempt.response == nullptr || AreEqual(attempt.response, previous)) continue;
-    previous = attempt.response;
-    bytes += previous->bytes();
+    if (is_new(attempt.response, previous.response)) bytes += attempt.response->bytes();
+    if (is_new(attempt.url, previous.url)) bytes += attempt.url->size();
+    if (is_new(attempt.error, previous.error)) bytes += attempt.error->size();
   }
   return bytes;
 }

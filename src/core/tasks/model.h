@@ -148,6 +148,14 @@ struct Attempt {
   friend bool operator==(const Attempt&, const Attempt&) = default;
 };
 
+/// A text that consecutive attempts share, because it seldom changes. It is null if it is not
+/// known.
+using SharedText = std::shared_ptr<const std::string>;
+
+[[nodiscard]] inline bool AreEqual(const SharedText& a, const SharedText& b) {
+  return a == b || (a != nullptr && b != nullptr && *a == *b);
+}
+
 /// A failed attempt in the history of a task.
 struct PastAttempt {
   Time dispatch_time;
@@ -155,9 +163,12 @@ struct PastAttempt {
   std::int32_t http_status = 0;  // zero if there was no response
   std::int32_t code = 0;         // google.rpc.Code, as in AttemptStatus
   SharedResponse response = nullptr;
+  SharedText url = nullptr;    // where the attempt went (see AttemptOutcome::url)
+  SharedText error = nullptr;  // why there was no response
   friend bool operator==(const PastAttempt& a, const PastAttempt& b) {
     return a.dispatch_time == b.dispatch_time && a.end_time == b.end_time &&
-           a.http_status == b.http_status && a.code == b.code && AreEqual(a.response, b.response);
+           a.http_status == b.http_status && a.code == b.code && AreEqual(a.response, b.response) &&
+           AreEqual(a.url, b.url) && AreEqual(a.error, b.error);
   }
 };
 /// The most attempts that TaskProgress::past keeps. Older attempts are dropped from it, but
@@ -185,14 +196,18 @@ struct TaskProgress {
   /// is 504 after a timeout and 503 after a failed connection. For an App Engine target, it is zero
   /// in both cases.
   std::int32_t previous_response = 0;
-  /// The failed attempts whose outcome is known, oldest first. If dead letters are turned off, the
-  /// list only has the attempts whose response was kept.
+  /// The failed attempts whose outcome is known, oldest first. If neither dead letters nor the
+  /// history need them, the list only has the attempts whose response was kept.
   std::vector<PastAttempt> past;
+  /// Whether the last response has ended the task, because the queue's option `no-retry` lists its
+  /// status. This is only ever true in a dead letter.
+  bool has_final_status = false;
   friend bool operator==(const TaskProgress&, const TaskProgress&) = default;
 };
 
-/// Returns the size of the responses in `progress.past`, both in memory and as stored.
-[[nodiscard]] std::size_t ResponseBytesOf(const TaskProgress& progress);
+/// Returns the size of the responses, URLs and errors in `progress.past`, both in memory and
+/// as stored.
+[[nodiscard]] std::size_t DetailBytesOf(const TaskProgress& progress);
 
 /// Returns the schedule time that clients see. RunTask makes a task due at once, but clients keep
 /// seeing the previous schedule time until the attempt has ended.

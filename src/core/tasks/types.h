@@ -168,6 +168,9 @@ struct AttemptOutcome {
   bool is_local = false;
   /// If this is not zero, the attempt does not count, and is repeated after this delay.
   Duration repeat_after = absl::ZeroDuration();
+  /// The URL of the request, after all overrides. After a redirect it is only the scheme, host and
+  /// port of the last request. It is empty if the attempt failed before it had a URL.
+  std::string url = {};
 
   [[nodiscard]] bool counts() const { return repeat_after == absl::ZeroDuration(); }
 };

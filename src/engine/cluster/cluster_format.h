@@ -33,6 +33,8 @@ inline constexpr std::uint32_t kFormatWithJobSkips = 6;
 inline constexpr std::uint32_t kFormatWithJitter = 7;  // see core::TaskMachine::AllowJitter
 /// Before this format, erasing a key does not start a sweep (space/eraser.h).
 inline constexpr std::uint32_t kFormatWithErasures = 7;
+/// See core::TaskMachine::AllowAttemptDetails.
+inline constexpr std::uint32_t kFormatWithAttemptDetails = 7;
 static_assert(kFormatWithJitter == journal::kFormatNewest);
 
 /// Removes the parts of `command` that a cluster of this `format` cannot store.

@@ -32,6 +32,10 @@ struct PendingKeyList {
   FlowRead read;
   Done done;
 };
+struct PendingRecentKeys {
+  core::Incarnation queue = 0;
+  Done done;
+};
 struct PendingKeyScan {
   Done done;
 };
@@ -42,9 +46,9 @@ struct PendingHistory {
 };
 
 using PendingTaskRead =
-    std::variant<ColdCommand, PendingList, PendingKeyList, PendingKeyScan, PendingHistory,
-                 core::LoadWindow, core::LoadTurns, core::LoadTasks, core::FindOldest,
-                 core::FindPurged, core::FindTombstones>;
+    std::variant<ColdCommand, PendingList, PendingKeyList, PendingRecentKeys, PendingKeyScan,
+                 PendingHistory, core::LoadWindow, core::LoadTurns, core::LoadTasks,
+                 core::FindOldest, core::FindPurged, core::FindTombstones>;
 using PendingRead = std::variant<PendingTaskRead, MessageRead>;
 
 class PendingReads {

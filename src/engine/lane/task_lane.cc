@@ -61,6 +61,7 @@ void TaskLane::ObserveFormat() {
   ledger_.set_stores_dead_letter_keys(format >= kFormatWithDeadLetterKeys);
   machine_.AllowKeyRecords(format >= kFormatWithKeyRecords);
   machine_.AllowJitter(format >= kFormatWithJitter);
+  machine_.AllowAttemptDetails(format >= kFormatWithAttemptDetails);
 }
 
 // --- Commands ---
@@ -265,8 +266,21 @@ void TaskLane::BeginList(const ListTasks& list, Done done) {
 void TaskLane::BeginList(const ListKeys& list, Done done) {
   const StatusOr<core::Queue> queue = machine_.GetQueue(list.queue);
   if (!queue.ok()) return context_.outbox.AddReply(std::move(done), queue.status());
-  const FlowRead read{queue->incarnation, list.selection};
-  context_.reads.Request(read, PendingKeyList{read, std::move(done)});
+  if (!list.recent_from) {
+    const FlowRead read{queue->incarnation, list.selection};
+    return context_.reads.Request(read, PendingKeyList{read, std::move(done)});
+  }
+  WriteHistory();
+  RecentKeyRead read{.queue = queue->incarnation,
+                     .key = list.selection.key,
+                     .first = *list.recent_from,
+                     .count_max = list.selection.count_max,
+                     .since = history_.KeptSince(sure_now()).value_or(now())};
+  for (const HistoryBucket& bucket : history_.buckets()) {
+    if (bucket.has_entries()) read.buckets.push_back(bucket.first);
+  }
+  std::ranges::reverse(read.buckets);
+  context_.reads.Request(std::move(read), PendingRecentKeys{queue->incarnation, std::move(done)});
 }
 
 void TaskLane::BeginList(const ScanKey& scan, Done done) {
@@ -307,15 +321,28 @@ void TaskLane::ReplyWithPage(PendingList& list, ReadResult& result) {
   context_.outbox.AddReply(std::move(list.done), Result(std::move(page)));
 }
 
-void TaskLane::ReplyWithKeys(PendingKeyList& list, ReadResult& result) {
-  StatusOr<core::KeyPage> page = machine_.DescribeKeys(
-      list.read.queue, list.read.selection, std::move(result.keys), result.is_complete, now());
+void TaskLane::ReplyWithKeys(StatusOr<core::KeyPage> page, Done done) {
   if (page.ok() && is_held()) {
     for (core::KeyStatus& key : page->keys) {
       if (key.wait) key.wait = {core::Wait::Reason::kHeld, std::nullopt};
     }
   }
-  context_.outbox.AddReply(std::move(list.done), ToReply(std::move(page)));
+  context_.outbox.AddReply(std::move(done), ToReply(std::move(page)));
+}
+
+void TaskLane::ReplyWithRecentKeys(PendingRecentKeys& list, RecentKeyPage& found) {
+  StatusOr<core::KeyPage> page =
+      machine_.DescribeRecentKeys(list.queue, std::move(found.keys), now());
+  if (page.ok()) {
+    if (found.next) page->next_after = std::to_string(*found.next);
+    page->has_history = has_history();
+    page->history_since = history_.KeptSince(sure_now());
+  }
+  ReplyWithKeys(std::move(page), std::move(list.done));
+}
+
+bool TaskLane::has_history() const {
+  return history_.is_enabled() && context_.host.format() >= kFormatWithHistory;
 }
 
 // --- Reads and attempts ---
@@ -332,7 +359,12 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
       Overloaded{
           [&](ColdCommand& work) { Run(work.command, work.done, work.tries); },
           [&](PendingList& list) { ReplyWithPage(list, result); },
-          [&](PendingKeyList& list) { ReplyWithKeys(list, result); },
+          [&](PendingKeyList& list) {
+            ReplyWithKeys(machine_.DescribeKeys(list.read.queue, list.read.selection,
+                                                std::move(result.keys), result.is_complete, now()),
+                          std::move(list.done));
+          },
+          [&](PendingRecentKeys& list) { ReplyWithRecentKeys(list, result.recent_keys); },
           [&](PendingKeyScan& scan) {
             context_.outbox.AddReply(
                 std::move(scan.done),
@@ -344,7 +376,7 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
               if (search.erases) history_.Erase(row);
               if (search.notes_copies) machine_.NoteEarlierCopy(row.entry);
             }
-            page.is_enabled = history_.is_enabled() && context_.host.format() >= kFormatWithHistory;
+            page.is_enabled = has_history();
             page.kept_since = history_.KeptSince(sure_now());
             context_.outbox.AddReply(std::move(search.done), Result(std::move(page)));
           },

@@ -75,7 +75,9 @@ class TaskLane {
   void BeginList(const ScanKey& scan, Done done);
   void BeginHistoryRead(HistoryQuery query, Done done);
   void ReplyWithPage(PendingList& list, ReadResult& result);
-  void ReplyWithKeys(PendingKeyList& list, ReadResult& result);
+  void ReplyWithKeys(StatusOr<core::KeyPage> page, Done done);
+  void ReplyWithRecentKeys(PendingRecentKeys& list, RecentKeyPage& found);
+  [[nodiscard]] bool has_history() const;
   /// Moves the task out of `create`, unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);

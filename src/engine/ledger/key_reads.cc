@@ -30,6 +30,18 @@ void CaptureKeys(const Overlay& overlay, const FlowRead& read, Capture* out) {
     overlay.CaptureRange(SelectedKeyRange(family, read), out);
 }
 
+std::optional<core::StoredKey> ReadStoredKey(const store::Store& store, const Capture& overlay,
+                                             core::Incarnation queue, std::string_view key) {
+  const auto flow = MergedGet(store, overlay, store::FlowKey(queue, key));
+  const auto record =
+      MergedGet(store, overlay, store::QueueKeyKey(store::Family::kKeyRecord, queue, key));
+  if (!flow && !record) return std::nullopt;
+  core::StoredKey stored;
+  if (flow) stored.flow = Require(DecodeFlow(*flow), "decoding a flow");
+  if (record) stored.record = Require(DecodeKeyRecord(*record), "decoding a key");
+  return stored;
+}
+
 bool RunFlowRead(const store::Store& store, const Capture& overlay, const FlowRead& read,
                  std::vector<core::StoredKey>* keys) {
   using enum store::Family;
@@ -47,15 +59,9 @@ bool RunFlowRead(const store::Store& store, const Capture& overlay, const FlowRe
   if (!read.selection.only_failing) add_names(kFlow);
   for (const std::string& name : names) {
     if (keys->size() == read.selection.count_max) return false;
-    core::StoredKey& stored = keys->emplace_back();
-    if (const auto flow = MergedGet(store, overlay, store::FlowKey(read.queue, name)))
-      stored.flow = Require(DecodeFlow(*flow), "decoding a flow");
-    if (const auto record =
-            MergedGet(store, overlay, store::QueueKeyKey(kKeyRecord, read.queue, name))) {
-      stored.record = Require(DecodeKeyRecord(*record), "decoding a key");
-    }
-    // Both may have been erased since the scan. The key still marks the end of the page.
-    if (!stored.flow && !stored.record) stored.flow = {.key = name};
+    // Its records may have been erased since the scan. The key still marks the end of the page.
+    keys->push_back(ReadStoredKey(store, overlay, read.queue, name)
+                        .value_or(core::StoredKey{.flow = core::FlowRecord{.key = name}}));
   }
   return true;
 }

@@ -5,6 +5,8 @@
 //
 // Failure: a store that cannot be read ends the process.
 
+#include <optional>
+#include <string_view>
 #include <vector>
 
 #include "core/tasks/flows/key_status.h"
@@ -19,6 +21,10 @@ struct FlowRead {
 };
 
 void CaptureKeys(const Overlay& overlay, const FlowRead& read, Capture* out);
+
+/// Returns the records of one key, or nothing if it has none.
+std::optional<core::StoredKey> ReadStoredKey(const store::Store& store, const Capture& overlay,
+                                             core::Incarnation queue, std::string_view key);
 
 /// Adds one page of keys to `keys`. Returns true if no further keys follow.
 bool RunFlowRead(const store::Store& store, const Capture& overlay, const FlowRead& read,

@@ -145,6 +145,10 @@ class Runner {
     result_.is_complete = RunFlowRead(store_, overlay_, read, &result_.keys);
   }
 
+  void Run(const RecentKeyRead& read) {
+    result_.recent_keys = RunRecentKeyRead(store_, overlay_, read);
+  }
+
   void Run(const ListRead& read) {
     std::size_t bytes = 0;
     result_.is_complete =
@@ -219,6 +223,8 @@ void CaptureFor(const Overlay& overlay, ReadRequest* request) {
           CaptureHistory(overlay, what, &request->overlay);
         } else if constexpr (std::is_same_v<What, FlowRead>) {
           CaptureKeys(overlay, what, &request->overlay);
+        } else if constexpr (std::is_same_v<What, RecentKeyRead>) {
+          CaptureRecentKeys(overlay, what, &request->overlay);
         } else if constexpr (!std::is_same_v<What, WarmRead> &&
                              !std::is_same_v<What, core::LoadTasks> &&
                              !std::is_same_v<What, MessageRead>) {

@@ -22,6 +22,7 @@
 #include "engine/ledger/key_reads.h"
 #include "engine/ledger/message_reads.h"
 #include "engine/ledger/overlay.h"
+#include "engine/ledger/recent_keys.h"
 #include "log/log.h"
 #include "store/store.h"
 
@@ -41,9 +42,9 @@ struct WarmRead {
 
 struct ReadRequest {
   std::uint64_t id = 0;  // chosen by the lane
-  std::variant<WarmRead, ListRead, FlowRead, HistoryRead, core::LoadWindow, core::LoadTurns,
-               core::LoadTasks, core::FindOldest, core::FindPurged, core::FindTombstones,
-               MessageRead>
+  std::variant<WarmRead, ListRead, FlowRead, RecentKeyRead, HistoryRead, core::LoadWindow,
+               core::LoadTurns, core::LoadTasks, core::FindOldest, core::FindPurged,
+               core::FindTombstones, MessageRead>
       what;
   Capture overlay;
 };
@@ -59,8 +60,9 @@ struct ReadResult {
   std::optional<core::TaskMachine::Oldest> oldest;
   std::vector<core::Sequence> sequences;  // FindPurged
   std::vector<core::TaskMachine::Tombstone> tombstones;
-  HistoryPage history;     // HistoryRead
-  MessagesFound messages;  // MessageRead
+  RecentKeyPage recent_keys;  // RecentKeyRead
+  HistoryPage history;        // HistoryRead
+  MessagesFound messages;     // MessageRead
 };
 
 /// A page ends after this many bytes, so that pages of large tasks stay bounded.

@@ -15,7 +15,7 @@ std::size_t TaskBytesOf(const core::Task& task) {
   }
   if (task.progress.last_attempt) bytes += task.progress.last_attempt->status.message.size();
   bytes +=
-      task.progress.past.size() * sizeof(core::PastAttempt) + core::ResponseBytesOf(task.progress);
+      task.progress.past.size() * sizeof(core::PastAttempt) + core::DetailBytesOf(task.progress);
   return bytes;
 }
 

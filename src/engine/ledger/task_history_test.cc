@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/ledger/task_history.h"
 
+#include <map>
+#include <random>
+
 #include "absl/strings/escaping.h"
 #include "engine/ledger/history_reads.h"
+#include "engine/ledger/recent_keys.h"
 #include "engine/ledger/scan_family.h"
 #include "gtest/gtest.h"
 #include "store/model_store.h"
@@ -65,6 +69,27 @@ class TaskHistoryTest : public ::testing::Test {
     std::vector<std::string> ids;
     for (const core::HistoryEntry& entry : Entries(query)) ids.push_back(entry.task_id);
     return ids;
+  }
+
+  RecentKeyPage ReadRecentKeys(RecentKeyRead read) {
+    for (const HistoryBucket& bucket : history_.buckets()) {
+      if (bucket.has_entries()) read.buckets.insert(read.buckets.begin(), bucket.first);
+    }
+    Capture capture;
+    CaptureRecentKeys(overlay_, read, &capture);
+    return RunRecentKeyRead(store_, capture, read);
+  }
+  /// Returns the keys of all pages with their last successes.
+  std::map<std::string, Time> LastSuccesses(RecentKeyRead read) {
+    std::map<std::string, Time> successes;
+    for (std::optional<KeyPosition> next = 0; next;) {
+      read.first = *next;
+      const RecentKeyPage page = ReadRecentKeys(read);
+      for (const core::RecentKey& key : page.keys)
+        EXPECT_TRUE(successes.emplace(key.key, key.last_success.value()).second) << key.key;
+      next = page.next;
+    }
+    return successes;
   }
 
   std::uint64_t StoredBytes() {
@@ -198,6 +223,82 @@ TEST_F(TaskHistoryTest, DeletingAQueueErasesItsRequests) {
   Commit();
   EXPECT_EQ(CountRequests("kept"), 1);
   EXPECT_LT(StoredBytes(), 20'000u);
+}
+
+TEST_F(TaskHistoryTest, EachKeyWithARecentSuccessIsListedOnceWithItsLastSuccess) {
+  constexpr unsigned kSeed = 93;
+  std::mt19937 random(kSeed);
+  const Time since = kEnd + absl::Minutes(200);
+  std::map<core::Incarnation, std::map<std::string, Time>> expected;
+  for (int i = 0; i < 3000; ++i) {
+    // Queue 2 is quiet and the others are busy. Some keys are frequent, and most are rare.
+    const core::HistoryEntry entry{
+        .queue = i % 50 == 0 ? 2 : 1 + 2 * (random() % 2),
+        .end = random() % 3 == 0 ? core::TaskEnd::kExhausted : core::TaskEnd::kDone,
+        .end_time = kEnd + absl::Minutes(i),
+        .destination = std::to_string(random() % (i % 2 == 0 ? 5 : 700))};
+    history_.Append(std::array{entry});
+    if (entry.end == core::TaskEnd::kDone && entry.end_time >= since)
+      expected[entry.queue][entry.destination] = entry.end_time;
+    if (i == 2900) Commit();
+  }
+  ASSERT_GT(history_.buckets().size(), 3u);
+  for (const auto& [queue, keys] : expected) {
+    EXPECT_EQ(LastSuccesses({.queue = queue, .count_max = 37, .since = since}), keys) << queue;
+    EXPECT_EQ(LastSuccesses({.queue = queue, .key = "3", .since = since}).at("3"), keys.at("3"));
+  }
+  EXPECT_EQ(ReadRecentKeys({.queue = 1, .count_max = 37, .since = since}).keys.size(), 37u);
+  EXPECT_FALSE(ReadRecentKeys({.queue = 1, .key = "typo"}).keys.at(0).last_success);
+}
+
+TEST_F(TaskHistoryTest, KeysWithTheSameHashAreToldApart) {
+  const std::string first = "vrsvxkqp";
+  const std::string second = "edknxurb";
+  ASSERT_EQ(PositionOfKey(first), PositionOfKey(second));
+  Add("a", first);
+  EXPECT_FALSE(ReadRecentKeys({.queue = 1, .key = second}).keys.at(0).last_success);
+  Add("b", second, kEnd + absl::Seconds(1));
+  EXPECT_EQ(LastSuccesses({.queue = 1}),
+            (std::map<std::string, Time>{{first, kEnd}, {second, kEnd + absl::Seconds(1)}}));
+}
+
+TEST_F(TaskHistoryTest, APageOfKeysEndsWhenItsWorkIsUsedUp) {
+  for (int i = 0; i < 1500; ++i) Add("t", std::to_string(i));
+  const RecentKeyPage page = ReadRecentKeys({.queue = 1, .count_max = 1500});
+  EXPECT_LT(page.keys.size(), 1500u);
+  EXPECT_TRUE(page.next);
+}
+
+TEST(HistoryRecords, AnEntryWithAttemptsHasTheDocumentedBytes) {
+  const std::string bytes = absl::HexStringToBytes(
+      "03"
+      "041405017403683a31016b0704e8071a06"  // the fields of version 1
+      "5d"                                  // flags
+      "0177"                                // the webhook-id
+      "0175"                                // the URL of the success
+      "020204001c0602e8071a"                // two failures
+      "0201760201650100");                  // their URLs and errors
+  const StatusOr<core::HistoryEntry> entry = DecodeHistoryEntry(7, bytes);
+  ASSERT_TRUE(entry.ok()) << entry.status();
+  EXPECT_TRUE(entry->is_signed && entry->has_final_status && !entry->is_sent_as_created);
+  EXPECT_EQ(entry->own_webhook_id + entry->sent_url, "wu");
+  ASSERT_EQ(entry->failures.size(), 2u);
+  EXPECT_EQ(*entry->failures[0].error + *entry->failures[1].url, "ev");
+  EXPECT_EQ(entry->failures[1].http_status, 500);
+  EXPECT_EQ(EncodeHistoryEntry(*entry, HistoryBucket::Kind::kEntries, {}), bytes);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_TRUE(absl::IsDataLoss(DecodeHistoryEntry(7, bytes.substr(0, size)).status()));
+  }
+}
+
+TEST(HistoryRecords, AnImmediateSuccessAtItsOwnUrlTakesNoMoreBytes) {
+  for (core::HistoryEntry entry :
+       {core::HistoryEntry{}, {.is_signed = true}, {.own_webhook_id = "id"}}) {
+    const std::string before = EncodeHistoryEntry(entry, HistoryBucket::Kind::kEntries, {});
+    EXPECT_LT(before.front(), 3);
+    entry.is_sent_as_created = true;
+    EXPECT_LE(EncodeHistoryEntry(entry, HistoryBucket::Kind::kEntries, {}).size(), before.size());
+  }
 }
 
 TEST(HistoryRecords, BucketsHaveTheDocumentedBytes) {

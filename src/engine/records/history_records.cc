@@ -24,6 +24,9 @@ enum class HistoryTag : std::uint8_t {
 constexpr std::uint8_t kBucketVersionWithKind = 2;
 /// Version 2 of an entry adds what its `webhook-id` was. Combined buckets never have it.
 constexpr std::uint8_t kEntryVersionWithWebhookId = 2;
+/// Version 3 adds what is known of the attempts. It stores only the fields that are set, and never
+/// a request, so an entry that merely sets a flag is no longer than in the earlier versions.
+constexpr std::uint8_t kEntryVersionWithAttempts = 3;
 constexpr std::size_t kHistoryKeyBytesMax = 31;
 constexpr std::size_t kHistoryAddressBytes = 16;
 constexpr std::size_t kUsualEntryBytes = 128;
@@ -38,10 +41,24 @@ std::string BucketPrefix(HistoryTag tag, HistoryNumber bucket) {
   return key;
 }
 
-std::string IndexPrefix(HistoryTag tag, HistoryNumber bucket, std::string_view text) {
-  std::string key = BucketPrefix(HistoryTag::kContent, bucket) + static_cast<char>(tag);
-  ByteWriter(&key).U32(Crc32c(text));
+std::string ContentPrefix(HistoryTag tag, HistoryNumber bucket) {
+  return BucketPrefix(HistoryTag::kContent, bucket) + static_cast<char>(tag);
+}
+
+std::string IndexPrefix(HistoryTag tag, HistoryNumber bucket, std::uint32_t hash) {
+  std::string key = ContentPrefix(tag, bucket);
+  ByteWriter(&key).U32(hash);
   return key;
+}
+
+std::uint8_t VersionOfEntry(const core::HistoryEntry& entry, HistoryBucket::Kind kind) {
+  if (kind == HistoryBucket::Kind::kCombined) return kRecordVersion;
+  if (!entry.failures.empty() || !entry.sent_url.empty() || entry.is_sent_as_created ||
+      entry.has_final_status) {
+    return kEntryVersionWithAttempts;
+  }
+  return entry.is_signed || !entry.own_webhook_id.empty() ? kEntryVersionWithWebhookId
+                                                          : kRecordVersion;
 }
 
 }  // namespace
@@ -59,6 +76,21 @@ static void Fields(Codec& c, FieldRef<Codec, HistoryBucket> bucket) {
 }
 
 template <typename Codec>
+static void FieldsOfVersion3(Codec& c, FieldRef<Codec, core::HistoryEntry> entry) {
+  bool has_webhook_id = !entry.own_webhook_id.empty();
+  bool has_sent_url = !entry.sent_url.empty();
+  bool has_failures = !entry.failures.empty();
+  c.KnownFlags("flags", entry.is_signed, entry.origin, has_webhook_id, has_sent_url, has_failures,
+               entry.is_sent_as_created, entry.has_final_status);
+  if (entry.origin) Fields(c, *entry.origin);
+  if (has_webhook_id) c.Bytes(entry.own_webhook_id);
+  if (has_sent_url) c.Bytes(entry.sent_url);
+  if (!has_failures) return;
+  c.List(entry.failures);
+  UrlAndErrorFields(c, entry.failures);
+}
+
+template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::HistoryEntry> entry) {
   c.Enum(entry.end, core::TaskEnd::kDone, core::TaskEnd::kExhausted, "outcome");
   c.Time(entry.end_time);
@@ -73,6 +105,7 @@ static void Fields(Codec& c, FieldRef<Codec, core::HistoryEntry> entry) {
   c.Int(entry.code);
   c.Duration(entry.latency);
   if (c.version() < kEntryVersionWithWebhookId) return;
+  if (c.version() >= kEntryVersionWithAttempts) return FieldsOfVersion3(c, entry);
   c.KnownFlags("flags", entry.is_signed, entry.origin);
   c.Bytes(entry.own_webhook_id);
   if (entry.origin) Fields(c, *entry.origin);
@@ -110,20 +143,34 @@ std::string RequestPrefix(HistoryNumber bucket) {
   return BucketPrefix(HistoryTag::kRequest, bucket);
 }
 
-std::string EntryPrefix(HistoryNumber bucket) {
-  return BucketPrefix(HistoryTag::kContent, bucket) + static_cast<char>(HistoryTag::kEntry);
-}
+std::string EntryPrefix(HistoryNumber bucket) { return ContentPrefix(HistoryTag::kEntry, bucket); }
 
 std::string KeyIndexPrefix(HistoryNumber bucket, std::string_view key) {
-  return IndexPrefix(HistoryTag::kKeyIndex, bucket, key);
+  return IndexPrefix(HistoryTag::kKeyIndex, bucket, Crc32c(key));
 }
 
 std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id) {
-  return IndexPrefix(HistoryTag::kNameIndex, bucket, task_id);
+  return IndexPrefix(HistoryTag::kNameIndex, bucket, Crc32c(task_id));
 }
 
 std::string CopyIndexPrefix(HistoryNumber bucket, std::string_view original_id) {
-  return IndexPrefix(HistoryTag::kCopyIndex, bucket, original_id);
+  return IndexPrefix(HistoryTag::kCopyIndex, bucket, Crc32c(original_id));
+}
+
+// A hash is stored with its lowest byte first, so swapping its bytes gives its place in the order.
+KeyPosition PositionOfKey(std::string_view key) { return __builtin_bswap32(Crc32c(key)); }
+
+KeyPosition PositionInKeyIndex(std::string_view store_key) {
+  const std::size_t at = store_key.size() - kHistoryAddressBytes - sizeof(KeyPosition);
+  return __builtin_bswap32(ByteReader(store_key.substr(at)).U32());
+}
+
+std::string KeyIndexPrefixAt(HistoryNumber bucket, KeyPosition position) {
+  return IndexPrefix(HistoryTag::kKeyIndex, bucket, __builtin_bswap32(position));
+}
+
+store::KeyRange WholeKeyIndex(HistoryNumber bucket) {
+  return store::PrefixRange(ContentPrefix(HistoryTag::kKeyIndex, bucket));
 }
 
 std::string HistoryKey(std::string prefix, HistoryAddress address) {
@@ -166,11 +213,9 @@ StatusOr<core::TaskCopy> DecodeTaskCopy(std::string_view value) {
 
 std::string EncodeHistoryEntry(const core::HistoryEntry& entry, HistoryBucket::Kind kind,
                                std::string_view request) {
-  const bool has_webhook_id =
-      kind != HistoryBucket::Kind::kCombined && (entry.is_signed || !entry.own_webhook_id.empty());
-  std::string record = EncodeRecord(entry, kUsualEntryBytes,
-                                    has_webhook_id ? kEntryVersionWithWebhookId : kRecordVersion);
-  ByteWriter(&record).Bytes(request);
+  const std::uint8_t version = VersionOfEntry(entry, kind);
+  std::string record = EncodeRecord(entry, kUsualEntryBytes, version);
+  if (version < kEntryVersionWithAttempts) ByteWriter(&record).Bytes(request);
   return record;
 }
 
@@ -178,11 +223,12 @@ StatusOr<core::HistoryEntry> DecodeHistoryEntry(core::Incarnation queue, std::st
   constexpr std::string_view kKind = "history entry";
   ByteReader reader(value);
   SLUICE_ASSIGN_OR_RETURN(const std::uint8_t version,
-                          ReadRecordVersion(reader, kKind, kEntryVersionWithWebhookId));
+                          ReadRecordVersion(reader, kKind, kEntryVersionWithAttempts));
   core::HistoryEntry entry{.queue = queue};
   RecordDecoder decoder(reader, version);
   Fields(decoder, entry);
-  const std::string_view encoded_body = reader.Bytes();
+  const std::string_view encoded_body =
+      version < kEntryVersionWithAttempts ? reader.Bytes() : std::string_view();
   SLUICE_RETURN_IF_ERROR(decoder.Finish(kKind));
   if (encoded_body.empty()) return entry;
   SLUICE_ASSIGN_OR_RETURN(core::TaskBody body, DecodeBody(entry.sequence, encoded_body));

@@ -51,6 +51,12 @@ struct HistoryBucket {
 [[nodiscard]] std::string NameIndexPrefix(HistoryNumber bucket, std::string_view task_id);
 [[nodiscard]] std::string CopyIndexPrefix(HistoryNumber bucket, std::string_view original_id);
 
+// These four functions let a reader walk through all keys in the index of a bucket.
+[[nodiscard]] KeyPosition PositionOfKey(std::string_view key);
+[[nodiscard]] KeyPosition PositionInKeyIndex(std::string_view store_key);
+[[nodiscard]] std::string KeyIndexPrefixAt(HistoryNumber bucket, KeyPosition position);
+[[nodiscard]] store::KeyRange WholeKeyIndex(HistoryNumber bucket);
+
 /// The part of a store key that identifies an entry. Within a queue, the newest entry sorts first.
 struct HistoryAddress {
   core::Incarnation queue = 0;

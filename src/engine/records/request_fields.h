@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The fields that the records of tasks and jobs share. Any thread may call these pure functions.
+// The fields that the records of tasks, jobs and the history share. Any thread may call these pure
+// functions.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
 
 #include "core/tasks/model.h"
 #include "engine/records/record_codec.h"
@@ -57,6 +63,46 @@ template <typename Codec>
 void Fields(Codec& c, FieldRef<Codec, core::TaskOrigin> origin) {
   c.Bytes(origin.task_id);
   c.Time(origin.create_time);
+}
+
+template <typename Codec>
+void Fields(Codec& c, FieldRef<Codec, core::PastAttempt> attempt) {
+  c.Time(attempt.dispatch_time);
+  c.TimeSince(attempt.dispatch_time, attempt.end_time);
+  c.Int(attempt.http_status);
+  c.Int(attempt.code);
+}
+
+enum class StoredText : std::uint8_t { kNone, kRepeated, kNew };
+
+/// Stores `text`, or only a mark if it equals `latest`, the last text before it that is not null.
+inline void TextFields(RecordEncoder& c, const core::SharedText& text, core::SharedText& latest) {
+  if (text == nullptr) return c.AnyEnum(StoredText::kNone);
+  if (core::AreEqual(text, latest)) return c.AnyEnum(StoredText::kRepeated);
+  c.AnyEnum(StoredText::kNew);
+  c.Bytes(*text);
+  latest = text;
+}
+
+inline void TextFields(RecordDecoder& c, core::SharedText& text, core::SharedText& latest) {
+  StoredText kind = StoredText::kNone;
+  c.Enum(kind, StoredText::kNone, StoredText::kNew, "kind of text");
+  if (kind == StoredText::kNew) {
+    auto read = std::make_shared<std::string>();
+    c.Bytes(*read);
+    latest = std::move(read);
+  }
+  if (kind != StoredText::kNone) text = latest;
+}
+
+template <typename Codec>
+void UrlAndErrorFields(Codec& c, FieldRef<Codec, std::vector<core::PastAttempt>> attempts) {
+  core::SharedText url;
+  core::SharedText error;
+  for (auto& attempt : attempts) {
+    TextFields(c, attempt.url, url);
+    TextFields(c, attempt.error, error);
+  }
 }
 
 }  // namespace sluice::engine

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/records/task_records.h"
 
-#include <algorithm>
 #include <memory>
 #include <type_traits>
 #include <utility>
@@ -188,16 +187,20 @@ static void Fields(Codec& c, FieldRef<Codec, core::Attempt> attempt) {
   c.Bytes(attempt.status.message);
 }
 
-template <typename Codec>
-static void Fields(Codec& c, FieldRef<Codec, core::PastAttempt> attempt) {
-  c.Time(attempt.dispatch_time);
-  c.TimeSince(attempt.dispatch_time, attempt.end_time);
-  c.Int(attempt.http_status);
-  c.Int(attempt.code);
-}
-
 /// Version 2 adds the responses. Progress without one is written as version 1.
 constexpr std::uint8_t kProgressWithResponsesVersion = 2;
+/// Version 3 adds the URLs and errors of the attempts, and whether `no-retry` has ended the task.
+constexpr std::uint8_t kProgressWithDetailsVersion = 3;
+
+static std::uint8_t VersionOf(const core::TaskProgress& progress) {
+  if (progress.has_final_status) return kProgressWithDetailsVersion;
+  std::uint8_t version = kRecordVersion;
+  for (const core::PastAttempt& attempt : progress.past) {
+    if (attempt.url != nullptr || attempt.error != nullptr) return kProgressWithDetailsVersion;
+    if (attempt.response != nullptr) version = kProgressWithResponsesVersion;
+  }
+  return version;
+}
 
 enum class StoredResponse : std::uint8_t { kNone, kRepeated, kWithheld, kComplete, kTruncated };
 
@@ -249,6 +252,9 @@ static void Fields(Codec& c, FieldRef<Codec, core::TaskProgress> progress) {
   c.Optional(progress.last_attempt);
   c.List(progress.past);
   if (c.version() >= kProgressWithResponsesVersion) ResponseFields(c, progress.past);
+  if (c.version() < kProgressWithDetailsVersion) return;
+  UrlAndErrorFields(c, progress.past);
+  c.KnownFlags("flags", progress.has_final_status);
 }
 
 template <typename Codec>
@@ -343,14 +349,10 @@ StatusOr<core::TaskBody> DecodeBody(core::Sequence sequence, std::string_view va
 }
 
 std::string EncodeProgress(const core::TaskProgress& progress) {
-  const std::size_t response_bytes = core::ResponseBytesOf(progress);
-  const bool has_responses = std::ranges::any_of(
-      progress.past, [](const core::PastAttempt& attempt) { return attempt.response != nullptr; });
-  return EncodeRecord(progress, response_bytes,
-                      has_responses ? kProgressWithResponsesVersion : kRecordVersion);
+  return EncodeRecord(progress, core::DetailBytesOf(progress), VersionOf(progress));
 }
 StatusOr<core::TaskProgress> DecodeProgress(std::string_view value) {
-  return DecodeRecord<core::TaskProgress>("task progress", value, kProgressWithResponsesVersion);
+  return DecodeRecord<core::TaskProgress>("task progress", value, kProgressWithDetailsVersion);
 }
 
 std::string EncodeNameEntry(const core::NameEntry& entry) { return EncodeRecord(entry); }

@@ -143,6 +143,22 @@ TEST(TaskRecords, OnlyProgressWithResponsesIsStoredInVersion2) {
   EXPECT_EQ(*DecodeProgress(stored), ProgressWithResponses());
 }
 
+TEST(TaskRecords, OnlyProgressWithDetailsOfAttemptsIsStoredInVersion3) {
+  const auto text = [](const char* value) { return std::make_shared<const std::string>(value); };
+  core::TaskProgress progress = ProgressWithResponses();
+  std::string stored = "\3" + EncodeProgress(progress).substr(1);
+  progress.past[0].url = text("u");
+  progress.past[2].url = text("u");
+  progress.past[2].error = text("e");
+  progress.past[3].url = text("v");
+  progress.has_final_status = true;
+  stored.append("\2\1u\0\0\0\1\2\1e\2\1v\0\0\0\1", 17);
+  EXPECT_EQ(EncodeProgress(progress), stored);
+  EXPECT_EQ(*DecodeProgress(stored), progress);
+  for (std::size_t size = 0; size < stored.size(); ++size)
+    EXPECT_TRUE(absl::IsDataLoss(DecodeProgress(stored.substr(0, size)).status())) << size;
+}
+
 TEST(TaskRecords, OnlyAHeadWithAKeyIsStoredInVersion2) {
   core::DeadLetterHead head{FromMicros(1), 9, 2};
   EXPECT_EQ(EncodeDeadLetterHead(head), "\1\2\x09\4");

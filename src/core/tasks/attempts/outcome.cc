@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/tasks/attempts/dispatch.h"
+#include "core/tasks/attempts/past_attempts.h"
 #include "core/tasks/attempts/retry.h"
 #include "core/tasks/attempts/throttle.h"
 #include "core/tasks/flows/admission.h"
@@ -80,38 +81,6 @@ void Count(std::int32_t* counter) {
   if (*counter < std::numeric_limits<std::int32_t>::max()) ++*counter;
 }
 
-/// Drops the oldest response after the first if there are more than kKeptResponsesMax.
-void LimitResponses(std::vector<PastAttempt>* past) {
-  std::size_t count = 0;
-  SharedResponse previous;
-  SharedResponse second;
-  for (PastAttempt& attempt : *past) {
-    if (attempt.response == nullptr) continue;
-    if (AreEqual(attempt.response, previous)) {
-      attempt.response = previous;
-    } else if (++count == 2) {
-      second = attempt.response;
-    }
-    previous = attempt.response;
-  }
-  if (count <= kKeptResponsesMax) return;
-  bool is_after_first = false;
-  for (PastAttempt& attempt : *past) {
-    if (attempt.response == second) {
-      attempt.response = nullptr;
-      is_after_first = true;
-    } else if (is_after_first && attempt.response != nullptr) {
-      break;
-    }
-  }
-}
-
-void AddPastAttempt(const PastAttempt& attempt, std::vector<PastAttempt>* past) {
-  if (past->size() >= kPastAttemptsMax) past->erase(past->begin());
-  past->push_back(attempt);
-  if (attempt.response != nullptr) LimitResponses(past);
-}
-
 void CountFailure(const AttemptOutcome& outcome, bool is_app_engine, TaskProgress* progress) {
   switch (outcome.kind) {
     case AttemptOutcome::Kind::kResponse:
@@ -147,6 +116,16 @@ Time NextScheduleTime(const RetryConfig& retry, bool has_jitter, const TaskProgr
   return std::max({now, RetryTime(from, backoff), RetryTime(now, retry_after)});
 }
 
+/// Adds a failed attempt to the task's list, if a dead letter, the history or its response needs
+/// it.
+void KeepFailure(const MachineState& state, PastAttempt attempt, const AttemptOutcome& outcome,
+                 TaskProgress* progress) {
+  const bool is_for_history = state.limits.has_history() && state.can_store_attempt_details;
+  if (state.limits.dead_letters_max == 0 && !is_for_history && attempt.response == nullptr) return;
+  if (state.can_store_attempt_details) SetUrlAndError(outcome.url, outcome.message, &attempt);
+  AddPastAttempt(attempt, &progress->past);
+}
+
 void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_flight, AttemptId id,
                    const OpenAttempt& failed, const AttemptOutcome& outcome, Time now) {
   const TaskBody& body = *in_flight.task.body;
@@ -173,8 +152,7 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   }
   if (outcome.counts()) {
     CountFailure(outcome, is_app_engine, &progress);
-    if (state.limits.dead_letters_max > 0 || attempt.response != nullptr)
-      AddPastAttempt(attempt, &progress.past);
+    KeepFailure(state, attempt, outcome, &progress);
   } else if (--progress.dispatch_count == 0) {
     progress.first_dispatch_time = now;
   }
@@ -200,6 +178,7 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   }
   const bool is_final = std::ranges::count(queue.options.final_statuses, attempt.http_status) > 0;
   if (is_final || IsExhausted(retry, progress, state.sure_now(progress))) {
+    progress.has_final_status = is_final && state.can_store_attempt_details;
     MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExhausted, now);
     return;
   }
@@ -334,10 +313,9 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
       const TaskBody& body = *in_flight.task.body;
       NoteKeySuccess(state, *queue, *finished->flow);
       queue->activity.Succeeded(in_flight.task, ShownKey(*finished, body),
-                                CurrentUrl(body.request, finished->flow->settings()),
+                                CurrentUrl(body.request, finished->flow->settings()), outcome.url,
                                 outcome.http_status, finished->attempt.dispatch_time, now);
-      RecordSuccess(state, *queue, in_flight.task, outcome.http_status,
-                    now - finished->attempt.dispatch_time);
+      RecordSuccess(state, *queue, in_flight.task, outcome, now - finished->attempt.dispatch_time);
       EndTask(state, *queue, in_flight.task, TaskEnd::kDone, now);
     } else {
       AttemptFailed(state, *queue, in_flight, id, *finished, outcome, now);

@@ -71,6 +71,12 @@ std::set<std::string> UnlistedKeys(const MachineState& state, const QueueRuntime
   return keys;
 }
 
+KeyPage EmptyKeyPage(const QueueRuntime& queue) {
+  return {.uses_flow_control = queue.uses_flow_control(),
+          .failing_count = queue.counters.failing_key_count,
+          .unattributed_tasks = queue.flows.UnattributedTasks()};
+}
+
 }  // namespace
 
 void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Flow& flow, Time now,
@@ -143,9 +149,7 @@ KeyStatus StatusOfUnknownKey(const MachineState& state, const QueueRuntime& queu
 KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
                      const KeySelection& selection, std::vector<StoredKey> records,
                      bool is_complete, Time now) {
-  KeyPage page{.uses_flow_control = queue.uses_flow_control(),
-               .failing_count = queue.counters.failing_key_count,
-               .unattributed_tasks = queue.flows.UnattributedTasks()};
+  KeyPage page = EmptyKeyPage(queue);
   if (!is_complete) page.next_after = records.back().key();
   queue.flows.ForEachListed(state, selection, std::move(records), is_complete, now,
                             [&](const Flow& flow) {
@@ -165,6 +169,23 @@ KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
   if (page.keys.size() > selection.count_max) {
     page.keys.resize(selection.count_max);
     page.next_after = page.keys.back().key;
+  }
+  return page;
+}
+
+KeyPage DescribeRecentKeys(const MachineState& state, const QueueRuntime& queue,
+                           std::vector<RecentKey> keys, Time now) {
+  KeyPage page = EmptyKeyPage(queue);
+  for (RecentKey& recent : keys) {
+    std::vector<StoredKey> records;
+    if (recent.stored) records.push_back(*std::move(recent.stored));
+    KeyPage known = DescribeKeys(state, queue, {.key = recent.key}, std::move(records),
+                                 /*is_complete=*/true, now);
+    if (known.keys.empty() && !recent.last_success) continue;
+    KeyStatus& key =
+        page.keys.emplace_back(known.keys.empty() ? StatusOfUnknownKey(state, queue, recent.key)
+                                                  : std::move(known.keys.front()));
+    key.health.last_success = std::max(key.health.last_success, recent.last_success);
   }
   return page;
 }

@@ -27,6 +27,10 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
                                    const KeySelection& selection, std::vector<StoredKey> records,
                                    bool is_complete, Time now);
 
+/// See TaskMachine::DescribeRecentKeys.
+[[nodiscard]] KeyPage DescribeRecentKeys(const MachineState& state, const QueueRuntime& queue,
+                                         std::vector<RecentKey> keys, Time now);
+
 /// Completes the statistics of a queue that takes turns, from the flows in memory.
 void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now,
                   QueueStats* stats);

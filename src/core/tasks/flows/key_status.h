@@ -56,13 +56,24 @@ struct KeySelection {
   bool has_idle = true;
 };
 
+/// A key that was looked up in the history.
+struct RecentKey {
+  std::string key;
+  std::optional<Time> last_success = std::nullopt;  // unset if the history has none
+  std::optional<StoredKey> stored = std::nullopt;   // unset if the key has no records
+};
+
 struct KeyPage {
   bool uses_flow_control = false;
   std::vector<KeyStatus> keys;
-  /// The `after` that selects the next page. It is empty on the last page.
+  /// Selects the next page, as KeySelection::after or as a position among the recent keys. It is
+  /// empty on the last page.
   std::string next_after;
   std::uint64_t failing_count = 0;
   std::uint64_t unattributed_tasks = 0;  // see QueueFlows::UnattributedTasks
+  // The engine sets these two in a page of recent keys, to say how far back it has looked.
+  bool has_history = false;
+  std::optional<Time> history_since = std::nullopt;
 };
 
 inline constexpr std::size_t kLimitedKeysShown = 5;

@@ -12,7 +12,7 @@ namespace sluice::core {
 namespace {
 
 constexpr int kLettersExpiredPerAdvance = 256;
-// What an attempt counts towards dead_letter_bytes_max, besides its response.
+// What an attempt counts towards dead_letter_bytes_max, besides its response and its texts.
 constexpr std::size_t kPastAttemptBytes = 32;
 
 bool HasRoom(const MachineState& state, Incarnation queue, const DeadLetterHead& head) {
@@ -64,7 +64,7 @@ DeadLetterHead HeadOf(const DeadLetter& letter, const QueueTargets& targets) {
   const TaskProgress& progress = letter.task.progress;
   return {.end_time = letter.end_time,
           .bytes = BytesOf(letter.task.body->request) + letter.task.body->task_id.size() +
-                   progress.past.size() * kPastAttemptBytes + ResponseBytesOf(progress),
+                   progress.past.size() * kPastAttemptBytes + DetailBytesOf(progress),
           .last_status = progress.past.empty() ? 0 : progress.past.back().http_status,
           .key = NamedKeyOf(letter.task.body->request, targets),
           .id_hash = HashOfTaskId(letter.task.body->task_id),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/history.h"
 
+#include "base/url.h"
+#include "core/tasks/attempts/past_attempts.h"
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/keys/key_request.h"
 
@@ -22,7 +24,7 @@ HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, co
     return of_queue != nullptr ? of_queue : FindHeader(body.request.headers, name);
   };
   const Header* const own_id = find_sent(kWebhookIdHeader);
-  return state.effects.history.emplace_back(
+  HistoryEntry& entry = state.effects.history.emplace_back(
       HistoryEntry{.queue = queue.incarnation(),
                    .end = end,
                    .end_time = state.now,
@@ -36,6 +38,27 @@ HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, co
                    .own_webhook_id = own_id == nullptr ? "" : own_id->value,
                    .is_signed = !key.sign.empty() || find_sent(kSignHeader) != nullptr,
                    .origin = body.origin});
+  if (state.can_store_attempt_details && !task.progress.past.empty()) {
+    entry.failures = FailuresForHistory(task.progress.past, queue.options.keeps_requests);
+    entry.has_final_status = task.progress.has_final_status;
+  }
+  return entry;
+}
+
+/// Whether `url` has the host and the port of `destination`. This runs for every task, so it does
+/// not build the URL's destination.
+bool IsAtDestination(std::string_view url, std::string_view destination) {
+  const std::string_view address = SplitUrl(url).HostAndPort();
+  return address == destination || address == destination.substr(0, destination.rfind(':'));
+}
+
+void SetSentUrl(const HttpRequest& request, const std::string& url, HistoryEntry* entry) {
+  if (entry->body != nullptr) {
+    entry->is_sent_as_created = url == request.url;
+    if (!entry->is_sent_as_created) entry->sent_url = KeptUrl(url);
+  } else if (!request.app_engine && !IsAtDestination(url, entry->destination)) {
+    entry->sent_url = KeptOrigin(url);
+  }
 }
 
 }  // namespace
@@ -54,11 +77,12 @@ PastAttempt LastKnownFailure(const TaskProgress& progress) {
 }
 
 void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& task,
-                   std::int32_t http_status, Duration latency) {
+                   const AttemptOutcome& outcome, Duration latency) {
   if (!KeepsHistory(state)) return;
   HistoryEntry& entry = AddHistoryEntry(state, queue, task, TaskEnd::kDone);
-  entry.http_status = http_status;
+  entry.http_status = outcome.http_status;
   entry.latency = latency;
+  if (state.can_store_attempt_details) SetSentUrl(task.body->request, outcome.url, &entry);
 }
 
 void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& task, TaskEnd end) {

@@ -14,7 +14,7 @@ namespace sluice::core {
 [[nodiscard]] PastAttempt LastKnownFailure(const TaskProgress& progress);
 
 void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& task,
-                   std::int32_t http_status, Duration latency);
+                   const AttemptOutcome& outcome, Duration latency);
 
 /// Records a task that ends without a successful attempt.
 void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& task, TaskEnd end);

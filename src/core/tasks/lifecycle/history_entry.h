@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/tasks/lifecycle/copies.h"
 #include "core/tasks/model.h"
@@ -55,6 +56,16 @@ struct HistoryEntry {
   std::string own_webhook_id = {};
   bool is_signed = false;
   std::optional<TaskOrigin> origin = std::nullopt;
+
+  // The remaining members are not set below cluster format 7. Their URLs have a path only if the
+  // queue keeps requests.
+  /// The first failed attempt and the latest ones, without their responses.
+  std::vector<PastAttempt> failures = {};
+  /// Where the successful attempt went. To save space, it is empty if `destination` or
+  /// `is_sent_as_created` says the same.
+  std::string sent_url = {};
+  bool is_sent_as_created = false;  // whether the successful attempt went to the URL in `body`
+  bool has_final_status = false;    // see TaskProgress
 
   [[nodiscard]] const std::string& key() const {
     return custom_key.empty() ? destination : custom_key;

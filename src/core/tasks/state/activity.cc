@@ -25,7 +25,8 @@ void QueueActivity::DeadLetterDeleted(Sequence letter) {
 }
 
 void QueueActivity::Succeeded(const Task& task, std::string_view key, std::string_view url,
-                              std::int32_t http_status, Time dispatch_time, Time now) {
+                              std::string_view sent_url, std::int32_t http_status,
+                              Time dispatch_time, Time now) {
   const std::size_t slot = stats_.succeeded++ % kCompletedTasksMax;
   stats_.latency_total += now - dispatch_time;
   failure_bits_ <<= 1;
@@ -35,6 +36,7 @@ void QueueActivity::Succeeded(const Task& task, std::string_view key, std::strin
   completed.task_id = body.task_id;
   completed.method = body.request.method;
   completed.url = url.substr(0, kCompletedUrlBytesMax);
+  completed.sent_url = sent_url == url ? "" : sent_url.substr(0, kCompletedUrlBytesMax);
   completed.key = key;
   completed.create_time = body.create_time;
   completed.end_time = now;

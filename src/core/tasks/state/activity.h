@@ -37,6 +37,8 @@ struct CompletedTask {
   std::int32_t dispatch_count = 0;
   std::int32_t http_status = 0;
   std::string key = {};
+  /// Where the last attempt went, if that differs from `url`, as after an override of the queue.
+  std::string sent_url = {};
 };
 
 struct QueueFailure {
@@ -69,7 +71,7 @@ class QueueActivity {
   void EditBegan(Sequence letter, bool was_expired, Time end_time);
   void DeadLetterDeleted(Sequence letter);
   void Succeeded(const Task& task, std::string_view key, std::string_view url,
-                 std::int32_t http_status, Time dispatch_time, Time now);
+                 std::string_view sent_url, std::int32_t http_status, Time dispatch_time, Time now);
   void Failed(QueueFailure failure);
   /// Removes the completed tasks of a key, and the last failure if it belongs to that key.
   void Forget(std::string_view key);

@@ -71,6 +71,9 @@ struct MachineState {
   /// Whether queues may use the option `jitter`. It is false while the cluster may have nodes that
   /// would drop all options of such a queue.
   bool can_store_jitter = true;
+  /// Whether tasks may keep the URLs and errors of their attempts, and the history their failed
+  /// attempts. It is false while the cluster may have nodes that cannot read such records.
+  bool can_store_attempt_details = true;
 
   bool is_winding_down = false;  // see TaskMachine::WindDown
 

@@ -87,6 +87,8 @@ void MachineHarness::Collect() {
   for (auto& query : effects_.tombstone_queries) pending_.push_back({.request = query});
   ended_.insert(ended_.end(), effects_.ended.begin(), effects_.ended.end());
   events_.insert(events_.end(), effects_.events.begin(), effects_.events.end());
+  if (checks_ledger_)
+    history_.insert(history_.end(), effects_.history.begin(), effects_.history.end());
   effects_.Clear();
 
   SLUICE_CHECK(machine_->next_incarnation() >= next_incarnation_, "incarnations go back");

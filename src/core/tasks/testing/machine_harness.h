@@ -133,6 +133,8 @@ class MachineHarness {
   /// Tasks that ended since the test cleared it last.
   std::vector<TaskEnded>& ended() { return ended_; }
   std::vector<QueueEvent>& events() { return events_; }
+  /// The entries of all finished tasks. They are not collected after DisableLedgerChecks.
+  [[nodiscard]] const std::vector<HistoryEntry>& history() const { return history_; }
   /// The number of commands that ran again after a cold read.
   [[nodiscard]] std::size_t cold_commands() const { return cold_commands_; }
 
@@ -158,6 +160,7 @@ class MachineHarness {
   std::vector<PendingLoad> pending_;
   std::vector<TaskEnded> ended_;
   std::vector<QueueEvent> events_;
+  std::vector<HistoryEntry> history_;
   std::size_t cold_commands_ = 0;
 };
 
