@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable, Mapping
 
 from broker_rounds import OURS, Result, ratio
-from flows import GOOD_RATE, Judge, measure_backlog
+from flows import GOOD_RATE, Judge, fill, measure_backlog
 from https import CONFIG, QUEUE, Load, Rig, call, peak_mb
 from server import Server
 
@@ -128,4 +128,23 @@ def bench_search(rig: Rig, judge: Judge) -> None:
     judge("added p99, ms", beside - alone, 25, at_most=True)
 
 
-PARTS = {"history-cost": bench_cost, "history-size": bench_size, "history-search": bench_search}
+def bench_keys(rig: Rig, judge: Judge) -> None:
+    count = int(1_000_000 * rig.b.scale)
+    print(f"history-keys: the first page of {count:,} keys that have each had one delivery, after a restart")
+    quiet = QUEUE + "-quiet"
+    config = {**CONFIG, **LARGE}
+    with rig.receivers(Load("one host", 0, 1, ["-timeout=20m"])) as (urls, wait_for), rig.server(rig.builds[OURS], config) as server:
+        call(server, "POST", f"/v2/{QUEUE.rpartition('/')[0]}", {"name": quiet})
+        call(server, "POST", f"/v2/{QUEUE}:resume", {})
+        fill(rig, server, urls, count, "--http.headers.Sluice-Key", "${key}")
+        wait_for(count)
+        server.stop()
+        server.start()
+        # The other queue has no keys, so its page does the most work that a page may do.
+        for title, queue, size in ("50 keys", QUEUE, 50), ("1,000 keys", QUEUE, 1000), ("another queue", quiet, 50):
+            begin = time.monotonic()
+            call(server, "POST", "/admin/v1/keys:list", {"queue": queue, "recent": True, "page_size": size})
+            judge(f"first page of {title}, ms", 1e3 * (time.monotonic() - begin), 100, at_most=True)
+
+
+PARTS = {"history-cost": bench_cost, "history-size": bench_size, "history-search": bench_search, "history-keys": bench_keys}
