@@ -210,9 +210,13 @@ struct ListKeys {
   std::optional<bool> failing;
   /// Includes keys without tasks, such as those that have only dead letters or settings.
   std::optional<bool> idle;
+  /// Lists the keys that have a successful delivery in the history, in no particular order. A page
+  /// may be empty without being the last. With key, it returns that key if it has such a delivery,
+  /// or if idle would return it. It cannot be combined with failing or idle.
+  std::optional<bool> recent;
   PageSize page_size;
   PageToken page_token;
-  SLUICE_RESPONSE_FIELDS(queue, key, failing, idle, page_size, page_token);
+  SLUICE_RESPONSE_FIELDS(queue, key, failing, idle, recent, page_size, page_token);
 };
 
 /// `keys:update`. The handler accepts each setting as a string or as a number.

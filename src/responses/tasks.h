@@ -27,8 +27,14 @@ struct FailedAttempt {
   std::optional<TargetResponse> response;
   /// True if the response is left out because it equals that of the previous attempt.
   std::optional<bool> same_response;
-  SLUICE_RESPONSE_FIELDS(dispatch_time, latency_seconds, code, http_status, response,
-                         same_response);
+  /// Where the attempt was sent, after the URL of its key and the overrides of its queue. It has no
+  /// user or password, and is cut after 256 bytes. It has only the scheme, host and port after a
+  /// redirect, and in the history of a queue without history=full. Older attempts may lack it.
+  std::optional<std::string> url;
+  /// Why there was no response. Older attempts may lack it.
+  std::optional<std::string> error;
+  SLUICE_RESPONSE_FIELDS(dispatch_time, latency_seconds, code, http_status, response, same_response,
+                         url, error);
 };
 
 struct AttemptStatus {
@@ -88,9 +94,14 @@ struct DeadLetter {
   /// The body of the task, in base64. Only the view FULL has it.
   /// @schema "format": "byte"
   std::optional<std::string> body;
+  /// Where the last attempt that has ended was sent, in the form of the url of a failed attempt. It
+  /// is missing if that is not known.
+  std::optional<std::string> sent_url;
+  /// True if the task ended because the queue's option no-retry lists the status of its response.
+  std::optional<bool> no_retry;
   SLUICE_RESPONSE_FIELDS(id, name, create_time, end_time, dispatch_count, response_count, method,
                          url, attempts, cause, text, last_message, key, headers, has_token,
-                         dispatch_deadline, body);
+                         dispatch_deadline, body, sent_url, no_retry);
 };
 
 struct KeySettings {
@@ -182,7 +193,7 @@ struct KeyPage {
   std::string now;
   /// Whether flow control is in effect for the queue.
   bool flow_control = false;
-  /// The keys of this page, in the order of their names.
+  /// The keys of this page, in the order of their names unless the request has recent.
   std::vector<Key> keys;
   /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
@@ -191,7 +202,13 @@ struct KeyPage {
   /// The number of tasks in the queue that the server has not assigned to a key. The settings of
   /// keys do not apply to them.
   Added<std::uint64_t> unattributed;
-  SLUICE_RESPONSE_FIELDS(now, flow_control, keys, next_page_token, failing_count, unattributed);
+  /// Whether the server keeps a history. It is only set if the request has recent.
+  std::optional<bool> history_enabled;
+  /// The time from which deliveries are known. It is only set if the request has recent, and the
+  /// history is not empty.
+  std::optional<std::string> kept_since;
+  SLUICE_RESPONSE_FIELDS(now, flow_control, keys, next_page_token, failing_count, unattributed,
+                         history_enabled, kept_since);
 };
 
 /// `keys:update`, `keys:pause`, `keys:resume`, `keys:retry` and `keys:erase`
@@ -286,7 +303,7 @@ struct Task {
   /// - DELETED: it was deleted.
   /// - PURGED: this entry stands for all tasks that one purge removed.
   /// - EXPIRED: it outlived the queue's task_ttl.
-  /// - EXHAUSTED: its last permitted attempt has failed.
+  /// - EXHAUSTED: its last permitted attempt has failed, or no-retry lists its status.
   /// - DEAD_LETTER: it has failed permanently, and is known only from its dead letter. If the
   /// history
   ///   also has the task, the state is EXHAUSTED or EXPIRED, and dead_letter is set.
@@ -297,7 +314,8 @@ struct Task {
   Added<std::string> url;
   /// When the task was created.
   Added<std::string> create_time;
-  /// The most recent failed attempts, oldest first. The list is empty in a history entry.
+  /// The most recent failed attempts, oldest first. A history entry has the first one and the last
+  /// seven, without their responses.
   Added<std::vector<FailedAttempt>> attempts;
   /// The server's time, to which the other times refer.
   std::optional<std::string> now;
@@ -337,11 +355,16 @@ struct Task {
   std::optional<KeptRequest> request;
   /// Why the task was found. Only the results of a search have this field.
   std::optional<TextMatch> match;
+  /// Where the last attempt that has ended was sent, in the form of the url of a failed attempt. It
+  /// is missing if that is not known.
+  std::optional<std::string> sent_url;
+  /// True if the task ended because the queue's option no-retry lists the status of its response.
+  std::optional<bool> no_retry;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
-                         purged_tasks, webhook_id, request, match);
+                         purged_tasks, webhook_id, request, match, sent_url, no_retry);
 };
 
 /// `tasks:list`

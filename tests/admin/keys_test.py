@@ -6,6 +6,7 @@ import concurrent.futures
 import itertools
 import json
 import pathlib
+import socket
 
 from commands import QUEUES, CommandTest
 from customer_story import SECRETS, run_story
@@ -231,6 +232,34 @@ class Keys(KeysCase):
         self.assertRegex(self.sluice("tasks", "find", self.send()).stdout,
                          f"destination {moved.url.split('/')[2]}\n  request as created.*POST {self.receiver.url}")
 
+    def test_healthy_keys_are_listed_from_the_history_until_it_forgets_them(self):
+        self.begin("--max-attempts", "1")
+        self.assertIn("the history is empty", self.sluice("keys", "show", "hooks", "typo", code=1).stderr)
+        self.send(key="dead")
+        self.receiver.answer = lambda _: 200
+        for key in "globex", "acme", "initech", "erased", "acme":
+            self.advance(60)
+            self.send(key=key)
+        self.sluice("keys", "erase", "hooks", "erased", "--yes")
+        self.serve(*self.flags)
+        self.sluice("keys", "pause", "hooks", "globex")
+        history = self.rows("tasks", "history", "hooks")
+        last = {row["key"]: row["end_time"] for row in reversed(history) if row["state"] == "COMPLETED"}
+        rows = self.rows("keys", "list", "hooks", "--all")
+        self.assertEqual([(row["key"], row["status"], row["health"].get("last_success")) for row in rows],
+                         [("acme", "HEALTHY", last["acme"]), ("dead", "ERRORS", None), ("globex", "PAUSED", last["globex"]),
+                          ("initech", "HEALTHY", last["initech"])])
+        self.assertEqual(self.rows("keys", "show", "hooks", "acme"), rows[:1])
+        self.assertEqual(len(self.rows("keys", "list", "hooks", "--all", "--limit", "3")), 3)
+        self.assertEqual([row["key"] for row in self.rows("keys", "list", "hooks")], ["dead", "globex"])
+        self.assertIn(f"no delivery is recorded since {history[-1]['end_time']}", self.sluice("keys", "show", "hooks", "typo", code=1).stderr)
+        for members in {"idle": True}, {"failing": True}, {"page_token": "acme"}, {"page_token": str(2**32)}:
+            self.assertEqual(http_call(self.server, "POST", "/admin/v1/keys:list", {"queue": HOOKS, "recent": True, **members})[0], 400)
+        self.advance(8 * 24 * 3600)
+        self.assertEqual([row["key"] for row in self.rows("keys", "list", "hooks", "--all")], ["dead", "globex"])
+        self.serve(*self.flags, "--history-retention", "0s")
+        self.assertIn("keeps no history", self.sluice("keys", "show", "hooks", "acme", code=1).stderr)
+
     def test_pages_of_any_size_list_each_key_once(self):
         self.begin("--min-backoff", "1h")
         for key in "caebd":  # A queue keeps its first key apart from the others.
@@ -345,3 +374,84 @@ class Copies(KeysCase):
         self.assertEqual(len(set(self.ids())), 2)
         [counted] = self.rows("tasks", "bulk", "redrive", "hooks", "--all", "--dry-run")
         self.assertEqual((counted["selected"], counted["skipped"]), (2, 1))
+
+
+class Attempts(KeysCase):
+    def explain(self, name):
+        return self.call("GET", f"/admin/v1/explain/{HOOKS}/tasks/{name}")
+
+    def lines(self, name):
+        return [line.strip() for line in self.sluice("explain", f"{HOOKS}/tasks/{name}").stdout.splitlines()]
+
+    def retry(self):
+        self.advance(3600)
+        self.settle()
+
+    def test_a_finished_task_shows_where_its_attempts_went_until_its_key_is_erased(self):
+        self.begin("--min-backoff", "1h", "--max-backoff", "1h")
+        unused = self.enterContext(socket.socket())
+        unused.bind(("127.0.0.1", 0))
+        refused = f"http://127.0.0.1:{unused.getsockname()[1]}"
+        moved = self.enterContext(Target(lambda _: 200))
+        for history, path in ("full", "/secret?q=1"), ("basic", ""):
+            self.sluice("queues", "update", "hooks", "--history", history)
+            self.send(history)
+            self.sluice("keys", "update", "hooks", "acme", "--url", refused.replace("//", "//user:password@") + "/secret?q=1")
+            self.retry()
+            self.server.kill()
+            self.server.start(self.server.port)
+            self.sluice("keys", "update", "hooks", "acme", "--url", moved.url + "/secret?q=1")
+            self.retry()
+            self.serve(*self.flags)
+            task = self.explain(history)
+            first, second = task["attempts"][:2]
+            self.assertEqual((task["state"], len(task["attempts"])), ("COMPLETED", task["dispatch_count"] - 1))
+            self.assertEqual((first["url"], first["http_status"], second["url"]), (self.receiver.url, 500, refused + path))
+            self.assertIn("connect", second["error"])
+            self.assertEqual(task.get("sent_url"), moved.url + path if path else None)
+            self.assertNotIn("password" if path else "secret", json.dumps(task))
+            self.assertEqual(self.rows("tasks", "history", "hooks")[0]["attempts"], task["attempts"])
+            for words in ("explain", task["name"]), ("tasks", "find", history):
+                self.assertRegex(self.sluice(*words).stdout, r"failed attempts:\n +sent to .*\n.* s  HTTP 500\n +sent to .*\n.* s  no response: .*connect")
+            self.sluice("keys", "erase", "hooks", "acme", "--yes")
+            self.sluice("explain", task["name"], code=1)
+            self.advance(1)  # A restarted queue has no tokens yet.
+
+    def test_the_url_as_created_is_labelled_if_a_key_a_queue_or_a_redirect_has_replaced_it(self):
+        self.flags += ["--dispatch-follow-redirects"]
+        self.begin("--max-attempts", "1")
+        moved = self.enterContext(Target(lambda request: 500 if request.path == "/bad" else 200))
+        self.receiver.answer = lambda request: (307, {"Location": moved.url + "/from-response"}, b"") if request.path == "/away" else 200
+        self.send("own")
+        expected = {"key": moved.url + "/new", "dead": moved.url + "/bad", "redirect": self.receiver.url + "/away"}
+        for name, url in expected.items():
+            self.sluice("keys", "update", "hooks", name, "--url", url)
+            self.send(name, key=name)
+        self.call("PATCH", f"/v2/{HOOKS}?updateMask=httpTarget.uriOverride", {"httpTarget": {"uriOverride": {"pathOverride": {"path": "/over"}}}})
+        self.send("queue")
+        expected |= {"redirect": moved.url, "queue": self.receiver.url + "/over"}
+        for _ in range(2):
+            self.assertIn(f"POST {self.receiver.url}", self.lines("own"))
+            for name, url in expected.items():
+                lines = self.lines(name)
+                self.assertIn(f"sent to {url}", lines)
+                self.assertEqual([line.split(",")[0] for line in lines if line.endswith(f"POST {self.receiver.url}")], ["request as created"])
+                self.assertEqual(sum(line.startswith("destination") for line in lines), name != "dead")
+            self.serve(*self.flags)
+        self.sluice("queues", "update", "hooks", "--history", "basic")
+        self.advance(1)  # A restarted queue has no tokens yet.
+        self.assertIn(f"sent to {expected['queue']}", self.lines(self.send()))
+
+    def test_no_retry_is_not_described_as_exhausted_retries(self):
+        self.begin("--max-attempts", "2", "--no-retry", "410")
+        self.send("exhausted")
+        self.retry()
+        self.receiver.answer = lambda _: 410
+        self.send("gone")
+        self.serve(*self.flags)
+        gone, exhausted = self.rows("tasks", "history", "hooks", "--outcome", "exhausted")
+        self.assertIn("used up its retries", exhausted["summary"])
+        self.assertNotIn("no_retry", json.dumps([exhausted, self.explain("exhausted")]))
+        for task in gone, self.explain("gone"):
+            self.assertRegex(task["summary"], "option no-retry ended it.*HTTP 410")
+            self.assertTrue(task["no_retry"])

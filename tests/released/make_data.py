@@ -314,6 +314,26 @@ def make_key_records(api, expected):
     expected["key_records"] = [{field: key[field] for field in ("key", "tasks", "status", "settings", "health")} for key in keys]
 
 
+def make_attempts(api, expected):
+    """A task that succeeded at its key's URL after a failure, one that succeeded at once, and one that no-retry ended."""
+    target = Target(lambda request: {"/old": 500, "/gone": 410}.get(request.path, 200))
+    override = {"header": {"key": "Sluice-Queue", "value": "history=full no-retry=410"}}
+    queue = api.tasks.create_queue(parent=PARENT, queue={"name": queue_name("attempts"), "http_target": {"header_overrides": [override]}}).name
+
+    def settle():
+        api.http("POST", "/admin/v1/wait", {"names": [queue], "ignore_scheduled": True})
+    for name in "old", "own", "gone":
+        request = {"url": f"{target.url}/{name}", "headers": {"Sluice-Key": name}}
+        api.tasks.create_task(parent=queue, task={"name": f"{queue}/tasks/{name}", "http_request": request})
+        settle()
+    api.http("POST", "/admin/v1/keys:update", {"queue": queue, "key": "old", "url": f"{target.url}/new"})
+    api.advance(by="10s")
+    settle()
+    explained = [api.http("GET", f"/admin/v1/explain/{queue}/tasks/{name}") for name in ("old", "own", "gone")]
+    assert [task["state"] for task in explained] == ["COMPLETED", "COMPLETED", "DEAD_LETTER"], explained
+    expected["attempts"] = [{field: task[field] for field in ("name", "attempts", "sent_url", "no_retry") if field in task} for task in explained]
+
+
 def make_job(api, expected):
     """A paused job that has skipped some runs."""
     name = f"{PARENT}/jobs/paused"
@@ -369,6 +389,7 @@ def main():
     make_tasks(life.api, expected)
     make_keys(life.api, expected)
     make_history(life.api, expected)
+    make_attempts(life.api, expected)
     make_topics(life.api, expected)
     use_messages(life.api, expected)
     then = life.end()

@@ -97,8 +97,8 @@ class Check:
         self.everything_there()
         # The stored task names the ephemeral port of a former receiver, which another test may be using now.
         self.redirect(f"{PARENT}/queues/retried", CLOSED_PORT)
-        for part in (self.job, self.key_records, self.history, self.names, self.acknowledgements, self.deliveries, self.schemas, self.seeks,
-                     self.sinks, self.pushes, self.dead_letters, self.sending, self.keys):
+        for part in (self.job, self.key_records, self.history, self.attempts, self.names, self.acknowledgements, self.deliveries, self.schemas,
+                     self.seeks, self.sinks, self.pushes, self.dead_letters, self.sending, self.keys):
             try:
                 part()
             except Exception as error:  # the other parts are still reported
@@ -201,6 +201,10 @@ class Check:
         self.api.http("POST", "/admin/v1/tasks:replay", {"queue": queue, "ids": [deleted["history_id"]], "replay_id": "1"})
         [copy] = self.api.tasks.list_tasks(request={"parent": queue, "response_view": "FULL"})
         self.that("the replayed body", holds(copy.http_request.body, b"kept"))
+
+    def attempts(self):
+        for task in self.expected.get("attempts", []):
+            self.that("the attempts of an ended task", holds(self.api.http("GET", "/admin/v1/explain/" + task["name"]), task))
 
     def job(self):
         if job := self.expected.get("job"):

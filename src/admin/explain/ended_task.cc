@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 
@@ -18,6 +19,18 @@
 namespace sluice::admin {
 namespace {
 
+constexpr std::string_view kEndedByNoRetry = "the queue's option no-retry ended it";
+
+/// Says why a task ended without a success.
+std::string_view DescribeRemoval(const core::HistoryEntry& entry) {
+  if (entry.end == core::TaskEnd::kDeleted) return "it was deleted";
+  if (entry.end == core::TaskEnd::kExpired) return "it expired";
+  if (entry.has_final_status) return kEndedByNoRetry;
+  // An entry of an earlier release or cluster format does not say whether no-retry ended the task.
+  const bool is_cause_known = !entry.failures.empty() || entry.http_status == 0;
+  return is_cause_known ? "it used up its retries" : "the server gave up on it";
+}
+
 std::string DescribeEnd(const core::HistoryEntry& entry) {
   const std::string time = TimeText(entry.end_time);
   const std::string attempts = Counted(entry.dispatch_count, "attempt");
@@ -26,10 +39,7 @@ std::string DescribeEnd(const core::HistoryEntry& entry) {
   if (entry.end == core::TaskEnd::kDone)
     return fmt::format("it completed with HTTP {} at {}, after {}", entry.http_status, time,
                        attempts);
-  const char* const what = entry.end == core::TaskEnd::kDeleted   ? "it was deleted"
-                           : entry.end == core::TaskEnd::kExpired ? "it expired"
-                                                                  : "it used up its retries";
-  const std::string end = fmt::format("{} at {}, after {}", what, time, attempts);
+  const std::string end = fmt::format("{} at {}, after {}", DescribeRemoval(entry), time, attempts);
   if (entry.http_status != 0)
     return fmt::format("{}; last failure: HTTP {}", end, entry.http_status);
   const bool is_timeout =
@@ -37,6 +47,13 @@ std::string DescribeEnd(const core::HistoryEntry& entry) {
   return entry.code == 0
              ? end
              : fmt::format("{}; last failure: {}", end, is_timeout ? "timeout" : "no connection");
+}
+
+std::optional<std::string> SentUrlOf(const core::HistoryEntry& entry) {
+  if (entry.end != core::TaskEnd::kDone) return LastUrlOf(entry.failures);
+  if (entry.is_sent_as_created && entry.body != nullptr) return entry.body->request.url;
+  if (entry.sent_url.empty()) return std::nullopt;
+  return entry.sent_url;
 }
 
 std::optional<std::string> WebhookIdOf(const engine::HistoryRow& row) {
@@ -70,6 +87,8 @@ responses::DeadLetter DeadLetterResponse(const QueueName& queue, const core::Dea
   result.url = body.request.url;
   result.attempts = FailedAttemptsOf(progress.past, responses);
   result.key = letter.key.empty() ? core::NamedKeyOf(body.request, {}) : letter.key;
+  result.sent_url = LastUrlOf(progress.past);
+  if (progress.has_final_status) result.no_retry = true;
   result.cause = failure.CauseKey(responses);
   result.text = failure.Describe(responses);
   if (progress.last_attempt) {
@@ -96,8 +115,10 @@ responses::Task ExplainDeadLetter(const QueueName& queue, const core::DeadLetter
   result.end_time = TimeText(letter.end_time);
   result.dead_letter = DeadLetterResponse(queue, letter, /*is_full=*/false, responses);
   result.key = result.dead_letter->key;
-  result.summary = fmt::format("it is a dead letter after {}; last failure: {}",
+  result.no_retry = result.dead_letter->no_retry;
+  result.summary = fmt::format("it is a dead letter after {}{}; last failure: {}",
                                Counted(letter.task.progress.dispatch_count, "attempt"),
+                               result.no_retry ? fmt::format(", because {}", kEndedByNoRetry) : "",
                                FailureOf(letter).Describe(responses));
   return result;
 }
@@ -108,6 +129,7 @@ responses::Task CompletedTaskResponse(const QueueName& queue, const core::Comple
   result.state = "COMPLETED";
   result.method = core::MethodName(task.method);
   result.url = task.url;
+  result.sent_url = task.sent_url.empty() ? task.url : task.sent_url;
   result.create_time = TimeText(task.create_time);
   result.end_time = TimeText(task.end_time);
   result.latency_seconds = absl::ToDoubleSeconds(task.latency);
@@ -131,7 +153,9 @@ responses::Task FinishedTaskResponse(const engine::HistoryRow& row, bool is_full
   result.method = entry.body == nullptr ? "" : core::MethodName(entry.body->request.method);
   result.url = entry.body == nullptr ? "" : entry.body->request.url;
   result.replayable = entry.body != nullptr;
-  result.attempts.emplace();
+  result.attempts = FailedAttemptsOf(entry.failures, ResponseAccess::kDenied);
+  result.sent_url = SentUrlOf(entry);
+  if (entry.has_final_status) result.no_retry = true;
   if (entry.end == core::TaskEnd::kPurged) {
     result.name = row.queue.ToString();
     result.purged_tasks = entry.purged_count;

@@ -84,6 +84,8 @@ std::vector<responses::FailedAttempt> FailedAttemptsOf(const std::vector<core::P
     attempt.latency_seconds = absl::ToDoubleSeconds(past[i].end_time - past[i].dispatch_time);
     attempt.code = past[i].code;
     if (past[i].http_status != 0) attempt.http_status = past[i].http_status;
+    if (past[i].url != nullptr) attempt.url = *past[i].url;
+    if (past[i].error != nullptr) attempt.error = *past[i].error;
     const core::SharedResponse& response = past[i].response;
     if (responses == ResponseAccess::kDenied) {
       // Which responses are still kept would show whether they were equal.
@@ -99,6 +101,11 @@ std::vector<responses::FailedAttempt> FailedAttemptsOf(const std::vector<core::P
     attempts.push_back(std::move(attempt));
   }
   return attempts;
+}
+
+std::optional<std::string> LastUrlOf(const std::vector<core::PastAttempt>& past) {
+  if (past.empty() || past.back().url == nullptr) return std::nullopt;
+  return *past.back().url;
 }
 
 std::string_view NameOf(core::Wait::Reason reason) {
@@ -262,6 +269,7 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
   result.response_count = progress.response_count;
   result.state = ChoiceNames(kTaskStates)[state];
   result.attempts = FailedAttemptsOf(progress.past, responses);
+  result.sent_url = LastUrlOf(progress.past);
   if (explanation.task.body != nullptr) {
     result.method = core::MethodName(explanation.task.body->request.method);
     result.url = core::CurrentUrl(explanation.task.body->request,

@@ -52,6 +52,9 @@ inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGH
 [[nodiscard]] std::vector<responses::FailedAttempt> FailedAttemptsOf(
     const std::vector<core::PastAttempt>& past, ResponseAccess responses);
 
+/// Returns where the last of these attempts was sent, if that is known.
+[[nodiscard]] std::optional<std::string> LastUrlOf(const std::vector<core::PastAttempt>& past);
+
 [[nodiscard]] responses::Reason MakeReason(std::string_view code, std::string text,
                                            const std::optional<Time>& until = std::nullopt);
 

@@ -2,8 +2,11 @@
 //
 // `keys:list`
 
+#include <utility>
+
 #include "admin/explain/key.h"
 #include "admin/keys/key_handlers.h"
+#include "base/text.h"
 #include "base/value_text.h"
 
 namespace sluice::admin::handlers {
@@ -26,16 +29,27 @@ StatusOr<engine::ListKeys> ParseListKeys(std::string_view body) {
   if (!list.selection.key.empty() && !list.selection.after.empty()) {
     return InvalidArgument("page_token cannot be combined with key");
   }
+  if (!fields.recent.value_or(false)) return list;
+  if (list.selection.has_idle)
+    return InvalidArgument("recent cannot be combined with failing or idle");
+  const std::string token = std::exchange(list.selection.after, {});
+  list.recent_from = ParseNumber<engine::KeyPosition>(token.empty() ? "0" : token);
+  if (!list.recent_from)
+    return InvalidArgument("page_token: \"{}\" was not issued by this server", token);
   return list;
 }
 
-responses::KeyPage KeyPageResponse(const core::KeyPage& page, const std::string& queue, Time now) {
+responses::KeyPage KeyPageResponse(const core::KeyPage& page, const engine::ListKeys& list,
+                                   Time now) {
+  const std::string queue = list.queue.ToString();
   responses::KeyPage result{.now = TimeText(now),
                             .flow_control = page.uses_flow_control,
                             .failing_count = page.failing_count,
                             .unattributed = page.unattributed_tasks};
   for (const core::KeyStatus& key : page.keys) result.keys.push_back(KeyResponse(key, queue, now));
   if (!page.next_after.empty()) result.next_page_token = page.next_after;
+  if (list.recent_from) result.history_enabled = page.has_history;
+  if (page.history_since) result.kept_since = TimeText(*page.history_since);
   return result;
 }
 
@@ -46,11 +60,10 @@ void ListKeys(Context& api, const Request& request, const Respond& respond) {
   if (!list.ok()) return respond(ErrorResponse(list.status()));
   engine::Engine& engine = *api.parts.engine;
   SubmitAll(engine, *api.parts.worker, Commands(*list),
-            [&engine, respond,
-             queue = list->queue.ToString()](const std::vector<engine::Reply>& replies) {
+            [&engine, respond, list = *list](const std::vector<engine::Reply>& replies) {
               if (!replies[0].ok()) return respond(ErrorResponse(replies[0].status()));
               respond(OkResponse(
-                  KeyPageResponse(std::get<core::KeyPage>(*replies[0]), queue, engine.now())));
+                  KeyPageResponse(std::get<core::KeyPage>(*replies[0]), list, engine.now())));
             });
 }
 

@@ -97,6 +97,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     if (completed_ && task.url == "") {
       task.method = core::MethodName(completed_->method);
       task.url = completed_->url;
+      task.sent_url = CompletedTaskResponse(name_.queue, *completed_).sent_url;
     }
     task.now = TimeText(now);
     respond_(OkResponse(task));

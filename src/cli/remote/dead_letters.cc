@@ -64,7 +64,8 @@ void PrintLetter(const responses::DeadLetter& letter) {
   if (!body.empty()) PrintLine("  body: {}", DataText(body));
   PrintLine("  {}", Counted(letter.dispatch_count, "attempt"));
   const auto& attempts = letter.attempts;
-  for (const std::string& line : FailureLines(attempts, attempts.size())) PrintLine("  {}", line);
+  for (const std::string& line : FailureLines(attempts, attempts.size(), letter.url))
+    PrintLine("  {}", line);
   const std::string detail = ErrorDetail(letter.last_message.value_or(""));
   if (!detail.empty()) PrintLine("  last error: {}", detail);
 }
@@ -224,8 +225,8 @@ void DeadLetterCommands::AddFilters(CLI::App* command) {
 }
 
 void DeadLetterCommands::AddTo(Registry& tasks) {
-  Registry& letters = tasks.AddGroup(
-      "dead-letters", "Inspect, resend or delete tasks that have used up their retries.");
+  Registry& letters =
+      tasks.AddGroup("dead-letters", "Inspect, resend or delete tasks that have failed for good.");
   const auto add = [&](const char* name, const char* help,
                        CommandResult (DeadLetterCommands::*run)() const) {
     CLI::App* const command = letters.Add(name, help, this, run);

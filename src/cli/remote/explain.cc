@@ -31,18 +31,49 @@ void PrintWaits(const std::vector<responses::Reason>& waits, const std::string& 
   PrintReasons(waits);
 }
 
-/// `failures`: oldest first.
-void PrintLatestFailures(const char* what, const auto& failures) {
-  if (failures.empty()) return;
-  PrintLine("  {}failed {}:", failures.size() > kFailuresExplainedMax ? "latest " : "", what);
-  for (const std::string& line : FailureLines(failures, kFailuresExplainedMax)) {
-    PrintLine("    {}", line);
+void PrintFailureLines(std::string_view heading, const std::vector<std::string>& lines) {
+  if (lines.empty()) return;
+  PrintLine("  {}:", heading);
+  for (const std::string& line : lines) PrintLine("    {}", line);
+}
+
+void PrintLatestFailures(std::string_view what, std::size_t count,
+                         const std::vector<std::string>& lines) {
+  PrintFailureLines(
+      fmt::format("{}failed {}", count > kFailuresExplainedMax ? "latest " : "", what), lines);
+}
+
+/// Prints all failed attempts that the history has kept of a finished task.
+void PrintKeptFailures(const responses::Task& task) {
+  const std::vector<responses::FailedAttempt>& failures = OrEmpty(task.attempts);
+  const std::int64_t missing =
+      task.dispatch_count - std::ssize(failures) - (task.state == "COMPLETED" ? 1 : 0);
+  PrintFailureLines(
+      missing > 0
+          ? fmt::format("failed attempts, without {} that the history has not kept", missing)
+          : "failed attempts",
+      FailureLines(failures, failures.size(), responses::OrEmpty(task.sent_url)));
+}
+
+/// Prints where a task that has ended was sent. Its own URL is labelled, because its key or its
+/// queue may have replaced it.
+void PrintUrlsOfEndedTask(const responses::Task& task) {
+  const std::string& url = responses::OrEmpty(task.url);
+  const std::string& method = responses::OrEmpty(task.method);
+  // Otherwise `url` is from the server's list of recent successes, with the key's URL applied.
+  const bool is_as_created = task.replayable.value_or(false) || task.dead_letter;
+  const std::string sent_url = task.sent_url.value_or(is_as_created ? "" : url);
+  if (!sent_url.empty()) PrintLine("  {} {}", sent_url == url ? method : "sent to", sent_url);
+  if (task.destination) PrintLine("  destination {}", *task.destination);
+  if (task.request || (is_as_created && sent_url != url)) {
+    PrintLine("  request as created, without the settings of its key and queue: {} {}", method,
+              url);
   }
 }
 
 void PrintFailedPushes(std::vector<responses::FailedPush> failures) {
   std::reverse(failures.begin(), failures.end());
-  PrintLatestFailures("pushes", failures);
+  PrintLatestFailures("pushes", failures.size(), FailureLines(failures, kFailuresExplainedMax));
 }
 
 /// The name, and the status or state if the server reports one.
@@ -55,10 +86,9 @@ void PrintExplainedName(const std::string& name, const char* label,
 void PrintTask(const responses::Task& response) {
   PrintExplainedName(response.name, "state", response.state);
   PrintWaits(response.waits, response.summary);
-  if (!responses::OrEmpty(response.url).empty()) {
+  if (!response.end_time && !responses::OrEmpty(response.url).empty()) {
     PrintLine("  {} {}", response.method.value_or(""), response.url.value_or(""));
   }
-  if (response.destination) PrintLine("  destination {}", *response.destination);
   if (response.key) PrintLine("  key {}", *response.key);
   PrintSentRequest(response);
   const std::string state = response.state.value_or("");
@@ -69,7 +99,13 @@ void PrintTask(const responses::Task& response) {
     PrintLine("  schedule time {}, {}", response.schedule_time.value_or(""),
               Counted(response.dispatch_count, "attempt"));
   }
-  PrintLatestFailures("attempts", OrEmpty(response.attempts));
+  if (!response.history_id) {
+    const std::vector<responses::FailedAttempt>& failures = OrEmpty(response.attempts);
+    const std::string& url_above = response.end_time ? responses::OrEmpty(response.sent_url)
+                                                     : responses::OrEmpty(response.url);
+    PrintLatestFailures("attempts", failures.size(),
+                        FailureLines(failures, kFailuresExplainedMax, url_above));
+  }
   // Says why there was no response, or why a redirect was not followed.
   const auto& status = OrEmpty(response.last_attempt).response_status;
   const std::string error =
@@ -233,12 +269,11 @@ struct ExplainFlags {
 
 void PrintSentRequest(const responses::Task& task) {
   if (task.webhook_id) PrintLine("  webhook-id {}", *task.webhook_id);
-  if (task.destination) PrintLine("  destination {}", *task.destination);
-  if (!task.request) return;
-  PrintLine("  request as created, without the settings of its key and queue: {} {}",
-            task.method.value_or(""), task.url.value_or(""));
-  for (const auto& [name, value] : task.request->headers) PrintLine("  header {}: {}", name, value);
-  if (!task.request->body.empty()) PrintLine("  body {}", DataText(task.request->body));
+  if (task.end_time) PrintUrlsOfEndedTask(task);
+  const responses::KeptRequest& request = OrEmpty(task.request);
+  for (const auto& [name, value] : request.headers) PrintLine("  header {}: {}", name, value);
+  if (!request.body.empty()) PrintLine("  body {}", DataText(request.body));
+  if (task.history_id) PrintKeptFailures(task);
 }
 
 AdminRequest ExplainRequest(const std::string& server, std::string_view name,

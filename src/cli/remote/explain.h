@@ -19,7 +19,8 @@ namespace sluice::cli {
 [[nodiscard]] AdminRequest ExplainRequest(const std::string& server, std::string_view name,
                                           std::string_view message = "");
 
-/// The `webhook-id` and the kept request of a finished task, as far as the response has them.
+/// Prints the `webhook-id`, the URLs, the kept request and the failed attempts of a finished task,
+/// as far as the response has them.
 void PrintSentRequest(const responses::Task& task);
 
 }  // namespace sluice::cli

@@ -17,8 +17,10 @@ namespace {
 std::string StatusOfFailure(const responses::FailedAttempt& attempt) {
   if (attempt.http_status) return fmt::format("HTTP {}", *attempt.http_status);
   constexpr int kDeadlineExceededCode = 4;
-  return attempt.code == kDeadlineExceededCode ? "no response by the dispatch deadline"
-                                               : "no response";
+  const std::string kind = attempt.code == kDeadlineExceededCode
+                               ? "no response by the dispatch deadline"
+                               : "no response";
+  return attempt.error ? fmt::format("{}: {}", kind, *attempt.error) : kind;
 }
 
 std::string StatusOfFailure(const responses::FailedPush& push) {
@@ -87,9 +89,13 @@ std::string ErrorDetail(std::string_view message) {
 }
 
 std::vector<std::string> FailureLines(const std::vector<responses::FailedAttempt>& attempts,
-                                      std::size_t count_max) {
+                                      std::size_t count_max, std::string_view url) {
   FailureList list;
   for (const auto& attempt : std::span(attempts).last(std::min(count_max, attempts.size()))) {
+    if (attempt.url && *attempt.url != url) {
+      url = *attempt.url;
+      list.lines.push_back(fmt::format("sent to {}:", url));
+    }
     list.Add(attempt.dispatch_time, attempt.latency_seconds, StatusOfFailure(attempt),
              attempt.same_response.value_or(false) ? list.previous : ResponseOfFailure(attempt));
   }

@@ -27,9 +27,12 @@ namespace sluice::cli {
 [[nodiscard]] std::string ErrorDetail(std::string_view message);
 
 /// A line with time, latency and failure for each of the last `count_max` attempts or pushes, which
-/// are given oldest first. A response is not repeated in the next line.
+/// are given oldest first. A response is not repeated in the next line. If an attempt went to
+/// another URL than the one before it, a line with that URL precedes it. For the first attempt, the
+/// comparison is with `url`, which the reader has already seen.
 [[nodiscard]] std::vector<std::string> FailureLines(
-    const std::vector<responses::FailedAttempt>& attempts, std::size_t count_max);
+    const std::vector<responses::FailedAttempt>& attempts, std::size_t count_max,
+    std::string_view url = {});
 [[nodiscard]] std::vector<std::string> FailureLines(
     const std::vector<responses::FailedPush>& pushes, std::size_t count_max);
 

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
+#include <map>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -118,6 +119,14 @@ void WarnOfUnattributedTasks(const responses::KeyPage& page) {
                  : "; to track the health of keys, use `sluice queues update --flow-control on`");
 }
 
+/// Says how far back the server has looked for a delivery of a key that it does not know.
+std::string DescribeMissingDelivery(const responses::KeyPage& page) {
+  if (page.kept_since) return fmt::format("no delivery is recorded since {}", *page.kept_since);
+  if (!page.history_enabled) return "this server is too old to tell whether it had a delivery";
+  return *page.history_enabled ? "no delivery is recorded, because the history is empty"
+                               : "no delivery is recorded, because the server keeps no history";
+}
+
 class KeyCommands {
  public:
   void AddTo(Registry& registry);
@@ -134,6 +143,7 @@ class KeyCommands {
   CommandResult Erase() const;
 
   Status PrintKeys(const std::string& queue) const;
+  Status AddAllKeys(const std::string& queue, Listing<responses::Key>* listing) const;
   Status PrintKey(const std::string& queue) const;
   CommandResult ChangeSettings(const std::string& verb, Printer print) const;
   /// Calls the admin API's method `keys:VERB`, and prints the result with the server's notes.
@@ -154,6 +164,7 @@ class KeyCommands {
   std::vector<std::string> cleared_;
   std::uint64_t limit_ = kUnlimited;
   bool only_failing_ = false;
+  bool has_recent_ = false;
   bool is_confirmed_ = false;
   bool is_json_ = false;
 };
@@ -178,8 +189,10 @@ void KeyCommands::AddTo(Registry& registry) {
   };
   CLI::App* const list = add("list", "List the keys with tasks or settings, failing ones first.",
                              &KeyCommands::List, /*has_key=*/false);
-  list->add_flag("--failing", only_failing_,
-                 "Only keys that have been failing for at least ten minutes");
+  CLI::Option* const failing = list->add_flag(
+      "--failing", only_failing_, "Only keys that have been failing for at least ten minutes");
+  list->add_flag("--all", has_recent_, "Also healthy keys that have a delivery in the history")
+      ->excludes(failing);
   AddLimitOption(list, &limit_);
   add("show", "Show the health and the settings of a key.", &KeyCommands::Show);
   CLI::App* const update =
@@ -256,40 +269,59 @@ Status KeyCommands::PrintKeys(const std::string& queue) const {
                   fmt::format(kKeyHealthRow, "KEY", "STATUS", "TASKS", "DEAD LETTERS",
                               "LAST SUCCESS", "SETTINGS"),
                   &PrintKeyHealthRow);
+  if (has_recent_) return listing.End(AddAllKeys(queue, &listing));
   std::uint64_t left = limit_;
   SLUICE_RETURN_IF_ERROR(ListAdmin(server_, kListKeys, {.queue = queue, .failing = true}, &left,
                                    [&listing](const responses::Key& key) { listing.Add(key); }));
   if (only_failing_) return listing.End({});
-  return listing.End(ListAdmin(server_, kListKeys, {.queue = queue, .idle = true}, &left,
-                               [&](const responses::Key& key) {
-                                 if (!OrEmpty(key.health).failing) return listing.Add(key);
-                                 ++left;  // it has been listed above
-                               }));
+  SLUICE_RETURN_IF_ERROR(listing.End(ListAdmin(server_, kListKeys, {.queue = queue, .idle = true},
+                                               &left, [&](const responses::Key& key) {
+                                                 if (!OrEmpty(key.health).failing)
+                                                   return listing.Add(key);
+                                                 ++left;  // it has been listed above
+                                               })));
+  if (left == limit_ && !is_json_) {
+    FlushOutput();
+    PrintError("no key has tasks or settings; --all also lists keys with a recent delivery");
+  }
+  return {};
+}
+
+Status KeyCommands::AddAllKeys(const std::string& queue, Listing<responses::Key>* listing) const {
+  // A key can be in several of these lists, and the last one has no order.
+  std::map<std::string, responses::Key> keys;
+  std::uint64_t left = limit_;
+  for (const requests::ListKeys& request : {requests::ListKeys{.queue = queue, .failing = true},
+                                            requests::ListKeys{.queue = queue, .idle = true},
+                                            requests::ListKeys{.queue = queue, .recent = true}}) {
+    SLUICE_RETURN_IF_ERROR(
+        ListAdmin(server_, kListKeys, request, &left, [&](const responses::Key& key) {
+          if (!keys.insert_or_assign(key.key, key).second) ++left;
+        }));
+  }
+  for (const bool is_failing : {true, false}) {
+    for (const auto& [name, key] : keys) {
+      if (OrEmpty(key.health).failing == is_failing) listing->Add(key);
+    }
+  }
+  return {};
 }
 
 Status KeyCommands::PrintKey(const std::string& queue) const {
-  SLUICE_ASSIGN_OR_RETURN(
-      const auto page,
-      PostAdmin<responses::KeyPage>(server_, kListKeys.method,
-                                    requests::ListKeys{.queue = queue, .key = key_, .idle = true}));
-  WarnOfUnattributedTasks(page);
-  responses::Key key = page.keys.empty() ? responses::Key{.key = key_} : page.keys.front();
-  if (!OrEmpty(key.health).last_success) {
-    // The server keeps nothing else of a key whose tasks have all succeeded.
-    const auto history = PostAdmin<responses::TaskHistory>(
-        server_, "tasks:history",
-        requests::ListHistory{.queue = queue, .key = key_, .outcome = "COMPLETED", .page_size = 1});
-    if (history.ok() && !history->tasks.empty()) {
-      key.health = OrEmpty(key.health);
-      key.health->last_success = history->tasks.front().end_time;
-      key.status = key.status.value_or("HEALTHY");
-    }
+  auto page = PostAdmin<responses::KeyPage>(
+      server_, kListKeys.method, requests::ListKeys{.queue = queue, .key = key_, .recent = true});
+  if (absl::IsInvalidArgument(page.status())) {
+    // An older server refuses the field `recent`.
+    page = PostAdmin<responses::KeyPage>(
+        server_, kListKeys.method, requests::ListKeys{.queue = queue, .key = key_, .idle = true});
   }
-  if (!key.status) {
-    return NotFound(
-        "the key \"{}\" has no tasks, dead letters, settings or recent success in queue {}", key_,
-        queue);
+  SLUICE_RETURN_IF_ERROR(page.status());
+  WarnOfUnattributedTasks(*page);
+  if (page->keys.empty()) {
+    return NotFound("the key \"{}\" has no tasks, dead letters or settings in queue {}, and {}",
+                    key_, queue, DescribeMissingDelivery(*page));
   }
+  const responses::Key& key = page->keys.front();
   if (is_json_) {
     PrintJson(key);
   } else {

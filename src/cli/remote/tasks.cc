@@ -286,7 +286,9 @@ CommandResult TaskCommands::Show() const {
     const auto& attempts = OrEmpty(explanation.attempts);
     if (!attempts.empty()) {
       (*found)["attempts"] =
-          is_json_ ? responses::ToJson(attempts) : Json(FailureLines(attempts, attempts.size()));
+          is_json_
+              ? responses::ToJson(attempts)
+              : Json(FailureLines(attempts, attempts.size(), responses::OrEmpty(explanation.url)));
     }
   }
   PrintResource(*found, is_json_);
