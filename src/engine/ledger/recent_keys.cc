@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kSeekWork = 16;
 constexpr std::size_t kLookupWork = 8;
 constexpr std::size_t kEntryBytesPerWork = 1024;
-constexpr std::size_t kKeyPageWorkMax = 60'000;
+constexpr std::size_t kKeyPageWorkMax = 30'000;
 /// The search for the last success of a key gives up after about 20,000 tasks that did not succeed.
 constexpr std::size_t kOneKeyWorkMax = 20'000 * kLookupWork;
 /// After this many rows of other queues, a seek is probably faster than further steps.
