@@ -25,7 +25,7 @@ TOOLS = {
     "clients": "go java node",
     "flink": "flink",
     "cluster": "kafka databases buckets go nginx haproxy",
-    "browser": "node browser",
+    "browser": "node browser databases",
     "packages": "packages databases go node",
     "manual": "all",
 }

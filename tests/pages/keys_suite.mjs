@@ -119,6 +119,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.says('Retrying 1 failed task now. To send its dead letters too, press Retry.');
   await tab.page.locator('#notices').getByText(/Authorization and Cookie/).waitFor();
   await tab.says('/moved?token=********');
+  await tab.says("URL, used instead of each task's own until you clear it");
   await look(tab, 'key-paused');
   await tab.press('Edit');
   await tab.submit('Save', {Rate: '', Concurrency: '2'});
@@ -145,7 +146,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.says('with 1 task, 0 dead letters and');
   await tab.link('acme-0').waitFor();
   await tab.go(keyPage(queue, ODD_KEY, '&tab=history'));
-  await tab.heading('This key has no tasks, dead letters or settings');
+  await tab.says('Nothing is recorded for this key since');
   await tab.says('No finished tasks');
   await look(tab, 'key-erased');
   assert.equal((await stateOf('globex')).dead_letters, 1);
@@ -226,13 +227,13 @@ test('a finished task is found from the sidebar, read and replayed, and an edite
   const tab = await open(pageOf('queue', queue, '&tab=history'), server.address);
   tab.expectErrors(/status of 409/);
   const search = async (id) => {
-    await tab.page.getByLabel('Find a task by id').fill(id);
+    await tab.page.getByRole('textbox', {name: 'Find a task'}).fill(id);
     await tab.page.keyboard.press('Enter');
-    await tab.heading('Find a task');
+    await tab.choice('Queue').selectOption('');
   };
   await tab.table('Finished tasks').waitFor();
   await search('order-1');
-  await tab.says('This search covered waiting tasks, dead letters, and the history since');
+  await tab.says('This search covered the ids of waiting tasks, dead letters, and the history since');
   await tab.follow('order-1');
   await tab.says('body of order-1');
   await tab.says(target.to('/support')[0].headers['webhook-id']);
@@ -282,7 +283,7 @@ test('held deliveries do not look like a pause', async () => {
 });
 
 test("a key's page offers only the actions that the viewer may take", async () => {
-  const queues = ['reader', 'roles/cloudtasks.admin', 'operator'].map((role, i) => ({role, name: `projects/shop/locations/local/queues/q${i}`}));
+  const queues = ['reader', 'roles/cloudtasks.admin', 'operator', 'keyAdmin'].map((role, i) => ({role, name: `projects/shop/locations/local/queues/q${i}`}));
   const bindings = [{role: 'reader', members: ['allUsers']}, ...queues.map(({role, name}) => ({role, members: ['allUsers'], resources: [name]}))];
   const config = path.join(folder, 'roles.json');
   fs.writeFileSync(config, JSON.stringify({access: {bindings}, queues: queues.map(({name}) => ({name}))}));
@@ -292,5 +293,6 @@ test("a key's page offers only the actions that the viewer may take", async () =
   assert.deepEqual(await offered(server, queues[0]), []);
   assert.deepEqual(await offered(server, queues[1]), ['Pause', 'Edit']);
   assert.deepEqual(await offered(server, queues[2]), ['Retry', 'Pause', 'Edit', 'Erase']);
+  assert.deepEqual(await offered(server, queues[3]), ['Pause', 'Edit']);
   assert.deepEqual(await offered(await startServer('--config', config, '--ui', 'read-only'), queues[2]), []);
 });

@@ -82,6 +82,7 @@ test('tasks show their key and User-Agent, and a redriven task no longer counts 
   await tab.link('key-of-gone-0', tab.table('Dead letters')).waitFor();
   await tab.follow('gone-0');
   await tab.heading('Failed after 1 attempt');
+  await tab.says('The receiver responded with 410, and the queue is set not to retry that status.');
   await tab.says('Shop/1.0');
   assert.doesNotMatch(await tab.text(), /exhausted|Google-Cloud-Tasks/i);
   responses.delete('agent');

@@ -9,6 +9,7 @@
 import './story_suite.mjs';
 import './webhooks_suite.mjs';
 import './keys_suite.mjs';
+import './support_suite.mjs';
 import './laptop_suite.mjs';
 import './queues_suite.mjs';
 import './pubsub_suite.mjs';

@@ -14,6 +14,7 @@ import {Problem} from './text.js';
  *   'keys:update': Admin.KeyChanged, 'keys:pause': Admin.KeyChanged, 'keys:resume': Admin.KeyChanged,
  *   'keys:retry': Admin.KeyChanged, 'keys:erase': Admin.KeyChanged, 'dead-letters:unlock': Json,
  *   'tasks:history': Admin.TaskHistory, 'tasks:find': Admin.FoundTasks, 'tasks:select': Admin.SelectedTasks,
+ *   'tasks:search': Admin.SearchedTasks,
  *   'tasks:replay': Admin.TasksChanged, 'tasks:expedite': Admin.TasksChanged, 'tasks:delete': Admin.TasksChanged,
  *   'dead-letters:list': Admin.DeadLetterPage, 'dead-letters:groups': Admin.DeadLetterGroups,
  *   'dead-letters:redrive': Admin.DeadLettersRedriven, 'dead-letters:delete': Admin.DeadLettersDeleted,

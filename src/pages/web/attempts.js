@@ -6,15 +6,18 @@ import {h} from './dom.js';
 import {icon} from './icons.js';
 import {copy, payload} from './payload.js';
 import {secretsButton, shownRequest, shownUrl} from './secrets.js';
-import {latency, parentOf, sentence} from './text.js';
-import {ago, badge, button, card, clipped, facts, keyLink} from './widgets.js';
+import {counted, date, latency, parentOf, sentence} from './text.js';
+import {badge, button, card, clipped, facts, keyLink} from './widgets.js';
 
 /**
  * @typedef {Partial<Admin.FailedAttempt & Admin.FailedPush &
- *   {title: string, more: Child, isSuccess: boolean, isInFlight: boolean}>} Attempt
+ *   {title: string, more: Child, isSuccess: boolean, isInFlight: boolean, missingAfter: number}>} Attempt
+ * `missingAfter` counts the attempts between this one and the next that are not kept.
  * @typedef {import('./dom.js').Child} Child
  */
 
+/** DEADLINE_EXCEEDED in google.rpc.Code. */
+const TIMED_OUT = 4;
 const UNSIGNED = 'The server signs each attempt. The curl command has no signature and no Sluice-* headers, so the receiver may reject it.';
 
 /** @param {Record<string, string> | undefined} headers @param {string} name */
@@ -29,7 +32,7 @@ export function wordsOf(attempt) {
   const {response} = attempt;
   if (response?.text) return response.text.replace(/\s+/g, ' ');
   if (response?.location) return `Location: ${response.location}`;
-  return attempt.http_status ? '' : (attempt.text ?? attempt.message ?? '').replace(/^[A-Z_]+\(\d+\): /, '');
+  return attempt.http_status ? '' : (attempt.error ?? attempt.text ?? attempt.message ?? '').replace(/^[A-Z_]+\(\d+\): /, '');
 }
 
 /** A failed attempt on one line. @param {Attempt} attempt */
@@ -56,7 +59,7 @@ function responseView(attempt, now) {
       'p',
       {class: 'soft'},
       !attempt.http_status
-        ? wordsOf(attempt) || 'No response arrived.'
+        ? wordsOf(attempt) || (attempt.code === TIMED_OUT ? 'No response arrived within the dispatch deadline.' : 'No response arrived.')
         : attempt.same_response
           ? 'The response was the same as in the previous attempt.'
           : attempt.isSuccess
@@ -76,6 +79,28 @@ function responseView(attempt, now) {
   ];
 }
 
+/** @param {Attempt} attempt @param {string} now @param {boolean} isOpen at first */
+const attemptView = (attempt, now, isOpen) =>
+  h(
+    'details',
+    {key: `${attempt.title} ${attempt.time}`, open: isOpen},
+    h(
+      'summary',
+      {},
+      icon('next'),
+      h('strong', {}, attempt.title),
+      attempt.isInFlight ? badge('In flight', 'info') : httpBadge(attempt.http_status),
+      h('span', {class: 'soft'}, attempt.latency_seconds !== undefined && `took ${latency(attempt.latency_seconds)} · `, attempt.time && date(attempt.time)),
+      attempt.url && clipped(shownUrl(attempt.url)),
+    ),
+    h(
+      'div',
+      {class: 'body'},
+      attempt.isInFlight ? h('p', {class: 'soft'}, 'The response has not arrived yet.') : responseView(attempt, now),
+      attempt.more,
+    ),
+  );
+
 /** Attempts, the latest first. Each has a `title` and a `time`.
  * @param {Attempt[]} attempts @param {string} now @param {Child} otherwise */
 export function attemptsView(attempts, now, otherwise) {
@@ -83,31 +108,10 @@ export function attemptsView(attempts, now, otherwise) {
   return h(
     'div',
     {class: 'attempts'},
-    attempts.map((attempt, i) =>
-      h(
-        'details',
-        {key: `${attempt.title} ${attempt.time}`, open: i === 0},
-        h(
-          'summary',
-          {},
-          icon('next'),
-          h('strong', {}, attempt.title),
-          attempt.isInFlight ? badge('In flight', 'info') : httpBadge(attempt.http_status),
-          h(
-            'span',
-            {class: 'soft'},
-            attempt.latency_seconds !== undefined && `${latency(attempt.latency_seconds)} · `,
-            ago(attempt.time, now),
-          ),
-        ),
-        h(
-          'div',
-          {class: 'body'},
-          attempt.isInFlight ? h('p', {class: 'soft'}, 'The response has not arrived yet.') : responseView(attempt, now),
-          attempt.more,
-        ),
-      ),
-    ),
+    attempts.flatMap((attempt, i) => [
+      Boolean(attempt.missingAfter) && h('p', {class: 'note'}, icon('info'), `The history does not keep the ${counted(Number(attempt.missingAfter), 'attempt')} in between.`),
+      attemptView(attempt, now, i === 0 || !attempt.http_status),
+    ]),
   );
 }
 

@@ -12,12 +12,13 @@ import {button} from './widgets.js';
 const TYPING_MS = 150;
 
 export class Search {
-  /** @param {string} label @param {string} hint @param {() => void} onchange */
-  constructor(label, hint, onchange) {
+  /** @param {string} label @param {string} hint @param {() => void} onchange @param {string} [name] of its parameter in the address */
+  constructor(label, hint, onchange, name = 'find') {
+    this.name = name;
     this.label = label;
     this.hint = hint;
     this.onchange = onchange;
-    this.typed = parameter('find');
+    this.typed = parameter(name);
     this.value = this.typed.trim();
     this.timer = 0;
   }
@@ -29,7 +30,7 @@ export class Search {
     this.timer = setTimeout(() => {
       if (!input.isConnected) return;
       this.value = this.typed.trim();
-      remember({find: this.value});
+      remember({[this.name]: this.value});
       this.onchange();
     }, TYPING_MS);
   }

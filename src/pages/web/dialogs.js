@@ -6,9 +6,11 @@ import {icon} from './icons.js';
 import {messageOf, notice} from './live.js';
 
 /**
- * A checkbox has the value `on` or none. `group` starts a section; `isHalf` takes half of a line.
+ * A checkbox has the value `on` or none. `group` starts a section; `isHalf` takes half of a line. `fills` has, for some of
+ * the `choices`, the values that choosing it puts into other fields.
  * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean, hint?: string,
- *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean}} Field
+ *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean,
+ *   fills?: Record<string, Values>}} Field
  * @typedef {Record<string, string>} Values
  * @typedef {(progress: string) => void} Report
  * `submit` returns the notice of its success. `preview` shows the effect of the input while it is typed.
@@ -72,6 +74,19 @@ export function valuesOf(form, fields) {
       return [name, rows ? value.replaceAll('\r\n', '\n') : value.trim()];
     }),
   );
+}
+
+/** Applies the `fills` of a choice. Fields that another choice would fill get their initial values back.
+ * @param {HTMLSelectElement} choice @param {Field[]} fields */
+function fill(choice, fields) {
+  const {fills = {}} = fields.find(({name}) => name === choice.name) ?? {};
+  for (const {name, value: initial = ''} of fields) {
+    if (!Object.values(fills).some((values) => name in values)) continue;
+    const input = /** @type {HTMLInputElement} */ (choice.form?.elements.namedItem(name));
+    const value = fills[choice.value]?.[name] ?? initial;
+    if (input.type === 'checkbox') input.checked = Boolean(value);
+    else input.value = value;
+  }
 }
 
 /** @param {string} text */
@@ -147,6 +162,7 @@ export function ask(prompt) {
       );
     dialog.setAttribute('aria-labelledby', 'question');
     dialog.classList.toggle('large', fields.length > 2);
+    dialog.onchange = (event) => fill(/** @type {HTMLSelectElement} */ (event.target), fields);
     dialog.onclose = () => {
       dialog.remove();
       if (!isBusy) resolve();

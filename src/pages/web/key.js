@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // Key: its health, settings, tasks, dead letters and history. The parameter `name` is its queue.
 
-import {explainQueue, optional, query} from './api.js';
+import {explainQueue, notLoaded, optional, query} from './api.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
 import {HistoryList} from './history_list.js';
 import {editKey, eraseKey, retryKey, setKeyPaused} from './key_actions.js';
 import {KeyLetterList} from './key_letters.js';
-import {keyHeadline, keyRate} from './key_list.js';
+import {keyHeadline, keyRate, unknownKeyAdvice, unknownKeyHeadline} from './key_list.js';
 import {address, cache, parameter} from './live.js';
 import {may} from './permissions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {TaskList} from './task_list.js';
 import {count, counted, dateAndAge, Problem, rateLimit, relative} from './text.js';
 import {causeList, evidence, heldBanner, isHeld, reasonLine, statusBadge, toneOf, whyPanel} from './why.js';
-import {action, ago, facts, heading, link} from './widgets.js';
+import {action, ago, facts, heading, link, searchLink} from './widgets.js';
 
 const QUEUE_MS = 10_000;
 
@@ -36,8 +36,10 @@ class KeyPage {
   queue = parameter('name');
   name = parameter('key');
   title = this.name;
-  /** Absent if the key has no tasks, dead letters or settings. @type {Admin.Key | undefined} */
+  /** Absent if nothing is recorded for the key. @type {Admin.Key | undefined} */
   key = undefined;
+  /** @type {Admin.KeyPage} */
+  page = notLoaded();
   now = '';
   isHeld = false;
   /** @type {ReturnType<typeof cache<boolean>>} */
@@ -53,11 +55,12 @@ class KeyPage {
     const {queue, name} = this;
     if (!name) throw new Problem("This link does not name a key. Open one from a queue's Keys tab.", 404);
     const [page, areDeliveriesHeld] = await Promise.all([
-      query('keys:list', {queue, idle: true, key: name}),
+      query('keys:list', {queue, recent: true, key: name}),
       this.cached('', async () => may(['sluice.resources.explain', queue]) && isHeld(await optional(explainQueue(queue)))),
       this.tabs.load(),
     ]);
     this.key = page.keys[0];
+    this.page = page;
     this.now = page.now;
     this.isHeld = areDeliveriesHeld;
   }
@@ -68,14 +71,15 @@ class KeyPage {
     const hasFailed = Boolean(key?.dead_letters || key?.health.failing_since);
     const erase = ['cloudtasks.tasks.delete', 'sluice.deadLetters.delete', 'cloudtasks.queues.update'];
     return [
-      action([['cloudtasks.tasks.run', 'sluice.deadLetters.redrive'], queue], 'Retry', () => retryKey(queue, name), {
+      searchLink({name: queue, key: name}),
+      action(['sluice.deadLetters.redrive', queue], 'Retry', () => retryKey(queue, name), {
         icon: 'redrive',
         style: hasFailed && !isPaused ? 'primary' : undefined,
       }),
       isPaused
-        ? action(['cloudtasks.queues.resume', queue], 'Resume', () => setKeyPaused(queue, name, false), {icon: 'play', style: 'primary'})
-        : action(['cloudtasks.queues.pause', queue], 'Pause', () => setKeyPaused(queue, name, true), {icon: 'pause'}),
-      action(['cloudtasks.queues.update', queue], 'Edit', () => editKey(queue, name), {icon: 'edit'}),
+        ? action(['sluice.keys.pause', queue], 'Resume', () => setKeyPaused(queue, name, false), {icon: 'play', style: 'primary'})
+        : action(['sluice.keys.pause', queue], 'Pause', () => setKeyPaused(queue, name, true), {icon: 'pause'}),
+      action(['sluice.keys.update', queue], 'Edit', () => editKey(queue, name), {icon: 'edit'}),
       action([erase, queue], 'Erase', () => eraseKey(queue, name), {style: 'danger'}),
     ];
   }
@@ -139,12 +143,7 @@ class KeyPage {
             !(this.isHeld && key.status === 'HEALTHY') && this.why(key),
             h('div', {class: 'card'}, this.health(key), this.settings(key)),
           ]
-        : whyPanel({
-            tone: 'calm',
-            icon: 'info',
-            headline: 'This key has no tasks, dead letters or settings',
-            text: h('p', {}, 'Its finished tasks, if any, are in the history.'),
-          }),
+        : whyPanel({tone: 'calm', icon: 'info', headline: unknownKeyHeadline(this.page), text: h('p', {}, unknownKeyAdvice(this.page))}),
       this.tabs.view(key && {'tasks': key.tasks, 'dead-letters': key.dead_letters}),
     ];
   }

@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// The keys of a queue, failing ones first, each with its health, its backlog, its pace and the reason why it waits.
+// The keys of a queue: first the failing ones, then those with tasks or settings, and then the others with a recent delivery. Each
+// has its health, its backlog, its pace and the reason why it waits.
 
 import {notLoaded, optional, query, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {between, count, rateLimit, sentence, span} from './text.js';
+import {between, count, date, rateLimit, sentence, span} from './text.js';
 import {statusBadge, waitOf} from './why.js';
-import {clipped, empty, keyLink, refused, table} from './widgets.js';
+import {ago, clipped, empty, keyLink, refused, table} from './widgets.js';
 
-/** A page token of this list is one of these marks, followed by a token of the API. */
-const AMONG_FAILING = 'f';
-const AMONG_OTHERS = 'o';
+/** The lists of the API that this one joins. A page token is an index of these, followed by a token of the API. */
+const LISTS = [{failing: true}, {idle: true}, {recent: true}];
+
+/** @param {Admin.KeyPage} page without the key that was asked for */
+export const unknownKeyHeadline = ({kept_since: since}) => `Nothing is recorded for this key${since ? ` since ${date(since)}` : ''}`;
+/** @param {Admin.KeyPage} page */
+export function unknownKeyAdvice({history_enabled: hasHistory, unattributed}) {
+  if (unattributed) return 'The queue does not count all of its tasks by key, so this key may still have some. Look at its Tasks tab.';
+  return hasHistory
+    ? 'It has no waiting tasks, dead letters, settings or successful deliveries. Check the spelling of the key.'
+    : 'It has no waiting tasks, dead letters or settings. This server keeps no history, so it cannot tell whether earlier tasks were delivered.';
+}
 
 /** What matters most about a key, in a few words. @param {Admin.Key} key @param {string} now */
 export function keyHeadline(key, now) {
@@ -36,26 +46,26 @@ const cellsOf = (queue, key, now) => [
   `${count(key.in_flight)} of ${count(key.concurrency)}`,
   keyRate(key),
   count(key.dead_letters),
+  ago(key.health.last_success, now),
   [
     h('span', {title: key.waits.length > 0 && sentence(key.waits[0].text, now)}, keyHeadline(key, now)),
     key.health.failing_since && key.health.last_error && clipped(key.health.last_error.text),
   ],
 ];
 
-/** The API lists the failing keys or all keys, each by name. The last page of the former is joined with the first of the latter.
+/** Reads one page. The last page of each of the LISTS is joined with the first page of the next.
  * @param {string} queue @param {string} token @returns {Promise<Admin.KeyPage>} */
-async function failingFirst(queue, token) {
-  const isPastFailing = token.startsWith(AMONG_OTHERS);
-  /** @type {Admin.Key[]} */
-  let failing = [];
-  if (!isPastFailing) {
-    const page = await query('keys:list', {queue, failing: true, page_token: token.slice(1)});
-    if (page.next_page_token) return {...page, next_page_token: AMONG_FAILING + page.next_page_token};
-    failing = page.keys;
+async function readPage(queue, token) {
+  /** @type {Map<string, Admin.Key>} */
+  const keys = new Map();
+  for (let list = Number(token.slice(0, 1)), rest = token.slice(1); ; list += 1, rest = '') {
+    const page = await query('keys:list', {queue, ...LISTS[list], page_token: rest});
+    // A later row of the same key keeps the earlier position, and adds the last success from the history.
+    for (const key of page.keys.sort((a, b) => a.key.localeCompare(b.key))) keys.set(key.key, key);
+    if (page.next_page_token || list === LISTS.length - 1) {
+      return {...page, keys: [...keys.values()], next_page_token: page.next_page_token && `${list}${page.next_page_token}`};
+    }
   }
-  const page = await query('keys:list', {queue, idle: true, page_token: isPastFailing ? token.slice(1) : ''});
-  const others = page.keys.filter(({key, health}) => !health.failing && !failing.some((each) => each.key === key));
-  return {...page, keys: [...failing, ...others], next_page_token: page.next_page_token && AMONG_OTHERS + page.next_page_token};
 }
 
 export class KeyList {
@@ -63,6 +73,8 @@ export class KeyList {
   search = new Search('Find a key', 'Find by exact key', this.pager.restart);
   /** @type {import('./api.js').Optional<Admin.KeyPage>} */
   found = notLoaded();
+  /** The keys of each page up to this one, since the lists overlap. @type {string[][]} */
+  shown = [];
 
   /** @param {string} queue */
   constructor(queue) {
@@ -73,18 +85,25 @@ export class KeyList {
     const {queue} = this;
     const {token} = this.pager;
     const key = this.search.value;
-    const page = await optional(key ? query('keys:list', {queue, idle: true, key}) : failingFirst(queue, token));
-    if (key !== this.search.value) return; // the next refresh has the new request
+    const page = await optional(key ? query('keys:list', {queue, recent: true, key}) : readPage(queue, token));
+    if (key !== this.search.value || token !== this.pager.token) return; // the next refresh has the new request
     this.pager.loaded(token, page.next_page_token);
-    this.found = page;
+    const earlier = this.shown.slice(0, this.pager.tokens.length - 1);
+    const seen = new Set(earlier.flat());
+    const keys = rows(page.keys).filter((each) => !seen.has(each.key));
+    this.shown = [...earlier, keys.map((each) => each.key)];
+    this.found = {...page, keys};
+    if (!keys.length) this.pager.skip();
   }
 
   nothing() {
-    if (this.found.refusal) return refused(this.found);
+    const {found} = this;
+    if (found.refusal) return refused(found);
     const key = this.search.value;
-    if (key) return empty('search', 'This key has no tasks, dead letters or settings', keyLink(this.queue, key, 'Open its page'));
-    if (this.pager.token || this.pager.next) return empty('search', 'No other key is on this page');
-    return empty('queue', 'No key has tasks or settings', "A task's key is its Sluice-Key header, or else the host and port of its URL.");
+    if (key) return empty('search', unknownKeyHeadline(found), unknownKeyAdvice(found), keyLink(this.queue, key, 'Open its page'));
+    if (found.next_page_token) return empty('search', 'Searching…');
+    if (this.pager.token) return empty('search', 'There are no more keys');
+    return empty('queue', 'No keys yet', "A task's key is its Sluice-Key header or, without one, the host and port of its URL.");
   }
 
   view() {
@@ -103,6 +122,7 @@ export class KeyList {
           {title: 'In flight', style: 'n'},
           {title: 'Rate', style: 'n'},
           {title: 'Dead letters', style: 'n'},
+          {title: 'Last success', style: 'n'},
           {title: 'Why', style: 'wide'},
         ],
         keys.map((key) => ({key: key.key, cells: cellsOf(this.queue, key, this.found.now)})),

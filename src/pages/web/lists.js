@@ -4,13 +4,13 @@
 import {explainTopic, get, optional, pubsubPath, queryOverview, rows, unavailableShards} from './api.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
-import {address, cache} from './live.js';
+import {cache} from './live.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session, shownProjects} from './session.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
 import {count, counted, idOf, Problem} from './text.js';
-import {action, ago, empty, heading, nameCell, table} from './widgets.js';
+import {action, ago, empty, heading, nameCell, searchLink, table} from './widgets.js';
 
 /**
  * @typedef {import('./api.js').Json} Json
@@ -71,7 +71,7 @@ function overviewList(noun, orders) {
         heading({
           title,
           actions: [
-            isQueues && h('a', {class: 'button', href: address('find-task')}, 'Find a task'),
+            isQueues && searchLink({}),
             createButton(noun, isQueues ? createQueue : createSubscription),
           ],
         }),

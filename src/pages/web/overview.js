@@ -121,8 +121,9 @@ class Overview {
         ? await queryOverview({project, has_dead_letters: true, order_by: 'dead_letters', page_size: ATTENTION_MAX})
         : undefined;
     this.isPartial = Boolean(queues.unavailable_shards || subscriptions.unavailable_shards);
-    this.isEmpty = !this.isPartial && queues.count + subscriptions.count === 0 && !(await optional(listTopics())).names?.length;
-    const jobs = rows((await optional(query('jobs:list', {project, failing: !this.isEmpty}))).jobs);
+    this.isEmpty = !this.isPartial && queues.count + subscriptions.count === 0;
+    if (this.isEmpty && may(['pubsub.topics.list'])) this.isEmpty = !(await optional(listTopics())).names?.length;
+    const jobs = may(['cloudscheduler.jobs.list']) ? rows((await optional(query('jobs:list', {project, failing: !this.isEmpty}))).jobs) : [];
     this.isEmpty &&= jobs.length === 0;
     this.failingJobs = jobs.filter(({status}) => status === 'FAILING');
     const lists = /** @type {Row[][]} */ ([queues.queues, withLetters?.queues, subscriptions.subscriptions]);

@@ -15,8 +15,8 @@ import {settingsTab} from './settings.js';
 import {taskLetters} from './task_letters.js';
 import {TaskList} from './task_list.js';
 import {count, counted, idOf, placeOf, rate} from './text.js';
-import {causeList, evidence, failingKeyLinks, headlineOf, reasonLine, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
-import {action, ago, heading, keyLink, link} from './widgets.js';
+import {causeList, evidence, failingKeyLinks, headlineOf, lacksEventsTopic, reasonLine, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
+import {action, ago, heading, keyLink, link, searchLink} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
@@ -81,8 +81,10 @@ class Queue {
     const isKeyInText = queue.status === 'FAILING' && !queue.failing_key_count;
     const isLimited =
       queue.status !== 'FAILING' && ['RATE', 'CONCURRENCY', 'KEY_RATE', 'KEY_CONCURRENCY'].includes(queue.waits[0]?.reason);
+    const hasOnlyWarning = statusOf(queue) === 'HEALTHY' && lacksEventsTopic(queue);
     return whyPanel({
-      tone: toneOf(statusOf(queue)),
+      tone: hasOnlyWarning ? 'warn' : toneOf(statusOf(queue)),
+      icon: hasOnlyWarning ? 'alert' : undefined,
       headline: headlineOf(queue),
       text: causeList(causesOf(queue)),
       remedy: isLimited && action(['cloudtasks.queues.update', name], 'Change limits', () => editQueue(name)),
@@ -122,6 +124,7 @@ class Queue {
         badge: statusBadge(statusOf(queue)),
         trail: [h('a', {href: address('queues')}, 'Queues'), placeOf(name)],
         actions: [
+          searchLink({name}),
           action(['cloudtasks.tasks.create', name], 'Create task', () => createTask(name), {icon: 'plus', style: !isPaused ? 'primary' : undefined}),
           action(
             ['cloudtasks.queues.pause', name],

@@ -5,6 +5,7 @@ import {call, command, explainQueue, get, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
 import {go} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
+import {presetField} from './queue_presets.js';
 import {defaultProject} from './session.js';
 import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, projectField} from './settings.js';
 import {counted, idOf, later, originalId, pairsText, parentOf, parseDuration, parsePairs, placeOf, Problem, toBase64} from './text.js';
@@ -35,7 +36,7 @@ export const QUEUE_SETTINGS = [
 ];
 const METHODS = ['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'];
 
-export const createQueue = () =>
+export const createQueue = async () =>
   ask({
     title: 'Create a queue',
     action: 'Create queue',
@@ -43,6 +44,7 @@ export const createQueue = () =>
       idField('webhooks'),
       projectField(defaultProject()),
       {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true},
+      await presetField(QUEUE_SETTINGS),
       ...fieldsOf(QUEUE_SETTINGS),
     ],
     async submit(values) {
@@ -62,7 +64,7 @@ export async function editQueue(name) {
   return ask({
     title: `Edit ${idOf(name)}`,
     action: 'Save',
-    fields: fieldsOf(QUEUE_SETTINGS, before),
+    fields: [await presetField(QUEUE_SETTINGS), ...fieldsOf(QUEUE_SETTINGS, before)],
     async submit(values) {
       const current = await get(tasksPath(name)); // an update would create a queue that was deleted meanwhile
       const {

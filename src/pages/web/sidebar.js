@@ -5,20 +5,21 @@ import {token} from './api.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
-import {address, go, live} from './live.js';
+import {address, go, live, parameter} from './live.js';
+import {may} from './permissions.js';
 import {knownProjects, session} from './session.js';
 import {compact} from './text.js';
 import {button} from './widgets.js';
 
-/** @type {[string, string, import('./icons.js').Icon][]} */
+/** The page, its title, its icon, and a permission without which it is not offered. @type {[string, string, import('./icons.js').Icon, string?][]} */
 const SECTIONS = [
   ['', 'Overview', 'overview'],
   ['queues', 'Queues', 'queue'],
-  ['topics', 'Topics', 'topic'],
+  ['topics', 'Topics', 'topic', 'pubsub.topics.list'],
   ['subscriptions', 'Subscriptions', 'subscription'],
-  ['jobs', 'Jobs', 'clock'],
+  ['jobs', 'Jobs', 'clock', 'cloudscheduler.jobs.list'],
   ['dead-letters', 'Dead letters', 'letter'],
-  ['nodes', 'Nodes', 'node'],
+  ['nodes', 'Nodes', 'node', 'sluice.cluster.get'],
 ];
 const THEME = 'sluice-theme';
 /** Not the id of a project. */
@@ -74,14 +75,16 @@ function taskSearch() {
   /** @param {any} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    go('find-task', {find: event.target.elements.find.value.trim()});
+    // On the pages of a queue, it searches that queue.
+    const [queue = ''] = parameter('name').match(/^projects\/[^/]+\/locations\/[^/]+\/queues\/[^/]+/) ?? [];
+    go('find-task', {find: event.target.elements.find.value.trim(), name: queue});
     event.target.reset();
   };
   return h(
     'form',
     {class: 'search', role: 'search', onsubmit},
     icon('search'),
-    h('input', {name: 'find', 'aria-label': 'Find a task by id', placeholder: 'Find a task by id', autocomplete: 'off', spellcheck: 'false', enterkeyhint: 'search'}),
+    h('input', {name: 'find', 'aria-label': 'Find a task', placeholder: 'Find a task', autocomplete: 'off', spellcheck: 'false', enterkeyhint: 'search'}),
   );
 }
 
@@ -99,7 +102,7 @@ export function sidebar({section, letters, isOffline, openProject, logOut}) {
     h(
       'nav',
       {'aria-label': 'Pages'},
-      SECTIONS.map(([page, title, symbol]) =>
+      SECTIONS.filter(([, , , permission]) => !permission || may([permission])).map(([page, title, symbol]) =>
         h(
           'a',
           {href: address(page), 'aria-current': page === section && 'page'},

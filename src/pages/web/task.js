@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Task: why it waits or how it ended, its request, and the response to each attempt. The parameter `letter` selects one of
-// several dead letters with the same name.
+// Task: why it waits or how it ended, its request, and its attempts. If several tasks have had its name, the parameter `letter`
+// selects a dead letter, and `entry` with `ended` selects an entry of the history.
 
 import {explainQueue, explainTask, get, notLoaded, optional, query, rows, tasksPath} from './api.js';
 import {attemptsView, failureText, headerOf, requestCard, requestLine} from './attempts.js';
@@ -11,15 +11,19 @@ import {may} from './permissions.js';
 import {deleteTask, replayTask, runTask} from './queue_actions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {taskLetters} from './task_letters.js';
-import {count, counted, dateAndAge, idOf, latency, originalId, parentOf, sentence} from './text.js';
+import {count, counted, dateAndAge, idOf, later, latency, originalId, parentOf, sentence} from './text.js';
 import {evidence, reasonsOf, statusBadge, toneOf, waitOf, whyPanel} from './why.js';
 import {action, card, empty, facts, heading, keyLink, link, refused} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
-/** @typedef {Admin.Task & Admin.DeadLetter} Details */
+/** `isSuperseded`: a later task has the same name. @typedef {Admin.Task & Admin.DeadLetter & {isSuperseded?: boolean}} Details */
 
 const REQUEST_MS = 60_000;
+/** How many of the latest failures the history keeps. */
+const FAILURES_AT_END = 7;
+const SENT_AGAIN = 'A later task has the same name, for example after a redrive. Its page shows the request.';
+const NOT_READABLE = 'The history has this request, but you do not have permission to read it.';
 const NOT_KEPT = "The headers and body were not kept, so this task cannot be replayed. To keep them from now on, set the queue's history to Full.";
 
 /** Whether only a summary of the task is left. @param {Details} task */
@@ -35,13 +39,24 @@ function attemptsOf(task) {
   const last = attempts.at(-1);
   if (last && !last.http_status) last.message ??= task.last_message ?? task.last_attempt?.response_status?.message;
   if (task.state === 'IN_FLIGHT') attempts.push({isInFlight: true, time: task.last_attempt.dispatch_time});
-  if (task.latency_seconds !== undefined) {
-    const isSuccess = task.state === 'COMPLETED';
-    attempts.push({isSuccess, time: task.end_time, http_status: task.http_status, latency_seconds: task.latency_seconds});
+  // A failure is among the attempts already, unless an earlier release has recorded it.
+  const isSuccess = task.state === 'COMPLETED';
+  if (task.latency_seconds !== undefined && (isSuccess || !last)) {
+    const {http_status, latency_seconds, sent_url: url} = task;
+    attempts.push({isSuccess, time: later(task.end_time, -latency_seconds), http_status, latency_seconds, url});
   }
   const total = Math.max(task.dispatch_count, attempts.length);
-  return attempts.reverse().map((each, i) => /** @type {import('./attempts.js').Attempt} */ ({...each, title: `Attempt ${total - i}`}));
+  const numbered = attempts.map((each, i) => ({...each, title: `Attempt ${total - attempts.length + i + 1}`}));
+  // The history keeps the first failure and the latest ones.
+  if (task.history_id && task.attempts.length > FAILURES_AT_END && total > attempts.length) {
+    numbered[0] = {...attempts[0], title: 'Attempt 1', missingAfter: total - attempts.length};
+  }
+  return numbered.reverse();
 }
+
+/** @param {Details} task which `no-retry` has ended @param {import('./attempts.js').Attempt[]} attempts */
+const noRetryText = (task, attempts) =>
+  `The receiver responded with ${attempts[0]?.http_status ?? task.http_status}, and the queue is set not to retry that status. `;
 
 class Task {
   section = 'queues';
@@ -65,9 +80,21 @@ class Task {
       explainTask(this.name),
       id ? query('dead-letters:list', {queue: this.queue, ids: [id]}) : undefined,
     ]);
+    if (parameter('entry') && parameter('entry') !== task.history_id) return this.findEntry(task);
     const letter = page?.dead_letters[0];
     if (letter?.name !== this.name || letter.id === task.dead_letter?.id) return {...task, ...task.dead_letter};
     return /** @type {Details} */ ({...letter, now: task.now, state: 'DEAD_LETTER'});
+  }
+
+  /** An earlier end of a task with this name. `latest` stands in if the history no longer has that one, or if it is the same.
+   * @param {Admin.Task} latest @returns {Promise<Details>} */
+  async findEntry(latest) {
+    const ended = parameter('ended');
+    const isLatest = latest.end_time === ended || Number.isNaN(Date.parse(ended));
+    const range = isLatest ? undefined : {from: ended, before: later(ended, 0.002), page_size: 1000};
+    const page = range && (await query('tasks:history', {queue: this.queue, ...range}));
+    const entry = page?.tasks.find((each) => each.history_id === parameter('entry') && each.name === this.name);
+    return /** @type {Details} */ (entry ? {...entry, now: latest.now, isSuperseded: true} : {...latest, ...latest.dead_letter});
   }
 
   /** The request as it was created. @param {Details} task @returns {Promise<Json>} */
@@ -87,7 +114,7 @@ class Task {
   async readRequest(task) {
     const [{httpTarget = {}}, request] = await Promise.all([optional(get(tasksPath(this.queue))), this.readOwnRequest(task)]);
     const key = task.key ?? headerOf(request.headers, 'Sluice-Key');
-    const page = key && may(['cloudtasks.tasks.list', this.queue]) ? await optional(query('keys:list', {queue: this.queue, idle: true, key})) : undefined;
+    const page = key && may(['sluice.keys.list', this.queue]) ? await optional(query('keys:list', {queue: this.queue, idle: true, key})) : undefined;
     const overrides = rows(httpTarget.headerOverrides).map(({header}) => `${header?.key}: ${header?.value}`);
     return {
       ...request,
@@ -110,6 +137,7 @@ class Task {
     const {name, queue, task} = this;
     const {history_id: historyId = ''} = task;
     const copies = h('a', {class: 'button', href: address('find-task', {find: originalId(this.title)})}, 'Find its copies');
+    if (task.isSuperseded) return h('a', {class: 'button', href: address('task', {name})}, 'Show what happened next');
     if (isFinished(task)) {
       return [
         copies,
@@ -161,7 +189,7 @@ class Task {
       tone,
       headline: `Failed after ${tries}`,
       evidence: words,
-      text: h('p', {}, 'The task is kept as a dead letter. Once the cause is fixed, redrive it to send it again.'),
+      text: h('p', {}, task.no_retry && noRetryText(task, attempts), 'The task is kept as a dead letter. Once the cause is fixed, redrive it to send it again.'),
     });
   }
 
@@ -193,7 +221,7 @@ class Task {
         {class: 'body'},
         task.url && requestLine(task.method, task.url),
         isFinished(task)
-          ? h('p', {class: 'soft'}, task.replayable ? 'The history has this request, but you do not have permission to read it.' : NOT_KEPT)
+          ? h('p', {class: 'soft'}, task.isSuperseded ? SENT_AGAIN : task.replayable ? NOT_READABLE : NOT_KEPT)
           : refused(request),
       ),
     );
@@ -225,7 +253,7 @@ class Task {
         h(
           'div',
           {class: 'stack'},
-          card('Responses', null, attemptsView(attempts, task.now, empty('clock', 'No attempt yet'))),
+          card('Attempts', null, attemptsView(attempts, task.now, empty('clock', 'No attempt yet'))),
           card(
             'Details',
             null,
@@ -236,7 +264,7 @@ class Task {
               ['Attempts', count(task.dispatch_count)],
               ['Key', key && keyLink(this.queue, key)],
               ['webhook-id', task.webhook_id && h('code', {}, task.webhook_id)],
-              ['Destination', task.destination],
+              task.sent_url ? ['Last sent to', h('code', {}, shownUrl(task.sent_url))] : ['Destination', task.destination],
               ['Dispatch deadline', deadline !== '0s' && deadline],
               ['Dead letter id', task.id],
               ['Full name', h('code', {}, this.name)],

@@ -1,67 +1,206 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page "Find a task": waiting tasks, dead letters and finished tasks with an id, and their copies, in all
-// queues that the viewer may read.
+// The page "Find a task". In one queue, it searches for any text. In all queues, it looks up an id and its copies, which is
+// instant. The parameter `name` is the queue, and `key` restricts the search to one of its keys.
 
-import {notLoaded, query, rows} from './api.js';
+import {notLoaded, optional, query, queryOverview, rows} from './api.js';
+import {KEY_COLUMN, keyCell} from './attempts.js';
 import {Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
-import {live} from './live.js';
-import {dateAndAge, idOf, parentOf, sentence} from './text.js';
+import {address, cache, live, parameter, remember} from './live.js';
+import {shownUrl} from './secrets.js';
+import {session} from './session.js';
+import {TaskSearch} from './task_search.js';
+import {capitalised, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence} from './text.js';
 import {statusBadge} from './why.js';
-import {empty, heading, keyLink, link, nameCell, table} from './widgets.js';
+import {ago, button, clipped, empty, heading, nameCell, table, tooltipOf} from './widgets.js';
 
-const COLUMNS = [{title: 'Task', style: 'name'}, {title: 'Queue', style: 'name'}, {title: 'Key', style: 'key'}, {title: 'State'}, {title: 'Details', style: 'wide'}];
+const TEXT_BYTES_MAX = 1000;
+/** The busiest ones. The page of any other queue has a link that searches it. */
+const QUEUES_LISTED = 100;
+const QUEUES_SUGGESTED = 4;
+const QUEUES_MS = 60_000;
 
-/** In each queue, the task is followed by its copies. @param {Admin.FoundTasks} found */
-function rowsOf({tasks, copies, now}) {
+/** @type {Record<string, string>} */
+const MATCHES = {
+  ID: 'The task has this id',
+  HASHED_ID: 'The sink named the task after this id',
+  WEBHOOK_ID: 'The task has this webhook-id',
+  NAME: 'Part of the name',
+  URL: 'Part of the URL',
+  BODY: 'Part of the body',
+};
+
+/** A name can occur several times, so the link says which dead letter or entry of the history is meant. @param {Admin.Task} task */
+function taskLink({name, dead_letter: letter, history_id: entry, end_time: ended}) {
+  const which = {letter: letter?.id ?? '', entry: entry ?? '', ended: entry ? ended : ''};
+  return h('a', {href: address('task', {name, ...which}), title: tooltipOf(idOf(name))}, idOf(name));
+}
+
+/** @param {Admin.Task} task */
+function matchCell({match, url, sent_url: sentUrl}) {
+  const text = match.excerpt ?? (match.field === 'URL' && [...new Set([url, sentUrl])].filter(Boolean).map(shownUrl).join(' '));
+  const label = MATCHES[match.field] ?? match.field;
+  return h('div', {}, text ? [h('code', {}, text), h('small', {}, label)] : label);
+}
+
+/** @param {TaskSearch} search */
+function searchView(search) {
+  const {tasks, now, isRunning, isDone} = search;
+  if (search.refusal) return empty('alert', 'The server refused this search', capitalised(search.refusal));
+  const columns = [
+    {title: 'Task', style: 'name'},
+    KEY_COLUMN,
+    {title: 'State'},
+    {title: 'Match', style: 'wide'},
+    {title: 'Attempts', style: 'n'},
+    {title: 'Created', style: 'n'},
+  ];
+  const list = tasks.map((task, i) => ({
+    key: String(i),
+    cells: [
+      [taskLink(task), originalId(task.name) !== task.name && h('small', {}, 'A later copy')],
+      keyCell(task),
+      statusBadge(task.state),
+      matchCell(task),
+      task.dispatch_count,
+      ago(task.create_time, now),
+    ],
+  }));
+  return [
+    table('Tasks', columns, list, empty('search', isRunning ? 'Searching…' : isDone ? 'No task matches' : 'No task matches so far')),
+    h(
+      'div',
+      {class: 'foot'},
+      h('span', {role: 'status'}, tasks.length > 0 && `Found ${counted(tasks.length, 'task')}${isDone ? '' : ' so far'}. `, search.extent && sentence(search.extent, now)),
+      isRunning ? h('span', {class: 'pulse info'}, 'Searching') : !isDone && button('Search further', search.searchFurther),
+    ),
+  ];
+}
+
+/** In each queue, the task is followed by its copies. @param {Admin.FoundTasks} found @param {import('./dom.js').Child} otherwise */
+function lookupTable({tasks, copies, now}, otherwise) {
   const all = [...rows(tasks), ...rows(copies)];
   const queues = [...new Set(all.map(({name}) => parentOf(name)))];
-  return queues.flatMap((queue) =>
+  const columns = [{title: 'Task', style: 'name'}, {title: 'Queue', style: 'name'}, KEY_COLUMN, {title: 'State'}, {title: 'Details', style: 'wide'}];
+  const list = queues.flatMap((queue) =>
     all
       .filter(({name}) => parentOf(name) === queue)
       .map((task) => ({
         key: task.name,
         cells: [
-          [link('task', task.name), !tasks.includes(task) && h('small', {}, 'A later copy')],
+          [taskLink(task), !tasks.includes(task) && h('small', {}, 'A later copy')],
           nameCell('queue', queue),
-          task.key ? keyLink(queue, task.key) : '–',
+          keyCell(task),
           statusBadge(task.state),
-          h('div', {}, sentence(task.summary, now), task.webhook_id && h('small', {}, `webhook-id ${task.webhook_id}`)),
+          h('div', {}, sentence(task.summary, now), task.webhook_id && h('small', {}, clipped(`webhook-id ${task.webhook_id}`))),
         ],
       })),
   );
+  return table('Tasks', columns, list, otherwise);
 }
 
 /** @param {Admin.FoundTasks} found */
-const extentOf = ({kept_since: since, history_enabled: isEnabled = true, now}) =>
+const lookupExtent = ({kept_since: since, history_enabled: isEnabled = true, now}) =>
   since
-    ? `This search covered waiting tasks, dead letters, and the history since ${dateAndAge(since, now)}.`
-    : `This search covered waiting tasks and dead letters. The history is ${isEnabled ? 'empty' : 'turned off'}.`;
+    ? `This search covered the ids of waiting tasks, dead letters, and the history since ${dateAndAge(since, now)}.`
+    : `This search covered the ids of waiting tasks and dead letters. The history is ${isEnabled ? 'empty' : 'turned off'}.`;
 
-/** @returns {import('./live.js').Page} */
-export function taskFinder() {
-  const search = new Search('Task id', 'The exact id of a task', () => live.refresh());
+class TaskFinder {
+  title = 'Find a task';
+  section = 'queues';
+  refreshMs = 10_000; // a lookup visits every queue
+  queue = parameter('name');
+  /** @type {string[]} */
+  queues = [];
+  /** @type {ReturnType<typeof cache<import('./api.js').Overview>>} */
+  cachedQueues = cache(QUEUES_MS);
+  /** @type {TaskSearch | null} */
+  search = null;
   /** @type {Admin.FoundTasks} */
-  let found;
-  return {
-    title: 'Find a task',
-    section: 'queues',
-    refreshMs: 10_000, // a search visits every queue
-    async load() {
-      const id = idOf(search.value);
-      found = /^[\w-]{1,500}$/.test(id) ? await query('tasks:find', {id}) : notLoaded();
-    },
-    view: () => [
-      heading({title: 'Find a task', about: 'This searches the backlog, the dead letters and the history of all queues that you may read.'}),
-      rows(found.unavailable_shards).map(({reason}) => errorView(`The search is incomplete: ${reason}.`)),
+  found = notLoaded();
+
+  restart = () => {
+    this.search = null;
+    this.found = notLoaded();
+    live.draw();
+    live.refresh();
+  };
+
+  text = new Search('Text to find', 'An order number, an id, or other text', this.restart);
+  key = new Search('Key', 'Only this key (optional)', this.restart, 'key');
+
+  get isTooLong() {
+    return new TextEncoder().encode(this.text.value).length > TEXT_BYTES_MAX;
+  }
+
+  /** @param {string} queue */
+  choose(queue) {
+    this.queue = queue;
+    remember({name: queue});
+    this.restart();
+  }
+
+  async load() {
+    const {queues} = await this.cachedQueues('', () => optional(queryOverview({project: session.project, order_by: 'rate', page_size: QUEUES_LISTED})));
+    this.queues = rows(queues).map(({name}) => name);
+    // People paste full names, too.
+    const text = this.text.value.replace(/^projects\/\S+\/tasks\//, '');
+    if (!text || this.isTooLong) return;
+    if (this.queue) {
+      this.search ??= new TaskSearch({queue: this.queue, text, key: this.key.value});
+      await this.search.load();
+    } else {
+      this.found = await query('tasks:find', {id: text});
+    }
+  }
+
+  queueList() {
+    const names = [...new Set([...this.queues, this.queue])].filter(Boolean).sort((a, b) => idOf(a).localeCompare(idOf(b)));
+    const hasOnePlace = new Set(names.map(placeOf)).size === 1;
+    return h(
+      'select',
+      {'aria-label': 'Queue', value: this.queue, onchange: (/** @type {any} */ event) => this.choose(event.target.value)},
+      h('option', {value: ''}, 'All queues, by exact id'),
+      names.map((name) => h('option', {key: name, value: name}, idOf(name), !hasOnePlace && ` in ${placeOf(name)}`)),
+    );
+  }
+
+  results() {
+    const {found, search} = this;
+    if (!this.text.value) return empty('search', this.queue ? 'Enter the text to find' : 'Enter the id of a task, or choose a queue to search for any text');
+    if (this.isTooLong) return empty('alert', 'This text is too long', 'Enter a part of it, with at most 1,000 bytes.');
+    if (search) return searchView(search);
+    if (!found.now) return empty('search', 'Searching…');
+    const suggestions = this.queues.slice(0, QUEUES_SUGGESTED).map((name) => button(`Search ${idOf(name)}`, () => this.choose(name), {icon: 'search'}));
+    return [
+      lookupTable(found, empty('search', 'No task has this id', 'To find this text in names, URLs and bodies, choose a queue.', suggestions)),
+      h('div', {class: 'foot'}, lookupExtent(found)),
+    ];
+  }
+
+  view() {
+    return [
+      heading({
+        title: this.title,
+        about: 'Searches waiting tasks, dead letters and the history. In one queue, it also finds part of a name, URL or body. Exact matches come first.',
+      }),
+      rows(this.found.unavailable_shards).map(({reason}) => errorView(`The search is incomplete: ${reason}.`)),
       h(
         'div',
         {class: 'card'},
-        h('div', {class: 'head'}, search.view()),
-        table('Tasks', COLUMNS, rowsOf(found), empty('search', search.value ? 'No task has this id' : 'Enter the id of a task')),
-        found.now && h('div', {class: 'foot'}, extentOf(found)),
+        h(
+          'div',
+          {class: 'head finder'},
+          this.text.view(),
+          this.queueList(),
+          this.queue && [this.key.view(), button('', this.restart, {icon: 'redrive', label: 'Search again'})],
+        ),
+        this.results(),
       ),
-    ],
-  };
+    ];
+  }
 }
+
+/** @returns {import('./live.js').Page} */
+export const taskFinder = () => new TaskFinder();

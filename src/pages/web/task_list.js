@@ -11,7 +11,7 @@ import {deleteTask, runTask} from './queue_actions.js';
 import {count, idOf, latency} from './text.js';
 import {taskCommand} from './welcome.js';
 import {statusBadge, waitOf} from './why.js';
-import {action, ago, button, empty, link, refused, table} from './widgets.js';
+import {action, ago, button, empty, link, refused, searchLink, table} from './widgets.js';
 
 const STATES = {
   '': 'Backlog',
@@ -130,7 +130,11 @@ export class TaskList {
     if (found.refusal) return refused(found);
     if (found.isSearching) return empty('search', 'Searching…');
     if (found.state === 'COMPLETED') return this.noCompletedTask();
-    if (found.filter || found.state || found.page_token || found.next_page_token) return empty('search', found.next_page_token ? 'No task matches so far' : 'No waiting task matches');
+    if (found.filter) {
+      const everywhere = searchLink({name: this.queue, key: this.key, find: found.filter}, 'Search bodies, dead letters and the history too');
+      return empty('search', 'No waiting task matches', null, everywhere);
+    }
+    if (found.state || found.page_token || found.next_page_token) return empty('search', found.next_page_token ? 'No task matches so far' : 'No waiting task matches');
     return this.hasRun()
       ? empty(
           'check',

@@ -108,6 +108,9 @@ export const isHeld = (resource) => rows(resource.waits).some(({reason}) => reas
 /** The API reports held deliveries as a pause, but resuming does not end them. @param {Admin.Queue | Admin.Subscription} resource */
 export const statusOf = (resource) => (isHeld(resource) ? 'HELD' : resource.status);
 
+/** @param {{warnings: Admin.Reason[]}} queue */
+export const lacksEventsTopic = (queue) => rows(queue.warnings).some(({reason}) => reason === 'EVENTS_TOPIC_MISSING');
+
 export const heldBanner = () =>
   h(
     'p',
@@ -151,6 +154,7 @@ export function headlineOf(resource) {
   if (cause && resource.status !== 'PAUSED') return CAUSES[cause];
   if (resource.status === 'FAILING') return resource.topic ? 'Deliveries are failing' : 'Attempts are failing';
   if (resource.status === 'THROTTLED' && !resource.topic) return REASONS.THROTTLED;
+  if (resource.status === 'HEALTHY' && lacksEventsTopic(resource)) return 'The topic for events does not exist';
   return waitOf(resource, resource.now);
 }
 

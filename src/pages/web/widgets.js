@@ -17,6 +17,7 @@ import {date, idOf, placeOf, relative} from './text.js';
  */
 
 const SHORT_NAME_MAX = 16;
+const SHORT_TITLE_MAX = 40;
 
 /** @param {string} text @param {() => void} onclick @param {Look} [look] */
 export const button = (text, onclick, look = {}) =>
@@ -44,6 +45,9 @@ export const messageLink = (name, id, text = id) => h('a', {href: address('messa
 export const keyLink = (queue, key, text = key) =>
   h('a', {class: 'verbatim', href: address('key', {name: queue, key}), title: tooltipOf(text)}, text);
 
+/** A link to the search in a queue or one of its keys. @param {Record<string, string>} parameters @param {string} [text] */
+export const searchLink = (parameters, text = 'Find a task') => h('a', {class: 'button', href: address('find-task', parameters)}, icon('search'), text);
+
 /** The first cell of a row: the id of a resource, and where it is. @param {string} page @param {string} name @param {string} [shard] */
 export const nameCell = (page, name, shard) => [link(page, name), h('small', {}, placeOf(name), shard && ` · shard ${shard}`)];
 
@@ -70,7 +74,7 @@ export const heading = (head) =>
           {class: 'trail', 'aria-label': 'Breadcrumb'},
           head.trail.map((each, i) => [i > 0 && icon('next'), each]),
         ),
-      h('div', {class: 'title'}, h('h1', {}, head.title), head.badge),
+      h('div', {class: 'title'}, h('h1', {class: head.title.length > SHORT_TITLE_MAX && 'long'}, head.title), head.badge),
       head.about && h('p', {class: 'soft'}, head.about),
     ),
     h('div', {class: 'actions'}, head.actions),
