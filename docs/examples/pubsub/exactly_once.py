@@ -14,15 +14,18 @@ publisher = pubsub_v1.PublisherClient()
 subscriber = pubsub_v1.SubscriberClient()
 topic = publisher.topic_path("demo", "payments")
 subscription = subscriber.subscription_path("demo", "payments")
-booked = queue.Queue()
+booked = {}  # stands for a table whose primary key is the message id
+confirmed = queue.Queue()
 
 
 def callback(message):
+    # Book first, so that a crash cannot lose the payment. The message then comes again, and its id prevents a second booking.
+    booked.setdefault(message.message_id, message.data.decode())
     try:
         message.ack_with_response().result(timeout=30)
     except exceptions.AcknowledgeError:
-        return  # the time for it was over: the message comes again, and is not booked now
-    booked.put(message)
+        return  # The ack deadline had passed, so the message will be delivered again.
+    confirmed.put(message)
 
 
 publisher.create_topic(name=topic)
@@ -33,11 +36,11 @@ try:
         publisher.publish(topic, f"payment {i}".encode()).result()
 
     receiving = subscriber.subscribe(subscription, callback)
-    messages = [booked.get(timeout=30) for _ in range(3)]
+    messages = [confirmed.get(timeout=30) for _ in range(3)]
     receiving.cancel()
     receiving.result()
 
-    print("booked:", ", ".join(sorted(message.data.decode() for message in messages)))
+    print("booked:", ", ".join(sorted(booked.values())))
     print("different messages:", len({message.message_id for message in messages}))
 finally:
     subscriber.delete_subscription(subscription=subscription)
