@@ -86,10 +86,10 @@ class Removals {
   std::uint64_t total_ = 0;
 };
 
-/// The counts that, together with the removals, must satisfy the equation accepted = waiting +
-/// completed + removed for one kind of work. `accepted` and `completed` count from the start of the
-/// process. Work that is redriven or forwarded to a dead letter topic is completed in one place and
-/// accepted in another.
+/// The counts with which the simulator checks that no work of one kind has disappeared. Together
+/// with the removals, they must satisfy the equation accepted = waiting + completed + removed.
+/// `accepted` and `completed` count from the start of the process. Work that is redriven or
+/// forwarded to a dead letter topic is completed in one place and accepted in another.
 struct WorkBalance {
   std::uint64_t accepted = 0;
   std::uint64_t waiting = 0;

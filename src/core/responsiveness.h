@@ -6,8 +6,9 @@
 // requests the receiver may have.
 //
 // Even a healthy receiver fails now and then. Once a receiver has succeeded, we therefore tolerate
-// four failures in a row and one lost request. A receiver that has never succeeded gets no such
-// tolerance, because a thousand dead receivers would use it to delay every new one.
+// four failures in a row and one lost request. A receiver that has never succeeded is forgiven
+// nothing. Otherwise, the extra requests of a thousand dead receivers would delay every new
+// receiver.
 //
 // Threading: one thread. Failure: none.
 
@@ -64,7 +65,8 @@ class Responsiveness {
     return static_cast<std::int32_t>(load_.slots + earlier_count_);
   }
   [[nodiscard]] const Load& load() const { return load_; }
-  /// Returns the open requests that have started since the last response.
+  /// Returns the "unanswered" requests, which are the open requests that have started since the
+  /// last response.
   [[nodiscard]] const Load& unanswered() const { return unanswered_; }
 
   [[nodiscard]] std::optional<Time> last_success() const {
@@ -79,8 +81,8 @@ class Responsiveness {
   /// Returns whether the receiver has a recent success, and both its recent latency and the mean
   /// age of its open requests are under a second.
   [[nodiscard]] bool IsQuick(Time now) const;
-  /// Returns whether the receiver has an unanswered request. If it has ever succeeded, it takes two
-  /// such requests.
+  /// Returns whether the receiver may be hanging, because it has an unanswered request. A receiver
+  /// that has ever succeeded is forgiven one lost request, so it must have two.
   [[nodiscard]] bool owes_response() const { return unanswered_.slots > (has_succeeded() ? 1 : 0); }
   /// Returns whether the request that ended last was a failure.
   [[nodiscard]] bool has_failed() const { return failures_in_row_ > 0; }

@@ -6,7 +6,8 @@
 //
 // Any receiver may use the first four fifths of a limit. The last fifth is a reserve, which keeps
 // receivers that hang from taking every slot. A request may use the reserve only if it qualifies
-// for a ReserveClass. docs/internals/scheduler.md has an example.
+// for a ReserveClass. That depends on whether its receiver is "responding" or "owes a response",
+// which responsiveness.h defines. docs/internals/scheduler.md has an example.
 //
 // Threading: one thread. Failure: none.
 
@@ -25,8 +26,9 @@ enum class ReserveClass : std::uint8_t {
   /// receiver may leave two requests or a twentieth of the limit unanswered, whichever is more. It
   /// may hold at most eight times as much as is still free.
   kOrdinary,
-  /// A probe tests a receiver that is not known to respond and does not owe a response. All probes
-  /// together may take a seventh of the limit.
+  /// A probe is a request that tests whether a receiver works. It goes to a receiver that is not
+  /// known to respond and does not owe a response. All probes together may take a seventh of the
+  /// limit.
   kProbe,
   /// A probe to a host that has not yet answered the probe of another key. These probes together
   /// may take a fortieth of the limit, so that a host cannot fill the reserve through its many
@@ -55,13 +57,14 @@ class Capacity {
   [[nodiscard]] bool is_reserve_reached() const {
     return IsInReserve(&Load::slots) || IsInReserve(&Load::bytes);
   }
-  /// Returns whether `held` is at most `share` times the free capacity.
+  /// Returns whether `held`, the load that one receiver has in flight, is at most `share` times the
+  /// free capacity.
   [[nodiscard]] bool IsWithinShare(const Load& held, std::int64_t share) const;
 
   /// Returns whether the receiver's unanswered requests hold less than a twentieth of the slots.
   [[nodiscard]] bool HasFewUnanswered(const Responsiveness& receiver) const;
 
-  // These three require has_room().
+  // The next three functions require has_room().
   [[nodiscard]] bool AllowsResponding(const Responsiveness& receiver) const;
   [[nodiscard]] bool AllowsProbe() const;
   [[nodiscard]] bool AllowsSecondProbe() const;

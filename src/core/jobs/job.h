@@ -25,7 +25,7 @@ namespace sluice::core {
 inline constexpr RetryConfig kJobRetryDefaults{
     .max_attempts = 1, .min_backoff = absl::Seconds(5), .max_doublings = 5};
 
-/// The same moment on both clocks that jobs use.
+/// One moment, as each of the two clocks that jobs use shows it.
 struct JobTime {
   /// The engine's time, which never goes back. Backoffs and deadlines use it.
   Time steady;
@@ -121,14 +121,16 @@ struct JobSkip {
 /// Returns a sentence that says how many runs were skipped, when, and why.
 [[nodiscard]] std::string DescribeSkip(const JobSkip& skip, const absl::TimeZone& zone);
 
-/// How far a job has advanced along its schedule. The next occurrence is computed from this.
+/// How far a job has advanced along its schedule. The next occurrence is computed from this
+/// position.
 struct SchedulePosition {
   /// All occurrences up to this time have been handled.
   Time after;
   /// The zone's UTC offset at `after`, in seconds, by the zone rules that were loaded when the
   /// position was set.
   std::int32_t offset = 0;
-  /// The highest value that `after` has had. The two differ after the clock was set back.
+  /// The highest value that `after` has had. It is later than `after` if the clock has been set
+  /// back.
   Time after_max;
   /// The last occurrence that was run or skipped. It must not be repeated.
   std::optional<Time> last_occurrence;
@@ -193,8 +195,8 @@ struct Job {
   /// The occurrences before the next one that a clock change omits, as when daylight saving
   /// time begins.
   std::optional<Occurrences> omitted = {};
-  /// Occurrences up to this time count as missed during downtime. The downtime lasts until the
-  /// job's first attempt after the server has started.
+  /// An occurrence up to this time counts as missed because the server was down. The downtime lasts
+  /// until the job's first attempt after the server has started.
   Time down_until = absl::InfinitePast();
   bool is_undeclared = false;  // whether the job has been removed from the configuration file
   // The next two members are only set in the copies of a job that commands return.

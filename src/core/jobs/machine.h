@@ -22,8 +22,8 @@
 
 namespace sluice::core {
 
-/// The lowest id of a job's attempt. The attempts of tasks have lower ids, so the two
-/// never collide.
+/// The lowest id of a job's attempt. The attempts of tasks have lower ids, so a job and a task
+/// never use the same id.
 inline constexpr AttemptId kFirstJobAttempt = AttemptId{1} << 63;
 
 /// Returns how many attempts of jobs may be in flight: 20% of the server's limit, rounded up.
@@ -69,8 +69,9 @@ class JobMachine {
   void ClockSetBack(Duration by, JobTime now);
 
   /// Creates a job. `is_declared` means that it comes from the configuration file. A declared job
-  /// is exempt from the limit on the total size of all jobs. Otherwise, a server could fail to
-  /// start with jobs that it accepted when fewer fields counted towards that limit.
+  /// is exempt from the limit on the total size of all jobs. Earlier releases counted fewer fields
+  /// towards that limit, so without the exemption, a configuration file that they accepted could
+  /// keep the server from starting.
   /// Errors: ALREADY_EXISTS; RESOURCE_EXHAUSTED at the limit on the number or total size of jobs.
   StatusOr<Job> Create(const std::string& name, JobDefinitionPtr definition, bool is_paused,
                        JobTime now, bool is_declared = false);
@@ -122,7 +123,8 @@ class JobMachine {
   void Skip(Job& job, const JobSkip& skip);
   /// Reports the occurrences up to `now` as skipped, and schedules the job from `now` on.
   void SkipPassed(Job& job, SkipReason reason, Time now);
-  /// Begins a run for the earliest occurrence that has passed, and skips the later ones.
+  /// Begins a run for the earliest due time (occurrence) that has passed, and skips the later
+  /// occurrences that have passed too.
   void RunPassed(Job& job, JobTime now);
   /// Drops the runs that began before a pause, except where the receiver may still be working.
   void CancelRuns(Job& job, JobTime now);
@@ -139,7 +141,7 @@ class JobMachine {
   JobTime restored_at_;
   /// The jobs in the order of their due times, in four sets (see DueSetOf in machine.cc). HTTP jobs
   /// and message jobs are kept apart, so that hanging receivers do not hold up messages and a full
-  /// disk does not hold up requests. Each kind has a set for steady times and one for clock times.
+  /// disk does not hold up requests. Each kind has a set for each of the two clocks in JobTime.
   std::array<DueSet, 4> due_;
   absl::flat_hash_map<AttemptId, std::string> open_;
   AttemptId next_attempt_ = kFirstJobAttempt;

@@ -52,7 +52,7 @@ struct RangeSchedule {
   int to = 0;  // inclusive; if it is less than `from`, the range ends on the next day
 };
 
-/// Consecutive occurrences of a schedule.
+/// Consecutive occurrences of a schedule. An occurrence is a time at which the schedule is due.
 struct Occurrences {
   Time first;
   Time last;

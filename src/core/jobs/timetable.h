@@ -2,8 +2,8 @@
 #pragma once
 
 // Moves a job along its schedule when the system clock advances or is corrected, and when the rules
-// of its time zone change. All times here are on the system clock. A job whose zone cannot be
-// loaded does not move.
+// of its time zone change. An occurrence is a time at which the schedule is due. All times here are
+// on the system clock. A job whose zone cannot be loaded does not move.
 //
 // Pure functions; any thread.
 
@@ -13,8 +13,8 @@
 
 namespace sluice::core {
 
-/// If the clock is set back by less than this, no occurrence is repeated. Debian's cron uses the
-/// same limit.
+/// If the clock is set back by less than this duration, no occurrence is repeated. Debian's cron
+/// uses the same limit.
 inline constexpr Duration kLargeCorrection = absl::Hours(3);
 /// A run counts as late if it begins more than this long after its occurrence.
 inline constexpr Duration kOnTimeWithin = absl::Seconds(10);
@@ -27,9 +27,9 @@ void ScheduleFrom(Time now, Job* job);
 /// was missed remains the next one.
 void FollowZoneRules(Job* job);
 
-/// Reschedules the job from `now` if the clock has been set back to before the job's position.
-/// `set_back` is the size of the correction, or zero if that is unknown, as it is at startup.
-/// Returns whether the job has changed.
+/// Reschedules the job from `now` if the clock has been set back to before the point that the job
+/// has reached in its schedule (SchedulePosition). `set_back` is the size of the correction, or
+/// zero if that is unknown, as it is at startup. Returns whether the job has changed.
 bool FollowCorrectedClock(Time now, Duration set_back, Job* job);
 
 /// Handles a clock that was set back by mistake and has now jumped forward again. The occurrences

@@ -82,7 +82,8 @@ class MessageWriter {
   std::string attributes_;
 };
 
-/// Messages of one topic that have consecutive sequences and were published at the same time.
+/// Messages of one topic that were published at the same time and have consecutive sequences
+/// (positions in the topic).
 struct MessageBatch {
   MessageSequence first = 0;
   Time publish_time;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts the dead letters that clients publish themselves, and reports dead letter topics that
-// nobody reads.
+// Counts the dead letters that consumers publish to a dead letter topic themselves, instead of
+// leaving that to the server. It also reports dead letter topics that nobody reads.
 
 #include "core/messages/state.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Delivers messages of a subscription to its receivers.
+// Delivers messages of a subscription to its receivers, which are its streams and waiting pulls.
 
 #include "core/messages/state.h"
 

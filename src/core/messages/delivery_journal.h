@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes the delivery records of one subscription to the ledger: the ranges of messages that are
-// done, and the progress of single messages. The class remembers which records exist, so that it
-// can erase the records that a new range replaces one by one. It erases them as a whole range only
-// if there are many, because that slows down later scans of the store.
+// Writes the delivery records of one subscription to the ledger (ledger.h): the ranges of messages
+// that are done, which means never delivered again, and the leases and failures of single messages.
+// The class remembers which records exist, so that it can erase the records that a new range
+// replaces one by one. It uses a range deletion only if there are many records, because range
+// deletions slow down later scans of the store.
 //
 // Threading: one thread.
 // Ownership: the ledger must outlive this object.

@@ -14,8 +14,8 @@
 
 namespace sluice::core {
 
-/// The number that identifies a lease. A subscription never uses a number twice, even across
-/// restarts.
+/// The serial number of a lease, which tells it apart from earlier leases of the same message. A
+/// subscription never uses a number twice, even across restarts.
 using LeaseGeneration = std::uint64_t;
 /// Identifies a receiver of messages: a stream, a pull or a push request. A valid id is never zero.
 using ReceiverId = std::uint64_t;
@@ -27,7 +27,7 @@ struct LeaseToken {
   friend bool operator==(const LeaseToken&, const LeaseToken&) = default;
 };
 
-/// The recorded state of a leased or waiting message.
+/// The stored state of a message that is leased, or is waiting to be delivered or redelivered.
 struct DeliveryProgress {
   /// The ordering key. It is empty if the message has none or the subscription is not ordered.
   std::string ordering_key;
@@ -51,6 +51,7 @@ struct Delivery {
 enum class AckOutcome : std::uint8_t {
   kDone,
   /// The lease is unknown, has expired, or has ended by an acknowledgement, a nack or a withdrawal.
+  /// A lease is withdrawn when an earlier message of its ordering key fails.
   kStale,
   /// An earlier message of the ordering key is not acknowledged yet. This outcome occurs only with
   /// exactly-once delivery.

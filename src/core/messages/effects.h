@@ -17,7 +17,8 @@
 
 namespace sluice::core {
 
-/// Sends messages to a receiver. If the receiver is a pull, this ends it, even without messages.
+/// Sends messages to a receiver, which is a stream or a waiting pull. A pull ends with this effect,
+/// even if there are no messages.
 struct DeliverMessages {
   ReceiverId receiver = 0;
   PulledMessages messages;
@@ -90,7 +91,7 @@ struct FindByTime {
 
 /// Reports that a subscription's dead letter topic has no subscription of its own, so that nobody
 /// receives the dead letters. It is emitted when the dead letter policy is set, when the server
-/// starts, and for the first such dead letter if it has not been reported yet.
+/// starts, and when a dead letter goes to that topic and the problem has not been reported yet.
 struct UnreadDeadLetters {
   SubscriptionName subscription;
   TopicName topic;

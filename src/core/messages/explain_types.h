@@ -3,8 +3,8 @@
 
 // Defines statistics of subscriptions, and explanations of why a message was not delivered: where
 // the message is, what the subscription waits for, and who receives from the subscription. These
-// values are for operators. Only FilterRecord also affects a rule: the maintenance uses it to
-// decide whether it may drop filtered messages.
+// values are for operators. Only FilterRecord also affects a rule: the periodic maintenance
+// (maintenance.h) uses it to decide whether it may drop filtered messages.
 
 #include <cstdint>
 #include <optional>
@@ -28,7 +28,7 @@ struct MessageWait {
     kNoBacklog,
     kAllLeased,   // nothing is ready and messages are leased; the first lease ends at `until`
     kAllRetried,  // nothing is ready and messages have failed; the first retry is at `until`
-    kLeaseLimit,  // MessageLimits::held_max is reached
+    kLeaseLimit,  // too many messages are leased or waiting (MessageLimits::held_max)
     kNoReceiver,  // neither a stream nor a pull is open
     kNoCredit,    // every receiver has as many messages as it requested
     kKeysTaken,   // the remaining messages belong to ordering keys of other receivers
@@ -98,12 +98,13 @@ struct SubscriptionStats {
   /// The number of messages that are not done, including messages that the filter has not seen yet.
   std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
-  /// The number of messages that are leased, waiting, or acknowledged early.
+  /// The number of messages that the subscription tracks one by one. They are leased, waiting to be
+  /// delivered, or acknowledged before an earlier message of their ordering key.
   std::uint64_t held = 0;
   /// The publish time of the oldest message in the backlog.
   std::optional<Time> oldest_unacked;
-  /// If the oldest message is not in memory, these two fields identify it, so that the engine can
-  /// look up its publish time.
+  /// If the oldest message is not in memory, the next two fields identify it, so that the engine
+  /// can look up its publish time.
   Incarnation oldest_topic = 0;
   MessageSequence oldest_on_disk = 0;  // zero if the message is in memory or there is no backlog
   std::uint64_t streams = 0;

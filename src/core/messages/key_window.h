@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Limits the outstanding messages of an ordering key after a failure. When a message fails, all
-// later ones of its key are redelivered. So a key that failed continues with a few messages at a
-// time, and gets more as they are acknowledged. This keeps redeliveries a small part of all
-// deliveries, however often messages fail.
+// Limits how many messages of an ordering key may be unacknowledged after a failure. This limit is
+// called the window. When a message fails, all later messages of its key are redelivered. So a key
+// that failed continues with a few messages at a time, and gets more as they are acknowledged. This
+// keeps redeliveries a small part of all deliveries, however often messages fail.
 //
 // Threading: one thread. The class does no I/O and reads no clock.
 
@@ -29,9 +29,9 @@ class KeyWindow {
   [[nodiscard]] bool is_narrow() const { return size_ != 0; }
 
   void OnDone();
-  /// Narrows the window after a failed delivery. `lease` is the generation of the failed lease, and
-  /// `next` is the generation that the next lease will get. Failures of messages that were
-  /// outstanding together count as one failure.
+  /// Narrows the window after a failed delivery. `lease` is the serial number of the failed lease,
+  /// and `next` is the number that the next lease will get. These numbers are needed because
+  /// failures of messages that were outstanding together count as one failure.
   void OnFailure(std::uint64_t lease, std::uint64_t next);
   /// Widens a narrow window to at least kAfterFailure, because the failing message was forwarded to
   /// the dead letter topic.

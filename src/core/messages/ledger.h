@@ -36,8 +36,8 @@ class MessageLedger {
   virtual void PutExtent(Incarnation topic, const TopicExtent& extent) = 0;
   /// Erases the extent, together with all messages and id blocks of the topic.
   virtual void EraseExtent(Incarnation topic) = 0;
-  /// Records a block of ids. Messages that are appended to the topic from now on get their ids from
-  /// this block.
+  /// Records a block of consecutive message ids (core/id_map.h). Messages that are appended to the
+  /// topic from now on get their ids from this block.
   virtual void PutIdBlock(Incarnation topic, const IdBlock& block) = 0;
   virtual void EraseIdBlock(Incarnation topic, const IdBlock& block) = 0;
   virtual void PutSubscription(const Subscription& subscription) = 0;
@@ -47,9 +47,10 @@ class MessageLedger {
   virtual void PutSchema(const Schema& schema) = 0;
   virtual void EraseSchema(const SchemaName& name) = 0;
 
-  /// Records a range of messages as done. The range is identified by its first sequence. Here and
-  /// below, `delivery` is Subscription::delivery, or a topic's incarnation for the ranges of its
-  /// released messages (release.h).
+  /// Records a range of messages as done, so that they are not delivered again. The range is
+  /// identified by its first sequence. Here and below, `delivery` says whose records these are. For
+  /// a subscription, it is Subscription::delivery. For the messages that a topic no longer needs
+  /// (release.h), it is the topic's incarnation.
   virtual void PutDone(Incarnation delivery, SequenceRange range) = 0;
   virtual void EraseDone(Incarnation delivery, MessageSequence first) = 0;
   virtual void PutProgress(Incarnation delivery, MessageSequence sequence,

@@ -18,7 +18,7 @@ struct MessageLimits {
   std::size_t snapshots_max = 5'000;
   std::size_t schemas_max = 10'000;
   /// The most messages that one subscription may have leased or waiting. At this limit, it delivers
-  /// no fresh messages.
+  /// only those messages, and reads no further in its topic.
   std::size_t held_max = 100'000;
   /// The most unacknowledged messages that a stream may have, even if its client asks for more.
   /// Zero means no limit.
@@ -54,8 +54,8 @@ struct MessageLimits {
   /// topic and for all topics together.
   std::size_t tail_bytes_per_topic_max = 8u << 20;
   std::size_t tail_bytes_max = 32u << 20;
-  /// How often the machine checks for expired messages and resources, and releases unneeded
-  /// messages.
+  /// How often the machine checks for expired messages and resources, and gives up the disk space
+  /// of unneeded messages.
   Duration maintenance_interval = absl::Seconds(5);
   /// The shortest gap between two calls that counts as a pause of the process. The caller advances
   /// the machine more often than this, so a longer gap means that the process was suspended. Leases

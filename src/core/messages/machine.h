@@ -6,9 +6,10 @@
 // (ledger.h), and effects, which the engine performs (effects.h). It uses no clock, thread, file,
 // socket or random source.
 //
-// The machine never has a whole backlog in memory. Memory holds all resources, the done ranges and
-// held messages of each subscription (subscription_machine.h), and the messages that the ledger
-// caches.
+// The machine never has a whole backlog in memory. Memory holds all resources, the messages that
+// the ledger caches, and the delivery state of each subscription (subscription_machine.h). That
+// state consists of the ranges of messages that are done, and an entry for each leased or waiting
+// message.
 //
 // README.md lists which file defines the member functions for each subject.
 //
@@ -55,7 +56,8 @@ class MessageMachine {
 
   // --- Recovery. Call these functions in this order, before any command. ---
   /// `life` is the number of times that a process has started on this data, counting from 1. It
-  /// keeps lease generations unique across restarts.
+  /// keeps the serial numbers of leases unique, so that an acknowledgement id from before a restart
+  /// cannot match a new lease.
   void RestoreCounters(Incarnation next_incarnation, std::uint64_t life);
   void RestoreExtent(Incarnation topic, const TopicExtent& extent);
   void RestoreIdBlock(Incarnation topic, const IdBlock& block);
@@ -65,7 +67,7 @@ class MessageMachine {
   /// After all subscriptions are restored, restore their done ranges, and then their progress.
   void RestoreSubscription(const Subscription& subscription);
   /// `delivery` is usually a Subscription::delivery. If it is the incarnation of a topic, the range
-  /// holds released messages of that topic (release.h).
+  /// holds messages of that topic that nothing needs any more (release.h).
   void RestoreDone(Incarnation delivery, SequenceRange range);
   void RestoreProgress(Incarnation delivery, MessageSequence sequence,
                        const DeliveryProgress& progress);
@@ -228,7 +230,8 @@ class MessageMachine {
   /// not reopen them after any other error.
   void MessagesDamaged(const LoadMessages& request, const Status& cause, Time now);
   /// Returns the error of a damaged message if a load of that message was requested since the last
-  /// call. Otherwise returns OK.
+  /// call. Otherwise returns OK. This lets the engine fail a command that would otherwise wait for
+  /// a load that cannot succeed.
   Status TakeDamageMet();
   /// Returns whether the message will never be delivered again. Such a message may already be gone
   /// from the disk.

@@ -11,16 +11,18 @@ namespace sluice::core {
 void RunMaintenance(MessageState& s);
 
 /// Does one short step of filtering for idle subscriptions. Normally, a pull applies the filter to
-/// the messages that it reads. If a subscription's cursor has not moved since the last maintenance,
-/// the subscription is queued for these steps instead. Each step starts at most one load, and a
-/// process examines each message only once in this way.
+/// the messages that it reads. If no pull has read further since the last maintenance, the
+/// subscription is queued for these steps instead, so that unwanted messages do not stay in its
+/// backlog. Each step starts at most one load, and a process examines each message only once in
+/// this way.
 void RunFilterStep(MessageState& s);
 /// Applies the filters of idle subscriptions to messages that were just loaded, before the cache
 /// can evict them.
 void FilterLoadedMessages(MessageState& s, TopicState& topic);
 
-/// Releases messages of the topic without waiting for the next maintenance, if the subscription is
-/// done with thousands of them. Otherwise these messages would fill the cache in the meantime.
+/// Releases messages of the topic (release.h) without waiting for the next maintenance, if the
+/// subscription is done with thousands of them. Otherwise these messages would fill the cache in
+/// the meantime.
 void ReleaseEarly(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

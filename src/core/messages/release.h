@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides which messages of a topic can never be delivered again, and records that they are
-// released. The engine reclaims their disk space from these records alone (docs/adr/0032).
+// Decides which messages of a topic can never be delivered again, and records them as "released".
+// The engine reclaims their disk space from these records alone (docs/adr/0032).
 
 #include "core/messages/state.h"
 

@@ -97,8 +97,9 @@ struct Subscription {
   /// Tells the subscription apart from a deleted subscription of the same name. It is part of every
   /// acknowledgement id.
   Incarnation incarnation = 0;
-  /// The number under which the subscription's done ranges and progress are recorded. A seek erases
-  /// these records and starts over with a new number.
+  /// The number under which the subscription's delivery state is stored: the ranges of messages
+  /// that it is done with, and the leases and failures of single messages. A seek erases these
+  /// records and starts over with a new number.
   Incarnation delivery = 0;
   TopicName topic;
   /// The incarnation that the topic had when the subscription was created.

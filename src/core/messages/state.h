@@ -40,14 +40,14 @@ namespace sluice::core {
 struct MessageState;
 class SubscriptionState;
 
-/// A topic and the extent of its messages. After the topic is deleted, this state remains for as
-/// long as a subscription or snapshot refers to it.
+/// A topic and the range of its stored messages. After the topic is deleted, this state remains for
+/// as long as a subscription or snapshot refers to it.
 struct TopicState {
   Incarnation incarnation = 0;
   TopicExtent extent;
   IdMap ids;
-  /// The size of the newest id block, and the number of its ids that are still unused. Both are
-  /// zero until this process has reserved a block.
+  /// The size of the newest block of message ids (core/id_map.h), and the number of its ids that
+  /// are still unused. Both are zero until this process has reserved a block.
   std::uint64_t id_block_size = 0;
   std::uint64_t ids_left = 0;
   std::optional<Topic> topic;                         // empty once the topic is deleted
@@ -74,7 +74,8 @@ struct TopicState {
   /// The messages that were found missing after an operator accepted a loss of log data.
   SequenceSet lost;
   UnsubscribedMessages unsubscribed;
-  /// Until this time, new messages are also added to MessageState::tails.
+  /// Until this time, new messages are also added to MessageState::tails, because somebody is
+  /// watching the topic with MessageMachine::Tail.
   std::optional<Time> tailed_until;
 
   /// The messages that will never be delivered again, even if older messages still may be
@@ -95,8 +96,9 @@ struct TopicState {
 /// A stream or a waiting pull.
 struct Receiver {
   ReceiverId id = 0;
-  /// The id under which this receiver owns ordering keys. It equals `id`, unless the stream has
-  /// taken over the keys of an ended stream of the same client.
+  /// The id under which this receiver owns ordering keys. Only the owner of a key gets the key's
+  /// messages. It equals `id`, unless the stream has taken over the keys of an ended stream of the
+  /// same client.
   ReceiverId owner = 0;
   SubscriptionState* subscription = nullptr;
   bool is_stream = false;
@@ -109,8 +111,9 @@ struct Receiver {
   std::int64_t outstanding = 0;
   std::int64_t outstanding_bytes = 0;
   std::size_t unwritten_bytes = 0;
-  /// The index of the stream's last response in MessageEffects::deliveries. The engine may have
-  /// taken that response since, so the index must be checked before use.
+  /// The index of the stream's last response in MessageEffects::deliveries, so that further
+  /// messages can join that response. The engine may have taken that response since, so the index
+  /// must be checked before use.
   std::size_t response = 0;
   std::size_t response_bytes = 0;
   // This field applies only to pulls.
@@ -200,9 +203,9 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   enum class Filtering : std::uint8_t { kOff, kQueued, kLoading };
   Filtering filtering = Filtering::kOff;  // kQueued while listed in MessageState::filter_queue
   MessageSequence cursor_at_maintenance = 1;
-  // The maintenance drops no messages until the filter has matched once or too many bytes have
-  // piled up, because the filter may be mistyped. These fields hold the next message to examine and
-  // the bytes examined so far.
+  // A filter may be mistyped, so the maintenance drops no messages until the filter has matched
+  // once or too many bytes have piled up. These fields hold the next message to examine and the
+  // bytes examined so far.
   MessageSequence filter_trial_next = 0;
   std::size_t filter_trial_bytes = 0;
 
@@ -257,11 +260,11 @@ struct MessageState {
   Incarnation next_incarnation = 1;
   /// The first id of the next id block. While it is zero, sequences serve as ids.
   MessageId next_id = 0;
-  /// The balance without the backlogs and completions of the current subscription machines.
-  /// MessageMachine::Balance adds these counts.
+  /// The counts of accepted and completed messages (core/removal.h). They leave out the backlogs
+  /// and completions of the current SubscriptionMachines, which MessageMachine::Balance adds.
   WorkBalance balance;
   std::set<SubscriptionName> exempt_from_expiration;
-  LeaseGeneration first_generation = 1;  // the first lease generation of this process
+  LeaseGeneration first_generation = 1;  // the serial number of this process's first lease
   ReceiverId next_receiver = 1;
   std::uint64_t next_query = 1;
   PushId next_push = 1;
@@ -321,7 +324,8 @@ struct MessageState {
       ExtendLeases(*this, now - before);
     }
   }
-  /// Returns the time by which resources and messages may expire irreversibly (core/clock_doubt.h).
+  /// Returns the time by which resources and messages expire. Expiry cannot be undone, so this time
+  /// leaves out a recent jump of the clock (core/clock_doubt.h).
   [[nodiscard]] Time sure_now() const { return clock_doubt.Sure(now); }
 };
 

@@ -113,8 +113,9 @@ class DeliveryRecords {
 
 class SubscriptionMachine {
  public:
-  /// Lease generations count up from `first_generation`, which must be greater than every
-  /// generation that an earlier process has used.
+  /// Each lease gets a serial number, called its generation, so that the acknowledgement id of an
+  /// old lease cannot match a new lease. Generations count up from `first_generation`, which must
+  /// be greater than every generation that an earlier process has used.
   SubscriptionMachine(DeliveryConfig config, LeaseGeneration first_generation,
                       MessageSource& source, DeliveryRecords& records);
 
@@ -233,7 +234,8 @@ class SubscriptionMachine {
     absl::btree_set<MessageSequence> outstanding;  // the leased and early-acknowledged messages
     absl::btree_set<MessageSequence> waiting;      // only the first message is in `ready_`
     ReceiverId owner = 0;                          // the owner of the messages in `outstanding`
-    /// Until this time the owner may still process messages that were withdrawn from it.
+    /// Until this time, the owner may still be processing messages that were withdrawn from it.
+    /// While its stream is open, the key therefore goes to no other owner before this time.
     Time busy_until = absl::InfinitePast();
     /// The messages in `outstanding` up to this sequence have up-to-date records in the ledger.
     MessageSequence recorded_through = 0;
@@ -283,12 +285,15 @@ class SubscriptionMachine {
   bool FollowsOutstanding(const Key& key, ReceiverId receiver) const;
   /// Returns whether the message would give the puller a new key although it may get no more keys.
   bool IsOverKeyLimit(const Entry& entry, const Puller& puller) const;
-  /// Counts a message that is blocked by its key's narrow window, and returns whether the pull may
-  /// read past it.
+  /// Counts a message that must wait because its key is limited after a failure (key_window.h), and
+  /// returns whether the pull may read past it to look for other keys. That search is bounded,
+  /// because every message that it passes takes memory.
   bool MayScanFurther(Time now);
-  /// Returns whether the fresh message may become a held message. A message before
-  /// `restored_through_` always may, because restored messages wait until the cursor has passed all
-  /// earlier messages. An earlier process held or filtered these earlier messages, so they fit.
+  /// Returns whether `held_max` leaves room to hold the fresh message. A message before
+  /// `restored_through_`, the last message that recovery restored, is exempt from that limit.
+  /// Restored messages wait until the cursor has passed all earlier messages, so the limit could
+  /// otherwise block them forever. The exemption is bounded, because an earlier process held or
+  /// filtered the same messages.
   bool HasRoomFor(MessageSequence fresh) const {
     return held_.size() < config_.held_max || fresh < restored_through_;
   }
@@ -361,8 +366,7 @@ class SubscriptionMachine {
   /// the first waiting message is listed.
   Queue ready_;
   static constexpr std::size_t kSkippedMax = 1000;
-  /// The number of messages that pulls found blocked by narrow windows in the current scan
-  /// interval.
+  /// The number of blocked messages that MayScanFurther has counted in the current scan interval.
   std::size_t skipped_ = 0;
   Time next_scan_at_ = absl::InfinitePast();  // the end of the current scan interval
   absl::btree_set<MessageSequence> pending_dead_letters_;

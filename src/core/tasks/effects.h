@@ -47,13 +47,16 @@ struct StartAttempt {
   bool may_be_last = false;     // whether this attempt reaches the task's max_attempts
 };
 
-/// Asks for the entries of a flow's schedule that follow `after`, in order.
+/// Asks for the entries of a flow's schedule that follow `after`, in order. A flow is the tasks of
+/// a queue that have the same key, and its window is the part of its schedule that is in memory.
 /// Answer: TaskMachine::WindowLoaded.
 struct LoadWindow {
   Incarnation queue = 0;
   ScheduleKey after;
   std::size_t rows_max = 0;
-  std::string flow_key = {};  // empty for the queue's first flow (see flows/queue_flows.h)
+  /// The key of the flow. It is empty for the queue's first flow, which uses the queue's own
+  /// schedule (see flows/queue_flows.h).
+  std::string flow_key = {};
 };
 
 /// Asks for the stored turns of a queue that follow `after`, in order. A turn is the time at which
@@ -63,8 +66,8 @@ struct LoadTurns {
   Incarnation queue = 0;
   Turn after;
   std::size_t rows_max = 0;
-  /// Identifies the TurnRescan that needs these turns, or is zero
-  /// for an ordinary load. For a rescan, the engine also reads the flows of the turns into memory.
+  /// Identifies the background scan (TurnRescan) that recomputes these turns, or is zero for an
+  /// ordinary load. For a rescan, the engine also reads the flows of the turns into memory.
   std::uint64_t rescan = 0;
 };
 
@@ -76,15 +79,16 @@ struct LoadTasks {
   std::vector<std::string> flow_keys = {};
 };
 
-/// Asks for the stored task with the lowest sequence that is at least `from`.
+/// Asks for the stored task with the lowest sequence that is at least `from`. This oldest task is
+/// the next to expire.
 /// Answer: TaskMachine::OldestFound.
 struct FindOldest {
   Incarnation queue = 0;
   Sequence from = 0;
 };
 
-/// Asks the engine to find the tasks with `from` <= sequence <= `through`, lowest first, and to
-/// read them into memory.
+/// Asks the engine to find the purged tasks with `from` <= sequence <= `through`, lowest first, and
+/// to read them into memory so that they can be erased.
 /// Answer: TaskMachine::PurgedFound.
 struct FindPurged {
   Incarnation queue = 0;
@@ -94,7 +98,7 @@ struct FindPurged {
 };
 
 /// Asks for the tombstones of all queues that expire by `until`, earliest first. `until` may be in
-/// the future.
+/// the future. A tombstone keeps the name of an ended task reserved.
 /// Answer: TaskMachine::TombstonesFound.
 struct FindTombstones {
   Time from;  // no tombstone expires before this time

@@ -54,13 +54,15 @@ class TaskMachine {
   void RestoreQueue(const Queue& queue, const QueueCounters& counters, const FlowRecord& first_flow,
                     Time now);
   /// Restores the record of a key. Call it after RestoreQueue, for the key of the queue's first
-  /// flow and for up to kFailingKeysShown failing keys.
+  /// flow, which is always in memory (flows/queue_flows.h), and for up to kFailingKeysShown failing
+  /// keys.
   void RestoreKey(Incarnation queue, const KeyRecord& record);
   void RestoreQueueReservation(const QueueName& name, Time until);
   /// Call this after RestoreQueue for the dead letter's queue.
   void RestoreDeadLetter(Incarnation queue, Sequence sequence, const DeadLetterHead& head);
   void RestoreOperation(const Operation& operation);
-  /// Restores the time before which no stored tombstone expires.
+  /// Restores the time before which no stored tombstone expires. A tombstone keeps the name of an
+  /// ended task reserved.
   void RestoreTombstoneFloor(Time floor);
   /// Ends the recovery and requests the first loads. Call it after the last Restore call.
   void Start(Time now);
@@ -74,9 +76,10 @@ class TaskMachine {
   [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
 
-  /// Sets whether the machine may write the records of flow control, which it may by default. While
-  /// it may not, flow control, the history and signatures are off. The records can be allowed at
-  /// any time, but can only be forbidden before Start.
+  /// Sets whether the machine may write the records of flow control, which it may by default. A
+  /// cluster forbids them while some of its nodes may be too old to read them. Flow control, the
+  /// history and signatures are then off. The records can be allowed at any time, but can only be
+  /// forbidden before Start.
   void AllowFlowRecords(bool is_allowed);
   /// Sets whether the machine may write the records of keys, and the other additions of cluster
   /// format 6. It can be called at the same times as AllowFlowRecords.
@@ -160,8 +163,9 @@ class TaskMachine {
                                               const DeadLetterSelection& selection, Time now);
   StatusOr<DeadLetterStep> DeleteDeadLetters(const QueueName& queue,
                                              const DeadLetterSelection& selection, Time now);
-  /// Records in a dead letter how a copy of it ended, given the copy's history entry. This is for
-  /// dead letters whose copy state is CopyState::kUnknown.
+  /// Records in a dead letter how a copy of it ended, given the copy's history entry. This is
+  /// needed for dead letters from an earlier release, which did not track their copies
+  /// (CopyState::kUnknown).
   void NoteEarlierCopy(const HistoryEntry& entry);
   [[nodiscard]] const DeadLetterStats& dead_letter_stats() const;
 
@@ -218,9 +222,9 @@ class TaskMachine {
   /// Evicts flows from memory until they fit into their cache. Advance does this too, so call it in
   /// place of Advance while nothing may be sent.
   void EvictFlows();
-  /// Sets how much of the current time is in doubt after a jump of the clock, and therefore
-  /// does not count towards expiry. The value holds until the next call. It may also be set
-  /// before Start.
+  /// Sets how much time a recent jump of the clock has added (core/clock_doubt.h). The jump may be
+  /// a mistake, so that time does not count towards expiry. The value holds until the next call. It
+  /// may also be set before Start.
   void SetClockDoubt(const ClockDoubt& doubt);
   /// Returns when Advance must be called next, unless another call comes first.
   [[nodiscard]] Time NextDeadline() const;

@@ -125,7 +125,8 @@ struct TaskBody {
   /// Whether the server generated `task_id`. A generated id encodes the sequence, and has no entry
   /// in the name index (see task_id.h).
   bool is_generated_id = false;
-  /// Whether the task's flow sends its tasks in the order of their creation.
+  /// Whether the task's flow, which is the tasks of its key, sends its tasks in the order of their
+  /// creation.
   bool is_ordered = false;
   /// The key of the task's flow. It is empty if the task belongs to the queue's first flow, which
   /// is always in memory and uses the queue's own schedule (see flows/queue_flows.h).
@@ -240,7 +241,8 @@ enum class CopyState : std::uint8_t {
   kDelivered,
 };
 
-/// The summary of a dead letter that stays in memory.
+/// The summary, or "head", of a dead letter. It stays in memory, so that dead letters can be
+/// selected and evicted without reading them from disk.
 struct DeadLetterHead {
   Time end_time;
   std::uint64_t bytes = 0;       // the size of the request, the id and the past attempts
@@ -254,7 +256,8 @@ struct DeadLetterHead {
   friend bool operator==(const DeadLetterHead&, const DeadLetterHead&) = default;
 };
 
-/// An entry of a queue's name index. It exists as long as the name cannot be reused.
+/// An entry of a queue's name index. It exists as long as the name cannot be reused. After the task
+/// has ended, the entry is called a tombstone.
 struct NameEntry {
   Sequence sequence = 0;               // the task that has the name, or zero for a tombstone
   std::optional<Time> reserved_until;  // only set for a tombstone
@@ -285,18 +288,20 @@ struct QueueCounters {
   std::uint64_t task_count = 0;
   /// A lower bound for the sequences of all stored task bodies, including those of purged tasks.
   Sequence body_floor = 0;
-  /// A lower bound for the schedule times of the live tasks in the first flow.
+  /// A lower bound for the schedule times of the live tasks in the first flow (see
+  /// TaskBody::flow_key). Scans begin at `body_floor` and `schedule_floor`, so that they need not
+  /// skip erased records.
   Time schedule_floor = absl::InfinitePast();
-  /// The lowest id number whose generated id a user chose as a task name before the server reached
-  /// that number, or zero if there is none. From this number on, generated ids are checked against
-  /// the name index (see task_lookup.h).
+  /// A user may choose a task name that equals an id which the server will generate later. This is
+  /// the lowest id number for which that has happened, or zero if it has not happened. From this
+  /// number on, generated ids are checked against the name index (see task_lookup.h).
   Sequence lookalike_floor = 0;
 
   // The next counters describe the stored flows, which exclude the first flow.
   std::uint64_t flow_count = 0;
   std::uint64_t flow_task_count = 0;
   std::uint64_t delayed_flow_count = 0;  // see FlowRecord::is_delayed
-  std::uint64_t last_ticket = 0;         // see Turn
+  std::uint64_t last_ticket = 0;         // the last number given to a Turn, to break ties
 
   // The next counters describe the keys that have a KeyRecord.
   std::uint64_t key_record_count = 0;

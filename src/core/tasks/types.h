@@ -42,7 +42,7 @@ struct TaskLimits {
   Duration schedule_ahead_max = absl::Hours(720);
   /// How long the name of a deleted queue stays reserved.
   Duration queue_name_reservation = absl::ZeroDuration();
-  /// The tombstone_ttl of a queue that does not set one.
+  /// How long the name of an ended task stays reserved, in a queue that sets no tombstone_ttl.
   Duration tombstone_ttl_default = kTombstoneTtlDefault;
   /// If a queue sets no burst size, it gets the number of tokens that accrue at its rate in this
   /// time, but at least 10.
@@ -55,7 +55,7 @@ struct TaskLimits {
   std::int32_t in_flight_max = 5000;             // attempts in flight, over all queues
   // No further attempt starts once the requests in flight have this many bytes in total.
   std::size_t in_flight_bytes_max = 256u << 20;
-  std::size_t flow_cache_bytes = 32u << 20;  // memory for flows that have no attempts in flight
+  std::size_t flow_cache_bytes = 32u << 20;  // memory for keys that have no attempts in flight
   std::size_t purge_rows_max = 256;          // purged tasks erased in one step
   // The limits on the dead letters of each queue. When a queue exceeds the number or the bytes, the
   // key that uses the most loses its oldest dead letter.

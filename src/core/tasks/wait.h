@@ -29,9 +29,9 @@ struct Wait {
     kKeyRate,          // the rate limit of its key has no token for it yet
     kKeyThrottled,     // the receiver of its key is overloaded
     kKeyConcurrency,   // its key has reached its limit of attempts in flight
-    kKeyUnresponsive,  // its key may not use the reserve of slots (core/sharing.h)
+    kKeyUnresponsive,  // the free slots are reserved for responding keys (core/sharing.h)
     kKeyOrder,         // an earlier task of its ordered key has not ended
-    kTurn,             // it waits for the turn of its key
+    kTurn,             // other keys of the queue are ahead of its key
     kKeyPaused,
     kHeld,  // the server is holding back all attempts, or leaves the task to the next owner
   };

@@ -23,7 +23,8 @@ namespace sluice::core {
 /// The conditions under which an attempt was allowed to start (see flows/admission.h).
 struct Admission {
   ReserveClass reserve_class = ReserveClass::kOrdinary;
-  std::shared_ptr<Destination> destination = nullptr;  // null if the key is the destination
+  /// The host to which the attempt goes. It is null if the key itself is that host.
+  std::shared_ptr<Destination> destination = nullptr;
   /// Whether the attempt is a probe, which tests a key that is not known to respond (see
   /// core/sharing.h). It then also counts among the probes of the destination.
   bool is_probe_of_key = false;
@@ -36,8 +37,8 @@ struct OpenAttempt {
   bool is_forced = false;  // whether RunTask started the attempt
   SentRequest request;
   Admission admission;
-  /// The task's flow. The attempt pins it in memory, so the pointer is valid while the
-  /// queue exists.
+  /// The task's flow, which is the tasks of its key. A flow with an open attempt is never evicted,
+  /// so the pointer is valid while the queue exists.
   Flow* flow = nullptr;
   // The flow's counters of the same names when the attempt began. If they differ at its end, the
   // key's URL or secret has changed or its state was reset, and the outcome is out of date.

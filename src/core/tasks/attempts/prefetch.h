@@ -3,7 +3,8 @@
 
 // Asks the engine to load the flows and tasks that a queue needs for its next attempts. Each
 // request covers several attempts, so that a backlog on disk does not cost a round trip to the
-// reader threads for every attempt. A record is "cold" if it must first be read from disk.
+// reader threads for every attempt. A flow is the tasks of one key, and its turn is its place in
+// line (flows/flow.h). A record is "cold" if it must first be read from disk.
 //
 // Threading: one thread.
 

@@ -64,14 +64,14 @@ class Throttle {
   /// Counts an attempt, whatever its outcome. Returns true if this attempt got an overload response
   /// and more than 20% of the recent attempts did.
   bool ConfirmsOverload(bool is_overloaded, Time now);
-  /// Adds an attempt that has not already lowered the rate to the current sample. Returns true if
-  /// the attempt completes the sample and most attempts in the sample failed.
+  /// Adds an attempt to the current sample. Pass only attempts that have not already lowered the
+  /// rate. Returns true if the attempt completes the sample and most attempts in the sample failed.
   bool CompletesBadSample(bool is_success, Time now);
   void Overloaded(double configured, Duration retry_after, Time now);
   /// Raises the rate after a success, and returns true. Returns false instead if the rate has
   /// changed within the last kHalvingInterval. If `is_full` is false, the step is limited to
-  /// doubling the rate. A success after 45 seconds of recovery restores the full rate in
-  /// either case.
+  /// doubling the rate, so that the many keys of one host do not all speed up at once. A success
+  /// after 45 seconds of recovery restores the full rate in either case.
   bool Succeeded(Time now, bool is_full = true);
   /// Ends the pause that a Retry-After asked for. Returns true if such a pause was in effect.
   bool Release(Time now) { return std::exchange(paused_until_, absl::InfinitePast()) > now; }

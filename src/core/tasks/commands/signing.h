@@ -16,7 +16,7 @@ Status CheckSignValue(const MachineState& state, const QueueName& queue, std::st
 /// Checks the signing headers of a new task. The secret that the task names need not exist if its
 /// key or queue overrides it with another secret. This lets an operator remove a leaked secret that
 /// producers still name.
-/// Requires: the flow of `key` is loaded.
+/// Requires: QueueFlows has loaded the flow of `key`, which holds the key's settings.
 Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::string_view key,
                         const HttpRequest& request);
 

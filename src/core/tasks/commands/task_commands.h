@@ -2,7 +2,8 @@
 #pragma once
 
 // The commands on tasks, which machine.h documents. Each command does all of its reads before it
-// changes anything, so that the engine can run it again after a cold read (see ledger.h).
+// changes anything, so that the engine can run it again once a missing record has been read from
+// disk (a "cold read"; see ledger.h).
 //
 // Threading: one thread.
 

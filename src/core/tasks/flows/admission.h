@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Admission control: decides whether a flow whose turn has come may send. The decision depends on
-// the reserve of slots (core/sharing.h) and on the health of the task's destination. A flow that
-// may not send is moved to a place where it waits until the answer can have changed.
+// Admission control: decides whether a flow (the tasks of one key; see flow.h) may send when its
+// turn has come. The decision depends on the reserve of slots (core/sharing.h) and on the health of
+// the task's destination, which is the host that it goes to. A flow that may not send moves to a
+// wait list of its destination, to another priority class, or to a later turn. It is not examined
+// again until the decision can have changed.
 //
 // Threading: one thread.
 
@@ -31,8 +33,9 @@ namespace sluice::core {
 [[nodiscard]] std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& flow,
                                              const Task& task);
 
-/// Schedules the release of the next flow that waits for the destination. The release happens at
-/// `earliest`, or later if the destination's throttle requires it.
+/// Schedules the next release of the destination, at which one flow leaves its wait lists and gets
+/// another chance to send. The release happens at `earliest`, or later if the destination's
+/// throttle requires it.
 void WakeDestination(QueueRuntime& queue, const std::shared_ptr<Destination>& destination,
                      Time earliest);
 

@@ -26,8 +26,8 @@ namespace sluice::core {
 
 struct Flow;
 
-/// Flows, sorted by their turns. This is the type of both the ready queue of a priority class and
-/// the wait lists of a destination.
+/// Flows (the tasks of one key each), sorted by their places in line (see flow.h). This is the type
+/// of both the ready queue of a priority class and the wait lists of a destination.
 using TurnQueue = absl::btree_map<TurnPlace, Flow*>;
 
 class DestinationThrottle {
@@ -54,22 +54,29 @@ class DestinationThrottle {
 };
 
 struct Destination {
-  /// The load in this record consists only of probes, but it learns from all responses of the host.
+  /// How the host has responded lately, to any request. Only probes count as its requests in
+  /// flight. A probe tests a key that is not known to respond (core/sharing.h).
   Responsiveness probes;
   DestinationThrottle throttle;
-  /// The throttle is reset when this differs from QueueTurns::backoff_generation.
+  /// The last value of QueueTurns::backoff_generation that the destination has seen. A different
+  /// value means that the queue has ended all backoffs since, so the throttle is reset.
   std::uint64_t backoff_generation = 0;
-  /// The last time at which a throttled key of this host got a full increase of its rate.
+  /// The last time at which a throttled key of this host got a full increase of its rate (see
+  /// Throttle::Succeeded). Only one key gets a full increase each second, so that many keys that
+  /// recover together do not overload the host again.
   Time key_raised_at = absl::InfinitePast();
 
-  /// The waiting flows whose last attempt did not fail.
+  /// The wait list for flows whose last attempt did not fail. Flows wait in the two lists until the
+  /// host can take another request, and are released one at a time.
   TurnQueue untried;
-  /// The waiting flows whose last attempt failed, sorted by their number of failures in a row.
+  /// The wait list for flows whose last attempt failed, sorted by their number of failures in a
+  /// row.
   TurnQueue failed;
   /// The destination's key in QueueTurns::releases, if a release is scheduled.
   ScheduleKey release;
   std::uint32_t releases = 0;
-  /// Whether flows were deferred because the wait lists were full.
+  /// Whether flows were deferred, that is, given a much later turn because the wait lists were
+  /// full.
   bool has_deferred = false;
   /// Whether the destination has been looked up since the last sweep.
   bool is_used = true;

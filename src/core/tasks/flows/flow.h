@@ -2,8 +2,9 @@
 #pragma once
 
 // The scheduler's state in memory: a flow, which is the tasks of one key, and the turns of a
-// queue's flows. A turn is a flow's entry in a ready queue. docs/internals/scheduler.md explains
-// how they work together.
+// queue's flows. A turn is a flow's place in line: its entry in a ready queue, with the time at
+// which it may send. A ticket is a number from a counter that orders turns with the same time.
+// docs/internals/scheduler.md explains how they work together.
 //
 // These are plain records. queue_flows.h and flow_turns.h keep them consistent with the ledger.
 
@@ -29,17 +30,20 @@
 
 namespace sluice::core {
 
-/// Each class has a ready queue, whose flows are served round robin. The classes share the rate of
-/// the queue by weight.
+/// Groups the flows by how well their receivers respond, so that failing keys cannot crowd out
+/// healthy keys. core/responsiveness.h defines the terms used below. Each class has a ready queue,
+/// whose flows are served round robin. The classes share the rate of the queue by weight.
 enum class PriorityClass : std::uint8_t {
   /// The flow is responding, and keeps up with its tasks.
   kPrompt,
-  /// The flow is about to probe, or keeps failing despite a recent success. Deferred flows and
-  /// flows on disk are also in this class.
+  /// The flow's next request will test whether its receiver works (a probe), or the flow keeps
+  /// failing despite a recent success. Flows whose turn was postponed (QueueTurns::Defer) and flows
+  /// on disk are also in this class.
   kUntried,
   /// The flow is responding, but its tasks are late or it has many unanswered requests.
   kBacklog,
-  /// The flow may not use the reserve of slots, usually because it owes a response.
+  /// The flow may not use the slots that are reserved for responding receivers (core/sharing.h),
+  /// usually because it owes a response.
   kHeld,
   /// The flow keeps failing, and has no recent success.
   kFailing,
@@ -51,10 +55,11 @@ enum class AdmissionWait : std::uint8_t {
   kNone,
   kThrottled,  // its destination is throttled
   kNoSlot,     // its destination has too many unanswered probes, or other flows wait for it
-  kBehind,     // the first flow may have an earlier task of the same key
+  kBehind,     // the queue's first flow (queue_flows.h) may have an earlier task of the same key
 };
 
-/// The shortest delay of a flow that cannot stay in the wait lists of its destination.
+/// The shortest time by which a flow's turn is postponed when the wait lists of its destination
+/// (destination.h) are full.
 inline constexpr Duration kDeferral = absl::Seconds(30);
 
 struct Flow {
@@ -68,8 +73,8 @@ struct Flow {
   bool is_stored = false;
   bool is_changed = false;  // the record must be written again
   AdmissionWait admission_wait = AdmissionWait::kNone;
-  /// Whether the flow's destination has released it, so that it goes before the flows that still
-  /// wait.
+  /// Whether the flow has just left a wait list of its destination, so that it goes before the
+  /// flows that still wait.
   bool is_released = false;
   /// The settings and health of the key, or null if it has no record.
   std::unique_ptr<KeyRecord> key_record;
@@ -81,16 +86,17 @@ struct Flow {
   absl::btree_set<ScheduleKey> in_flight_entries;
   /// Tracks all attempts of the flow, including those whose tasks have already ended.
   Responsiveness attempts;
-  /// This throttle is used only while the queue throttles by key.
+  /// The key's own throttle. It is used only while the queue throttles each key separately.
   Throttle throttle;
   /// The schedule time and sequence of an ordered flow's oldest task, once a turn has found that
-  /// the task is not due. We need it because the schedule of an ordered flow has no times.
+  /// the task is not due. An ordered flow sends its tasks in the order of their creation, so its
+  /// schedule has no times from which we could tell when that task is due.
   std::optional<ScheduleKey> oldest_due;
   /// The earliest known schedule time among an ordered flow's tasks that are not in flight. Only
   /// statistics use it.
   Time earliest_waiting = absl::InfiniteFuture();
 
-  /// This is set while the oldest task of an ordered flow has failed and blocks the later tasks.
+  /// The oldest task of an ordered flow, while that task has failed and blocks the later tasks.
   std::unique_ptr<const KeyBlock> block;
 
   /// The flow's entry in `turn_queue`, which is a ready queue or a wait list of a destination. It
@@ -100,7 +106,8 @@ struct Flow {
 
   /// The flow's position in the FlowCache.
   std::list<Flow>::iterator position;
-  /// The size that the cache counts for the flow. It is zero while the flow is pinned.
+  /// The size that the cache counts for the flow. It is zero while an open attempt or load keeps
+  /// the flow from being evicted.
   std::size_t cached_bytes = 0;
 
   [[nodiscard]] const KeySettings& settings() const {
@@ -127,7 +134,9 @@ struct Flow {
 struct TurnRescan {
   Turn after;
   Time until;
-  std::uint64_t ticket_end = 0;  // later tickets were issued after the change
+  /// The first ticket after the change. Turns with this ticket or a later one are already up to
+  /// date.
+  std::uint64_t ticket_end = 0;
 };
 
 struct QueueTurns {
@@ -142,7 +151,7 @@ struct QueueTurns {
   /// The start tag of the latest attempt, which is the clock of start-time fair queueing.
   std::uint64_t virtual_time = 0;
   /// The class kUntried is not served before this time, because a destination's wait lists are
-  /// full.
+  /// full. Pausing the class keeps its flows in order, which postponing each of them would not.
   Time untried_paused_until = absl::InfinitePast();
   /// The destinations that have waiting flows, by the time at which each releases its next flow.
   absl::btree_map<ScheduleKey, std::shared_ptr<Destination>> releases;
@@ -156,8 +165,8 @@ struct QueueTurns {
 
   std::optional<TurnRescan> rescan;
   bool is_rescan_load_open = false;
-  /// This changes when all backoffs are reset, which invalidates those of flows on disk and of
-  /// destinations without visiting them.
+  /// A number that changes when all backoffs are reset. Destinations and flows on disk remember the
+  /// number under which their backoff began, so a change ends these backoffs without visiting them.
   std::uint64_t backoff_generation = 0;
 
   TurnQueue& ready_queue(PriorityClass priority) {
@@ -189,8 +198,9 @@ struct QueueTurns {
   }
   void Remove(Flow& flow) { Set(flow, std::nullopt, ready_queue(PriorityClass::kUntried)); }
 
-  /// Postpones the turn of a flow. Deferred flows return at the rate of their queue, which bounds
-  /// the cost of looking at them again. They keep their tickets, so that this writes nothing.
+  /// Postpones (defers) the turn of a flow. Deferred flows return at the rate of their queue, which
+  /// bounds the cost of looking at them again. They keep their tickets, because a new ticket would
+  /// change a stored counter and so cause a write.
   void Defer(Flow& flow, Time earliest, const RateLimits& rate, Time now) {
     const AdmissionWait admission_wait = flow.admission_wait;
     last_deferred =

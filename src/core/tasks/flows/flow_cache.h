@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// An LRU cache that owns the flows of all queues, apart from each queue's first flow. A flow with
-// an open attempt or load is pinned: it is never evicted, and does not count towards the size of
-// the cache.
+// An LRU cache that owns the flows (flow.h) of all queues. The exception is each queue's first
+// flow, which the queue itself always keeps in memory. A flow with an open attempt or load is
+// pinned: it is never evicted, and does not count towards the size of the cache.
 //
 // Threading: one thread. Ownership: a reference to a flow is valid until the flow is removed.
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides whether a queue uses flow control, and which flow a new task joins.
+// Decides whether a queue uses flow control, and which flow a new task joins. A flow is the tasks
+// of one key, and flow control paces each flow separately.
 //
 // Threading: one thread.
 
@@ -27,7 +28,8 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed);
 [[nodiscard]] std::string_view WhyKeysAreIgnored(const MachineState& state,
                                                  const QueueRuntime& queue);
 
-/// Makes the queue schedule its flows by turns from now on.
+/// Switches the queue permanently from a single schedule to several flows that take turns
+/// (flow_turns.h).
 /// Requires: the queue does not take turns yet.
 void BeginTurns(MachineState& state, QueueRuntime& queue);
 
@@ -36,7 +38,7 @@ void BeginTurns(MachineState& state, QueueRuntime& queue);
 StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRequest& request);
 
 /// Does what PlanKey does, for a dead letter. Its headers may be invalid if the queue ignored them
-/// when the task was created. The task then gets the key of its destination.
+/// when the task was created. The task's key is then its destination host.
 /// Errors: ColdRead().
 StatusOr<TaskKey> PlanRedriveKey(MachineState& state, QueueRuntime& queue,
                                  const HttpRequest& request);

@@ -2,7 +2,8 @@
 #pragma once
 
 // A flow is the part of a queue that has one key: its tasks, limits and backoff. This file has what
-// is stored about a flow (docs/adr/0030).
+// is stored about a flow (docs/adr/0030). A queue's "first flow" is special, because it uses the
+// queue's own schedule and counters (queue_flows.h).
 //
 // Plain values; any thread.
 
@@ -25,8 +26,9 @@ struct KeyLimits {
   friend bool operator==(const KeyLimits&, const KeyLimits&) = default;
 };
 
-/// A stored turn, which is the time at which a queue next looks at a flow. `sequence` is a ticket
-/// from a counter, which orders turns that have the same time. Comparisons ignore `key`.
+/// A stored turn, which is the time at which a queue next looks at a flow. `sequence` is not a
+/// task's sequence here, but a ticket: a number from a counter, which orders turns that have the
+/// same time. Comparisons ignore `key`.
 struct Turn : ScheduleKey {
   std::string key = {};
 };
@@ -47,21 +49,25 @@ struct FlowRecord {
   bool is_ordered = false;
   /// The level of the token bucket. If it is unset, the bucket is full.
   std::optional<TokenBucket::Level> tokens;
-  /// Whether all tasks were added under `key`. Only the first flow uses this, because earlier
-  /// releases gave that flow the key of its oldest task, whatever the keys of the other tasks were.
+  /// Whether all tasks of the flow are known to have the key `key`. Only the first flow needs this
+  /// flag, because earlier releases gave that flow the key of its oldest task, whatever the keys of
+  /// the other tasks were.
   bool is_attributed = false;
 
   // The queue's first flow does not use the following members.
   std::uint64_t task_count = 0;
-  /// If the queue's `purged_through` is higher than this, all the counted tasks have been purged.
+  /// The queue's `purged_through` as of this record. If the queue's value is now higher, all tasks
+  /// in `task_count` have been purged. A purge therefore need not rewrite every flow at once.
   Sequence purged_through = 0;
   /// The flow's first schedule entry if `is_head_exact`, and otherwise a position before it.
   ScheduleKey head;
   bool is_head_exact = false;
-  /// The stored turn (see TurnPlace::ToStored). It may be earlier than necessary. It is later only
-  /// if the flow was deferred, or until a rescan corrects it.
+  /// The stored turn (see TurnPlace::ToStored). It may be earlier than necessary. It is too late
+  /// only if the turn was postponed on purpose (QueueTurns::Defer), or if the queue has changed and
+  /// a TurnRescan has yet to correct it.
   ScheduleKey turn;
-  /// Whether the flow's rate, backoff or deferral has put `turn` after the time of its first task.
+  /// Whether the flow's rate limit, its backoff or QueueTurns::Defer has put `turn` after the time
+  /// of its first task.
   bool is_delayed = false;
   std::optional<StoredBackoff> backoff;
 

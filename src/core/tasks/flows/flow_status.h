@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Describes the flows of a queue for operators. No scheduling decision depends on these functions.
+// Describes the flows of a queue for operators. A flow is the tasks of one key. No scheduling
+// decision depends on these functions.
 //
 // Threading: one thread. Failure: none.
 

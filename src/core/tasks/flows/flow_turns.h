@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Chooses the flow of a queue that sends next (docs/internals/scheduler.md).
+// Chooses which flow of a queue sends next (docs/internals/scheduler.md). A flow is the tasks of
+// one key, and flow.h defines the priority classes into which flows are sorted.
 //
-// A flow's turn is the latest of four times: now, the time of its next task, the time of its next
-// token, and the end of its backoff. The flow gets a new turn after each attempt, so always taking
-// the earliest turn of a priority class serves its flows round robin. The classes share the queue's
-// rate by start-time fair queueing, so a class with little traffic does not wait behind a busy one.
+// A flow's turn, which is its place in line, is at the latest of four times: now, the time of its
+// next task, the time of its next token, and the end of its backoff. The flow gets a new turn after
+// each attempt, so always taking the earliest turn of a priority class serves its flows round
+// robin. The classes share the queue's rate by start-time fair queueing, so a class with little
+// traffic does not wait behind a busy one.
 //
 // Threading: one thread.
 
@@ -24,11 +26,12 @@ namespace sluice::core {
 /// Updates the turn and the record of a flow. Call it after every change of the flow.
 void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
-/// Takes the flow's token, charges its priority class, and removes its turn. Call it before an
-/// attempt starts.
+/// Takes a token from the flow's bucket, counts the attempt against the share of its priority
+/// class, and removes its turn. Call it before an attempt starts.
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
 
-/// Records that the task blocks its ordered flow, if it has had an attempt.
+/// Sets Flow::block if the task is the oldest of an ordered flow and has already had an attempt.
+/// Operators can then see which task holds up the key.
 void NoteBlock(Flow& flow, const Task& task);
 
 /// Lowers `earliest_waiting` of an ordered flow by reading its next tasks, up to the first one that
@@ -38,8 +41,8 @@ void LookForDueTask(MachineState& state, Flow& flow);
 /// Recomputes `earliest_waiting` after a task of an ordered flow has stopped waiting.
 void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& flow);
 
-/// Returns whether the free capacity may be used by the flows of a class. The scheduler skips a
-/// closed class without visiting its flows.
+/// Returns whether the flows of a class may use the slots that are still free (core/sharing.h). If
+/// they may not, the scheduler skips the class without visiting its flows.
 [[nodiscard]] bool IsClassOpen(const Capacities& capacities, PriorityClass priority);
 
 struct NextTurn {
@@ -50,14 +53,15 @@ struct NextTurn {
   /// and its turn is the first of QueueTurns::stored.
   Flow* flow = nullptr;
 };
-/// Returns the turn that the queue takes next. Requires: the queue takes turns.
+/// Returns the turn that the queue takes next. Requires: QueueRuntime::takes_turns().
 [[nodiscard]] NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue);
 
-/// Updates the flows after a change of the queue. Flows in memory are updated at once. A rescan
-/// updates the flows on disk whose turn is delayed by their rate or backoff.
+/// Updates the flows after a change of the queue. Flows in memory are updated at once. A background
+/// scan (TurnRescan) updates the flows on disk whose turn is delayed by their rate or backoff.
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
 
-/// Ends the deferral of flows after a success of their destination.
+/// Brings back the flows whose turns were postponed because too many flows waited for their
+/// destination host. Call it after a success of that host.
 void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination);
 
 /// Ends the backoff of every flow.

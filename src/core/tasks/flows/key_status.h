@@ -87,7 +87,8 @@ struct KeyStats {
   // The next four members count only keys that have waiting tasks.
   std::uint64_t limited = 0;  // held back by their own limits, backoff or open attempts
   std::uint64_t throttled = 0;
-  /// The number of keys that wait because they may not use the reserve of slots.
+  /// The number of keys that wait because the only free slots are reserved for receivers that
+  /// respond (core/sharing.h).
   std::uint64_t held = 0;
   std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
   /// Whether some keys are throttled, and no other key has due tasks, open attempts or a known
@@ -103,11 +104,13 @@ struct KeyUpdate {
   KeyStatus key;
   /// Whether the key had tasks, dead letters or a record before the update.
   bool is_known = false;
-  /// Whether the key has dead letters whose CopyState is kUnknown.
+  /// Whether the key has dead letters from an earlier release, for which only the history can tell
+  /// whether they were replayed (CopyState::kUnknown).
   bool has_old_dead_letters = false;
   /// Whether the queue ignores keys again, because the update removed the last settings of any key.
   bool ignores_keys = false;
-  // These two count the tasks and dead letters of the whole queue whose key is not known.
+  // The next two members count the tasks and dead letters of the whole queue whose key is not
+  // known.
   std::uint64_t unattributed_tasks = 0;
   std::uint64_t unattributed_dead_letters = 0;
   QueueTargets queue_targets;
@@ -117,16 +120,20 @@ struct KeyUpdate {
 struct KeyTaskChange {
   enum class Action : std::uint8_t {
     kErase,  // without an entry in the history
-    kRetry,  // makes the tasks due that are in backoff
+    kRetry,  // ends the backoff of the tasks, so that they are due now
   };
   Action action = Action::kRetry;
   std::vector<Sequence> sequences;
-  Time failed_by;  // a retry skips tasks with a later attempt, which it may have caused itself
+  /// A retry skips tasks that had an attempt after this time, because an earlier step of the same
+  /// retry may have caused that attempt.
+  Time failed_by;
 };
 
 struct KeyTasksChanged {
   std::uint64_t changed = 0;
-  std::uint64_t unattributed = 0;  // skipped, although they may be those of the same customer
+  /// The number of tasks that were skipped because their key is not known. They may still belong to
+  /// the same customer.
+  std::uint64_t unattributed = 0;
 };
 
 }  // namespace sluice::core

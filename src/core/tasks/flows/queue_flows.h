@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The flows of one queue. This class finds them, counts their tasks, and moves them between the
-// ledger and memory. While a flow is in memory, its stored turn only has to be early enough for a
-// restart. The exact turn is written when the flow is evicted, so a busy flow causes no writes of
-// turns.
+// The flows of one queue. A flow is the tasks of one key, and its turn is its place in line
+// (flow.h). This class finds the flows, counts their tasks, and moves them between the ledger and
+// memory. While a flow is in memory, its stored turn only has to be early enough for a restart. The
+// exact turn is written when the flow is evicted, so a busy flow causes no writes of turns.
 //
-// The first flow of a queue is special. It is always in memory and uses the queue's own schedule
-// and counters, so that a queue with one destination stores no turns and no separate schedule. Its
-// tasks and loads have an empty `flow_key`. While the queue ignores keys, the first flow takes the
-// tasks of every key that has no tasks in another flow, and then has no key of its own.
+// Every queue begins with one flow, called the first flow, which is special. It is always in memory
+// and uses the queue's own schedule and counters, so that a queue with one destination stores no
+// turns and no separate schedule. Its tasks and loads have an empty `flow_key`. While the queue
+// ignores keys, the first flow takes the tasks of every key that has no tasks in another flow, and
+// then has no key of its own.
 //
 // This class hides how the first flow is stored and counted, but not that it exists. Until
 // QueueRuntime::takes_turns() is true, the first flow is the only one, and callers use first()
@@ -67,8 +68,9 @@ class QueueFlows {
   [[nodiscard]] Flow* FlowForNewTask(MachineState& state, const TaskKey& key);
   Flow& Add(MachineState& state, std::string_view key);
 
-  /// Returns whether the flow is attributed, which means that all of its tasks are known to have
-  /// the flow's key. Only the first flow can be unattributed.
+  /// Returns whether the flow is "attributed", which means that all of its tasks are known to have
+  /// the flow's key. Only the first flow can be unattributed, because only it can hold the tasks of
+  /// several keys.
   [[nodiscard]] bool IsAttributed(const Flow& flow) const {
     return !IsFirst(flow) || (first_.record.is_attributed && !first_.record.key.empty());
   }
@@ -77,14 +79,17 @@ class QueueFlows {
   [[nodiscard]] std::uint64_t UnattributedTasks() const {
     return IsAttributed(first_) ? 0 : TaskCount(first_);
   }
-  /// Returns the attributed flow of a key, or null. Requires: LoadForNewTask has succeeded.
+  /// Returns the flow that holds only this key's tasks (see IsAttributed), or null.
+  /// Requires: LoadForNewTask has succeeded.
   [[nodiscard]] Flow* FindByKey(std::string_view key);
-  /// Returns the attributed flow of a key, and adds one if there is none.
+  /// Returns the flow that holds only this key's tasks, and adds one if there is none. The key's
+  /// settings can be applied to that flow without affecting other keys.
   /// Requires: LoadForNewTask has succeeded, and the queue takes turns.
   Flow& Attribute(MachineState& state, std::string_view key);
 
   /// Returns whether `flow` must wait because the first flow may still have an earlier task with
-  /// the same key. It need not wait if the first flow is throttled or stalled.
+  /// the same key. It need not wait if the first flow is throttled or its requests hang, because
+  /// isolating keys from a bad receiver matters more than their order.
   [[nodiscard]] bool MayOvertakeOwnKey(const Flow& flow, Time schedule_time, Time now) const;
   /// Returns the `flow_key` of the flow's tasks and loads, which is empty for the first flow.
   [[nodiscard]] std::string FlowKey(const Flow& flow) const;
@@ -93,13 +98,13 @@ class QueueFlows {
   [[nodiscard]] std::uint64_t WaitingTasks(const Flow& flow) const {
     return TaskCount(flow) - flow.in_flight_entries.size();
   }
-  // These three also change the queue's count of tasks.
+  // The next three functions also change the queue's count of tasks.
   void TaskAdded(Flow& flow);
   void TaskRemoved(Flow& flow);
   void TasksPurged();
 
-  /// Returns whether the flow can be evicted. Such a flow needs a turn even if it has no task to
-  /// send, because only a turn makes the scheduler load it again.
+  /// Returns whether the flow can be evicted. An evictable flow needs a turn even if it has no task
+  /// to send, because only a turn makes the scheduler load it again.
   [[nodiscard]] bool IsEvictable(const Flow& flow) const;
   /// Writes the record of a flow if it has changed.
   void Save(MachineState& state, Flow& flow);
@@ -125,7 +130,8 @@ class QueueFlows {
 
   /// Returns the number of keys that have tasks or a backoff.
   [[nodiscard]] std::uint64_t ListedCount(Time now) const;
-  /// Visits the flows of one page in any order. `records` are what the ledger has for `selection`.
+  /// Visits the flows of one page in any order. `records` are the stored records of the keys that
+  /// `selection` selects.
   void ForEachListed(const MachineState& state, const KeySelection& selection,
                      std::vector<StoredKey> records, bool is_complete, Time now,
                      absl::FunctionRef<void(const Flow&)> visit) const;

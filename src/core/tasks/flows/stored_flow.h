@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Converts between a flow in memory and its record and turn in the ledger, for QueueFlows.
+// Converts between a flow in memory and its record and turn in the ledger, for QueueFlows. The turn
+// says when the scheduler next looks at the flow (flow.h).
 //
 // Threading: one thread.
 
@@ -13,7 +14,8 @@ namespace sluice::core {
 [[nodiscard]] Flow FlowFromRecord(const MachineState& state, const QueueRuntime& queue,
                                   FlowRecord record);
 
-/// Writes the flow's record if it has changed, with a turn that is early enough for a restart.
+/// Writes the flow's record if it has changed, with a turn that may be earlier than the real turn.
+/// After a restart, an early turn is harmless, because the scheduler just checks the flow again.
 void StoreFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
 /// Writes the flow's exact turn and its backoff, which are otherwise kept only in memory.

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds the key of a task, which determines the flow that the task joins.
+// Finds the key of a task, by which its queue groups and paces it. The tasks of one key form a flow
+// (flow.h).
 //
 // Pure functions; any thread.
 

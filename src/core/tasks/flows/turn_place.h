@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The place of a flow's turn in a ready queue or a wait list. Most turns are due at a time. A flow
-// that waits for its destination, or was just released by it, goes before all of those turns, and
-// a paused flow goes after them. A ticket orders turns that are otherwise equal.
+// The sort key of a flow's turn, which decides where the flow stands in a ready queue or in the
+// wait list of a host (flow.h, destination.h). Most turns are due at a time. A flow that is in a
+// wait list, or has just left one, goes before all timed turns, and a paused flow goes after them.
+// A ticket, which is a number from a counter, orders turns that are otherwise equal.
 //
 // Plain values; any thread.
 
@@ -18,13 +19,15 @@ namespace sluice::core {
 
 class TurnPlace {
  public:
-  /// Returns a place that is due at once. Among such places, fewer failures in a row go first.
+  /// Returns a place that is due at once. Among the places that are due at once, the flow with the
+  /// fewest failures in a row goes first.
   static TurnPlace Front(std::int64_t failures, std::uint64_t ticket) {
     return {Kind::kFront, static_cast<std::uint32_t>(std::min(failures, kFailuresMax)),
             absl::InfinitePast(), ticket};
   }
   static TurnPlace At(Time time, std::uint64_t ticket) { return {Kind::kTimed, 0, time, ticket}; }
-  /// Returns a place that is never due. A paused flow needs one so that it can be evicted.
+  /// Returns a place that is never due. A paused flow still needs a turn, because every flow that
+  /// is evicted to disk must have one.
   static TurnPlace Paused(std::uint64_t ticket) {
     return {Kind::kPaused, 0, absl::InfiniteFuture(), ticket};
   }

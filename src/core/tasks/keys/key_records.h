@@ -2,7 +2,8 @@
 #pragma once
 
 // Maintains the stored record of a key, which holds the key's settings and health. The record is
-// loaded together with the key's flow, so an attempt needs no extra read for it.
+// loaded together with the key's flow (its tasks and their scheduling state), so an attempt needs
+// no extra read for it.
 //
 // Threading: one thread. Failure: none.
 
@@ -15,7 +16,7 @@ void StoreKey(MachineState& state, QueueRuntime& queue, Flow& flow,
               std::optional<KeyRecord> record);
 
 /// Restores what a queue keeps in memory about a key after a restart. It is called for the key of
-/// the first flow, and for a sample of the failing keys.
+/// the queue's first flow, which is always in memory, and for a sample of the failing keys.
 void RestoreKey(QueueRuntime& queue, const KeyRecord& record);
 
 // These two functions update a key's health with the outcome of an attempt. Call them only for a

@@ -14,7 +14,8 @@
 
 namespace sluice::core {
 
-/// Returns the destination (see DestinationKey) of the URL to which the task would be sent now.
+/// Returns the destination, usually `host:port` (see DestinationKey), of the URL to which the task
+/// would be sent now.
 [[nodiscard]] std::string CurrentDestination(const HttpRequest& request, const KeySettings& key,
                                              const QueueTargets& targets);
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Links the copy of a task back to its original. A replay or an edit creates such a copy. The
-// copy's id consists of the original's id, one of the marks below, any text, a hyphen, and the
-// original's sequence.
+// Links the copy of a task back to its original. A copy is created when a user replays a finished
+// task or edits a dead letter. The copy's id consists of the original's id, one of the marks below,
+// any text, a hyphen, and the original's sequence.
 //
 // Pure functions; any thread.
 
@@ -38,7 +38,8 @@ inline constexpr std::string_view kEditMark = "-sluice-edit-";
   return ParseNumber<Sequence>(copy_id.substr(copy_id.rfind('-') + 1)).value_or(0);
 }
 
-/// Returns a hash that is never zero, so that zero can mean "unknown" in a DeadLetterHead.
+/// Returns a hash that is never zero, so that zero can mean "unknown" in the summary of a dead
+/// letter (DeadLetterHead).
 [[nodiscard]] inline std::uint32_t HashOfTaskId(std::string_view id) { return Crc32c(id) | 1U; }
 
 }  // namespace sluice::core

@@ -4,9 +4,9 @@
 // Ends tasks that are older than their queue's task_ttl. Tasks are created in the order of their
 // sequences, so it is enough to watch the oldest task of each queue.
 //
-// The machine queries for the oldest task when the earliest possible expiry has come. It also does
-// so after many tasks have ended, so that scans which begin at the oldest known task have few
-// erased records to skip.
+// The machine queries for the oldest task when the earliest possible expiry has come. It also
+// queries after many tasks have ended. Scans of the store begin at the oldest known task, and would
+// otherwise have to skip more and more erased records.
 //
 // Threading: one thread.
 

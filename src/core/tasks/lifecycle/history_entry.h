@@ -52,7 +52,7 @@ struct HistoryEntry {
   std::shared_ptr<const TaskBody> body;  // null unless the queue keeps requests
   // The next three members determine the `webhook-id` with which the task was sent. A value that
   // the task or its queue sets comes first. Otherwise, a signed task has an id that is computed
-  // from its origin.
+  // from the id and creation time that it first had.
   std::string own_webhook_id = {};
   bool is_signed = false;
   std::optional<TaskOrigin> origin = std::nullopt;

@@ -2,8 +2,9 @@
 #pragma once
 
 // Carries out the transitions of a task: it is created, sent, rescheduled, and ended. Each function
-// updates the ledger, the flow's window, the tasks in flight and the counters together. Other files
-// decide when a transition happens. The task's flow must be in memory (see QueueFlows::Load).
+// updates the ledger, the part of the schedule that is in memory, the tasks in flight and the
+// counters together. Other files decide when a transition happens. The task's flow, which is the
+// tasks of its key, must be in memory (see QueueFlows::Load).
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
@@ -40,8 +41,9 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   return ScheduleEntry(*task.body, task.progress.schedule_time);
 }
 
-/// If the task is a copy of a dead letter, records the state of the copy in that dead letter. A
-/// later retry of the key then does not send both the copy and the dead letter.
+/// If the task is a copy of a dead letter, records the state of the copy in that dead letter. If an
+/// operator later retries all tasks of the key, the receiver then does not get both the copy and
+/// the dead letter.
 void NoteCopyState(MachineState& state, Incarnation queue, std::string_view task_id,
                    Sequence sequence, CopyState copy);
 

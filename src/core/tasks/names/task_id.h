@@ -5,9 +5,9 @@
 // random, and never repeats.
 //
 // core/id_map.h assigns a number to the task's sequence, and the id is that number permuted with a
-// key of the data directory. The permutation can be reversed, so the id needs no entry in the name
-// index (see docs/format/store.md). Each queue has its own permutation, so that an id from one
-// queue can be used as a name in another.
+// secret random key that is stored in the data directory. The permutation can be reversed, so the
+// id needs no entry in the name index (see docs/format/store.md). Each queue has its own
+// permutation, so that an id from one queue can be used as a name in another.
 //
 // Pure functions; any thread.
 

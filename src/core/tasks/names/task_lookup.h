@@ -30,7 +30,8 @@ struct FoundTask {
 /// Errors: NOT_FOUND, with a message that tells whether the task ever existed.
 StatusOr<FoundTask> FindTask(const MachineState& state, const TaskName& name, Time now);
 
-/// Works like FindTask, and also brings the task's flow into memory.
+/// Works like FindTask, and also brings the task's flow (the scheduling state of its key) into
+/// memory.
 StatusOr<FoundTask> FindTaskAndFlow(MachineState& state, const TaskName& name, Time now);
 
 /// A name that is available for a new task.
@@ -38,7 +39,7 @@ struct FreeName {
   std::string task_id;
   bool is_generated = false;
   Sequence sequence = 0;                       // the sequence that the new task gets
-  std::optional<NameEntry> expired_tombstone;  // the tombstone that the new task replaces, if any
+  std::optional<NameEntry> expired_tombstone;  // the expired reservation of the name, if any
   std::uint64_t lookalike = 0;  // the future id number that the name encodes, or zero
 };
 /// Checks that the name `task_id` is available, or generates an id if `task_id` is empty.

@@ -29,7 +29,8 @@ class DeadLetterIndex {
     std::uint64_t bytes = 0;
   };
   /// Orders the shares for eviction. Each element holds a share's negated count or size, and its
-  /// oldest dead letter. The first element therefore names the dead letter to evict.
+  /// oldest dead letter. The largest share therefore sorts first, and its element names the dead
+  /// letter to evict.
   using Ranking = absl::btree_set<std::pair<std::int64_t, Key>>;
   struct Letters {
     absl::btree_map<Sequence, DeadLetterHead> heads;

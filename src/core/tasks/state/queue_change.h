@@ -38,7 +38,8 @@ inline void Reconsider(MachineState& state, const QueueRuntime& queue) {
   const QueueChange nothing(state, queue);
 }
 
-/// Returns the counters of a queue, with `body_floor` and `schedule_floor` brought up to date.
+/// Returns the counters of a queue, with the lower bounds `body_floor` and `schedule_floor` brought
+/// up to date.
 [[nodiscard]] QueueCounters CurrentCounters(const QueueRuntime& queue);
 
 /// Returns when the queue may send its next task, provided that the server has capacity.

@@ -27,8 +27,9 @@
 
 namespace sluice::core {
 
-/// A live task with at least one attempt in flight. The task is not in its flow's window. Its
-/// schedule entry stays in the ledger, so that the task is due again after a crash.
+/// A live task with at least one attempt in flight. The task is left out of the schedule in memory
+/// (window.h), so that it is not sent twice. Its schedule entry stays in the ledger, so that the
+/// task is due again after a crash.
 struct InFlightTask {
   Task task;
   std::int32_t open_attempts = 0;
@@ -60,7 +61,7 @@ struct PurgeCleanup {
   bool is_running = false;
   Sequence next = 0;  // all tasks with lower sequences have been erased
   // The most tasks to erase in the next step. It shrinks when tasks that were loaded for a step are
-  // cold again before they are erased, because they may not all fit into a small cache.
+  // evicted before they are erased, which shows that the cache is too small for so many.
   std::size_t rows_max = 1;
   bool is_query_open = false;
 };
@@ -89,14 +90,14 @@ struct QueueRuntime {
   Responsiveness attempts;  // includes the attempts of tasks that have ended
   std::int32_t attempts_of_live_tasks = 0;
 
-  /// Whether the queue's only flow may not send until another node has taken over
+  /// Whether the queue, which has a single flow, must not send until another node has taken over
   /// (see TaskMachine::WindDown).
   bool waits_for_next_owner = false;
   /// The next task to be sent, while its body is being loaded.
   std::optional<Sequence> loading_front;
-  // The previous `loading_front`, once its load has finished. If this task is cold again, it
-  // is loaded alone, because the tasks that were loaded with it may have evicted it from a
-  // small cache.
+  // The previous `loading_front`, once its load has finished. If this task is already missing from
+  // memory again, the tasks that were loaded with it may have evicted it from a small cache. It is
+  // then loaded alone.
   std::optional<Sequence> loaded_front;
 
   ExpiryState expiry;
@@ -119,8 +120,8 @@ struct QueueRuntime {
   }
 
   [[nodiscard]] bool takes_turns() const { return queue.takes_turns; }
-  /// Returns whether any key has settings. Such a key keeps flow control on, because its tasks must
-  /// not escape its settings.
+  /// Returns whether any key has settings. Flow control then stays on, because the settings would
+  /// otherwise not apply to the key's tasks.
   [[nodiscard]] bool has_key_settings() const { return counters.configured_key_count > 0; }
   /// Returns whether the queue's settings permit flow control. A queue that sends one task at a
   /// time must opt in, because people rely on its order.

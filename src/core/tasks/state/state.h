@@ -64,9 +64,9 @@ struct MachineState {
   [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
     return can_store_flows || queue.takes_turns();
   }
-  /// Whether the records of keys may be stored. It is false while the cluster may have nodes
-  /// that do not support these records, the origins of redriven tasks, and the options of the
-  /// same format.
+  /// Whether the records of keys may be stored. It is false while the cluster may have nodes that
+  /// do not support these records, the origins of redriven tasks (TaskOrigin), and the queue
+  /// options that came with cluster format 6.
   bool can_store_keys = true;
   /// Whether queues may use the option `jitter`. It is false while the cluster may have nodes that
   /// would drop all options of such a queue.
@@ -79,8 +79,8 @@ struct MachineState {
 
   FlowCache flow_cache;
   Destinations destinations;
-  /// The queues whose flows may be waiting because the server has only its reserve of capacity left
-  /// (see core/sharing.h).
+  /// The queues in which keys may be waiting because the server's only free slots are reserved for
+  /// receivers that respond (see core/sharing.h).
   absl::btree_set<Incarnation> queues_with_held_flows;
   Catalogue catalogue;
   QueueScheduler scheduler;

@@ -2,6 +2,7 @@
 #pragma once
 
 // A window is the part of a flow's schedule that is in memory: its earliest entries, up to a bound.
+// A flow is the tasks of one key, and its schedule has an entry for each task, in sending order.
 // Further entries are loaded from the ledger in the background, and the schedule may change during
 // such a load.
 //
@@ -87,7 +88,8 @@ class BasicWindow {
 };
 
 using Window = BasicWindow<ScheduleKey>;
-/// A window over the stored turns of a queue. It leaves out the turns of flows that are in memory.
+/// A window over the stored turns of a queue, which say when the queue next looks at each flow. It
+/// leaves out the turns of flows that are in memory.
 using TurnWindow = BasicWindow<Turn>;
 
 }  // namespace sluice::core
