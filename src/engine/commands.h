@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The commands that the engine takes, and their results. Commands are plain values, which the front
-// has already validated as far as that is possible without the engine's state.
+// The commands that the engine takes, and their results. Commands are plain values, which the API
+// layer (src/front) has already validated as far as that is possible without the engine's state.
 //
 // The large variants are wrapped in classes whose copy operations and destructors are defined in
 // commands.cc. If these were inline, they would add five to ten seconds to the compilation of every
-// file that uses such a variant.
+// file that uses one of the variants.
 
 #include <cstddef>
 #include <limits>

@@ -45,7 +45,8 @@ struct Options {
   std::uint64_t flush_log_bytes = 64u << 20;  // ARCHITECTURE.md, rule 6
   Duration flush_interval = absl::Seconds(30);
   Duration seal_after_idle = absl::Milliseconds(100);
-  /// Once the open frame has this size, the lane takes no more commands until it has closed it.
+  /// Once the open frame, which is the frame being filled, has this size, the lane takes no more
+  /// commands until it has closed that frame.
   std::size_t frame_bytes_soft_max = 8u << 20;
   /// The time between frames under load. A full frame is closed sooner (docs/adr/0003).
   Duration busy_frame_interval = absl::Milliseconds(3);
@@ -183,13 +184,14 @@ class Engine {
   virtual void ClockMoved() = 0;
 
   /// Refuses new commands with UNAVAILABLE, and waits at most `grace` for the attempts in flight.
-  /// Then makes everything durable, seals the log and flushes the store.
+  /// Then makes everything durable, seals the log (marks it as fully synced) and flushes the store.
   virtual void Stop(Duration grace) = 0;
 
   /// Writes a consistent copy of the data into the new directory `dir` (ARCHITECTURE.md, rule 8).
   /// Blocks the calling thread, not the lane. Errors: those of WriteBackup.
   virtual Status Backup(const std::string& dir) = 0;
-  /// Writes a staged backup (see BackupSource::is_staged). `dir` must be on the disk of the data.
+  /// Writes a temporary backup that consists mostly of hard links, for a caller that copies it
+  /// elsewhere (see BackupSource::is_staged). `dir` must be on the disk of the data.
   virtual Status StageBackup(const std::string& dir) { return Backup(dir); }
   /// Checks that the next start could open the log (see log::Log::CheckOpens). If the log is
   /// damaged, the engine writes a frame into a new segment, which lets a start skip the damage. Any

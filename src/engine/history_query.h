@@ -44,9 +44,11 @@ struct HistoryQuery {
 
   /// Whether to also find the copies that replays and redrives made of the tasks in `task_ids`.
   bool finds_copies = false;
-  /// Whether to erase the returned entries, together with their requests.
+  /// Whether to erase the returned entries, together with the HTTP requests that the history has
+  /// kept for them.
   bool erases = false;
-  /// Whether to pass the returned entries to core::TaskMachine::NoteEarlierCopy.
+  /// Whether to update dead letters from the returned entries. If an entry is a copy of a dead
+  /// letter, that dead letter records how the copy ended (core::TaskMachine::NoteEarlierCopy).
   bool notes_copies = false;
 };
 

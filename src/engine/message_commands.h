@@ -2,8 +2,8 @@
 #pragma once
 
 // The commands of the messaging service and their results: topics, subscriptions, snapshots and
-// schemas. As in commands.h, they are plain values that the front has validated. Each command fails
-// with the errors of the core::MessageMachine method that it calls.
+// schemas. As in commands.h, they are plain values that the front (the API layer in src/front) has
+// validated. Each command fails with the errors of the core::MessageMachine method that it calls.
 
 #include <cstddef>
 #include <limits>

@@ -22,8 +22,8 @@ inline constexpr std::uint32_t kFormatWithFlows = 5;     // see core::TaskMachin
 inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;
 /// Releases without jobs refuse frames of this format, so such a release cannot overlook a job.
 inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
-// Released ranges of messages, messages that were moved into the store, and gaps in the log
-// (docs/adr/0032) all begin with kFormatWithIdBlocks.
+// The records of messages that nothing needs any more, messages that were moved into the store, and
+// gaps in the log (docs/adr/0032) all begin with kFormatWithIdBlocks.
 inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
 inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
 inline constexpr std::uint32_t kFormatWithKeyRecords = 6;  // see core::TaskMachine::AllowKeyRecords

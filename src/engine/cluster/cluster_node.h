@@ -10,7 +10,6 @@
 // `repair_state` may be called.
 // Ownership: the node must outlive the engine that TakeOver returned. The listener, the random
 // source, and everything that Options and Engine::Dependencies point to must outlive the node.
-// Options and Engine::Dependencies point to outlive the node.
 
 #include <cstdint>
 #include <functional>
@@ -40,16 +39,17 @@ class ClusterNode {
     /// data makes Open fail. Otherwise the node starts and reports the damage to the cluster.
     std::uint64_t cluster_id = 0;
     /// The names of the shared values (see ReadShared) that a server does not update while it runs
-    /// without a cluster. They are deleted when such a server's data joins a cluster.
+    /// without a cluster. They may be out of date afterwards, so they are deleted when that
+    /// server's data joins a cluster.
     std::vector<std::string> outdated_when_alone = {};
     /// Damage that the caller has already found in the data. If it is set, the store may be null.
     Status damage = {};
   };
 
-  /// Recovers the local data, checks that the journal continues that data, and starts to follow the
-  /// journal. If the journal belongs to the node's cluster but does not continue its data, the node
-  /// opens but is out of sync (see ClusterView::replica_state). The listener may be called before
-  /// Open returns.
+  /// Recovers the local data, checks that the journal continues that data (it has the data's last
+  /// frame), and starts to follow the journal. If the journal belongs to the node's cluster but
+  /// does not continue its data, the node opens but is out of sync (see
+  /// ClusterView::replica_state). The listener may be called before Open returns.
   /// Errors: DATA_LOSS or FAILED_PRECONDITION, with a message that says what to do. UNAVAILABLE if
   /// the journal cannot be read.
   static StatusOr<std::unique_ptr<ClusterNode>> Open(const journal::MemberOptions& member,
@@ -61,7 +61,8 @@ class ClusterNode {
 
   [[nodiscard]] virtual ClusterView view() const = 0;
 
-  /// Lets the node claim the cluster whenever the owner is gone. Call it once the port is bound.
+  /// Lets the node try to become the owner whenever the current owner is gone. Call it once the
+  /// port is bound.
   virtual void AllowClaims() = 0;
 
   /// Writes a backup of a standby, like Engine::Backup.

@@ -15,7 +15,8 @@ namespace sluice::engine {
 /// What a node knows of its cluster.
 struct ClusterView {
   /// A secret of 32 random bytes that only readers of the journal know. It is empty until the node
-  /// has read the first claim, and it changes only together with `epoch`.
+  /// has read the first claim (the record with which a node becomes the owner), and it changes only
+  /// together with `epoch`.
   std::string secret;
   std::uint32_t format = 0;
   std::uint64_t epoch = 0;  // increases with each new owner
@@ -25,7 +26,7 @@ struct ClusterView {
   bool is_owner = false;
   /// Whether this node is the owner and may serve requests at the moment.
   bool has_lease = false;
-  /// The journal offset of the last accepted record that this node has.
+  /// The journal offset of the last record that this node has accepted as valid (journal/chain.h).
   journal::Offset offset = -1;
   /// The number of journal records that this process skipped because another program wrote them.
   std::uint64_t foreign_records = 0;
@@ -34,7 +35,8 @@ struct ClusterView {
   journal::ReplicaState replica_state = journal::ReplicaState::kStandby;
   /// Whether the node has read all records that the journal had when this process started.
   bool has_caught_up = false;
-  /// Whether an operator has to choose which node's history the cluster continues.
+  /// Whether the journal has lost frames that some node still has, so that an operator has to
+  /// choose which history the cluster continues.
   bool needs_recovery = false;
   friend bool operator==(const ClusterView&, const ClusterView&) = default;
 };

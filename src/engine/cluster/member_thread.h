@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The thread that runs a node's journal::Member, and the methods through which other threads use
-// that member. Until the node is elected, this thread passes frames from the journal to the
-// standby. After the election, it passes frames from the engine to the journal.
+// The thread that runs a node's part of the cluster protocol (journal::Member), and the methods
+// through which other threads use that member. Until the node is elected, this thread passes frames
+// from the journal to the standby. After the election, it passes frames from the engine to the
+// journal.
 //
 // Threading: any thread may call it. Within ClusterListener::OnChanged, only `view` and
 // `repair_state` may be called.

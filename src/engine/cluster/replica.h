@@ -28,7 +28,8 @@ class Replica {
   Replica(Recovered recovered, store::Store& store)
       : recovered_(std::move(recovered)), store_(store) {}
 
-  /// Appends an accepted frame to the log.
+  /// Appends a frame from the journal to the log. The cluster protocol must have accepted the frame
+  /// as valid.
   Status Keep(const journal::Position& position, std::string_view frame);
   /// Syncs the log, and then applies the frames that were appended by Keep to the store.
   Status Sync();

@@ -2,9 +2,11 @@
 #pragma once
 
 // The interface through which the engine of a cluster's owner replicates its frames and checks its
-// lease. An engine on a single machine has no Replication.
+// lease, the time for which it is sure to remain the owner. An engine on a single machine has no
+// Replication.
 //
-// Threading: the committer calls Send, AwaitAccepted and OnSealed. Any thread may call the rest.
+// Threading: the committer (threads/committer.h) calls Send, AwaitAccepted and OnSealed. Any thread
+// may call the other methods.
 // Failure: once the node has failed, calls that wait never succeed. The node's listener then ends
 // the process.
 

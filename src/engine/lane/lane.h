@@ -102,9 +102,9 @@ class Lane {
                       const env::ClockReading& clock);
 
   /// Ends a round: does the work that is due, requests reads, and sends the replies and attempts
-  /// that are durable. If `may_close` is set, it then closes the open frame if possible. Closing
-  /// the frame before sending the replies would keep the disk busier with smaller frames, which on
-  /// two cores costs more than it gains.
+  /// that are durable. If `may_close` is set, it then closes the open frame if possible. The
+  /// replies go first on purpose. Closing the frame first would keep the disk busier with smaller
+  /// frames, which on two cores costs more than it gains.
   void FinishRound(const env::ClockReading& clock, bool may_close = true);
   /// Hands the open frame to the host. Requires: has_frame_to_close().
   void CloseFrame();
@@ -170,7 +170,8 @@ class Lane {
     return tasks_.machine().dead_letter_stats();
   }
   /// Returns how much work of this kind was accepted, is waiting and was completed.
-  /// Requires: `kind` is not kTopicMessage, because such messages do not wait in a backlog.
+  /// Requires: `kind` is not kTopicMessage, because the messages of a topic without subscriptions
+  /// do not wait in a backlog.
   [[nodiscard]] core::WorkBalance Balance(core::WorkKind kind) const;
   /// The engine's time.
   [[nodiscard]] Time now() const { return time_.now(); }
@@ -181,7 +182,8 @@ class Lane {
   /// Brings the engine's time up to date and checks for a stall. This is the first step of every
   /// call that gets a clock reading.
   void Observe(const env::ClockReading& clock);
-  /// Whether nothing can leave the lane, because its node has no lease or a commit takes too long.
+  /// Whether the lane is stalled: nothing can leave it, because its node is not sure that it is
+  /// still the cluster's owner, or because a commit takes too long.
   [[nodiscard]] bool IsStalled(const env::ClockReading& clock) const;
   /// Starts this process's range of ids (records/id_blocks.h), unless that has already happened or
   /// the cluster's format does not support id blocks yet.
@@ -205,7 +207,7 @@ class Lane {
   JobLane jobs_;
   bool are_jobs_held_ = false;
   std::optional<Time> wound_down_at_;
-  bool was_held_ = false;  // whether dispatch was held before the first WindDown
+  bool was_held_ = false;  // whether HoldDispatch was in effect before the first WindDown
   bool is_stopping_ = false;
 
   std::uint64_t generated_id_key_ = 0;

@@ -12,7 +12,7 @@
 namespace sluice::engine {
 
 struct LaneContext {
-  Overlay& overlay;        // changes go here and into the open frame
+  Overlay& overlay;        // changes go here and into the frame being filled
   const EngineTime& time;  // `now()` is the time of the call that is being handled
   PendingReads& reads;
   Outbox& outbox;

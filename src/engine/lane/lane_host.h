@@ -36,9 +36,11 @@ class LaneHost {
   virtual void StartPush(core::StartPush push) = 0;
   /// Returns false while another node may have taken over. Nothing leaves the lane meanwhile, not
   /// even the reply to a read, and the time does not count against the leases of messages. The host
-  /// starts a round when the lease returns. `passed` is a monotonic time (see env::ClockReading).
+  /// calls Lane::FinishRound when the node is sure of its ownership again. `passed` is a monotonic
+  /// time (see env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
-  /// The newest cluster format that the lane may write. It can rise while the lane runs.
+  /// The newest data format that every node of the cluster can read, and that the lane may
+  /// therefore write. It can rise while the lane runs.
   [[nodiscard]] virtual std::uint32_t format() const { return journal::kFormatNewest; }
 
   // The remaining methods notify the operator. The engine's behavior does not depend on them.

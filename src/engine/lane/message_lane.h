@@ -37,11 +37,13 @@ class MessageLane {
   /// Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store, const Checkpoint& checkpoint);
   void Handle(MessageCommand command, Done done);
-  /// Publishes as part of the open frame, and returns the reply before the messages are durable.
+  /// Publishes as part of the open frame (the frame being filled), and returns the reply before the
+  /// messages are durable.
   Reply PublishNow(const Publish& command);
   void OnRead(const MessageRead& read, MessagesFound& found);
   void OnPushFinished(core::PushId id, const core::PushOutcome& outcome);
-  /// Does the work that is due, and passes the machine's effects on to the outbox and the readers.
+  /// Does the work that is due, and passes the machine's effects on to the outbox and to the
+  /// threads that read from disk.
   void FinishRound();
 
   /// Ends the open frame and returns its messages.
@@ -99,7 +101,8 @@ class MessageLane {
   absl::flat_hash_map<std::uint64_t, Done> seeks_;
   /// The commands that need messages from disk. They run again after the next load.
   std::vector<WaitingCommand> cold_;
-  // The loads that failed, each with the time at which it counts as finished and may be retried.
+  // The loads that failed, each with the time at which the machine is told that it has finished.
+  // The delay keeps the machine from retrying the load at once.
   std::deque<std::pair<Time, core::LoadMessages>> unreadable_;
   /// The topic and last message of the latest lost range, so that a long range is reported once.
   std::pair<core::Incarnation, core::MessageSequence> lost_through_;

@@ -36,7 +36,8 @@ class Outbox {
   void SendThrough(FrameNumber committed);
 
   [[nodiscard]] bool is_empty() const { return groups_.empty(); }
-  /// Whether an entry waits for the open frame. Replies added with `is_awaited` false do not count.
+  /// Whether an entry waits for the open frame, which is the frame being filled. The engine closes
+  /// that frame sooner if so. Replies added with `is_awaited` false do not count.
   [[nodiscard]] bool is_open_frame_awaited() const {
     return awaited_frame_ == overlay_.open_frame();
   }

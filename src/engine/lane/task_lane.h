@@ -36,7 +36,8 @@ class TaskLane {
   void Handle(Command&& command, Done&& done);
   void OnRead(PendingTaskRead& pending, ReadResult& result);
   void OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome);
-  /// Does the work that is due, and passes the machine's effects on to the outbox and the readers.
+  /// Does the work that is due, and passes the machine's effects on to the outbox and to the
+  /// threads that read from disk.
   void FinishRound();
 
   /// Holds back attempts until StartDispatch is called, except for attempts that RunTask asks for.
@@ -87,9 +88,9 @@ class TaskLane {
   void CountErasure();
   /// Whether the schedule time means the same on the client's clock and in the engine's time.
   [[nodiscard]] bool IsScheduleKept(const core::NewTask& task) const;
-  /// Runs `work` with reads that wait for the disk if necessary. Use it for records that a reader
-  /// has just brought into memory. Otherwise a small cache could evict them first, and the machine
-  /// would request them forever.
+  /// Runs `work` with reads that wait for the disk if necessary. Use it for records that a
+  /// background read has just brought into memory. Otherwise a small cache could evict them first,
+  /// and the machine would request them forever.
   template <typename Work>
   void WithBlockingReads(const Work& work);
   /// Enables the kinds of records that the cluster's current format allows.

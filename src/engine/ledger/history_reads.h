@@ -25,7 +25,8 @@ struct HistoryRead {
   std::vector<HistoryBucket> request_buckets;
 };
 
-/// Fills in the ranges and buckets that the query in `read` has to search.
+/// Fills in the key ranges and the buckets (groups of consecutive entries; see task_history.h) that
+/// the query in `read` has to search.
 /// Requires: `read` has at least one queue.
 void PlanHistoryRead(std::span<const HistoryBucket> all, HistoryRead* read);
 

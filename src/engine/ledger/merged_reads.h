@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the store as if it already had the changes that were captured from the overlay. These reads
-// wait for the disk.
+// Reads the store as if it already had the changes in a Capture, which is a copy of a part of the
+// overlay (overlay.h). These reads wait for the disk.
 //
 // Threading: any thread.
 // Failure: a store that cannot be read ends the process.

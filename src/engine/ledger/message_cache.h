@@ -5,7 +5,7 @@
 //
 // Messages are evicted in the order of their arrival. Only Trim evicts, so that a subscription has
 // a chance to use loaded messages first. A message is never evicted before the store has its
-// location in the log.
+// location in the log, because it could not be read back until then.
 //
 // Threading: only the lane's thread uses it.
 
@@ -26,8 +26,8 @@ class MessageCache {
  public:
   explicit MessageCache(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Adds messages of the open frame. They cannot be evicted until OnApplied is called for that
-  /// frame.
+  /// Adds messages of the frame that is being filled. They cannot be evicted until OnApplied is
+  /// called for that frame.
   void Add(core::Incarnation topic, const core::MessageBatch& batch, FrameNumber frame);
   /// Adds messages that were read from the log, unless they are cached already.
   void AddStored(core::Incarnation topic, const core::MessageBatch& batch);

@@ -2,7 +2,8 @@
 #pragma once
 
 // The ledger through which the message state machine reads and writes its data. Records go into the
-// overlay. Messages go into the open frame and into the cache.
+// overlay, which holds changes until the store has them. Messages go into the open frame (the frame
+// being filled) and into the cache.
 //
 // Threading: only the lane's thread uses it.
 // Ownership: the overlay must outlive it.

@@ -3,11 +3,12 @@
 
 // The overlay holds the changes that the store does not have yet. A change reaches the store only
 // after the sync of its frame (ARCHITECTURE.md, rule 1); until then, later commands read it here.
-// If a key changes several times in one frame, only the last value is written.
+// The open frame is the frame that is being filled. If a key changes several times in one frame,
+// only the last value is written.
 //
 // A task causes about twenty changes, but few of the keys are ever scanned here. So the keys are
 // kept in a hash table. The keys of a family (those with the same first byte) are sorted only when
-// a range of that family is captured.
+// CaptureRange copies a range of that family.
 //
 // Threading: only the lane's thread uses it. A `Capture` is a copy and may go to another thread.
 
@@ -32,8 +33,8 @@ namespace sluice::engine {
 /// Frames are numbered from 1 after each start.
 using FrameNumber = std::uint64_t;
 
-/// A copy of some ranges of an overlay. It maps each key to its value, or to nothing for a
-/// deletion.
+/// A copy of some ranges of an overlay, so that a read on another thread can see the changes in
+/// them. It maps each key to its value, or to nothing for a deletion.
 using Capture = std::map<std::string, std::optional<std::string>, std::less<>>;
 
 class Overlay {
@@ -59,7 +60,7 @@ class Overlay {
   }
 
   /// Ends the open frame and returns its changes. The batch has spare room for the records that the
-  /// committer adds.
+  /// committer (threads/committer.h) adds.
   /// Requires: the open frame is not empty.
   store::Batch CloseFrame();
   /// Forgets the changes of all frames up to and including `frame`, which the store now has.

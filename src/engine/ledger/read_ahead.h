@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Chooses how many bytes a load of messages reads from the log. The size doubles as long as a
-// backlog consumes everything that was loaded for it. If the cache evicts messages before they are
-// used, the size falls to the amount that was used. The loads of all backlogs together therefore
-// settle at what the cache can hold, whatever else passes through the cache.
+// Chooses how many bytes a load of messages reads from the log. The size doubles as long as the
+// subscription that works through a backlog uses everything that was loaded for it. If the cache
+// evicts messages before they are used, the size falls to the amount that was used. The loads of
+// all backlogs together therefore settle at what the cache can hold, whatever else passes through
+// the cache.
 //
 // A backlog is recognized by its position: a load continues an earlier load if it begins within
 // that load or shortly after it.

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The reads from disk that a lane hands to the reader pool, and their results.
+// The reads from disk that a lane hands to the reader pool, and their results. The pool's threads
+// wait for the disk, so that the lane never has to.
 //
 // A scan sees the store as it is when the scan runs, plus the changes that the overlay had when the
 // scan was requested. The core merges later changes itself (core/tasks/effects.h).

@@ -75,8 +75,9 @@ class StoreLedger final : public core::Ledger {
   [[nodiscard]] Overlay& overlay() { return overlay_; }
   [[nodiscard]] const Overlay& overlay() const { return overlay_; }
 
-  /// Call these before and after a reader loads tasks from the store. The loaded tasks go into the
-  /// cache. A task is left out if the reader may have seen an outdated version of it.
+  /// Call these two functions before and after a reader thread loads tasks from the store. The
+  /// loaded tasks go into the cache. A task that changed between the two calls is left out, because
+  /// the reader may have seen an outdated version of it.
   void BeginLoad(const core::LoadTasks& load);
   void FinishLoad(const core::LoadTasks& load, const std::vector<core::Task>& tasks);
 

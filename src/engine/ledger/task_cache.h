@@ -23,7 +23,7 @@ class TaskCache {
   const core::Task* Find(core::Incarnation queue, core::Sequence sequence);
   void Put(core::Incarnation queue, const core::Task& task);
   /// Whether caching a new task would evict an older task of the same queue that has not been
-  /// attempted yet. That older task will be needed first.
+  /// attempted yet. That older task will be needed first, so the new task is not worth caching.
   [[nodiscard]] bool IsFullOfBacklog(core::Incarnation queue) const;
   void Erase(core::Incarnation queue, core::Sequence sequence);
 

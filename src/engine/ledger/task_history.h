@@ -56,7 +56,7 @@ class TaskHistory {
   /// Returns the time before which readers must not return entries, or nothing if the history is
   /// empty.
   [[nodiscard]] std::optional<Time> KeptSince(Time now) const;
-  /// Returns the buckets of all kinds, sorted by their first number.
+  /// Returns the buckets of all kinds, sorted by the number of their first entry.
   [[nodiscard]] std::span<const HistoryBucket> buckets() const { return buckets_; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] bool is_enabled() const { return bytes_max_ > 0; }

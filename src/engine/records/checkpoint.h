@@ -31,8 +31,9 @@ struct Checkpoint {
   /// The next incarnation (unique number) for a topic, a subscription or a subscription's delivery
   /// state. Queues are numbered separately, by `next_incarnation`.
   core::Incarnation next_message_incarnation = 1;
-  /// No id block (id_blocks.h) has used this number or a greater one. Zero means that there are no
-  /// id blocks, and that the checkpoint is written in the format of earlier releases.
+  /// The lowest number from which on no ids of tasks or messages have been reserved (id_blocks.h).
+  /// Zero means that there are no id blocks, and that the checkpoint is written in the format of
+  /// earlier releases.
   std::uint64_t next_id = 0;
 };
 

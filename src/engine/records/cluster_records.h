@@ -18,8 +18,9 @@
 
 namespace sluice::engine {
 
-/// Adds the record of the journal position to `batch`. `position` is already encoded. `epoch` comes
-/// from the checkpoint of the same frame.
+/// Adds the record of the journal position to `batch`. `position` is already encoded. `epoch` is
+/// the count of server starts, from the checkpoint of the same frame. It lets ReadLocalData notice
+/// that a server has since run on the data without its cluster.
 void PutJournalPosition(std::string_view position, std::uint64_t epoch, store::Batch* batch);
 /// Reads how far the store has followed the journal. Once a server has run on the data without its
 /// cluster, the data no longer has a position.

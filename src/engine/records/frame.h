@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Encodes and decodes the payload of a frame in the log (docs/format/frame.md): a checkpoint,
-// changes for the store, and messages. Messages stay in the log, and the store gets only their
-// location. That location is computed once the position of the frame is known, so that no record in
-// a frame contains a position.
+// Encodes and decodes the payload of a frame in the log (docs/format/frame.md): the engine's
+// counters (checkpoint.h), changes for the store, and messages. Messages stay in the log, and the
+// store gets only their location. That location is computed once the position of the frame is
+// known, so that no record in a frame contains a position.
 //
 // Threading: any thread may use these plain values and pure functions.
 // Failure: decoders return the errors that task_records.h describes.
@@ -33,7 +33,7 @@ struct TopicMessages {
   [[nodiscard]] core::MessageSequence last() const { return batches.back().last(); }
 };
 
-/// A closed frame on its way to the log and then to the store.
+/// A finished frame on its way to the log and then to the store.
 struct Frame {
   FrameNumber number = 0;
   Checkpoint checkpoint;

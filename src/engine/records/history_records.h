@@ -15,8 +15,9 @@
 
 namespace sluice::engine {
 
-/// A bucket holds either consecutive entries of all queues, with their indexes, or the requests of
-/// such entries. A single range deletion removes its content.
+/// A bucket holds either consecutive entries of all queues, with their indexes, or the HTTP
+/// requests of the tasks in consecutive entries. Entries are grouped in this way so that a single
+/// range deletion can remove many of them.
 struct HistoryBucket {
   enum class Kind : std::uint8_t {
     kCombined,  // entries that contain their requests

@@ -19,8 +19,9 @@
 
 namespace sluice::engine {
 
-/// The owner in the key of a block of task ids, which all queues share. Other blocks are owned by
-/// topics, and no topic has this incarnation.
+/// The store key of a block names its owner, which is normally the incarnation of a topic. The
+/// blocks of task ids, which all queues share, have this owner instead. No topic has this
+/// incarnation.
 inline constexpr core::Incarnation kTaskIdOwner = 0;
 
 struct IdSources {

@@ -51,8 +51,8 @@ struct BackupSource {
   const std::atomic<bool>& is_stopping;
   /// Whether the backup is temporary: it is only read through ListBackupFiles, and removed soon.
   /// Even the log files that the server still writes are then hard-linked, so the backup takes
-  /// little space and has to leave only an eighth of the reserve. It gets no manifest, so no server
-  /// starts on it.
+  /// little space and has to leave only an eighth of `free_bytes_reserve`. It gets no manifest, so
+  /// no server starts on it.
   bool is_staged = false;
 };
 

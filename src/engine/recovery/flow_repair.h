@@ -2,7 +2,8 @@
 #pragma once
 
 // Repairs the flows of a queue after the loss of log frames. A flow is the set of tasks with the
-// same key. Its record and its turn are rebuilt from the schedule entries of its tasks.
+// same key. Its record and its turn (the time at which the queue next looks at it) are rebuilt from
+// the schedule entries of its tasks.
 //
 // Threading: one thread, before the lane runs.
 // Failure: errors of the store are returned.

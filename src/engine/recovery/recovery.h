@@ -26,7 +26,8 @@ namespace sluice::engine {
 
 struct Recovered {
   std::shared_ptr<log::Log> log;
-  /// The checkpoint of the last frame, with its epoch increased for this start.
+  /// The counters of the last frame. Their `epoch`, which counts the server's starts, already
+  /// includes this start.
   Checkpoint checkpoint;
   log::RecoveryReport report;
 };

@@ -7,10 +7,10 @@
 // their records depend on records in the lost frames. For example, a schedule entry may belong to a
 // task that was never created, a task count may include a task that has ended, or a subscription
 // may have acknowledged messages that no longer exist. The core trusts its records, and would end
-// the process for any of these.
+// the process for any of these inconsistencies.
 //
-// The repair removes such records and recomputes the counts. It reads all tasks. A second run
-// changes nothing.
+// The repair removes the records that depend on lost records, and recomputes the counts. It reads
+// all tasks. A second run changes nothing.
 //
 // Threading: one thread, before the lane exists.
 // Failure: errors of the store are returned, and DATA_LOSS for records that cannot be read.

@@ -22,9 +22,9 @@ Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
 /// whose messages are still needed.
 StatusOr<std::map<core::Incarnation, core::TopicExtent>> ReadExtents(const store::Store& store);
 
-/// Adds the ranges that are stored for `owner` to `done`. If `owner` is a subscription's delivery
-/// state, these are the messages that it is done with. If it is a topic, these are the messages
-/// that it has released, because nothing needs them any more.
+/// Adds the ranges that are stored for `owner` to `done`. If `owner` is a Subscription::delivery,
+/// the ranges hold the messages that the subscription is done with. If `owner` is a topic, they
+/// hold the topic's messages that nothing needs any more.
 Status ReadDoneRanges(const store::Store& store, core::Incarnation owner, core::SequenceSet* done);
 
 }  // namespace sluice::engine

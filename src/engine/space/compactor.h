@@ -21,8 +21,8 @@
 namespace sluice::engine {
 
 struct CompactorOptions {
-  /// The number of wasted bytes that are tolerated on top of the usual limit, so that messages are
-  /// rarely copied just before they are acknowledged.
+  /// The number of wasted bytes that are tolerated on top of twice the size of the live messages,
+  /// so that messages are rarely copied just before they are acknowledged.
   std::uint64_t slack_bytes = 0;
   /// If the disk has fewer free bytes than this, `slack_bytes` does not apply.
   std::uint64_t tight_free_bytes = 0;
@@ -49,11 +49,12 @@ class Compactor {
   /// Updates live(), which is also the first step of Compact. Returns false if more calls are
   /// needed to finish the count.
   StatusOr<bool> Count();
-  /// Moves the live messages of the sparsest segments into the store. If a segment can then be
-  /// deleted, it records in the store which segments are still needed. Returns whether that record
-  /// has changed.
+  /// Moves the live messages of the sparsest segments, which have the smallest share of live bytes,
+  /// into the store. If a segment can then be deleted, it records in the store which segments are
+  /// still needed. Returns whether that record has changed.
   StatusOr<bool> Compact();
-  /// Deletes the segments that the flushed store does not need, unless a backup has pinned them.
+  /// Deletes the segments that the flushed store does not need, unless a running backup still needs
+  /// them.
   Status DeleteSegments();
   /// Moves the live messages of these segments into the store, however many they are, so that the
   /// next Run deletes the segments. Requires: Count has just returned true.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts the bytes of live messages in each segment of the log, and moves the live messages of
-// chosen segments into the store (docs/adr/0032). A message is live until its topic releases it,
-// which happens when nothing needs the message any more.
+// Counts the bytes of live messages in each segment of the log, so that the compactor (compactor.h)
+// can tell which segments are mostly waste. It also moves the live messages of chosen segments into
+// the store (docs/adr/0032). A message is live until its topic releases it, which happens when
+// nothing needs the message any more.
 //
 // The count is derived from the store alone, so it also works on a standby, and it is repeated
 // after a restart. It may overestimate, but it never misses a live message.
@@ -36,7 +37,7 @@ class MessageCensus {
   /// stops after reading about `work_bytes`, and the next call continues from there.
   StatusOr<Progress> Update(std::int64_t work_bytes);
 
-  /// Copies the live messages of the segments into the store.
+  /// Copies the live messages of the segments into the store, so that the segments can be deleted.
   Status Evacuate(const std::set<std::uint32_t>& segments);
 
   struct LiveBytes {

@@ -19,8 +19,8 @@ namespace sluice::engine {
 StatusOr<std::vector<SpaceHolder>> FindSpaceHolders(const store::Store& store,
                                                     const MessageCensus::LiveBytes& live);
 
-/// Returns text for a message that names the first three holders with their sizes. The text is
-/// empty if there are no holders.
+/// Returns text for an error or log message that names the first three holders with their sizes.
+/// The text is empty if there are no holders.
 [[nodiscard]] std::string DescribeSpaceHolders(const std::vector<SpaceHolder>& holders);
 
 }  // namespace sluice::engine

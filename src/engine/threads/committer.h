@@ -89,8 +89,8 @@ class Committer {
   /// Makes frames go to the store without delay from now on. Any thread may call this.
   void BeginStop();
   void FlushSoon() { is_flush_wanted_ = true; }
-  /// Seals the log, waits until every frame is applied, ends the threads and flushes the store. Do
-  /// not call Commit afterwards.
+  /// Seals the log (writes a marker that proves that all frames before it were synced), waits until
+  /// every frame is applied, ends the threads and flushes the store. Do not call Commit afterwards.
   void Stop();
 
   /// Any thread may call these two methods.
@@ -157,8 +157,8 @@ class Committer {
   bool is_log_in_use_ ABSL_GUARDED_BY(commit_mutex_) = false;
   /// Whether the log thread is waiting for the lane's thread to finish with the log.
   bool is_log_awaited_ ABSL_GUARDED_BY(commit_mutex_) = false;
-  // The time at which to seal the log unless another frame comes first. It is MonotonicTime::max()
-  // if the log is already sealed.
+  // The time at which to seal the log (see Stop) unless another frame comes first. It is
+  // MonotonicTime::max() if the log is already sealed.
   env::MonotonicTime seal_at_ ABSL_GUARDED_BY(commit_mutex_);
 
   env::Mutex apply_mutex_;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Decides when the open frame is closed (docs/adr/0003). Each frame costs a write and a sync
-// regardless of its content, and in a cluster also a request to each broker. So a frame that nobody
-// waits for stays open for a while. Under load, if CPU time is scarce, a frame also stays open to
-// collect more commands.
+// Decides when the open frame, which is the frame being filled, is closed and written
+// (docs/adr/0003). Each frame costs a write and a sync regardless of its content, and in a cluster
+// also a request to the journal's servers. So a frame that nobody waits for stays open for a while.
+// Under load, if CPU time is scarce, a frame also stays open to collect more commands.
 //
 // The number of commands in a frame predicts the load for the next frame. A frame is "busy" with
 // kBusyCommands and "full" with kFullCommands. In a cluster, the frame after a full frame
@@ -30,8 +30,8 @@ class FramePacer {
   /// A frame of this size never waits.
   static constexpr std::size_t kFullBytes = 512u << 10;
   /// Lingering ends when no command comes for this long, because the clients may be waiting for
-  /// their replies. If they send more commands before they have the replies, the next pause may be
-  /// twice as long.
+  /// their replies. If they send more commands before they have the replies, they were not waiting,
+  /// so the pacer tolerates twice as long a pause next time.
   static constexpr std::chrono::milliseconds kPause{2};
   /// A stall is a pause during which the clients really were waiting for replies. This many stalls
   /// show that the clients have few calls outstanding, so that lingering would only slow them down.

@@ -38,7 +38,7 @@ struct SpaceChanged {
   bool is_low = false;
   std::string holders = {};  // from DescribeSpaceHolders
 };
-/// The disk will soon be full, so the history has to shrink.
+/// The disk will soon be full, so the history of finished tasks has to shrink.
 struct SpaceNeeded {
   std::uint64_t bytes = 0;
 };

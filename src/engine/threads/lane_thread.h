@@ -2,8 +2,8 @@
 #pragma once
 
 // The thread that runs the lane. It takes commands and events from the inbox, closes frames when
-// the pacer says so, and sleeps in between. It also makes the lane's counters available to other
-// threads.
+// the FramePacer says so, and sleeps in between. It also makes the lane's counters available to
+// other threads.
 //
 // Threading: one thread calls Start and Stop. Any thread may call the other methods. After Start,
 // no other thread may use the lane.
@@ -39,8 +39,8 @@ class LaneThread {
 
   /// Returns the engine's time, which is never earlier than the time of any reply so far.
   [[nodiscard]] Time now() const { return FromMicros(now_us_); }
-  /// Returns the lane's metrics as of the end of its last round. The engine fills in the fields for
-  /// the inbox, the committer, the log and the store.
+  /// Returns the lane's metrics as of its last Lane::FinishRound. The engine fills in the fields
+  /// for the inbox, the committer, the log and the store.
   [[nodiscard]] EngineMetrics Metrics() const;
 
  private:
