@@ -2,10 +2,10 @@
 #pragma once
 
 // Decides which records of the journal count, although many nodes write to it. The records that
-// count form a chain of links. A link is a claim, frame, heartbeat or leave, and it names its
-// predecessor. The first complete link that names the end of the chain is accepted and becomes the
-// new end. All other links are void. This rule depends only on the order of the journal, so all
-// nodes agree.
+// count form a chain of links. A link is a claim (its writer becomes the owner), a frame, a
+// heartbeat, or a leave (the owner stops). Each link names its predecessor. The first complete link
+// that names the end of the chain is accepted and becomes the new end. All other links are void.
+// This rule depends only on the order of the journal, so all nodes agree.
 //
 // The rule has three consequences. The writer of an accepted claim has read every accepted frame.
 // The former owner's next frame is void. A record that is stored twice counts only once.
@@ -27,14 +27,16 @@ class Chain {
  public:
   enum class Verdict : std::uint8_t {
     kVoid,
-    /// The record is a part of a link. The link is accepted if its remaining parts arrive before
-    /// another link is complete.
+    /// The record is one part of a link that is too large for a single record. The link is accepted
+    /// if its remaining parts arrive before another link is complete.
     kPart,
     /// The record has completed a link, which is now the end.
     kAccepted,
-    /// The record's writer has accepted links that this chain lacks.
+    /// The record is a "hold": its writer has accepted links that this chain lacks. The journal may
+    /// have lost acknowledged work, so no node may claim ownership for now.
     kHold,
-    /// An operator has chosen another history, so this chain ends here.
+    /// The record is a recovery, with which an operator has chosen to continue from a node's data
+    /// instead of from the journal. This chain therefore ends here.
     kReplaced,
   };
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Synchronous queries on a separate journal connection, which no running member may use.
+// Synchronous queries on a journal. They need a connection of their own, which no running Member
+// (member.h) may use.
 //
 // Threading: one thread at a time for each journal.
 // Failure: UNAVAILABLE if the journal does not respond within 10 seconds.
@@ -17,9 +18,9 @@ StatusOr<bool> Contains(PolledJournal& journal, const LinkName& link);
 /// Whether the journal has the whole history of the cluster, so that an empty node can follow it.
 StatusOr<bool> HasWholeHistory(PolledJournal& journal, std::uint64_t cluster_id);
 
-/// Writes a hold if the journal has lost the last frame of `data`. The hold keeps other nodes from
-/// claiming. A node calls this before it restarts, because a standby without that frame might
-/// otherwise take over in the meantime.
+/// Writes a hold, which is a record that keeps other nodes from claiming ownership, if the journal
+/// has lost the last frame of `data`. A node calls this before it restarts, because a standby
+/// without that frame might otherwise take over in the meantime.
 Status HoldIfAhead(PolledJournal& journal, const MemberOptions& options, const LocalData& data,
                    const env::Clock& clock, env::Random& random);
 

@@ -42,8 +42,8 @@ class JournalListener {
   /// stored, now or later. Any other error is permanent, so a retry would not help.
   virtual void OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) = 0;
   /// Delivers the next record, which is valid until the call returns. Some offsets have no record,
-  /// such as those of Kafka's transaction markers. The last offset of such a run is delivered as an
-  /// empty record.
+  /// for example where Kafka keeps a transaction marker. Of consecutive offsets without a record,
+  /// the last is delivered as an empty record.
   virtual void OnRecord(Offset offset, std::string_view record) = 0;
   /// Called when reading has ended permanently. OUT_OF_RANGE means that the journal does not have
   /// the next offset.

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// One node's part in the cluster protocol (README.md, docs/internals/failover.md). A member follows
-// the chain as a standby, and claims it when the owner is gone. As the owner, it extends the chain
-// by one link at a time.
+// One node's part in the cluster protocol (README.md, docs/internals/failover.md). The journal's
+// valid records form a chain of links (chain.h). A member follows the chain as a standby, and
+// claims ownership when the owner is gone. As the owner, it extends the chain by one link at a
+// time.
 //
 // A member has no thread and never blocks, so the server and the simulator drive it with the same
-// calls. Times are values of ClockReading::passed. Clocks of different nodes need not agree, but
-// must run at about the same rate.
+// calls. Times are values of the monotonic clock (ClockReading::passed). Clocks of different nodes
+// need not agree, but must run at about the same rate.
 //
 // Threading: one call at a time.
 // Ownership: the dependencies must outlive the member.
@@ -33,8 +34,8 @@ namespace sluice::journal {
 /// Receives the results of a member, which calls it from within its JournalListener methods.
 class MemberHost {
  public:
-  /// Delivers another node's frame once it is accepted and known to be confirmed by the journal. If
-  /// this returns an error, the member fails.
+  /// Delivers another node's frame once it is accepted into the chain, and the journal is known to
+  /// have confirmed it as durable. If this returns an error, the member fails.
   virtual Status OnFrame(const Position& position, std::string_view frame) = 0;
   /// Returns the time at which a frame was written, given at least its first part. The time is only
   /// shown to operators.
@@ -65,7 +66,8 @@ struct LocalData {
 class Member final : public JournalListener {
  public:
   enum class Role : std::uint8_t {
-    /// The node does not know yet whether the journal continues its data.
+    /// The node does not know yet whether the journal continues its data, that is, has the data's
+    /// last frame.
     kJoining,
     kStandby,
     kOwner,
@@ -96,7 +98,7 @@ class Member final : public JournalListener {
   /// Queues a frame for the next Tick. `frame` must stay valid until it is accepted.
   /// Requires: the previous frame has been accepted.
   void AppendFrame(std::string_view frame) { next_frame_ = frame; }
-  /// Raises the cluster's format with a heartbeat.
+  /// Raises the cluster's data format. A heartbeat tells the other nodes of the new format.
   /// Errors: INVALID_ARGUMENT if `format` is below the current one or above this node's maximum.
   Status RaiseFormat(std::uint32_t format);
   /// Gives up ownership. `successor` is the address of the node that may claim first, or empty.
@@ -113,10 +115,11 @@ class Member final : public JournalListener {
 
   [[nodiscard]] RepairState repair_state() const;
   [[nodiscard]] ReplicaState replica_state() const;
-  /// Sets the activity and the grant that this node reports in its status records. It does nothing
-  /// unless the node is out of sync.
+  /// Sets the activity and the grant that this node reports in its status records (see the fields
+  /// of StatusRecord). It does nothing unless the node is out of sync.
   void Announce(std::string activity, std::string grant);
-  /// Returns true once for a grant that another node has announced, which entitles it to a copy.
+  /// Checks a request for a copy of this node's data. Returns true if another node has announced
+  /// `grant`, the digest of the request's token, in the journal. Each grant works only once.
   bool TakeGrant(const std::string& grant) { return board_.TakeGrant(grant, Now()); }
   /// Begins to append a recovery, which records the history that an operator has chosen. Returns
   /// the value that Recoveries::count will have if the recovery is valid.
@@ -177,7 +180,8 @@ class Member final : public JournalListener {
   void FailIfError(const Status& status);
 
   // The following methods are defined in member_repair.cc.
-  /// Stops following the chain, and starts a tail scan that reads no record before `from`.
+  /// Stops following the chain, and starts to read the journal's last records (tail_scan.h), but
+  /// none before `from`.
   Status MarkOutOfSync(ReplicaState replica_state, Status cause, const Recoveries& known = {},
                        Offset from = 0);
   Status ScanRecord(Offset offset, const Record& record);
@@ -207,11 +211,13 @@ class Member final : public JournalListener {
 
   // The state of a standby.
   bool may_claim_ = false;
-  /// The probe or claim that this node will write unless it hears from an owner first.
+  /// The probe or claim that this node will write unless it hears from an owner first. A probe
+  /// comes before the claim, and tests that the journal works.
   Plan after_silence_;
   /// The last accepted frame, kept here until the journal is known to have confirmed it.
   std::optional<UnconfirmedFrame> unconfirmed_;
-  /// The offset of the last hold that made the node read its end again.
+  /// The offset of the last hold (Chain::Verdict::kHold) that made the node read the end of its
+  /// chain again. A hold suggests that the journal has lost records, possibly including that end.
   Offset rechecked_at_ = -1;
 
   // The state of an out-of-sync node. `tail_scan_` is set exactly while the node is out of sync.

@@ -14,17 +14,17 @@ namespace sluice::journal {
 
 /// The newest format of a cluster that this build reads and writes (docs/format/journal.md).
 inline constexpr std::uint32_t kFormatNewest = 7;
-/// From this format on, each claim has a new secret.
+/// From this format on, each new owner replaces the secret that the nodes share.
 inline constexpr std::uint32_t kFormatWithSecretPerOwner = 3;
 
 struct MemberOptions {
   std::string cluster = "sluice";  // a journal with another name is refused
   std::string address;             // where other nodes reach this one
-  /// An owner serves for this long after the start of its last accepted append. Standbys claim
-  /// after a silence of one and a half leases.
+  /// An owner serves for this long after the start of its last accepted append. Standbys try to
+  /// take over after a silence of one and a half leases.
   Duration lease = absl::Seconds(2);
   /// Under heavy load, an owner gathers commands into one frame for up to this long. Fewer frames
-  /// are cheaper, because a request costs a broker as much CPU time as 100 KiB of payload.
+  /// are cheaper, because a request costs a Kafka broker as much CPU time as 100 KiB of payload.
   Duration linger = absl::Milliseconds(25);
   /// The newest format that this node accepts. A cluster that this node founds gets this format.
   std::uint32_t format_max = kFormatNewest;

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sends one link to the journal. It sends a limited number of parts at a time, and retries each
-// part until the journal confirms it. A stored link is not necessarily accepted; Chain decides
-// that.
+// Sends one link (a claim, frame, heartbeat or leave; see chain.h) to the journal. A large link is
+// split into several records, called parts. This class sends a limited number of parts at a time,
+// and retries each part until the journal confirms it. A stored link is not necessarily valid;
+// Chain decides whether it is accepted.
 //
 // Threading: one thread.
 // Ownership: the body must outlive this object.
@@ -24,8 +25,8 @@ class OutgoingLink {
   static constexpr std::uint32_t kOpenPartsMax = 16;
   static constexpr Duration kPauseAfterFailure = absl::Milliseconds(50);
 
-  /// The parts are appended with consecutive tags, starting at `first_tag`. Times are values of
-  /// ClockReading::passed.
+  /// The parts are appended with consecutive tags, starting at `first_tag`. Times are values of the
+  /// monotonic clock (ClockReading::passed).
   OutgoingLink(const Header& header, std::string_view body, std::size_t part_bytes_max,
                std::uint64_t first_tag, Duration now);
 

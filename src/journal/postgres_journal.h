@@ -4,8 +4,8 @@
 // A journal that is stored in a PostgreSQL table, and accessed with libpq.
 //
 // Threading: see PolledJournal. One internal thread appends and reads. A second thread deletes
-// expired records over a short-lived connection, because deleting large files takes longer than a
-// lease.
+// expired records over a short-lived connection, because deleting large files takes longer than the
+// owner's lease, and must therefore not hold up its appends.
 // Failure: once it is open, the journal waits for a database that is unreachable, full or
 // unsuitable. If the database has lost its last records, appends and reads fail with DATA_LOSS.
 

@@ -28,7 +28,8 @@ struct PostgresSchema {
   std::string literal;  // the identifier as a string constant
 };
 
-/// An SQL expression whose value changes with each setting on which durability depends.
+/// An SQL expression whose value changes with each setting on which durability depends. A session
+/// uses it to notice that the settings have changed since it checked them.
 inline constexpr std::string_view kDurabilitySql =
     "concat_ws(',', current_setting('fsync'), current_setting('full_page_writes'), "
     "current_setting('synchronous_commit'), current_setting('synchronous_standby_names') <> '')";

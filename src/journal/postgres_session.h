@@ -95,8 +95,8 @@ class PostgresSession {
   env::Warnings& warnings_;
   PostgresSchema schema_;
   Offset tail_offset_ = -1;
-  /// The time at which that record was appended, which distinguishes it from another record at the
-  /// same offset.
+  /// The time at which the record at `tail_offset_` was appended, which distinguishes it from
+  /// another record at the same offset.
   std::int64_t tail_at_ = 0;
 
   // The state of the current connection.

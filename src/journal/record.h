@@ -52,7 +52,7 @@ struct ClusterConfig {
   std::uint32_t format = 0;
   std::string cluster;
   std::string secret;
-  bool is_adopted = false;  // the cluster began with data that are not in the journal
+  bool is_adopted = false;  // the cluster began with existing data, which the journal lacks
   std::uint64_t epoch = 0;
   std::string owner;  // empty after a leave
   Duration lease;
@@ -61,8 +61,9 @@ struct ClusterConfig {
   friend bool operator==(const ClusterConfig&, const ClusterConfig&) = default;
 };
 
-/// A summary of the valid recoveries in a journal up to some record. A recovery is an operator's
-/// choice between histories.
+/// A summary of the valid recoveries in a journal up to some record. When the journal has lost
+/// frames that a node still has, an operator chooses whether to continue from the journal or from
+/// that node's data. The record of this choice is a recovery.
 struct Recoveries {
   /// The count grows with each recovery, possibly by more than one.
   std::uint64_t count = 0;

@@ -2,7 +2,8 @@
 #pragma once
 
 // The errors with which a node refuses to follow a journal, because following it would lose
-// acknowledged work or begin a second history. Where the operator has to act, the message says how.
+// acknowledged work or let the nodes' data diverge. Where the operator has to act, the message says
+// how.
 
 #include <cstdint>
 #include <string_view>
@@ -24,7 +25,8 @@ Status DataOfNoCluster();
 /// cluster that could repair the node.
 Status NoCluster(const Status& cause);
 
-// These errors explain why a node is out of sync and needs a copy (README.md).
+// These errors explain why a node is out of sync and needs a copy of another node's data
+// (README.md).
 Status AdoptedDataMissing();
 Status HeadDeleted(Offset wanted, Offset first);
 Status HistoryReplaced();

@@ -2,7 +2,9 @@
 #pragma once
 
 // What a node knows about the repair of its cluster, and the two decisions that depend on it: which
-// copy may replace the node's data, and from which history an operator may continue (README.md).
+// copy of another node's data may replace this node's data, and from which history an operator may
+// continue (README.md). The histories differ when the journal has lost frames that a node still
+// has. The operator's choice is called a recovery.
 //
 // Threading: any thread; these are plain values.
 
@@ -23,7 +25,7 @@ struct RepairState {
   [[nodiscard]] std::vector<StatusRecord> Nodes() const;
   /// Whether an operator has to choose between histories.
   [[nodiscard]] bool NeedsRecovery() const;
-  /// Whether a reachable node has data that the journal continues.
+  /// Whether a reachable node is in sync with the journal, as a standby or as the owner.
   [[nodiscard]] bool HasFollower() const;
   /// The addresses from which this node can request a copy. The owner is last, since it is busiest.
   [[nodiscard]] std::vector<std::string> Donors() const;
@@ -40,7 +42,8 @@ struct RepairState {
   StatusOr<Recovery> Choose(std::string_view from) const;
 
   std::uint64_t cluster_id = 0;
-  /// Whether a hold in the journal blocks claims.
+  /// Whether no node may claim ownership, because some node has reported frames that the journal
+  /// lacks (Chain::Verdict::kHold).
   bool is_held = false;
   StatusRecord own;
   std::vector<StatusRecord> others;

@@ -2,9 +2,10 @@
 #pragma once
 
 // Keeps the status records that a node has recently read, and sends the node's own status records
-// and recoveries, which are not links of the chain. The nodes of a healthy cluster write neither.
+// and recoveries. Nodes use these two kinds of record to repair a cluster (status_record.h), so the
+// nodes of a healthy cluster write neither. They are not links of the chain (chain.h).
 //
-// Threading: one thread. Times are values of ClockReading::passed.
+// Threading: one thread. Times are values of the monotonic clock (ClockReading::passed).
 
 #include <cstdint>
 #include <map>
@@ -32,7 +33,8 @@ class StatusBoard {
   /// Whether an out-of-sync node has reported within kLifetime, so that this node should respond.
   [[nodiscard]] bool is_requested(Duration now) const { return now < requested_until_; }
   /// Returns true if `grant` is in the current status record of a reachable node and has not been
-  /// taken before.
+  /// taken before. A grant is the digest of a token with which a node requests a copy of this
+  /// node's data. Finding it in the journal proves that the requester can write to the journal.
   bool TakeGrant(const std::string& grant, Duration now);
 
   /// When this node's next status record is due, if it has a reason to write one.

@@ -2,8 +2,9 @@
 #pragma once
 
 // The two kinds of record with which the nodes repair a cluster (docs/format/journal.md). A status
-// record tells the other nodes about its writer. A recovery is an operator's choice between
-// histories.
+// record tells the other nodes about its writer. A recovery records an operator's choice between
+// histories, after the journal has lost frames: the cluster continues either from the journal or
+// from a node's data.
 //
 // Threading: any thread; the functions are pure.
 // Failure: decoding returns DATA_LOSS for a truncated body.
@@ -48,10 +49,13 @@ struct StatusRecord {
   /// The last frame of the writer's data.
   FrameMark data;
   /// The journal's last frame and its recoveries, as far as the writer knows. An out-of-sync node
-  /// reads only the last records, so it learns both from the status records of others.
+  /// reads only the last records, so it learns these two values from the status records of other
+  /// nodes.
   FrameMark journal;
   Recoveries recoveries;
-  /// The digest of a token with which the writer is about to request a copy, or empty.
+  /// The digest of a token with which the writer is about to request a copy of another node's data,
+  /// or empty. It lets that node check that the request comes from a node that can write to the
+  /// journal.
   std::string grant;
   /// A text that tells the operator what the node is doing or waiting for.
   std::string activity;
@@ -73,7 +77,8 @@ struct Recovery {
   friend bool operator==(const Recovery&, const Recovery&) = default;
 };
 
-/// A status record is stored as a probe with a body, so that releases up to 0.2.0 skip it.
+/// A status record is stored as a record of Kind::kProbe with a body, so that releases up to 0.2.0
+/// skip it.
 [[nodiscard]] inline bool IsStatusRecord(const Record& record) {
   return record.header.kind == Kind::kProbe && !record.body.empty();
 }

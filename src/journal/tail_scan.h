@@ -2,8 +2,9 @@
 #pragma once
 
 // Collects what an out-of-sync node learns from the last records of the journal: to which cluster
-// the journal belongs, and which recoveries operators have written. Such a node cannot follow the
-// chain, so it has no other way to learn this.
+// the journal belongs, and which recoveries operators have written (status_record.h). An
+// out-of-sync node cannot follow the chain of valid records (chain.h), so it has no other way to
+// learn these facts.
 //
 // Threading: one thread. The class is a pure state machine.
 
@@ -25,7 +26,8 @@ class TailScan {
       : cluster_id_(cluster_id), read_to_min_(from), recoveries_(known) {}
 
   /// Learns or checks the id of the cluster from a record. Returns false for a stray record, which
-  /// proves nothing about the journal.
+  /// proves nothing about the journal. Its writer lost the race to found the cluster, or was
+  /// following records that this journal does not have.
   /// Errors: FAILED_PRECONDITION if the record shows that the journal belongs to another cluster.
   StatusOr<bool> Identify(Offset offset, const Header& header);
   void Learn(const Recoveries& known);
@@ -39,8 +41,9 @@ class TailScan {
  private:
   std::uint64_t cluster_id_;
   bool is_identified_ = false;
-  /// The scan has seen no recovery that could be valid from this offset on. A new recovery is
-  /// therefore certain to be valid if its writer had read up to here.
+  /// A recovery is void if its writer had not read the previous valid recovery. From this offset
+  /// on, the scan has seen no recovery that could be valid. A new recovery is therefore certain to
+  /// be valid if its writer had read up to here.
   Offset read_to_min_;
   Recoveries recoveries_;
 };
