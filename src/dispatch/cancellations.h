@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Remembers the queues whose attempts were cancelled. Each cancellation increments a counter, the
-// generation. An attempt notes the generation when it starts, and is cancelled if its queue has a
-// cancellation with a higher generation. A cancellation therefore reaches an attempt wherever it
-// is: waiting for a token, for a thread or for a response.
+// Remembers the queues whose attempts were cancelled. Cancellations are numbered, and the number of
+// the latest one is called the generation. An attempt stores the generation when it starts, and is
+// cancelled if its queue has a cancellation with a higher number. A cancellation therefore reaches
+// an attempt wherever it is: waiting for a token, for a thread or for a response.
 //
 // Threading: any thread may call the methods. IsCancelled takes no lock for an attempt that started
 // after the last cancellation.

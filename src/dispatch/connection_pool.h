@@ -9,8 +9,8 @@
 // by attaching to that share, and destroying the share closes the connection (docs/adr/0009).
 //
 // A connection is normally closed after `idle_time_max`, the idle time that is assumed to be safe.
-// A few connections of each destination stay open longer. They show how long the destination keeps
-// idle connections, and they are reused within that time (idle_limit.h).
+// A few connections of each destination stay open longer. By watching when the destination closes
+// them, the pool learns how long idle connections can safely be reused (idle_limit.h).
 //
 // Threading: a pool is used by one thread, and must never be called from a callback of libcurl.
 // Ownership: a connection belongs to its transfer from Take or Create until Return.
@@ -35,8 +35,11 @@
 namespace sluice::dispatch {
 
 struct PooledConnection {
+  /// The scheme, host and port that the connection leads to, and how they are reached
+  /// (route_cache.h).
   std::shared_ptr<const Route> route;
-  /// No easy handle may be attached when the share is destroyed.
+  /// The libcurl share that holds the connection. No easy handle may be attached when the share is
+  /// destroyed.
   std::unique_ptr<CURLSH, net::FreeWith<curl_share_cleanup>> share;
   /// The verification of the server's certificate, or null if the connection does not use TLS.
   std::shared_ptr<const Verification> verification;
@@ -51,9 +54,11 @@ struct PooledConnection {
   /// `idle_time_max`.
   Duration long_idle;
   /// A pointer to this connection that is set while the connection is "on trial", which means that
-  /// the pool checks on it after a delay. A connection is on trial during its first request, during
-  /// a request after a long idle time, and while it is idle and may be blocking a receiver that
-  /// serves one connection at a time. Resetting the pointer cancels the checks.
+  /// the pool checks on it after a delay. Resetting the pointer cancels the check. There are three
+  /// cases. A slow first request may mean that the receiver serves one connection at a time and is
+  /// blocked by an idle one. A slow request after a long idle time may mean that a NAT has dropped
+  /// the connection. And a connection that stays idle may itself be blocking a receiver that serves
+  /// one connection at a time.
   std::shared_ptr<PooledConnection*> trial;
 };
 
@@ -65,7 +70,8 @@ class ConnectionPool {
 
   /// Returns the most recently used connection of `route` that is fit for a request, or null. If
   /// `is_last_attempt` is true, the pool does not return a connection that has been idle for
-  /// `idle_time_max` or longer, because a NAT may have dropped it.
+  /// `idle_time_max` or longer, because a NAT may have dropped it, and the failed request would not
+  /// be retried.
   [[nodiscard]] std::unique_ptr<PooledConnection> Take(const Route& route, bool is_last_attempt,
                                                        env::MonotonicTime now);
   /// Returns a connection that libcurl will open for its first request.

@@ -39,13 +39,15 @@ class CurlReactor {
   /// refuses the connection.
   [[nodiscard]] CURL* NewHandle();
   /// Opens a socket for a connection. On failure, returns CURL_SOCKET_BAD and sets errno. The error
-  /// is EMFILE if no descriptors are left apart from the reserve (descriptor_budget.h).
+  /// is EMFILE if no descriptors are left apart from those that are reserved for the server's files
+  /// (descriptor_budget.h).
   [[nodiscard]] curl_socket_t OpenSocket(const curl_sockaddr& address);
   /// Returns whether OpenSocket would find a free descriptor now.
   [[nodiscard]] bool HasDescriptor() const;
 
   /// Returns the time at which input arrived on the idle connection `fd`, or nullopt if Run has
-  /// seen no input. Such input usually means that the peer has closed the connection.
+  /// seen no input. Input on an idle connection usually means that the peer has closed the
+  /// connection.
   [[nodiscard]] std::optional<env::MonotonicTime> IdleInputAt(int fd) {
     return SlotOf(fd).input_at;
   }

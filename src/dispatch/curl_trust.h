@@ -36,9 +36,10 @@ class CurlTrust {
   CurlTrust(const CurlTrust&) = delete;
   CurlTrust& operator=(const CurlTrust&) = delete;
 
-  /// Turns on verification for one connection. Returns the generation of the trusted certificates,
-  /// with which the caller can later ask the store whether they have changed. A caller that
-  /// replaces CURLOPT_SSL_CTX_FUNCTION must call this method from its own function.
+  /// Turns on verification for one connection. Returns a version number of the trusted
+  /// certificates, with which the caller can later ask the net::TrustStore whether they have
+  /// changed. A caller that replaces CURLOPT_SSL_CTX_FUNCTION must call this method from its own
+  /// function.
   /// Errors: the error of the net::TrustStore, if the store has never loaded any certificates.
   StatusOr<std::uint64_t> RequireVerification(SSL_CTX* context, env::MonotonicTime now) const;
 

@@ -19,8 +19,9 @@ using sluice::kJobHeader;
 /// The User-Agent of every push.
 inline constexpr std::string_view kPushUserAgent = "Sluice-Pubsub";
 
-/// The header that the admin API adds to its 403 response when it denies a delivery. The sender
-/// then suggests an allow rule in the attempt's error message.
+/// The header that the admin API adds to its 403 response when it denies a delivery. The sender can
+/// then tell this denial from any other 403, and its error message suggests the rule
+/// (outbound_policy.h) that would allow the delivery.
 inline constexpr const char* kDeliveryDeniedHeader = "Sluice-Delivery-Denied";
 
 }  // namespace sluice::dispatch

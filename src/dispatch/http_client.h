@@ -59,9 +59,9 @@ class HttpClient {
   /// Aborts the open exchanges whose IsCancelled returns true. Does not wait for them to end.
   void EndCancelled();
 
-  /// Stops accepting exchanges, waits at most `grace` for the open exchanges, and then ends the
-  /// rest without calling Finished. The call blocks, and it is safe to repeat. It must not be made
-  /// on one of the client's threads, or by two threads at a time.
+  /// Stops accepting exchanges, waits at most `grace` for the open exchanges, and then ends any
+  /// that are still open without calling Finished. The call blocks, and it is safe to repeat. It
+  /// must not be made on one of the client's threads, or by two threads at a time.
   void Stop(Duration grace);
 
   [[nodiscard]] Stats stats() const;

@@ -6,11 +6,11 @@
 //
 // The connector gives libcurl one address of the host at a time. If libcurl 7.88 gets a list, it
 // closes the socket of an address that has failed, but opens the socket for the next address only
-// when some other timer fires.
+// when one of its timers happens to fire, which delays the request.
 //
-// The outbound policy sees each address just before its socket is opened, so a name cannot change
-// its address between check and use. A proxy resolves names itself, so the connector checks all
-// addresses of the name before it sends a request through a proxy.
+// The outbound policy (outbound_policy.h) sees each address just before its socket is opened, so a
+// name cannot change its address between check and use. A proxy resolves names itself, so the
+// connector checks all addresses of the name before it sends a request through a proxy.
 //
 // Threading: a connector is used by one thread.
 
@@ -48,7 +48,7 @@ class HttpConnector {
   HttpConnector(const HttpConnector&) = delete;
   HttpConnector& operator=(const HttpConnector&) = delete;
 
-  /// Begins a request on `route`.
+  /// Begins a request to the scheme, host and port that `route` describes (route_cache.h).
   void Reset(std::shared_ptr<Route> route, bool is_last_attempt, env::MonotonicTime now);
   /// Attaches a connection to the handle, if that is possible now.
   Step Attach(env::MonotonicTime now);

@@ -40,7 +40,8 @@ struct HttpRequestParts {
   /// If false, a redirect response is the result, even if the client is set to follow redirects.
   bool may_redirect = true;
   bool is_signed = false;
-  /// Whether a failure might not be retried. If so, the request avoids long-idle connections.
+  /// Whether a failure might not be retried. If so, the request avoids connections that have been
+  /// idle for long, because they may be broken.
   bool is_last_attempt = false;
   bool has_token = false;
   // Describe sets one of the next two fields if it fails through the server's own fault:
@@ -71,7 +72,8 @@ struct HttpResult {
   bool is_unreachable = false;
   /// Whether nothing was sent for a reason on this server's side (local_failures.h).
   bool is_local = false;
-  /// If this delay is not zero, the attempt does not count, and is repeated after the delay.
+  /// If this delay is not zero, the attempt does not count towards the retry limits, and is
+  /// repeated after the delay. It is set only for a local failure.
   Duration repeat_after = absl::ZeroDuration();
   /// The URL of the request, or empty if Describe has not given one. After a redirect, it is only
   /// the origin of the last request: the rest comes from a response, which not everyone may read.

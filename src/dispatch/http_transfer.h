@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A libcurl easy handle together with the state of one request. A transfer turns an exchange into a
-// libcurl request, and libcurl's response into a result; CurlReactor runs it. Transfers are reused,
-// because creating a handle costs about a tenth as much as a request.
+// A libcurl easy handle together with the state of one request. A transfer turns an exchange
+// (http_exchange.h) into a libcurl request, and libcurl's response into a result; CurlReactor runs
+// it. Transfers are reused, because creating a handle costs about a tenth as much as a request.
 //
 // A "hop" is one request on the wire: the original request, or one that follows a redirect.
 //
@@ -83,8 +83,8 @@ class HttpTransfer {
   State StartHop(env::MonotonicTime now);
   State Connect(env::MonotonicTime now);
   void Send(env::MonotonicTime now);
-  /// Returns whether a request that was not sent might have been sent at another address of the
-  /// host.
+  /// Returns whether the address may be the reason why the request was not sent, so that another
+  /// address of the host is worth trying.
   [[nodiscard]] bool IsFaultOfAddress() const;
   /// Turns the request into the one that the response redirects to. Returns false if there is no
   /// redirect to follow.
@@ -104,7 +104,8 @@ class HttpTransfer {
   /// Works like SetHopFailure, but the message also names the proxy if there is one.
   void SetRouteFailure(std::string_view why);
   /// Records that the host to connect to is unknown or accepts no connection. If that host is a
-  /// proxy, the failure is also marked as local, because the proxy is our own responsibility.
+  /// proxy, the failure is also marked as local (local_failures.h), because the proxy is our own
+  /// responsibility.
   void MarkUnreachable();
   void MarkLocal(LocalCause cause);
   void MarkLocal(LocalCause cause, Duration age);

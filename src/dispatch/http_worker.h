@@ -3,8 +3,8 @@
 
 // One sending thread of an HttpClient, with its own event loop, connections and caches.
 //
-// Threading: any thread may call the methods. The worker calls the methods of an exchange on its
-// own thread.
+// Threading: any thread may call the methods. The worker calls the methods of an exchange (a
+// request, see http_exchange.h) on its own thread.
 // Ownership: an exchange belongs to the worker from Submit until it is finished or abandoned.
 
 #include <atomic>
@@ -32,15 +32,16 @@ class HttpWorker {
  public:
   using OnClosed = std::function<void(const HttpExchange&)>;
 
-  /// The worker takes its share of the limits in `options`, which must outlive it. It calls
-  /// `on_closed` just before it finishes an exchange.
+  /// The limits in `options` are for the whole client, and the worker takes its share of them.
+  /// `options` must outlive the worker. It calls `on_closed` just before it finishes an exchange.
   HttpWorker(const HttpClientOptions& options, OnClosed on_closed);
   HttpWorker(const HttpWorker&) = delete;
   HttpWorker& operator=(const HttpWorker&) = delete;
 
   /// Queues an exchange; call Wake afterwards. `destination` is a hash of the exchange's host and
-  /// port, by which destinations take turns. If `is_refused` is true, the exchange is not sent, but
-  /// finished with a failure that names `in_flight_max`.
+  /// port. Destinations take turns, so that a burst for one of them does not delay the others. If
+  /// `is_refused` is true, the exchange is not sent, but finished with a failure that names
+  /// `in_flight_max`.
   /// Requires: Stop has not been called.
   void Submit(std::size_t destination, std::unique_ptr<HttpExchange> exchange, bool is_refused);
   void Wake() { reactor_.Wake(); }

@@ -20,8 +20,9 @@ inline constexpr Duration kIdleWatchMax = absl::Seconds(60);
 
 class IdleLimit {
  public:
-  /// Returns how long a connection may have been idle and still be reused. The result is `assumed`
-  /// until something is known about the destination.
+  /// Returns how long a connection may have been idle and still be reused. The result is `assumed`,
+  /// the idle time that is taken to be safe for any destination, until something is known about the
+  /// destination.
   [[nodiscard]] Duration Get(Duration assumed, env::MonotonicTime now) const;
   [[nodiscard]] bool is_announced() const { return announced_ != absl::InfiniteDuration(); }
   /// Returns whether the limit may rise above `assumed`, so that a connection is worth keeping
@@ -37,7 +38,8 @@ class IdleLimit {
   /// Records the Server header of a response, which can reveal a server that handles one connection
   /// at a time.
   void Identified(std::string_view server);
-  /// Records that a response has arrived while another connection to the receiver was open.
+  /// Records that a response has arrived while another connection to the receiver was open, which
+  /// proves that the receiver serves several connections at a time.
   void ServedConcurrently() { is_concurrent_ = true; }
   /// Records the value of a response's Keep-Alive header, which can announce the receiver's
   /// timeout.

@@ -2,9 +2,10 @@
 #pragma once
 
 // Tracks local failures, which are this server's own fault: nothing was sent, and the receiver
-// cannot have caused the failure. During the first hour of a cause, the attempts that it fails do
-// not count against the retry limits, which gives an operator time to repair it. Once a request
-// gets past the cause, the next such failure begins a new hour.
+// cannot have caused the failure. Each failure has a cause (LocalCause), such as a missing secret.
+// For the first hour in which a cause is present, the attempts that fail because of it do not count
+// against the retry limits, which gives an operator time to repair it. The hour starts over once a
+// request shows that the cause is gone.
 //
 // Threading: any thread may call the methods.
 
@@ -49,9 +50,10 @@ class LocalFailures {
   LocalFailures(bool is_strict, Observer observer)
       : is_strict_(is_strict), observer_(std::move(observer)) {}
 
-  /// Notes that `cause` is present, and returns how long it has been present.
+  /// Records that `cause` is present, and returns how long it has been present.
   Duration Persists(LocalCause cause, env::MonotonicTime now);
-  /// Notes that a request has got past `cause`. This is cheap enough to call for every request.
+  /// Records that `cause` is gone, because a request that it would have stopped is being sent. This
+  /// is cheap enough to call for every request.
   void Cleared(LocalCause cause) {
     std::atomic<env::MonotonicTime>& since = StateOf(cause).since;
     if (since.load() != kAbsent) since = kAbsent;

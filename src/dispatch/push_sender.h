@@ -17,14 +17,15 @@ namespace sluice::dispatch {
 
 class PushSender final : public engine::PushDispatcher {
  public:
-  /// Without a token source, pushes that need a token fail. The source and the worker in `tokens`
-  /// must outlive this object, and the worker's jobs must end before this object is destroyed.
+  /// `tokens` provides bearer tokens (token_exchange.h). Without a token source, pushes that need a
+  /// token fail. `tokens.source` and `tokens.worker` must outlive this object, and the worker's
+  /// jobs must end before this object is destroyed.
   explicit PushSender(const HttpClient::Options& options, DispatchTokens tokens = {});
   ~PushSender() override;
 
   void Start(core::StartPush push, Finished finished) override;
-  /// Waits at most `grace` for the open pushes, then interrupts the rest. The call blocks, and must
-  /// not be made from `finished`.
+  /// Waits at most `grace` for the open pushes, then interrupts any that are still open. The call
+  /// blocks, and must not be made from `finished`.
   void Stop(Duration grace) { client_.Stop(grace); }
   /// Returns the number of pushes that Stop has ended without an outcome.
   [[nodiscard]] std::uint64_t abandoned() const { return client_.stats().abandoned; }

@@ -5,7 +5,8 @@
 // followed.
 //
 // Google turns a POST into a GET after 301 and 302. A 200 response to that GET completes a task
-// whose handler never received its body, so Sluice does the same only in strict mode.
+// whose handler never received its body, so Sluice changes the method only in strict mode
+// (`--strict`), in which it behaves as Google does.
 //
 // Threading: FollowRedirect keeps no state, so any thread may call it.
 

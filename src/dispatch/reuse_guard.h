@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Stops the reuse of a destination's connections for a while if its responses spoil them. For
-// example, a receiver may send a body with the status 204, and the next request on that connection
-// then reads the body as its response, or finds the connection closed.
+// Stops the reuse of a destination's connections for a while if its responses leave them unusable.
+// For example, a receiver may send a body with the status 204, and the next request on that
+// connection then reads the body as its response, or finds the connection closed.
 //
 // A handshake for every request is expensive, so the guard acts only after two incidents. An
 // incident is a connection that breaks on its first reuse. The second connection counts only if it
-// was opened after the first had broken.
+// was opened after the first had broken, because one event, such as a restart of the receiver, can
+// break many connections at once.
 //
 // The class does no I/O and reads no clock; callers pass the time.
 

@@ -34,8 +34,8 @@ using SecretTable = std::map<std::string, SecretLine, std::less<>>;
 /// Errors: INVALID_ARGUMENT, with the number of the invalid line.
 StatusOr<SecretTable> ParseSecretTable(std::string_view file);
 
-/// Returns the signing key for `label`, which is the HMAC of the label under `secret`. Returns the
-/// secret itself if the label is empty.
+/// Returns the signing key for `label`, which is the HMAC of the label under `secret`. Labels let
+/// one secret give each receiver a key of its own. Returns the secret itself if the label is empty.
 [[nodiscard]] std::string DeriveSigningKey(const std::string& secret, std::string_view label);
 
 /// Returns a key in the form that users see: `whsec_` followed by the key in base64.
@@ -52,8 +52,9 @@ class SigningSecrets final : public core::SecretDirectory {
   [[nodiscard]] std::shared_ptr<const SecretLine> Find(std::string_view name,
                                                        std::string_view queue) const;
 
-  /// Notes that an attempt needs the secret `name`, which is missing. Returns the time since an
-  /// attempt first found it missing.
+  /// Records that an attempt needs the secret `name`, which is missing. Returns the time since an
+  /// attempt first found it missing, which decides whether the failed attempt counts
+  /// (local_failures.h).
   Duration NoteMissing(std::string_view name, Time now) const;
 
  private:

@@ -39,8 +39,8 @@ struct DispatchStats {
   /// The attempts that got no outcome because the dispatcher was stopped.
   std::uint64_t attempts_abandoned = 0;
   std::uint64_t connections_opened = 0;
-  /// The number of local failures for each cause. Unlike the other fields, this one includes
-  /// pushes.
+  /// The number of failures that were this server's own fault, for each cause (local_failures.h).
+  /// Unlike the other fields, this one includes pushes.
   LocalFailureCounts local_failures = {};
   /// The number of responses, indexed by the first digit of the status. Index zero counts statuses
   /// outside the range from 100 to 599.

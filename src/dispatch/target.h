@@ -41,8 +41,8 @@ struct Target {
 
 /// Returns the target of `attempt`.
 /// Errors: INVALID_ARGUMENT if UrlForRequest rejects the URL. NOT_FOUND if an App Engine service
-/// has no address. In strict mode, also INVALID_ARGUMENT if the URL has a malformed percent escape,
-/// or if the task has a body and its queue sets a method that cannot have one.
+/// has no address. In strict mode (`--strict`), also INVALID_ARGUMENT if the URL has a malformed
+/// percent escape, or if the task has a body and its queue sets a method that cannot have one.
 [[nodiscard]] StatusOr<Target> TargetOf(const core::StartAttempt& attempt,
                                         const TargetOptions& options);
 

@@ -30,8 +30,9 @@ namespace sluice::dispatch {
 
 class TaskDispatcher final : public engine::Dispatcher {
  public:
-  /// Without a token source, attempts that need a token fail. The source and the worker in `tokens`
-  /// must outlive this object, and the worker's jobs must end before this object is destroyed.
+  /// `tokens` provides bearer tokens (token_exchange.h). Without a token source, attempts that need
+  /// a token fail. `tokens.source` and `tokens.worker` must outlive this object, and the worker's
+  /// jobs must end before this object is destroyed.
   explicit TaskDispatcher(const HttpClient::Options& options, TargetOptions targets = {},
                           DispatchTokens tokens = {});
   /// Calls Stop without a grace period.
@@ -41,8 +42,8 @@ class TaskDispatcher final : public engine::Dispatcher {
   void Start(core::StartAttempt attempt, Finished finished) override;
   void Cancel(const QueueName& queue) override;
 
-  /// Waits at most `grace` for the open attempts, then interrupts the rest. The call blocks, and
-  /// must not be made from `finished`.
+  /// Waits at most `grace` for the open attempts, then interrupts any that are still open. The call
+  /// blocks, and must not be made from `finished`.
   void Stop(Duration grace);
 
   [[nodiscard]] DispatchStats stats() const;

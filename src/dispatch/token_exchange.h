@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The base class for an exchange that may carry a bearer token. Task attempts and pushes both use
-// it.
+// The base class for an exchange (an outgoing request, see http_exchange.h) that may carry a bearer
+// token. Task attempts and pushes both use it.
 //
 // Signing a token takes longer than sending a request, so it happens on separate threads
 // (DispatchTokens::worker). A request whose token is cached bypasses those threads, and never waits

@@ -18,15 +18,16 @@ namespace sluice::dispatch {
 /// override replaces the host, the user and password are removed from the URL, because they were
 /// meant for the original host.
 ///
-/// An empty path or query in the override normally has no effect, because clients send empty
-/// messages without meaning to clear anything. If `empty_clears` is true, it clears that part of
-/// the URL.
+/// An empty path or query in the override normally has no effect, because clients send these fields
+/// empty without meaning to clear anything. If `empty_clears` is true, it clears that part of the
+/// URL.
 /// Errors: INVALID_ARGUMENT if the scheme of `url` is neither http nor https.
 [[nodiscard]] StatusOr<std::string> OverrideUrl(std::string_view url, const core::UriOverride& uri,
                                                 bool empty_clears);
 
 /// Returns whether OverrideUrl would add a query, in the mode IF_NOT_EXISTS, to a URL that has a
-/// path. Google treats such a URL as complete, and adds no query.
+/// path. Google treats a URL with a path as complete and adds no query, so the caller uses this
+/// function to detect where Sluice differs.
 [[nodiscard]] bool AddsQueryToPath(std::string_view url, const core::UriOverride& uri);
 
 }  // namespace sluice::dispatch

@@ -65,7 +65,8 @@ class KeyRing {
   /// Errors: the same as for Open.
   Status Load();
 
-  /// Checks that the next start would find the keys that are in use.
+  /// Checks that the key file is still intact, so that the next start would find the keys that are
+  /// in use.
   /// Requires: `Options::files` is not null.
   /// Errors: DATA_LOSS if the file is damaged, or if it is missing although there are keys.
   Status CheckFile();

@@ -26,7 +26,8 @@
 namespace sluice::dispatch {
 
 inline constexpr Duration kTokenLifetime = absl::Hours(1);
-/// A cached token that expires sooner than this is not used.
+/// A cached token that expires sooner than this is not used, so that a token is still valid when
+/// the handler checks it.
 inline constexpr Duration kTokenReserve = absl::Minutes(15);
 
 inline constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
