@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects the parts of access control, and logs the requests that it denies.
+// Assembles access control from the objects that authenticate callers and check their permissions,
+// and logs the requests that it denies.
 //
-// Threading: call Start and Reload on the server's thread. Any thread may call the other methods.
+// Threading: call Start and Reload on the thread that starts and stops the server. Any thread may
+// call the other methods.
 // Ownership: the dependencies must outlive this object, and this object must outlive the services
 // and the network server.
 // Failure: access_sources.h describes what happens when tokens or keys cannot be read.
@@ -48,7 +50,8 @@ class AccessControl {
   /// at URLs, are reloaded in the background.
   void Reload(const Settings& settings);
 
-  /// Clears the caches of stored policies and queue settings, after a reset.
+  /// Clears the caches of stored policies and queue settings, after POST /reset has discarded all
+  /// data.
   void ForgetResources();
 
   [[nodiscard]] front::EntryGuard* guard() { return &guard_; }

@@ -23,7 +23,8 @@ namespace sluice::server {
 
 inline constexpr char kSharedDeclarationsName[] = "declarations";
 
-/// Identifies the declarations of a configuration file, including those for other shards.
+/// Identifies one version of the declarations in a configuration file, including those for other
+/// shards, so that nodes can tell whose file is newer.
 struct DeclaredVersion {
   [[nodiscard]] static DeclaredVersion Of(const config::Config& config, Time read_at);
 
@@ -42,8 +43,9 @@ class AppliedDeclarations {
   /// recently than this node's file.
   [[nodiscard]] bool IsOutdated(Time now) const;
   /// Marks each unchanged declaration as `only_creates`, so that an existing resource keeps its
-  /// settings and state. If a declaration said "running" before and still does, its state is
-  /// cleared, so that a change to its other settings does not end an operator's pause.
+  /// settings and state. If a declaration said "running" before and still does, that state is
+  /// removed from the declaration, so that a change to its other settings does not end an
+  /// operator's pause.
   void KeepSettings(config::Config* declared) const;
   /// Records the declarations as applied. A resource that `failures` names keeps its previous
   /// entry.
@@ -64,8 +66,8 @@ class AppliedDeclarations {
 };
 
 /// Removes from `declared` the declarations that KeepSettings has marked as unchanged and that are
-/// no longer in `on_disk`. Otherwise, a node that has not reloaded its file would recreate a
-/// resource that an operator has just retired.
+/// no longer in `on_disk`, the current content of the configuration file. Otherwise, a node that
+/// has not reloaded its file would recreate a resource that an operator has just retired.
 void OmitWithdrawn(const config::Config& on_disk, config::Config* declared);
 
 }  // namespace sluice::server

@@ -73,7 +73,7 @@ class CopyFetcher {
   env::Backoff backoff_{{.initial = absl::Seconds(1), .max = absl::Minutes(1)}};
   /// The time of the next attempt. It has the default value while the node needs no copy.
   env::MonotonicTime try_at_;
-  /// The nodes that could provide a copy at the last attempt.
+  /// The nodes that were able to provide a copy at the time of the last attempt.
   std::vector<std::string> donors_;
   std::map<std::string, Status> rejected_backups_;  // by path
   env::ThreadPool thread_{{.name = "copy-fetcher"}};

@@ -2,9 +2,9 @@
 #pragma once
 
 // Writes and reads the damage mark, a file with which a node that has found damage tells its next
-// start to fetch a copy of the data. The mark counts for only one start: if no copy is available,
-// the node comes back with its own data, most of which is intact. The file is in the log's folder,
-// so it disappears together with the damaged data.
+// start to fetch a copy of the data (copy_fetcher.h). The mark counts for only one start: if no
+// copy is available, the node comes back with its own data, most of which is intact. The file is in
+// the log's folder, so it disappears together with the damaged data.
 //
 // Threading: any thread; the functions block.
 

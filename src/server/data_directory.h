@@ -39,7 +39,8 @@ class DataDirectory {
   /// and kOther for a file.
   static std::optional<Failure> Check(env::FileSystem& files, const std::string& path);
 
-  /// Creates the directory if necessary, locks it, and installs a committed copy if there is one.
+  /// Creates the directory if necessary, locks it, and replaces the data if a complete copy is
+  /// waiting to be installed (data_replacement.h).
   /// Failures: the same as Check, kDataInUse if another process holds the lock, and kOther for I/O
   /// errors.
   static std::variant<DataDirectory, Failure> Open(env::FileSystem& files, const std::string& path);

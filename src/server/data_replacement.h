@@ -2,7 +2,9 @@
 #pragma once
 
 // Replaces the content of a data directory with a copy, in steps that a crash may interrupt at any
-// point (docs/format/journal.md). The directory itself stays, since it is often a mount point.
+// point (docs/format/journal.md). The copy is first written into a subfolder, then committed, which
+// marks it as complete, and finally installed in place of the old data. The directory itself stays,
+// since it is often a mount point.
 //
 // Threading: call these functions from one thread, while holding the lock of the directory.
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Applies the resources that the settings declare, and logs the changes and the errors.
+// Creates or updates the queues, topics and other resources that the settings declare, and logs the
+// changes and the errors.
 //
 // Threading: any thread except the lane (the engine's thread). The functions block.
 
@@ -28,7 +29,8 @@ std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
 /// Whether one of `failures`, as returned by the two functions above, is about the resource `name`.
 [[nodiscard]] bool IsRefused(const std::string& name, const std::vector<std::string>& failures);
 
-/// Warns that a reload has undone changes that were made through the API.
+/// Warns that a reload of the configuration has undone changes that were made through the API, by
+/// resetting resources to their declared settings.
 ///
 /// Resources that `failures` names are skipped, so pass the failures of both this reload and the
 /// previous one. If this reload refused a declaration, nothing was undone. If the previous reload

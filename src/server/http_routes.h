@@ -94,8 +94,8 @@ class HttpRoutes final : public net::HttpHandler {
   }
 
   /// Whether the request reads only health or public data, and so skips the check of host name and
-  /// origin. Load balancers send health checks with their own host names, and handlers request the
-  /// public keys under the issuer's host name.
+  /// origin. Load balancers send health checks with their own host names, and the targets of tasks
+  /// request the public keys under the token issuer's host name.
   [[nodiscard]] bool IsPublic(const net::HttpRequest& request) const {
     const bool is_read = request.method == "GET" || request.method == "HEAD";
     return is_read &&
@@ -107,10 +107,10 @@ class HttpRoutes final : public net::HttpHandler {
     return !admin::IssuerApi::Owns(path) && !admin::HttpApi::Owns(path) && Rest().Owns(path);
   }
 
-  /// Whether the request must be forwarded to the cluster's owner. A standby itself serves requests
-  /// about this node, "/" for liveness checks, and its view of the cluster, which is needed when
-  /// there is no owner. An owner that has lost its lease also serves the console and the public
-  /// keys.
+  /// Whether the request must be forwarded to the cluster's owner. A standby serves three kinds of
+  /// request itself: requests about the node, "/" for liveness checks, and the request for its view
+  /// of the cluster, which is needed when there is no owner. An owner that has lost its lease also
+  /// serves the console and the public keys.
   [[nodiscard]] bool IsForOtherNode(const net::HttpRequest& request) const {
     if (router_ == nullptr || router_->takes_calls()) return false;
     if (router_->is_serving() && IsPublic(request)) return false;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects the parts that make a server a node of a cluster: journal, node, router and admin API.
-// Logs changes of the cluster, and tells the process when it has to act.
+// Makes a server a node of a cluster. It connects the journal, the engine::ClusterNode that follows
+// the journal, the router that forwards calls to the owner, and the cluster's admin calls. It also
+// logs changes of the cluster, and tells the process when to take over, restart or exit.
 //
-// Threading: call this class on the server's thread. Any thread may use the parts that it exposes.
+// Threading: call this class on the thread that starts and stops the server. Any thread may use the
+// objects that its accessors return.
 // Ownership: the dependencies must outlive this object, and this object must outlive the services
 // and the network server.
 
@@ -86,16 +88,17 @@ class Membership final : private engine::ClusterListener {
 
   // --- After Join ---
 
-  /// Allows the node to be elected, or to fetch a copy of the data. `read_settings` returns the
-  /// settings that a standby must have in common with the owner.
+  /// Allows the node to be elected, or to fetch a copy of the data if it cannot use its own.
+  /// `read_settings` returns the settings that a standby must have in common with the owner.
   /// Requires: the port is open.
   void Begin(std::function<front::cluster::OwnerLink::Settings()> read_settings);
   /// Makes this node serve calls itself instead of forwarding them.
   /// Requires: the engine has taken over.
   void BeginServing();
-  /// Restarts a node with damaged data so that it fetches a copy. Does nothing unless another node
-  /// can serve in the meantime. If the previous start found no copy, it also does nothing for the
-  /// first ten minutes. Any thread may call it.
+  /// Restarts a node with damaged data so that it fetches an intact copy (damage_mark.h). Does
+  /// nothing unless another node can serve in the meantime. If the previous start found no copy, it
+  /// also does nothing for the first ten minutes, so that the node does not restart in a loop. Any
+  /// thread may call it.
   void GiveWay(const Status& damage);
   /// Prepares the node to stop. An owner waits up to `shutdown_grace` for its attempts in flight,
   /// and keeps serving calls meanwhile. After that, if the cluster has a standby, new calls wait

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A proxy for the engine of a cluster node. The real engine exists only after a takeover. The proxy
-// lets a standby build and validate all its services at startup, and keep its sockets when it is
-// elected. Until the takeover, the proxy refuses commands, and a backup copies the standby's data.
+// A proxy for the engine of a cluster node. The real engine exists only after the node has taken
+// over as owner. The proxy lets a standby build and validate all its services at startup, and keep
+// its sockets when it is elected. Until the takeover, the proxy refuses commands, and a backup
+// copies the standby's data.
 //
 // Threading: call TakeOver and Stop from one thread. The other methods follow the rules of Engine.
 // Ownership: the cluster node must outlive this object.

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Starts the parts of a server in order, and shuts them down in two passes, each in reverse order.
-// The first pass stops their work, and the second destroys their objects. Nothing is destroyed
-// until every part has stopped, so a part may call back into a later part until it is stopped
-// itself.
+// Starts and stops the parts of a server. A part is a group of objects that start and stop
+// together, such as the storage, the engine or the port. The parts start in order, and shut down in
+// two passes, each in reverse order. The first pass stops their work, and the second destroys their
+// objects. Nothing is destroyed until every part has stopped, so a part may call back into a later
+// part until it is stopped itself.
 //
 // Threading: use it from one thread.
 // Ownership: the list owns the objects of the parts. The context must outlive the list.

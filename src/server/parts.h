@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Declares the functions that start the parts of a server, and the context through which the parts
-// find each other. server.cc lists the order in which they start.
+// Declares the functions that start the parts of a server, such as its storage, engine and port,
+// and the context through which the parts find each other. server.cc lists the order in which they
+// start.
 //
-// Threading: the start functions run on the server's thread.
+// Threading: the start functions run on the thread that starts and stops the server.
 
 #include <atomic>
 #include <functional>
@@ -73,10 +74,11 @@ struct Host {
 struct Context {
   Context(Settings initial, const Host& provided) : settings(std::move(initial)), host(provided) {}
 
-  /// The server's settings. A reload replaces only `settings.config`, which has the declarations.
+  /// The server's settings. A reload replaces only `settings.config`, which has the declarations:
+  /// the queues, topics and other resources that the settings define.
   Settings settings;
-  /// Held while the declarations are replaced or applied. A reload, a reset and a shard that
-  /// confirms its list do this on different threads.
+  /// Held while the declarations are replaced or applied. That can happen on three different
+  /// threads: during a reload, during a reset, and when a shard begins to serve more resources.
   env::Mutex declarations_mutex;
   const config::ServerOptions& options = settings.options;
   const Host host;
@@ -94,8 +96,8 @@ struct Context {
   /// The id in the data directory's cluster mark (cluster_mark.h). It is 0 if there is no mark, or
   /// if this server is not a cluster node.
   std::uint64_t cluster_id = 0;
-  /// The damage found in data that has a cluster mark. The start continues despite this damage,
-  /// because a copy can replace the data.
+  /// The damage that was found in the data of a cluster node. The start continues despite this
+  /// damage, because the node can replace its data with a copy (copy_fetcher.h).
   Status damage;
   DamageMark damage_mark;
   /// The store, which the engine or the cluster node owns. It is null with in_memory, or if
@@ -143,7 +145,9 @@ struct Context {
   net::GrpcMethods* methods = nullptr;  // valid until OpenPort moves them to the port
   listener::PortServer* port = nullptr;
 
-  // Stopping the port sets these two fields, and stopping the engine then uses them.
+  // Stopping the port sets these two fields, and stopping the engine then uses them. They are the
+  // time that is left for attempts in flight, and the drain of client calls that a cluster's owner
+  // runs in the background.
   Duration attempts_grace = options.shutdown_grace;
   std::future<void> background_drain;
 };

@@ -43,12 +43,14 @@ class Readiness final : public engine::EngineListener {
 
   /// Marks the server as ready. From now on, `http` and `net` report its state to health checks.
   void Begin(admin::HttpApi* http, listener::PortServer* net);
-  /// Pass false while this server is a cluster node that is not serving or does not hold the lease.
+  /// Pass false while this server is a cluster node that is not serving or does not hold the
+  /// owner's lease. gRPC health checks then report that it is not serving.
   void SetActive(bool is_active);
   /// Tells the connected clients to start no more requests on their connections, so that they move
   /// to other nodes.
   void DismissClients();
-  /// Pass true while this server is a shard whose first shard list is not confirmed yet.
+  /// Pass true while this server is a new shard that may not serve yet, because not all shards have
+  /// adopted its first shard list (shards/README.md).
   void SetShardWaiting(bool is_waiting);
   /// Marks the server as stopping. After this call, the arguments of Begin are no longer used.
   void End();

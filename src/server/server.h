@@ -2,8 +2,8 @@
 #pragma once
 
 // A running server, either on its own or as a node of a cluster. A node forwards its calls to the
-// owner until TakeOver. server.cc lists the server's parts in the order in which they start. They
-// stop in reverse order.
+// owner until TakeOver. server.cc lists the server's parts, such as its storage, engine and port,
+// in the order in which they start. They stop in reverse order.
 //
 // Threading: use it from one thread.
 // Ownership: the objects that the Host points to must outlive the server.
@@ -33,7 +33,7 @@ class Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// Lets a standby be elected, or fetch a copy of the data.
+  /// Lets a standby be elected, or fetch a copy of the cluster's data if it cannot use its own.
   void BeginMembership();
   /// Completes the start of a standby that was elected.
   std::optional<Failure> TakeOver();
@@ -43,7 +43,8 @@ class Server {
   /// Applies the resources that `settings` declares. A standby applies them later, when it takes
   /// over. Changes to server options are logged and ignored, since they need a restart.
   void Reload(const Settings& settings);
-  /// Applies the shard list of `settings`, and ignores everything else in them.
+  /// Applies the shard list of `settings`, which says which shard has which resource, and ignores
+  /// all other settings.
   void ReloadShardList(const StatusOr<Settings>& settings);
   /// Reports in the log and the metrics that a reload could not load the settings.
   void RefuseReload(const Status& error);

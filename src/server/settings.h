@@ -54,8 +54,9 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
 [[nodiscard]] std::vector<std::string> Differences(const config::ServerOptions& running,
                                                    const config::ServerOptions& wanted);
 
-/// Logs the warnings about a valid configuration file. Differences from Google go through
-/// `compatibility`, which reports each of its rules only once.
+/// Logs the warnings about a valid configuration file. Declarations that Google would refuse or
+/// treat differently are reported through `compatibility`, which logs each kind of difference only
+/// once.
 void LogNotes(const config::Config& file, const Compatibility& compatibility,
               telemetry::Logger& log);
 

@@ -3,8 +3,9 @@
 
 // Wraps the engine of a shard to guard what it creates. No matter how a command got here, it can
 // only create resources that this shard serves, and they must not refer to resources of another
-// shard. After a restore, nothing is dispatched until the shard list is confirmed, because the
-// restored queues may have moved to another shard.
+// shard. After a restore, nothing is dispatched until all shards have agreed on the list that says
+// which shard has which resource, because the restored queues may have moved to another shard. That
+// agreement is called confirming the list.
 //
 // Threading: the same as Engine.
 // Ownership: `engine` and `ownership` must outlive the commands that are submitted here.

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Connects the parts that make a server a node of a shard, and applies the rules of
-// shards/README.md. It adopts new shard lists, which say which shard has which resource. It
-// confirms a list once every shard has reported that list, and it stores the shard's state before
-// using it. A standby copies the state of its owner.
+// Makes a server a node of a shard, and applies the rules of shards/README.md. It adopts new shard
+// lists, which say which shard has which resource. It confirms a list once every shard has reported
+// that list, and only then serves the resources that the list newly gives it. It stores each new
+// state of the shard before using that state. A standby copies the state of its owner.
 //
-// Threading: call Open, Start, Load and Stop on the server's thread. They block. Background work
-// runs on this object's own thread.
+// Threading: call Open, Start, Load and Stop on the thread that starts and stops the server. They
+// block. Background work runs on this object's own thread.
 // Ownership: the dependencies must outlive this object, and this object must outlive the services
 // and the network server.
 
@@ -60,8 +60,8 @@ class ShardMember {
 
   /// Reads the stored state and adopts the configured list. If that list is refused, the shard
   /// keeps its stored list. If there is no stored list either, a cluster that already has resources
-  /// keeps serving all names, under a list with version 0. A single server fails in that case,
-  /// because its data may be a restored backup.
+  /// keeps serving all resources, under a list with version 0 that has only this shard. A single
+  /// server fails in that case, because its data may be a restored backup.
   /// Requires: the engine is open.
   std::optional<Failure> Open();
   /// Begins to poll the nodes of all shards, and waits up to a second for their first reports.

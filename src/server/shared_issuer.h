@@ -6,7 +6,8 @@
 //
 // Threading: any thread. The functions block. SyncSigningKeys, ShareSigningKeys and SharedIssuerUrl
 // may only be called on a node that has taken over.
-// Failure: these three functions can fail in the same ways as ClusterNode::WriteShared.
+// Failure: SyncSigningKeys, ShareSigningKeys and SharedIssuerUrl can fail in the same ways as
+// ClusterNode::WriteShared.
 
 #include <memory>
 #include <string>
@@ -20,7 +21,8 @@
 namespace sluice::server {
 
 /// Writes the cluster's keys to the file at `path`. If the cluster has no keys yet, it takes the
-/// keys from that file instead. The file exists if the cluster adopted a server's data.
+/// keys from that file instead. The file exists if the cluster was founded on the data of a single
+/// server.
 Status SyncSigningKeys(engine::ClusterNode& node, env::FileSystem& files, const std::string& path);
 
 /// Stores `keys` for later owners. It implements dispatch::KeyRing::Options::share.
@@ -28,7 +30,8 @@ Status ShareSigningKeys(engine::ClusterNode& node, std::string keys);
 
 /// Returns `tokens.issuer` if it is set. Otherwise, returns the URL of the first owner that ran
 /// without this setting.
-/// Errors: also INVALID_ARGUMENT if access control trusts that owner's URL as an issuer.
+/// Errors: besides the errors of ClusterNode::WriteShared, INVALID_ARGUMENT if access control
+/// trusts that owner's URL as an issuer.
 StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,
                                       const config::ServerOptions& options);
 

@@ -3,7 +3,8 @@
 
 // Reads the file that dispatch.signing_secrets names, and reloads it when it changes.
 //
-// Threading: call Load on the server's thread. Any thread may call the other methods.
+// Threading: call Load on the thread that starts and stops the server. Any thread may call the
+// other methods.
 // Ownership: the file system and the log must outlive this object.
 // Failure: a reload that fails is logged once, and the previous secrets stay in use.
 

@@ -4,7 +4,7 @@
 // Implements `sluice serve --check`, which finds what would keep a server from starting with the
 // given settings. The check binds no port, opens no connection, and neither locks nor writes a
 // file, so it can run beside the server. It therefore cannot detect a port in use, damaged data or
-// an unreachable broker.
+// an unreachable journal.
 //
 // Threading: call it from one thread. It blocks.
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the backups in a bucket or a folder, for a restore and for a node that needs a copy.
+// Reads the backups in a bucket or a folder, for a restore and for a cluster node that must replace
+// its data with a copy.
 //
 // Threading: use an archive from one thread. Calls block.
 // Ownership: an archive must outlive the sources that its Read method returns.
@@ -20,19 +21,22 @@
 namespace sluice::server {
 
 struct StoredBackup {
-  /// The name that the successive backups of one server share. In a bucket, it is the generation
-  /// (generation.h). In a folder, it is the id of the data.
+  /// The name that the successive backups of one server share. In a bucket, it is the name of the
+  /// server's generation, the folder of the bucket to which it writes (generation.h). In a local
+  /// folder, it is an id that is derived from the server's data directory.
   std::string series;
   Time time;
-  std::string place;     // the path or URL of the backup
-  std::string manifest;  // the manifest's name in the bucket; empty for a plain folder
+  std::string place;  // the path or URL of the backup
+  /// The name in the bucket of the backup's manifest, which lists its files (manifest.h). It is
+  /// empty for a backup in a plain folder.
+  std::string manifest;
   /// The time at which the bucket got the manifest, by the bucket's clock. The epoch if unknown.
   Time written_at = {};
 };
 
 struct OpenedBackup {
-  /// The files of the backup. Any number of threads may read them. Each piece that comes from a
-  /// bucket is checked against its digest.
+  /// The files of the backup. Any number of threads may read them. A bucket stores each file in
+  /// pieces, and each piece is checked against its digest when it is read.
   std::unique_ptr<front::cluster::CopySource> source;
   ClusterMark mark;
 };
@@ -41,7 +45,8 @@ struct OpenedBackup {
 /// called on any thread.
 using AcceptDamage = std::function<void(const Status&)>;
 
-/// Returns the suffix of the name of a cluster's generation, to which all its owners write.
+/// Returns the suffix with which the name of a cluster's generation ends. All owners of the cluster
+/// write to that one generation.
 [[nodiscard]] std::string GenerationSuffixOf(std::uint64_t cluster_id);
 
 /// Returns the names of the manifests in a generation, oldest first.

@@ -46,7 +46,8 @@ class AwsCredentials {
   StatusOr<AwsKeys> OfContainer() const;
   StatusOr<AwsKeys> OfInstance(bool had_keys) const;
   /// Sends a request to a source of credentials and returns the body. A missing response is
-  /// normally a transient error, but with `may_be_absent` it is permanent.
+  /// normally a transient error. Set `may_be_absent` for a source that this machine may not have at
+  /// all, which makes that error permanent.
   StatusOr<std::string> Call(FetchRequest request, std::string_view source,
                              bool may_be_absent = false) const;
   StatusOr<std::string> ReadToken(const char* variable) const;

@@ -66,8 +66,8 @@ class Bucket {
   virtual StatusOr<Listing> List(const std::string& folder) = 0;
 };
 
-/// The size of the largest object that can be read. It fits the manifest of a backup of about three
-/// terabytes.
+/// The size of the largest object that can be read. That is enough for the manifest (the list of
+/// files, see manifest.h) of a backup of about three terabytes.
 inline constexpr std::size_t kObjectBytesMax = 64u << 20;
 
 /// Creates a client for the bucket at `url`, without sending a request.

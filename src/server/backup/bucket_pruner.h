@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Removes the old backups of one generation (generation.h) from a bucket. It first deletes their
-// manifests, and then the pieces of files (manifest.h) that no remaining backup needs.
+// Removes a server's old backups from its generation, which is its folder in a bucket
+// (generation.h). A backup consists of a manifest, which lists its files, and of the pieces into
+// which those files are split (manifest.h). Backups share pieces, so the pruner first deletes the
+// old manifests, and then the pieces that no remaining backup needs.
 //
 // A bucket with a retention policy refuses to delete young objects. If a manifest cannot be
-// deleted, its backup therefore counts as kept, with all its pieces, until a later round.
+// deleted, its backup therefore counts as kept, with all its pieces, until a later call of Prune
+// deletes it.
 //
 // Threading: use it from one thread. Calls block.
 // Ownership: the context and the bucket must outlive this object.
@@ -37,9 +40,9 @@ class BucketPruner {
                const std::map<std::string, Bucket::Object>& pieces);
 
  private:
-  /// The numbers of the first and the last backup that use a piece. The backups in between nearly
-  /// always use the piece too. Only this range is kept, because a list of pieces for each backup
-  /// would not fit into memory under a long retention policy.
+  /// The numbers (ManifestName::number) of the first and the last backup that use a piece. The
+  /// backups in between nearly always use the piece too. Only this range is kept, because a list of
+  /// pieces for each backup would not fit into memory under a long retention policy.
   struct Users {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
@@ -49,8 +52,9 @@ class BucketPruner {
   /// Returns the manifests that remain.
   std::vector<ManifestName> DeleteManifests(const std::vector<ManifestName>& manifests,
                                             Round& round);
-  /// Downloads the remaining manifests that have not been noted yet, up to a limit for each round.
-  /// Returns whether the pieces of all remaining backups are now known.
+  /// Downloads the remaining manifests that have not been passed to Note yet, to learn which pieces
+  /// they need. It downloads only a limited number in each round. Returns whether the pieces of all
+  /// remaining backups are now known.
   StatusOr<bool> ReadUnknown(const std::vector<ManifestName>& remaining);
   void DeletePieces(const std::vector<ManifestName>& remaining,
                     const std::map<std::string, Bucket::Object>& pieces, Round& round);
@@ -61,7 +65,8 @@ class BucketPruner {
   std::set<std::string> noted_;         // the names of the manifests that `users_` covers
   std::map<std::string, Users> users_;  // by piece
   /// For each unused piece, the time at which it was first found to be unused. The piece is deleted
-  /// after a grace period. These times are not stored, so a restart begins the grace period again.
+  /// only after a grace period, because a restore may still be downloading it. These times are not
+  /// stored, so a restart begins the grace period again.
   std::map<std::string, Time> unneeded_since_;
 };
 

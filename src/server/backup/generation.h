@@ -5,8 +5,9 @@
 // bucket to which only one server writes at a time (docs/format/bucket.md).
 //
 // The generation's name is kept in the data directory but not in backups, so a restored server
-// begins a new generation. A server also begins a new generation if it runs on a copy of the
-// directory, or if it finds another server's backup in its generation.
+// begins a new generation, and cannot overwrite or remove the backups of the original server. A
+// server also begins a new generation if it runs on a copy of the directory, or if it finds another
+// server's backup in its generation.
 //
 // Threading: use it from one thread. Calls block.
 
@@ -19,7 +20,8 @@
 
 namespace sluice::server {
 
-/// Identifies the server that wrote a series of backups, as far as the name of the series reveals.
+/// Identifies the server that wrote a series of backups, as far as the name of the series
+/// (StoredBackup::series) reveals.
 struct BackupWriter {
   static BackupWriter Of(const std::string& series);
 
@@ -30,7 +32,8 @@ struct BackupWriter {
 
 struct Generation {
   /// Returns the generation that is stored in `dir`. Begins a new generation instead if none is
-  /// stored, if it belongs to another series, or if `dir` is a copy.
+  /// stored, if it was not begun under the name `series`, or if `dir` is a copy. `series`
+  /// identifies the server's data, and begins the name of each of its generations.
   static Generation Load(env::FileSystem& files, const std::string& dir, const std::string& series,
                          Time now);
   /// Returns the stored generation even if `dir` is a copy, which must not write to that
@@ -41,11 +44,13 @@ struct Generation {
   static Status Forget(env::FileSystem& files, const std::string& dir);
   Status Save(env::FileSystem& files, const std::string& dir) const;
 
-  /// Whether another server has written any of `found`, the manifests in this generation.
+  /// Whether another server has written any of `found`, the manifests in this generation. Each
+  /// backup has one manifest (manifest.h).
   [[nodiscard]] bool IsShared(const std::vector<ManifestName>& found) const;
 
   std::string name;
-  /// The name of this server's latest manifest. It is saved before the manifest is uploaded.
+  /// The name of this server's latest manifest. It is saved before the manifest is uploaded, so
+  /// that after a crash the server does not mistake its own manifest for another server's.
   std::optional<ManifestName> last = {};
 };
 

@@ -25,7 +25,8 @@ inline constexpr std::uint64_t kPieceBytes = 4u << 20;
 inline constexpr char kBackupTimeFormat[] = "%E4Y%m%dT%H%M%SZ";
 /// The file in which a backup in a folder keeps the name of its cluster.
 inline constexpr char kClusterNameFile[] = "cluster-name";
-/// The folders within a generation.
+/// The subfolders of a generation, which is the folder that holds one server's backups
+/// (generation.h).
 inline constexpr char kManifestsFolder[] = "/backups/";
 inline constexpr char kPiecesFolder[] = "/pieces/";
 

@@ -20,8 +20,9 @@ using RestoreProgress = std::function<void(std::uint64_t done, std::uint64_t tot
 /// Errors: ALREADY_EXISTS unless `dir` is missing or blank (DataDirectory::IsBlank).
 Status CheckRestoreTarget(const env::FileSystem& files, const std::string& dir);
 
-/// Restores `backup` into `dir`. If `dir` is an empty string, only verifies the backup. If `accept`
-/// is set, damage is reported to it, and the damaged files are written as they are.
+/// Restores `backup` into `dir`. If `dir` is an empty string, only verifies the backup. If the
+/// callback `accept` is set, damage is reported to it instead of failing the restore, and the
+/// damaged files are written as they are.
 /// Errors: DATA_LOSS, the errors of CheckRestoreTarget, and RESOURCE_EXHAUSTED if the disk has too
 /// little room.
 Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::FileSystem& files,

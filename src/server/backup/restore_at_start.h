@@ -6,8 +6,8 @@
 // and installed only when it is complete (data_replacement.h). After a crash, the next start
 // therefore begins the restore again.
 //
-// Threading: call these functions on the server's thread. RestoreAtStart blocks for as long as the
-// bucket is unreachable.
+// Threading: call these functions on the thread that starts and stops the server. RestoreAtStart
+// blocks for as long as the bucket is unreachable.
 
 #include <optional>
 
@@ -21,8 +21,9 @@ namespace sluice::server {
 /// Requires: the directory is locked and has no data.
 std::optional<Failure> RestoreAtStart(const Context& context);
 
-/// Fails if the directory is outdated (outdated_data.h). If the bucket does not respond within five
-/// seconds, the server is allowed to start, and BackupSchedule warns about outdated data later.
+/// Fails if the directory is outdated, which means that another copy of this server has written a
+/// newer backup (outdated_data.h). If the bucket does not respond within five seconds, the server
+/// is allowed to start, and BackupSchedule warns about outdated data later.
 std::optional<Failure> RefuseOutdatedData(const Context& context);
 
 }  // namespace sluice::server

@@ -51,17 +51,19 @@ class BackupSchedule {
   /// Writes a backup now, and returns its location. Any thread may call it. Blocks.
   StatusOr<std::string> WriteNow();
 
-  /// Whether the last attempt has failed, or the current one is stuck. Any thread.
+  /// Whether the last attempt to write a backup has failed, or the current attempt is taking too
+  /// long. Any thread.
   [[nodiscard]] bool has_failed() const;
-  /// Whether the last round has left old backups that it should have removed. Any thread.
+  /// Whether the last attempt to remove old backups has left some that it should have removed. Any
+  /// thread.
   [[nodiscard]] bool has_removal_failed() const { return has_removal_failed_; }
-  /// Whether the server began empty within the last day although backups of other data existed
-  /// (empty_start.h). Any thread.
+  /// Whether the server began empty within the last day although backups of another data directory
+  /// existed, which suggests a lost disk (empty_start.h). Any thread.
   [[nodiscard]] bool has_started_empty() const {
     return empty_start_.IsReported(context_.clock->Now());
   }
-  /// Returns the age of the newest backup, and whether the journal still reaches back to it. Any
-  /// thread.
+  /// Returns the age of the newest backup, and whether the journal still has all changes since that
+  /// backup, which a node needs to catch up from it. Any thread.
   /// Requires: the server is a node of a cluster.
   [[nodiscard]] responses::ClusterBackups Describe() const;
 
@@ -74,7 +76,8 @@ class BackupSchedule {
   /// Fails if backup.to cannot be read.
   Status LookForOtherData();
   [[nodiscard]] ClusterMark CurrentMark() const;
-  /// Returns the same result as RunRound. On success, sets `due_` to the time of the next round.
+  /// Returns the same result as RunRound. On success, sets `due_` to the time at which RunRound
+  /// must run next.
   StatusOr<std::string> WriteIfDue(Time now, bool is_requested);
   /// Writes a backup and returns its location.
   /// Requires: BackupTarget::FindNewest has just been called.
@@ -95,8 +98,8 @@ class BackupSchedule {
   Duration interval_;
   bool was_restorable_ = true;
   std::atomic<std::int64_t> newest_us_ = 0;  // the time of the newest usable backup, or 0
-  /// The time of the newest usable backup seen. Unlike `newest_us_`, it survives an outage of the
-  /// target.
+  /// The time of the newest usable backup seen. Unlike `newest_us_`, it keeps its value while the
+  /// folder or bucket cannot be read.
   std::optional<Time> backed_up_until_;
   Time due_ = absl::InfinitePast();
   std::atomic<bool> has_failed_ = false;

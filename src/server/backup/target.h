@@ -33,8 +33,9 @@ class BackupTarget {
   virtual ~BackupTarget() = default;
 
   /// Lists the backups that actually exist. Returns the time of the newest backup if that backup is
-  /// complete, has the given mark, and is not dated in the future. Otherwise returns nullopt. Write
-  /// and Prune rely on the listing from this call.
+  /// complete, has the cluster id and the count of recoveries in `mark` (cluster_mark.h), and is
+  /// not dated in the future. Otherwise returns nullopt. Write and Prune rely on the listing from
+  /// this call.
   virtual StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) = 0;
   /// Writes and verifies a backup, and returns its location.
   /// Errors: DATA_LOSS if the backup is damaged.

@@ -5,7 +5,8 @@
 // intact. The backup is not changed.
 //
 // Threading: any thread. The functions block.
-// Failure: DATA_LOSS if the backup is damaged. An error from `pace` ends the check and is returned.
+// Failure: DATA_LOSS if the backup is damaged. An error from `pace`, the callback that limits the
+// rate of reading, ends the check and is returned.
 
 #include <memory>
 #include <set>
