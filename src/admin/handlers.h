@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Declares the handlers for the routes in routes.cc, and the state that they share.
+// Declares the handlers for the admin API's routes (each a verb and a path, listed in routes.cc),
+// and the state that they share.
 //
 // Threading: handlers run on I/O threads and must never block. They pass anything that may block to
-// one of the workers.
+// a thread pool: Dependencies::worker, called "the worker", or Dependencies::backup_worker.
 // Ownership: the dependencies must outlive the Context. The Context must outlive all callbacks,
 // including callbacks that run on the lane (the engine's thread).
 // Failure: errors are sent to the client as JSON responses.
@@ -80,8 +81,8 @@ struct Dependencies {
   std::function<StatusOr<std::vector<std::string>>(std::uint64_t* removed_count)> reset;
   std::function<void()> request_stop;
   bool allows_remote_reset = false;
-  /// Whether access control is off. If this is false, a request without a caller has no
-  /// permissions.
+  /// Whether access control is off. If this is false, a request without an authenticated caller has
+  /// no permissions.
   bool is_open_to_all = false;
   bool requires_act_as = false;
   bool has_policies = false;  // Whether stored IAM policies are enforced.
@@ -159,8 +160,8 @@ void RaiseFormat(Context& api, const Request& request, const Respond& respond);
 void ResetData(Context& api, const Request& request, const Respond& respond);
 void ShutDown(Context& api, const Request& request, const Respond& respond);
 
-/// A handler that may wait for a long time. Its requests therefore have a separate limit, and each
-/// ends when its client disconnects.
+/// A handler that may wait for a long time. Its requests therefore count towards a limit of their
+/// own instead of kAdminRequestsOpenMax, and each ends when its client disconnects.
 using Waiting = void (*)(Context&, const Request&, net::HttpResponder);
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder);
 

@@ -20,7 +20,8 @@
 
 namespace sluice::admin {
 
-/// The maximum number of requests with a deferred handler that may be in flight at once.
+/// The maximum number of requests that may wait for their response at once. It applies to handlers
+/// that respond asynchronously (handlers::Deferred).
 inline constexpr int kAdminRequestsOpenMax = 64;
 
 class HttpApi final : public net::HttpHandler {

@@ -4,7 +4,8 @@
 // Serves the token issuer's discovery document and public keys over HTTP, so that the targets of
 // tasks can verify the tokens that they receive. These requests need no authorization.
 //
-// Threading: Handle does not block. The first request for keys generates a key on the worker.
+// Threading: Handle does not block. The first request for keys generates a key on the worker (a
+// shared thread pool).
 // Ownership: the issuer and the worker must outlive the IssuerApi.
 
 #include <functional>
@@ -23,8 +24,8 @@ namespace sluice::admin {
 
 class IssuerApi final : public net::HttpHandler {
  public:
-  /// A function that returns an issuer with the cluster's keys on a standby, and null on any other
-  /// node. It may block.
+  /// A function that lets a standby serve the cluster's public keys. On a standby, it returns an
+  /// issuer that has those keys. On any other node, it returns null. It may block.
   using ReadShared = std::function<StatusOr<std::unique_ptr<dispatch::TokenIssuer>>()>;
 
   IssuerApi(dispatch::TokenIssuer* issuer, env::Executor* worker, ReadShared read_shared = {})
@@ -37,7 +38,7 @@ class IssuerApi final : public net::HttpHandler {
   /// Requires: Owns(request.path).
   void Handle(net::HttpRequest request, net::HttpResponder responder) override;
   /// Shortens the cache lifetime of a response to one second if the issuer has its keys only in
-  /// memory. Such keys are lost at a restart, so a target must not keep them in its cache.
+  /// memory. The keys are then lost at a restart, so a target must not keep them in its cache.
   [[nodiscard]] net::HttpResponse LimitCaching(net::HttpResponse keys) const;
 
  private:

@@ -60,14 +60,15 @@ StatusOr<nlohmann::json> ParseBody(std::string_view body);
 using RequestField =
     std::variant<std::string*, std::optional<std::string>*, std::optional<bool>*,
                  std::optional<std::vector<std::string>>*, requests::UncheckedValue*>;
-/// The part of ReadRequest that is the same for all requests. `names` is a list such as "a, b".
+/// The part of ReadRequest that is the same for all requests. `names` has the JSON names of
+/// `fields`, in the same order, as a list such as "a, b".
 Status ReadRequestFields(const nlohmann::json& json, std::string_view names,
                          std::initializer_list<RequestField> fields);
 
 /// Fills in a struct of responses/requests.h. A missing field keeps its empty value, so the handler
 /// has to check the fields that it requires.
 /// Errors: INVALID_ARGUMENT if `json` is not an object, or if a member is unknown or has the wrong
-/// type. Ignoring such a member would be dangerous: a misspelt filter would widen a delete.
+/// type. Ignoring an invalid member would be dangerous: a misspelt filter would widen a delete.
 template <typename Request>
 Status ReadRequest(const nlohmann::json& json, Request* request) {
   Status status;

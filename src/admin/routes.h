@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The table of all HTTP routes outside the public APIs. Each route has a verb, a path, a permission
-// and a handler. HttpApi uses the table to dispatch requests, and access control takes its rules
-// from the table.
+// The table of all HTTP routes outside the public APIs. A route is one call of the admin API: a
+// verb and a path, with the permission that the call needs and its handler. HttpApi uses the table
+// to dispatch requests, and access control takes its rules from the table.
 //
 // Threading: the table is constant, so any thread may read it.
 

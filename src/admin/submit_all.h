@@ -4,7 +4,7 @@
 // Submits several commands to the engine at once, and calls a callback when all replies have
 // arrived. Unlike config/engine_call.h, it does not block a thread while it waits.
 //
-// Threading: any thread may submit commands. `done` runs on the worker.
+// Threading: any thread may submit commands. `done` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must outlive the replies.
 // Failure: each reply has its own status.
 

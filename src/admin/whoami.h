@@ -5,7 +5,8 @@
 // client such as the console can offer to the caller. The list has the projects that the caller's
 // role bindings name, and the existing projects whose overview the caller may read.
 //
-// Threading: `respond` runs on the worker, or immediately if no projects have to be looked up.
+// Threading: `respond` runs on the worker (a shared thread pool), or immediately if no projects
+// have to be looked up.
 // Ownership: `overview` must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 

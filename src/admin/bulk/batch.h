@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Defines the batch of ids that `tasks:select` returns and that the routes of bulk actions accept.
+// Defines the batches of ids in which a client changes many tasks at once. The call `tasks:select`
+// returns a batch, and the calls that delete, expedite or replay tasks accept one (see
+// bulk_handlers.h).
 //
 // Threading: the functions are pure, so any thread may call them.
 

@@ -3,8 +3,8 @@
 
 // The handlers for bulk actions, which change many tasks at once. A client first reads all pages of
 // `tasks:select`, from which it learns how many tasks are affected. It then passes the ids of each
-// page to the action's route. The server keeps no state between these calls, and each call is safe
-// to repeat.
+// page to the call that performs the action. The server keeps no state between these calls, and
+// each call is safe to repeat.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
@@ -18,8 +18,8 @@ void ExpediteTasks(Context& api, const Request& request, const Respond& respond)
 void ReplayTasks(Context& api, const Request& request, const Respond& respond);
 
 /// Counts how many of the history entries in `ids` a replay with `replay_id` would skip because it
-/// has already copied them, and passes the count to `then`. Changes nothing. Errors go to
-/// `respond`.
+/// has already copied them, and passes the count to `then`. The `replay_id` identifies one replay,
+/// so that repeating its calls makes no second copies. Changes nothing. Errors go to `respond`.
 void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
                          const std::vector<std::string>& ids, const Respond& respond,
                          std::function<void(std::uint64_t)> then);

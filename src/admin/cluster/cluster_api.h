@@ -2,7 +2,8 @@
 #pragma once
 
 // Implements the admin calls for a cluster. They show its nodes, hand ownership over to a standby,
-// raise its format, and recover after the journal has lost its most recent records.
+// raise its data format to a newer version, and recover after the journal has lost its most recent
+// records.
 //
 // Threading: any thread may call the methods, and none of them blocks.
 // Ownership: the dependencies must outlive the ClusterApi.
@@ -57,8 +58,9 @@ class ClusterApi {
   /// Works like CheckReady, but also returns OK on a standby that has caught up and can reach a
   /// ready owner.
   Status CheckCanServe() const;
-  /// Works like CheckCanServe, but also returns OK on a caught-up standby that can hold calls until
-  /// the next owner is ready.
+  /// Works like CheckCanServe, but also returns OK on a caught-up standby that can make calls wait
+  /// until the next owner is ready. /readyz uses this check, so that a standby stays ready during a
+  /// failover.
   Status CheckTakesCalls() const;
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
@@ -70,10 +72,12 @@ class ClusterApi {
   /// Hands ownership over to a standby. Responds when the hand-over begins, not when it is
   /// complete.
   void HandOver(std::string_view body, env::Executor& worker, const Respond& respond) const;
-  /// Raises the cluster's format. The wait for the journal happens on `worker`.
+  /// Raises the version of the cluster's data format, which cannot be lowered again. The wait for
+  /// the journal happens on `worker`.
   void RaiseFormat(std::string_view body, env::Executor& worker, const Respond& respond) const;
   /// For GET, lists the sources from which the cluster can recover. For POST, starts a recovery
-  /// from the chosen source, and responds when this node begins to write it to the journal.
+  /// from the chosen source, and responds when this node begins to record that choice in the
+  /// journal.
   void Recover(const net::HttpRequest& request, env::Executor& worker,
                const Respond& respond) const;
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Describes an operator's choices for recovering a cluster: the sources from which it can continue
-// (the journal, or the data of a node), and the changes that each choice would lose.
+// Describes an operator's choices for recovering a cluster whose journal has lost its most recent
+// records: the sources from which it can continue (the journal, or the data of a node), and the
+// changes that each choice would lose.
 //
 // Threading: the functions are pure, so any thread may call them.
 

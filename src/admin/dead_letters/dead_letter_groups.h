@@ -5,7 +5,7 @@
 // of their failure (see explain/failure.h), and then reads one example for each of the largest
 // groups.
 //
-// Threading: `respond` runs on the worker.
+// Threading: `respond` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 

@@ -34,8 +34,8 @@ struct DeadLetterRequest {
   /// The ids of the tasks to select. If the set is empty, any task matches.
   std::set<std::string> tasks;
   TextFilter filter;
-  /// The key of the group to select (see AttemptFailure::CauseKey). If it is empty, any cause
-  /// matches.
+  /// The cause of failure to select, as the hash that AttemptFailure::CauseKey returns. If it is
+  /// empty, any cause matches.
   std::string cause;
   ResponseAccess responses = ResponseAccess::kDenied;
 

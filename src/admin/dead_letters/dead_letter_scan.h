@@ -6,7 +6,8 @@
 // cause has to read the full records. A scan skips tasks that were created after it began, so it
 // ends even if tasks keep failing.
 //
-// Threading: any thread may start a scan. The callbacks run on the worker, one at a time.
+// Threading: any thread may start a scan. The callbacks run on the worker (a shared thread pool),
+// one at a time.
 // Ownership: the engine and the worker must outlive the callbacks.
 // Failure: `done` receives the status of the command that failed.
 
@@ -22,8 +23,9 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kLettersPerScanStep = 256;
 
-/// Calls `visit` for each dead letter that `first` selects, stopping early if `visit` returns
-/// false. Then calls `done`. Each step reads up to `first.selection.count_max` dead letters.
+/// Calls `visit` for each dead letter that `first`, the command for the first step, selects,
+/// stopping early if `visit` returns false. Then calls `done`. Each step reads up to
+/// `first.selection.count_max` dead letters.
 void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env::Executor& worker,
                      std::function<bool(const core::DeadLetter&)> visit,
                      std::function<void(const Status&)> done);

@@ -7,7 +7,8 @@
 // again in the meantime.
 //
 // Threading: any thread may start a request.
-// Ownership: the engine and the worker must stay alive until the response is sent.
+// Ownership: the engine and the worker (a shared thread pool) must stay alive until the response is
+// sent.
 
 #include "admin/dead_letters/dead_letter_request.h"
 #include "admin/json_response.h"

@@ -2,8 +2,9 @@
 #pragma once
 
 // Describes why an attempt of a task failed, in two forms: a line of text, and a cause key, which
-// is the same for all failures with the same cause. If the caller may not read the responses of
-// targets, neither form uses anything of the response except its HTTP status.
+// is a hash that is the same for all failures with the same cause. Dead letters are grouped by that
+// hash. If the caller may not read the responses of targets, neither form uses anything of the
+// response except its HTTP status.
 //
 // Threading: the functions are pure, so any thread may call them.
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Converts messages, their receivers and their failed pushes into parts of admin responses.
+// Describes messages, the clients that receive them, and their failed pushes, for use in admin
+// responses.
 //
 // Threading: the functions are pure, so any thread may call them.
 

@@ -7,8 +7,8 @@
 //   GET  /admin/v1/explain/projects/P/subscriptions/S[/messages/ID]
 //   POST /admin/v1/messages:peek {"subscription": ..., "after": ID, "page_size": N}
 //
-// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
-// the calling thread.
+// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
+// `respond` runs immediately on the calling thread.
 // Ownership: the engine and the worker must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 

@@ -4,7 +4,7 @@
 // Explains why a queue is not sending tasks. The explanation has the queue's status and statistics,
 // its last failure, and the reasons why its next task is waiting.
 //
-// Threading: `respond` runs on the worker.
+// Threading: `respond` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 

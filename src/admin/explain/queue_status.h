@@ -20,8 +20,9 @@ inline constexpr Duration kFailureCountsFor = absl::Minutes(5);
 /// How long a failure affects the status of a queue that has tasks. Those tasks may be in backoff,
 /// so this is twice the default maximum backoff.
 inline constexpr Duration kFailureCountsWithTasksFor = absl::Hours(2);
-/// Recent failures do not affect the status of an empty queue if at most this many tasks exhausted
-/// their retries, and at least kSuccessesPerExhaustedMin times as many succeeded.
+/// These limits keep a few bad tasks from making a queue look unhealthy. Recent failures do not
+/// affect the status of an empty queue if at most kFewExhaustedMax tasks exhausted their retries,
+/// and at least kSuccessesPerExhaustedMin times as many succeeded.
 inline constexpr std::uint64_t kFewExhaustedMax = 100;
 inline constexpr std::uint64_t kSuccessesPerExhaustedMin = 10;
 

@@ -40,8 +40,9 @@ enum class TaskState : std::uint8_t {
   kCompleted,
 };
 inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGHT|COMPLETED";
-/// Derives the state from the task's stored record alone. An attempt that a crash interrupted
-/// therefore counts as in flight until the next attempt.
+/// Derives the state from the task's stored record alone. The record shows only that an attempt has
+/// started and has no result, so an attempt that a crash interrupted counts as in flight until the
+/// next attempt.
 [[nodiscard]] TaskState StateOf(const core::Task& task, Time now);
 
 [[nodiscard]] responses::Task TaskResponse(const TaskName& name,

@@ -7,14 +7,15 @@
 // the seed, the rule's id and the number of calls that matched before.
 //
 // Matching rules are evaluated in the order in which they were added. Their delays add up, and the
-// first rule that fails or drops the call ends the evaluation. Rules for after_commit apply only to
-// successful calls.
+// first rule that fails or drops the call ends the evaluation. Rules that act after the call is
+// durable (`after_commit`) apply only to successful calls.
 //
 // Threading: any thread may call the methods. Delayed calls continue on a timer thread.
 // Ownership: the injector owns the rules and the delayed calls until `Stop`. The clock must outlive
 // the injector.
-// Failure: at most kCallsHeldMax calls are held at a time. Beyond that, a call that should be
-// delayed fails with RESOURCE_EXHAUSTED, and a call that should be dropped is cancelled at once.
+// Failure: at most kCallsHeldMax calls can be delayed, or kept open without a response, at a time.
+// Beyond that, a call that should be delayed fails with RESOURCE_EXHAUSTED, and a call that should
+// be dropped is cancelled at once.
 
 #include <atomic>
 #include <cstdint>

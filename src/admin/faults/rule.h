@@ -46,7 +46,8 @@ struct FaultRule {
   /// For kDelay, the length of the delay. For kDropReply, how long the call stays open without a
   /// response before it is cancelled; zero cancels it at once.
   Duration duration = absl::ZeroDuration();
-  /// The probability that the rule hits a matching call.
+  /// The probability that the rule injects its fault into a matching call. Each injected fault is
+  /// called a hit.
   double probability = 1;
   /// If this is set, the rule ends after this many hits.
   std::optional<std::uint64_t> count;

@@ -3,13 +3,14 @@
 
 // Finds out whether queues and subscriptions were all idle at one moment.
 //
-// Work can move between them: the handler of a task may publish a message, and the handler of a
-// message may create a task. The check therefore reads the subscriptions, then all queues in a
-// single command, and then the subscriptions again. If a subscription was idle at the first reading
-// and has the same counts at the second, it was also idle in between. Jobs are read before and
-// after the queues. A job counts as busy from the time a run is due until that run ends.
+// Work can move between queues and subscriptions: the handler of a task may publish a message, and
+// the handler of a message may create a task. The check therefore reads the subscriptions, then all
+// queues in a single command, and then the subscriptions again. If a subscription was idle at the
+// first reading and has the same counts at the second, it was also idle in between, when the queues
+// were read. Jobs are read before and after the queues. A job counts as busy from the time a run is
+// due until that run ends.
 //
-// Threading: any thread may start a check. `done` runs on the worker.
+// Threading: any thread may start a check. `done` runs on the worker (a shared thread pool).
 // Ownership: the engine, the worker and the checker must outlive the callbacks.
 // Failure: `done` receives NOT_FOUND if a named queue or subscription does not exist, or if the
 // named project has nothing to check. It also receives the engine's errors.

@@ -6,8 +6,8 @@
 // time, even if the server uses virtual time.
 //
 // Threading: any thread may call the methods, and none of them blocks.
-// Ownership: the engine and the worker must outlive this object. This object must outlive its
-// callbacks and the clients' connections.
+// Ownership: the engine and the worker (a shared thread pool) must outlive this object. This object
+// must outlive its callbacks and the clients' connections.
 // Failure: errors are sent to the client as JSON responses.
 
 #include <atomic>

@@ -22,6 +22,9 @@ namespace sluice::admin {
 
 enum class KeyAction : std::uint8_t { kUpdate, kPause, kResume, kRetry, kErase };
 
+/// The stages of an action, each of which works on one kind of data. kEarlierCopies searches the
+/// history for dead letters that were already replayed, so that a retry can skip them.
+/// kUnattributedTasks goes through the queue's tasks whose key is not known.
 enum class KeyPhase : std::uint8_t {
   kEarlierCopies,
   kDeadLetters,
@@ -46,8 +49,9 @@ using KeyCursor = std::variant<core::ScheduleKey, core::DeadLetterCursor, Histor
 struct KeyProgress {
   std::size_t phase = 0;
   Time began;
-  /// Tasks from this sequence number on are newer than the action, which creates tasks itself when
-  /// it redrives. Zero means that the number is not known yet.
+  /// The sequence number from which tasks are newer than the action. A retry skips these tasks,
+  /// because its own redrives create new tasks, which it must not retry again. Zero means that the
+  /// number is not known yet.
   core::Sequence sequence_end = 0;
   std::optional<KeyCursor> after;  // The position within the current phase.
 

@@ -4,7 +4,8 @@
 // Helpers that the `messages:*` calls share for submitting commands to the engine and for parsing
 // requests.
 //
-// Threading: any thread may call these functions. Callbacks run on the worker.
+// Threading: any thread may call these functions. Callbacks run on the worker (a shared thread
+// pool).
 // Ownership: the engine and the worker must outlive the replies.
 // Failure: the parsing functions return INVALID_ARGUMENT, with a message that says what is invalid.
 
@@ -47,8 +48,8 @@ StatusOr<SubscriptionName> ParseSubscription(const requests::SubscriptionField& 
 StatusOr<std::optional<core::MessageId>> ParseAfter(const requests::AfterMessage& field);
 
 /// Whether the filter's text occurs in the message's data, in its ordering key, or in an attribute
-/// written as `KEY=VALUE`, or equals the message's id. The short ids that earlier releases assigned
-/// also match in part.
+/// written as `KEY=VALUE`, or equals the message's id. For the short ids that earlier releases
+/// assigned, it is enough that the text occurs in the id.
 [[nodiscard]] bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message);
 
 /// Returns the subscription that a dead letter came from according to its attributes, or nullopt if

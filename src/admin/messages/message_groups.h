@@ -4,8 +4,8 @@
 // Counts the dead letters in a backlog by the subscription that they come from:
 //   POST /admin/v1/messages:groups {"subscription", "filter"}
 //
-// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
-// the calling thread.
+// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
+// `respond` runs immediately on the calling thread.
 // Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>

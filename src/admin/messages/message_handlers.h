@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handlers that tail a topic, and that group, redrive and delete the messages of a backlog.
+// The handlers that tail a topic (read its newest messages), and that group, redrive and delete the
+// messages of a backlog.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 

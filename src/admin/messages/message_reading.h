@@ -5,8 +5,8 @@
 //   POST /admin/v1/messages:peek {"subscription", "after", "page_size", "filter"}
 //   POST /admin/v1/messages:tail {"topic", "after", "page_size", "filter"}
 //
-// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
-// the calling thread.
+// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
+// `respond` runs immediately on the calling thread.
 // Failure: errors are sent to the client as JSON responses.
 
 #include <cstddef>

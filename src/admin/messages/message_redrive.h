@@ -7,7 +7,8 @@
 // caller must therefore be allowed to publish to the topic of that subscription, and the message
 // must match the topic's schema.
 //
-// Threading: only one thread at a time may work on a redrive. Callbacks run on the worker.
+// Threading: only one thread at a time may work on a redrive. Callbacks run on the worker (a shared
+// thread pool).
 
 #include <cstddef>
 #include <functional>

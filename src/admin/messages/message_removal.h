@@ -6,8 +6,8 @@
 //   POST /admin/v1/messages:redrive {"subscription", "ids" | "source", "filter" | "all"}
 //   POST /admin/v1/messages:delete  {"subscription", "ids" | "source", "filter" | "all"}
 //
-// Threading: `respond` and `allows` run on the worker. If the request is invalid, `respond` runs
-// immediately on the calling thread.
+// Threading: `respond` and `allows` run on the worker (a shared thread pool). If the request is
+// invalid, `respond` runs immediately on the calling thread.
 // Failure: errors are sent to the client as JSON responses, which say how many messages were
 // removed before the error.
 

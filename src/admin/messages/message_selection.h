@@ -31,9 +31,9 @@ class MessageSelection {
   [[nodiscard]] std::optional<engine::PeekMessages> NextRead() const;
   /// Returns the selected messages of the page that NextRead asked for. Messages that are published
   /// after the first page was read are never selected, so a redrive ends even if its messages fail
-  /// again.
+  /// again and return to this backlog.
   std::vector<core::BatchedMessage> Choose(const core::MessagePage& page);
-  /// Returns the requested ids that should have been on the pages read so far, but were not.
+  /// Returns the requested ids that are not in the backlog, as far as the pages read so far show.
   [[nodiscard]] const std::set<core::MessageId>& missing() const { return missing_; }
 
  private:

@@ -7,8 +7,8 @@
 // A request reads the in-memory statistics of all queues or all subscriptions (see stats_scan.h),
 // but builds explanations only for the rows on its page.
 //
-// Threading: any thread may call the methods. `respond` runs on the worker. If the request is
-// invalid, `respond` runs immediately on the calling thread.
+// Threading: any thread may call the methods. `respond` runs on the worker (a shared thread pool).
+// If the request is invalid, `respond` runs immediately on the calling thread.
 // Ownership: the engine, the worker and the Overview must stay alive until all responses are sent.
 // Failure: errors are sent to the client as JSON responses.
 
@@ -43,8 +43,8 @@ struct OverviewRequest {
   std::size_t page_size = kOverviewPageDefault;
   std::size_t offset = 0;       // The number of rows on earlier pages.
   bool allows_partial = false;  // Whether the response may omit shards that are down.
-  /// Whether each row includes its `rank` and `position`, which are needed to merge the pages of
-  /// several shards.
+  /// Whether each row includes the fields `rank` and `position`, which say where the row belongs in
+  /// the requested order. They are needed to merge the pages of several shards.
   bool has_ranks = false;
   ResponseAccess responses = ResponseAccess::kDenied;
 

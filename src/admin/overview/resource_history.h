@@ -12,10 +12,11 @@
 // a new owner.
 //
 // Threading: any thread may call the methods. Samples are recorded and responses are rendered on
-// the worker.
+// the worker (a shared thread pool).
 // Ownership: the dependencies must outlive this object, and this object must outlive the engine's
 // last reply.
-// Failure: if the engine refuses a scan, the missed counts appear in a later step of the chart.
+// Failure: if the engine refuses a scan, the events since the last sample appear at a later point
+// of the chart.
 
 #include <cstdint>
 #include <optional>
@@ -59,8 +60,8 @@ class ResourceHistory {
   struct Samples {
     SampleTable table;
     bool is_scanning = false;
-    /// The engine's count of changes just before the last scan. If it is unset, the next scan is
-    /// never skipped.
+    /// The engine's count of changes just before the last scan. The next scan is skipped if the
+    /// count is still the same. If it is unset, the next scan is never skipped.
     std::optional<std::uint64_t> changes = std::nullopt;
   };
 
@@ -80,7 +81,7 @@ class ResourceHistory {
   env::Mutex mutex_;
   Samples queues_{SampleTable(parts_.real_clock->Now())};
   Samples subscriptions_{SampleTable(parts_.real_clock->Now())};
-  /// The time of the first sample, on the scale of ClockReading::passed.
+  /// The time of the first sample, on the monotonic clock (env::ClockReading::passed).
   std::optional<Duration> began_ ABSL_GUARDED_BY(mutex_);
   SampleTick tick_ ABSL_GUARDED_BY(mutex_) = -1;
   /// The timer is the last member, so that it stops before the other members are destroyed.

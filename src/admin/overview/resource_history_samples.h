@@ -55,7 +55,7 @@ class SampleSeries {
   void Shorten(std::size_t samples_max);
 
   /// Returns the last sample at or before `tick`. Because older samples are thinned out, the result
-  /// is exact only if a step of a chart ends at `tick`.
+  /// is exact only if `tick` is a time at which a chart has a point.
   [[nodiscard]] ResourceSample At(SampleTick tick) const;
   [[nodiscard]] SampleTick first_tick() const { return first_tick_; }
   [[nodiscard]] std::size_t bytes() const { return entries_.capacity() * sizeof(Entry); }
@@ -95,8 +95,9 @@ class SampleTable {
   struct Row {
     core::Incarnation incarnation = 0;
     ResourceSample sample;
-    /// The part of `sample.created` that was counted before the resource existed, if the counter is
-    /// older than the resource. Only the value in a resource's first row is used.
+    /// The part of `sample.created` that was counted before the resource existed, and that the
+    /// table subtracts. A subscription needs this, because its counter is that of its topic. Only
+    /// the value in a resource's first row is used.
     std::optional<std::uint64_t> created_before = std::nullopt;
   };
 
@@ -109,8 +110,9 @@ class SampleTable {
   /// Advances the table to `moment` when no resource has changed since the last sample.
   void Repeat(const SampleMoment& moment);
 
-  /// Returns the chart of one resource for the last `span`. The chart has only whole steps, and
-  /// none from before sampling began. A longer span has longer steps.
+  /// Returns the chart of one resource for the last `span`. A step is the time between two points
+  /// of the chart. The chart has only whole steps, and none from before sampling began. A longer
+  /// span has longer steps.
   [[nodiscard]] ResourceChart Chart(core::Incarnation incarnation, Duration span) const;
   [[nodiscard]] std::size_t bytes() const;
 

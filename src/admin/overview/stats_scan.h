@@ -5,7 +5,7 @@
 // lane (the engine's thread) can serve other commands in between. A StatsScan runs only one scan at
 // a time, however many callers it has. Callers that arrive during a scan share the next scan.
 //
-// Threading: any thread may call Run. Callbacks run on the worker.
+// Threading: any thread may call Run. Callbacks run on the worker (a shared thread pool).
 // Ownership: the engine, the worker and the StatsScan must outlive the callbacks.
 // Failure: the callbacks receive the status of the command that failed.
 

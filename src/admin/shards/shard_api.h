@@ -6,7 +6,7 @@
 // come here, because they are routed to its shard first.
 //
 // Threading: any thread may call the methods, and none of them blocks. Responses are merged on the
-// worker.
+// worker (a shared thread pool).
 // Ownership: the dependencies must outlive the ShardApi, and the ShardApi must outlive its calls.
 // Failure: if a shard is unavailable, the response either names it in `unavailable_shards` or has
 // status 503.
@@ -40,10 +40,12 @@ class ShardApi {
            ShardCalls calls)
       : ownership_(*ownership), router_(*router), calls_(calls) {}
 
-  /// Returns UNAVAILABLE with the reason until this shard's first shard list is confirmed.
+  /// Returns UNAVAILABLE with the reason until this shard's first shard list is confirmed. The list
+  /// says which shard has which resource, and is confirmed once every shard in it has adopted it.
   Status CheckReady() const;
-  /// Works like CheckReady, but returns OK on a standby whose owner is not a shard yet. Without
-  /// this exception, the rolling restart that introduces shards could never reach that owner.
+  /// Works like CheckReady, but returns OK on a standby whose owner is not a shard yet. A cluster
+  /// becomes a shard by a rolling restart, in which the owner restarts last. Without this
+  /// exception, the restarted standbys would never be ready, so the owner's turn would never come.
   Status CheckCanServe() const { return state()->instance == 0 ? Status() : CheckReady(); }
   [[nodiscard]] shards::StatePtr state() const { return ownership_.state(); }
   [[nodiscard]] telemetry::ShardStats stats() const;

@@ -4,8 +4,8 @@
 // Sends HTTP requests to several shards at once, and sorts their responses into successes,
 // unavailable shards and refusals.
 //
-// Threading: any thread may send requests. `done` runs on the worker.
-// Ownership: the links and the worker must outlive the calls.
+// Threading: any thread may send requests. `done` runs on the worker (a shared thread pool).
+// Ownership: ShardCalls::links and the worker must outlive the calls.
 
 #include <functional>
 #include <map>
@@ -25,8 +25,8 @@
 
 namespace sluice::admin {
 
-/// The timeout of a request to a shard. It is longer than a takeover, because a standby holds a
-/// request until the takeover is complete.
+/// The timeout of a request to a shard. It is longer than a failover takes, because a standby makes
+/// a request wait until its cluster has a new owner.
 inline constexpr Duration kShardRequestTimeout = absl::Seconds(6);
 
 template <typename T>

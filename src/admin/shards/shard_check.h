@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Implements `shards:check`, a dry run that tells whether this server would adopt a new shard list.
-// A server that is not a shard yet is assumed to become the last shard of the list.
+// Implements `shards:check`, a dry run that tells whether this server would adopt a new shard list,
+// which is the list that says which shard has which resource. A server that is not a shard yet is
+// assumed to become the last shard of the list.
 //
 // Threading: the rules in handlers.h apply.
 

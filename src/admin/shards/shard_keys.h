@@ -2,8 +2,9 @@
 #pragma once
 
 // Serves the public signing keys of all shards at /jwks and /certs. Every request asks the shards
-// again, because a shard signs with its first key as soon as that key exists. The last known keys
-// of each shard are kept, so that they can be served while the shard is down.
+// again, because a cached response could lack a key that is already in use: a shard signs with its
+// first key as soon as that key exists. The last known keys of each shard are kept, so that they
+// can be served while the shard is down.
 //
 // Threading: any thread may call the methods, and nothing blocks. No other lock is taken while the
 // mutex is held.

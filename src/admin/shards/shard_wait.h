@@ -5,8 +5,8 @@
 // reports "idle" only if all shards have become idle and are still idle at a second check.
 //
 // Threading: the function must be called from within HttpHandler::Handle. The wait continues on the
-// worker.
-// Ownership: the links and the worker that `calls` points to must outlive the wait.
+// worker (a shared thread pool).
+// Ownership: the objects that `calls` points to must outlive the wait.
 // Failure: errors are sent to the client as JSON responses.
 
 #include "admin/shards/shard_calls.h"

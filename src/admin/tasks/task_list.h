@@ -8,8 +8,8 @@
 // One call reads only a bounded number of tasks, using the engine's reader threads. A page can
 // therefore be short or even empty without being the last page.
 //
-// Threading: `respond` runs on the worker. If the request is invalid, `respond` runs immediately on
-// the calling thread.
+// Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
+// `respond` runs immediately on the calling thread.
 // Ownership: the engine and the worker must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 

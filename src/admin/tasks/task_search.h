@@ -5,7 +5,7 @@
 // had the same name, so a live task takes precedence. If there is none, the search takes the latest
 // task of that name among the dead letters, the recently completed tasks and the history.
 //
-// Threading: `respond` runs on the worker.
+// Threading: `respond` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must stay alive until the response is sent.
 // Failure: errors are sent to the client as JSON responses.
 

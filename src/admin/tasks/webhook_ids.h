@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// `tasks:webhook-ids` returns the `webhook-id` with which waiting tasks are signed. Clients cannot
-// compute it, because the public API shows neither the exact time of a task's creation nor the
-// origin of a redriven task.
+// Implements `tasks:webhook-ids`, which returns the `webhook-id` header that each waiting task gets
+// when it is signed. Clients cannot compute the id. It depends on the exact time of the task's
+// creation and, for a redriven task, on the original task, and the public API shows neither.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
