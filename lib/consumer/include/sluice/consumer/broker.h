@@ -100,18 +100,19 @@ class Receiver {
   /// the result is their number.
   virtual std::size_t Close(Duration limit) = 0;
 
-  // The functions below are optional. A receiver works without overriding them, but messages that
-  // wait for a handler may then lose attempts. A consumer that calls them has set
-  // ReceiverOptions::flow and ReceiverOptions::on_expiry. None of them may run a callback directly.
+  // The functions below are optional. A receiver works without overriding them, but a message that
+  // waits for a handler may then be redelivered, which uses up one of its attempts. A consumer that
+  // calls them has set ReceiverOptions::flow and ReceiverOptions::on_expiry. None of these
+  // functions may run a callback directly.
 
   /// Changes how many messages the receiver should hold.
   virtual void SetFlow(const FlowLimit& /*flow*/) {}
   /// Returns whether the message can still be settled and its lease is not known to have expired.
   [[nodiscard]] virtual bool Holds(std::uint64_t /*lease*/) { return true; }
   /// Keeps the later messages of an ordering key from overtaking a message that is about to be
-  /// given back with Return. Until that happens, the later messages stay leased but no longer count
-  /// as held, and no further messages of the key arrive. Returns false if the receiver does not
-  /// support this, in which case the caller gives back the later messages itself.
+  /// given back with Return. Until it is given back, the later messages stay leased but no longer
+  /// count as held, and no further messages of the key arrive. Returns false if the receiver does
+  /// not support this, in which case the caller gives back the later messages itself.
   [[nodiscard]] virtual bool SuspendKey(std::uint64_t /*lease*/, LaterMessages /*later*/) {
     return false;
   }

@@ -62,7 +62,7 @@ class Consumer {
   /// resource does not match the settings; any error from the service or from a start hook.
   Status Start();
   /// Asks the consumer to stop, and returns without waiting. The consumer requests no more
-  /// messages, and has ConsumerOptions::drain to handle the messages that it already holds.
+  /// messages, and has ConsumerOptions::drain to handle the messages that it has already received.
   void Stop();
   /// Waits until the consumer has stopped.
   /// Errors: the error that stopped the consumer, if a subscription failed or a handler threw an
@@ -82,12 +82,12 @@ class Consumer {
   Status Resume(std::string_view subscription);
 
   [[nodiscard]] State state() const;
-  /// Returns how long all subscriptions have been connected without interruption. Only during this
-  /// time does a lack of messages suggest that the subscriptions are empty. Returns zero while any
-  /// subscription is reconnecting or paused.
+  /// Returns how long all subscriptions have been connected without interruption. Use it to tell
+  /// empty subscriptions from a broken connection: a lack of messages means something only while
+  /// the consumer is connected. Returns zero while any subscription is reconnecting or paused.
   [[nodiscard]] Duration StreamAge() const;
   /// Returns the consumer's metrics in Prometheus' text format. They are listed in
-  /// docs/reference/consumer.md.
+  /// docs/clients/consumer.md.
   [[nodiscard]] std::string Metrics() const;
 
  private:

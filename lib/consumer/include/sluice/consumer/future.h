@@ -25,7 +25,8 @@ namespace sluice::consumer {
 namespace internal {
 
 /// Returns a function that resumes the coroutine. If ResumeLater is called on a consumer's thread,
-/// the coroutine resumes on that consumer's threads. Otherwise it resumes inside the function.
+/// the coroutine resumes on that consumer's threads. Otherwise it resumes on the thread that calls
+/// the returned function.
 [[nodiscard]] absl::AnyInvocable<void()> ResumeLater(std::coroutine_handle<> coroutine);
 
 template <typename T>

@@ -50,10 +50,15 @@ struct LocalBrokerOptions {
 /// One delivery of a message to a consumer, and what the consumer did with it.
 struct LocalDelivery {
   enum class State : std::uint8_t {
-    kHeld,          // not settled yet
-    kAcknowledged,  // also if it was dropped, or the consumer published it as a dead letter
-    kReturned,      // to be redelivered after `delay`
-    kExpired,       // settled after its lease had ended
+    /// The consumer has neither acknowledged nor returned the message yet.
+    kHeld,
+    /// The consumer acknowledged the message. It also does so for a message that it drops or
+    /// publishes as a dead letter.
+    kAcknowledged,
+    /// The consumer returned the message, to be redelivered after `delay`.
+    kReturned,
+    /// The consumer acknowledged or returned the message after its lease had ended.
+    kExpired,
   };
   State state = State::kHeld;
   Duration delay = absl::ZeroDuration();

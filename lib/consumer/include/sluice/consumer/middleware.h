@@ -20,7 +20,8 @@ namespace sluice::consumer {
 
 /// The result of Middleware::Before. The default value lets handling continue immediately.
 struct Decision {
-  /// How long to wait before handling continues. The message occupies its worker during the wait.
+  /// How long to wait before handling continues. During the wait, the message counts towards
+  /// HandlerSettings::workers.
   Duration wait = absl::ZeroDuration();
   /// If set, the message gets this outcome, and neither later middleware nor the handler sees it.
   std::optional<Outcome> outcome = std::nullopt;

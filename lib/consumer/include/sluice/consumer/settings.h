@@ -36,11 +36,12 @@ struct Disposition {
 };
 
 struct HandlerSettings {
-  /// The maximum number of handler calls in progress at the same time.
+  /// The maximum number of handler calls in progress at the same time. Each call is said to occupy
+  /// one worker.
   std::size_t workers = 1;
   /// Whether messages with the same ordering key are handled one at a time and in order. If it is
-  /// unset, they are whenever the subscription has message ordering. With ordering, a batch handler
-  /// gets one batch at a time, regardless of `workers`.
+  /// unset, the subscription's own setting for message ordering decides. With ordering, a batch
+  /// handler gets one batch at a time, regardless of `workers`.
   std::optional<bool> is_ordered = std::nullopt;
 
   /// The dead letter policy to set on the subscription. A message that has been delivered
@@ -52,9 +53,9 @@ struct HandlerSettings {
   /// missing, along with this topic and the dead letter topic if they are missing too.
   std::string topic = {};
 
-  /// The limits on the number and total size of the messages that are held for this handler. The
-  /// consumer starts with one message or batch for each worker, and prefetches more only if the
-  /// handler is fast.
+  /// The limits on the number and total size of the messages that are held for this handler, which
+  /// means received but not yet acknowledged or returned. The consumer starts with one message or
+  /// batch for each worker, and prefetches more only if the handler is fast.
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;
   /// The duration of a message's lease, from 10 seconds to 10 minutes. The consumer extends leases
@@ -101,9 +102,9 @@ struct HandlerSettings {
   /// or returns it to the service. It may run on any thread, and must neither block nor throw.
   std::function<void(const Message&, const Disposition&)> on_disposition = nullptr;
   /// If set, the breaker pauses retries when many messages fail in a row, so that an outage does
-  /// not use up their attempts. A timeout and a retry without a delay count as failures. During a
-  /// pause, untried messages start one by one at a limited rate. Retries keep their leases while
-  /// they wait, and do not count towards `messages_max` and `bytes_max`.
+  /// not use up their attempts. A timeout and a retry without a delay of its own count as failures.
+  /// During a pause, untried messages start one by one at a limited rate. Retries keep their leases
+  /// while they wait, and do not count towards `messages_max` and `bytes_max`.
   std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
   /// Whether a handler is asked to stop when its message's lease expires. With ordering or
   /// exactly-once delivery, it is always asked, because it could otherwise run at the same time as

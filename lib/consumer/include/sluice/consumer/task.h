@@ -72,7 +72,8 @@ struct TaskPromise<void> : TaskPromiseBase {
   }
 };
 
-/// The return type of a coroutine that nobody awaits. Such a coroutine must not throw.
+/// The return type of a coroutine that nobody awaits. The coroutine must not throw, because an
+/// exception ends the process.
 struct Detached {
   struct promise_type {
     [[nodiscard]] Detached get_return_object() const noexcept { return {}; }
