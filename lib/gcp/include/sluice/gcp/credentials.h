@@ -27,7 +27,8 @@ namespace sluice::gcp {
 /// send the token in plaintext, but only to a loopback address.
 struct ClientIdentity {
   /// The path of a file that holds a bearer token. If the file changes, the new token takes effect
-  /// within a minute. Only gRPC C++ channels read the file just once.
+  /// within a minute. The exception is a channel of the gRPC C++ library (see
+  /// MakeChannelCredentials), which reads the file only once.
   std::string token_file = {};
   /// The path of a PEM file with the client's certificate and its chain. It is read once.
   std::string certificate_file = {};

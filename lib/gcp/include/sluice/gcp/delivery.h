@@ -29,7 +29,8 @@ struct SubscriptionProperties {
   friend bool operator==(const SubscriptionProperties&, const SubscriptionProperties&) = default;
 };
 
-/// How many messages a subscriber should hold at present. See Subscriber::SetFlow.
+/// How many messages a subscriber should hold at present. A message is held from its arrival until
+/// it is acknowledged or returned to the service. See Subscriber::SetFlow.
 struct FlowLimit {
   /// The number of outstanding messages to allow, at most SubscriberSettings::messages_max. The
   /// limit of an open stream cannot change, so a new value makes the subscriber replace its stream.

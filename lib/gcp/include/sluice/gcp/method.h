@@ -9,7 +9,8 @@
 
 namespace sluice::gcp {
 
-/// A method of a service, and the request field that Google's front ends use for routing.
+/// A method of a service. `routing_key` names the request field by which Google's load balancers
+/// route a call.
 struct Method {
   const char* path;
   std::string_view routing_key;

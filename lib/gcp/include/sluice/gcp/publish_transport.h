@@ -34,8 +34,9 @@ class PublishTransport : public env::MonotonicClock {
                     Done done) = 0;
   /// Runs `function` at `when` or later, never inside this call.
   virtual void At(env::MonotonicTime when, absl::AnyInvocable<void()> function) = 0;
-  /// Returns the full name of `topic`, as it was passed to Publish. The publisher caches each
-  /// successful result. It holds its lock during this call, so do not call the publisher from here.
+  /// Converts `topic`, the name that was passed to Publish, into the topic's full name. The
+  /// publisher caches each successful result. It holds its lock during this call, so do not call
+  /// the publisher from here.
   virtual StatusOr<std::string> ResolveTopic(const std::string& topic) { return topic; }
 };
 

@@ -3,9 +3,10 @@
 
 // Reads the settings of a Cloud Tasks queue. It calls GetQueue of google.cloud.tasks.v2beta3,
 // because that API version reports how long a queue keeps the names of deleted tasks
-// (`tombstone_ttl`).
+// (`tombstone_ttl`). An exactly-once sink relies on these names to reject duplicates.
 //
-// Threading: any thread may call ReadQueue, except the pool's thread, because the call blocks.
+// Threading: any thread may call ReadQueue, except the ChannelPool's own thread, because the call
+// blocks.
 // Failure: errors from the service or from gRPC are returned unchanged.
 
 #include <optional>

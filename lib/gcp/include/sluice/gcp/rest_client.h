@@ -38,7 +38,7 @@ struct RestClientOptions {
 };
 
 /// Returns the origin and the credentials for Google's Cloud Storage. If `emulator` is not empty,
-/// returns those for the emulator at that address instead.
+/// returns the options for the emulator at that address instead.
 [[nodiscard]] RestClientOptions StorageClientOptions(const std::string& emulator);
 
 class RestClient {

@@ -26,13 +26,14 @@
 // limit while the subscriber runs.
 //
 // A message that you return with a delay does not count as held, because only its acknowledgement
-// id is kept. The service still counts it towards the limits of the stream, so the subscriber
-// replaces the stream when delayed messages take up half of a limit.
+// id is kept. The service still counts it towards the limits of the stream, so delayed messages
+// could keep new messages from arriving. The subscriber therefore replaces the stream when delayed
+// messages take up half of a limit.
 //
-// Threading: any thread may call the subscriber. A callback runs on the pool's thread, inside the
-// call that it was passed to, or inside `Close`. Callbacks must not block, and may call any
-// function except `Close`. No callback that was passed before `Close` runs after `Close` has
-// returned.
+// Threading: any thread may call the subscriber. A callback runs on the ChannelPool's background
+// thread, inside the call that it was passed to, or inside `Close`. Callbacks must not block, and
+// may call any function except `Close`. No callback that was passed before `Close` runs after
+// `Close` has returned.
 // Ownership: the subscriber shares ownership of the pool.
 // Failure: a permanent error, such as a missing subscription or permission, ends the stream.
 // `status` then reports the error. `Next` hands out the messages that have already arrived, and
@@ -97,13 +98,15 @@ class Subscriber {
   ///
   /// You can then no longer settle the later messages of the key, whether they have been handed out
   /// or are still to arrive. They stay leased until the message `lease` goes back to the service,
-  /// and they do not count towards the flow control limits. `later` says what happens to them then.
+  /// and they do not count towards the flow control limits. `later` says what happens to them when
+  /// the message `lease` goes back.
   /// Requires: SubscriberSettings::flow is set.
   void SuspendKey(std::uint64_t lease, LaterMessages later);
-  /// Sets a message aside and keeps it leased until `Unpark`, regardless of `held_max`. A parked
-  /// message counts towards no limit, so you must limit the number of parked messages yourself. If
-  /// you return a parked message, its redelivery waits for both its delay and `Unpark`. Does
-  /// nothing and returns false if `Holds` is false for the message.
+  /// Sets a message aside and keeps it leased until `Unpark`, regardless of `held_max`. Use it to
+  /// hold back retries during an outage. A parked message counts towards no limit, so you must
+  /// limit the number of parked messages yourself. If you return a parked message, its redelivery
+  /// waits for both its delay and `Unpark`. Does nothing and returns false if `Holds` is false for
+  /// the message.
   [[nodiscard]] bool Park(std::uint64_t lease);
   /// Ends the effect of `Park`. Unless you have returned the message, it counts as held again, and
   /// its `held_max` starts over.

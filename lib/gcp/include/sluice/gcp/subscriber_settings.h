@@ -3,7 +3,8 @@
 
 // The settings of a Subscriber. subscriber.h explains leases and flow control.
 //
-// Threading: the settings are a plain value. Their callbacks run on the pool's thread.
+// Threading: the settings are a plain value. Their callbacks run on the background thread of the
+// subscriber's ChannelPool.
 
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +24,8 @@ struct SubscriberSettings {
   /// The duration of a lease, from 10 s to 10 min. If the process dies, its messages are
   /// redelivered after at most this time.
   Duration lease = absl::Seconds(60);
-  /// How long the subscriber keeps extending the lease of a message that you have not settled.
+  /// How long the subscriber keeps extending the lease of a message that you have neither
+  /// acknowledged nor returned.
   Duration held_max = absl::Hours(1);
   std::int64_t messages_max = 1000;
   std::int64_t bytes_max = std::int64_t{100} << 20;

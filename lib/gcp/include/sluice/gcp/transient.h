@@ -3,7 +3,7 @@
 
 // Tells whether a failed Pub/Sub call is worth retrying. The transient status codes are those on
 // which Google's clients retry a publish and reopen a stream. Acknowledgements and lease extensions
-// are idempotent, so they use the same list.
+// are idempotent, so they are retried on the same codes.
 //
 // Threading: this is a pure function, which any thread may call.
 

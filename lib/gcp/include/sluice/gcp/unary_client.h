@@ -5,9 +5,9 @@
 // retries are up to you. Use `Ask` if you need the response. Use `Send` if you need only the
 // status, which saves parsing the response.
 //
-// Threading: any thread may call the client. Callbacks run on the pool's thread and must not block.
-// If several calls end at about the same time, their callbacks run back to back, so that a thread
-// that waits for the results can take them together.
+// Threading: any thread may call the client. Callbacks run on the ChannelPool's background thread
+// and must not block. If several calls end at about the same time, their callbacks run back to
+// back, so that a thread that waits for the results can take them together.
 // Ownership: the client shares ownership of its pool. Call `Close` before you destroy the client;
 // otherwise the destructor cancels the calls in flight. Never destroy the client, or the last
 // reference to the pool, in a callback.
@@ -67,8 +67,8 @@ class UnaryClient {
   std::shared_ptr<PendingCall> Send(const Method& method, std::string_view resource,
                                     const google::protobuf::MessageLite& request, Duration timeout,
                                     Done done);
-  /// Works like the Send above, but takes a request that is already serialized. The parts of
-  /// `request` are concatenated.
+  /// Works like the Send above, but takes a request that is already serialized. The strings in
+  /// `request` are concatenated to form it.
   std::shared_ptr<PendingCall> Send(const Method& method, std::string_view resource,
                                     std::span<const std::string_view> request, Duration timeout,
                                     Done done);
