@@ -10,9 +10,9 @@
 //                     .Build();
 //
 // `AppEngineTarget` has the settings that are the same for every record. `WithBody` fixes the
-// record type and returns a `Builder`, which adds the settings that depend on the record. The other
-// `With...` functions modify their object in place. `Build` copies the settings, so later changes
-// do not affect its result.
+// record type and returns a `Builder`, which adds the settings that depend on the record. All
+// `With...` functions except `WithBody` modify their object in place. `Build` copies the settings,
+// so later changes do not affect its result.
 //
 // `WithRouting` takes either a fixed routing or a function of the record, and the last call wins. A
 // routing that names no service, version or instance counts as no routing.
@@ -21,7 +21,7 @@
 // each record, and an invalid result counts as an error of the serializer (see serializer.h).
 //
 // Threading: these are plain values. Copies share the functions that you pass in, which run on the
-// writer's thread.
+// writer's thread (see host.h).
 
 #include <google/cloud/tasks/v2/target.pb.h>
 #include <google/cloud/tasks/v2/task.pb.h>
@@ -80,7 +80,7 @@ class AppEngineTarget {
   void Refuse(Status status);
   /// Returns whether the method takes a body, which only POST and PUT do.
   [[nodiscard]] bool has_body() const;
-  // These apply the values of one record to its `request`.
+  // These functions store the URI, the headers or the routing of one record in its `request`.
   static Status SetUri(std::string uri, cloudtasks::AppEngineHttpRequest& request);
   static Status SetHeaders(const Headers& headers, cloudtasks::AppEngineHttpRequest& request);
   static Status SetRouting(const std::optional<cloudtasks::AppEngineRouting>& routing,

@@ -3,7 +3,7 @@
 
 // Makes the gRPC client through which a sink calls Cloud Tasks or Sluice. The client reads its key
 // file and opens its channels only when you open the first writer or committer that needs them, so
-// building a sink has no side effects.
+// building a sink has no side effects. host.h describes writers and committers.
 //
 //   const SinkClient client = MakeClient(sink.settings());
 //   auto writer = sink.OpenWriter(host, client);
@@ -32,8 +32,8 @@ namespace sluice::sink {
 /// factory yourself, you must also close the object that it returns.
 struct SinkClient {
   TaskCreatorFactory make_creator;
-  /// Opens the reader that finds out how long a queue keeps task names. It is null for an emulator,
-  /// which does not report this.
+  /// Opens the reader that finds out how long a queue keeps task names, which exactly-once delivery
+  /// relies on to reject duplicates. It is null for an emulator, which does not report this.
   RetentionReaderFactory make_reader;
   /// Whether the service is Google's. If it is, opening a writer also checks the serializer's
   /// settings against Google's stricter rules.

@@ -94,7 +94,8 @@ class CloudTasksSink {
                                client.make_reader, client.make_creator, host);
   }
 
-  /// Wraps a record for SinkWriter::Write. `record` must outlive that call.
+  /// Wraps a record for SinkWriter::Write, which does not know the record's type. `record` must
+  /// outlive that call.
   [[nodiscard]] static AnyRecord Erase(const T& record, const WriteContext& context = {}) {
     return {.value = &record, .context = context};
   }
@@ -148,8 +149,8 @@ class CloudTasksSink {
 template <typename T>
 class CloudTasksSink<T>::Builder {
  public:
-  /// Sends all records to `queue`. This and `destination_resolver` replace each other, so the last
-  /// call wins.
+  /// Sends all records to `queue`. This function and `destination_resolver` replace each other, so
+  /// the last call wins.
   Builder& queue(QueueDestination queue) {
     sink_.resolver_ = std::make_shared<FixedDestination<T>>(std::move(queue));
     return *this;
@@ -209,7 +210,7 @@ class CloudTasksSink<T>::Builder {
   }
   /// Sets the address of the service, such as a Sluice server, as `host:port` or a URL. The
   /// connection is plaintext unless the address begins with https:// or is one of Google's. This
-  /// and `tls_endpoint` replace each other, so the last call wins.
+  /// function and `tls_endpoint` replace each other, so the last call wins.
   Builder& endpoint(std::string_view host_port) {
     return SetEndpoint("endpoint", host_port,
                        {.address = {}, .is_tls = false, .tls_root_file = ""});

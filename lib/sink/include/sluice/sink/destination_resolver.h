@@ -3,7 +3,7 @@
 
 // Selects the queue of each record.
 //
-// Threading: a resolver is called on the writer's thread.
+// Threading: a resolver is called on the writer's thread (see host.h).
 
 #include "sluice/sink/queue_destination.h"
 #include "sluice/sink/record_mapper.h"

@@ -6,7 +6,8 @@
 // a flush every task has either been created or failed permanently.
 //
 // Threading: see sink_writer.h.
-// Ownership: the writer owns its parts. Whatever `host` points to must outlive the writer.
+// Ownership: the writer owns the components in EagerWriterParts. Whatever `host` points to must
+// outlive the writer.
 
 #include <functional>
 #include <memory>
@@ -21,8 +22,8 @@
 
 namespace sluice::sink {
 
-/// Optional callbacks with which a host can change how the writer handles the results of CreateTask
-/// calls. They run on the writer's thread.
+/// Optional callbacks with which a host (the program that runs the sink) can change how the writer
+/// handles the results of CreateTask calls. They run on the writer's thread (see host.h).
 struct ResultHooks {
   /// Returns true for a failure that should go to the failed-task handler instead of being retried
   /// or failing the job. INVALID_ARGUMENT goes to the handler in any case.

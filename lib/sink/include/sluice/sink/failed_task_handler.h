@@ -5,7 +5,8 @@
 // job (see host.h), log and drop the record, or send the record to a dead-letter queue. You have
 // this choice only with at-least-once delivery.
 //
-// Threading: each writer has its own handler, and calls it only on the writer's thread.
+// Threading: each writer has its own handler, and calls it only on the writer's thread (see
+// host.h).
 // Failure: an error from any function of a handler fails the job.
 
 #include <memory>

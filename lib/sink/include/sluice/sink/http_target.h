@@ -15,7 +15,7 @@
 // reserved.
 //
 // Threading: these are plain values. Copies share the functions that you pass in, which run on the
-// writer's thread.
+// writer's thread (see host.h).
 
 #include <google/cloud/tasks/v2/target.pb.h>
 #include <google/cloud/tasks/v2/task.pb.h>

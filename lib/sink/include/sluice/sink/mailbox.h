@@ -14,7 +14,8 @@
 
 namespace sluice::sink {
 
-/// Implement this if the host has an event loop of its own; otherwise use ThreadMailbox.
+/// Implement this if the host (the program that runs the sink) has an event loop of its own;
+/// otherwise use ThreadMailbox.
 class Mailbox {
  public:
   using Mail = absl::AnyInvocable<void()>;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The counters and gauges of a sink, and the registry from which a host reads them. A metric is
-// identified by its exact name, whose parts are separated by dots (see docs/reference/flink.md).
-// Counters never decrease and are never removed, so a second request for a name returns the same
-// counter.
+// The counters and gauges of a sink, and the registry from which a host (see host.h) reads them. A
+// metric is identified by its exact name, whose parts are separated by dots (see
+// docs/clients/flink.md). Counters never decrease and are never removed, so a second request for a
+// name returns the same counter.
 //
 // Threading: any thread may use these classes. A gauge function runs on the thread that samples it.
 

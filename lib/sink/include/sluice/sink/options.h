@@ -3,7 +3,7 @@
 
 // The options of the writers and the committer. An options object is always valid, because `Build`
 // returns an error for the first invalid setting. Error messages name an option by its key in
-// docs/reference/sink.md, such as `sink.recovery.max-backoff` for `set_recovery_max_backoff`.
+// docs/clients/sink.md, such as `sink.recovery.max-backoff` for `set_recovery_max_backoff`.
 //
 // WriterOptions rounds backoffs down to whole milliseconds, and `queue_wake_time` up.
 //
@@ -22,8 +22,9 @@
 namespace sluice::sink {
 
 enum class DeliveryGuarantee { kAtLeastOnce, kExactlyOnce };
-/// What the committer does with a staged task that it has not created before the task's deadline
-/// (see StagedOptions). Read docs/operations/sink-recovery.md before you change the default.
+/// What the committer does with a staged task that it has not created before the task's deadline.
+/// StagedOptions explains both terms, and an envelope is the stored form of a staged task. Read
+/// docs/operations/sink-recovery.md before you change the default.
 /// - kFail, the default, fails the commit.
 /// - kAssumeCommitted skips the task and reports it as already committed.
 /// - kCreateAnyway creates the task, at the risk of a duplicate.
@@ -37,7 +38,7 @@ enum class ExpiredEnvelopePolicy { kFail, kAssumeCommitted, kCreateAnyway, kDrop
 [[nodiscard]] StatusOr<DeliveryGuarantee> ParseDeliveryGuarantee(std::string_view text);
 [[nodiscard]] StatusOr<ExpiredEnvelopePolicy> ParseExpiredEnvelopePolicy(std::string_view text);
 
-/// The number of refused tasks at which WriterOptions::startup_guard fails the job.
+/// The number of refused tasks at which WriterOptions::startup_guard fails the job (see host.h).
 inline constexpr int kHeldTasksMax = 100;
 
 /// The options for concurrency and retries, which apply to both delivery guarantees. The
@@ -72,10 +73,10 @@ class WriterOptions {
   /// and for a wrong setting, such as an unknown location, so a wrong setting could send every
   /// record to the failed-task handler.
   ///
-  /// With the guard, a writer holds refused tasks back until one of its tasks has been created, and
-  /// only then passes them to the handler. The job fails if the writer is flushed while it holds
-  /// any tasks, or if their number reaches `kHeldTasksMax`. The guard is off by default, and is
-  /// available only with at-least-once delivery.
+  /// With the guard, a writer holds refused tasks back until one of its tasks has been created,
+  /// which shows that the settings work. Only then does it pass them to the handler. The job fails
+  /// if the writer is flushed while it holds any tasks, or if their number reaches `kHeldTasksMax`.
+  /// The guard is off by default, and is available only with at-least-once delivery.
   [[nodiscard]] bool startup_guard() const { return startup_guard_; }
 
   [[nodiscard]] RetrySchedule transient_schedule() const {

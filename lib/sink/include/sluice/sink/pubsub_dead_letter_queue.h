@@ -20,13 +20,14 @@
 //
 // `Offer` starts to publish immediately. `Flush` waits for all offered messages, and so does
 // `Offer` when `max_in_flight_messages` have been offered since the last wait. Transient failures
-// are retried only during such a wait, with up to eight attempts for each message. `flush_timeout`
-// limits the whole wait.
+// are retried only while `Flush` or `Offer` is waiting, with up to eight attempts for each message.
+// `flush_timeout` limits the whole wait.
 //
 // Records are published at least once. After a failed flush and a restart, they are offered again,
 // while the messages that were already published stay in the topic.
 //
-// Threading: the settings are plain values. The queue is called only on the writer's thread.
+// Threading: the settings are plain values. The queue is called only on the writer's thread (see
+// host.h).
 // Failure: `Build` returns INVALID_ARGUMENT for an invalid value, and FAILED_PRECONDITION for
 // settings that exclude each other. Opening the queue fails if the key file cannot be loaded or the
 // name of the topic is invalid. A failed publish is reported with its own status code, and a
@@ -97,7 +98,7 @@ class PubSubDeadLetterSettings::Builder {
   Builder& emulator_endpoint(std::string_view host_port);
   /// Sets the address of the service, such as a Sluice server, as `host:port` or a URL. The
   /// connection is plaintext unless the address begins with https:// or is one of Google's. This
-  /// and `tls_endpoint` replace each other, so the last call wins.
+  /// function and `tls_endpoint` replace each other, so the last call wins.
   Builder& endpoint(std::string_view host_port);
   /// Works like `endpoint`, but always uses TLS. The client trusts the certificates in the PEM file
   /// `root_file`, or the system's certificates if `root_file` is empty.

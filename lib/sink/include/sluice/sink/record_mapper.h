@@ -5,7 +5,7 @@
 // rarely need to implement it: CloudTasksSink builds a mapper from your resolver, serializer and
 // task id extractor.
 //
-// Threading: a mapper is called on the writer's thread.
+// Threading: a mapper is called on the writer's thread (see host.h).
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
@@ -21,7 +21,7 @@ namespace sluice::sink {
 
 struct HandlerContext;
 
-/// What the host knows about the record that is being written.
+/// What the host (the program that runs the sink) knows about the record that is being written.
 struct WriteContext {
   /// The event time of the record, if it has one.
   std::optional<Time> timestamp;

@@ -3,8 +3,8 @@
 
 // The interfaces that turn a record into a task or into the body of a request.
 //
-// Threading: a serializer is called on the writer's thread. All writers of a CloudTasksSink share
-// its serializer, which must be thread-safe if they run on several threads.
+// Threading: a serializer is called on the writer's thread (see host.h). All writers of a
+// CloudTasksSink share its serializer, which must be thread-safe if they run on several threads.
 // Failure: with at-least-once delivery, an error from `Serialize` sends the record to the
 // failed-task handler. With exactly-once delivery, the error fails the job (see host.h). If `Open`
 // returns an error, the writer cannot be opened.
@@ -26,7 +26,7 @@ namespace cloudtasks = ::google::cloud::tasks::v2;
 using Headers = std::map<std::string, std::string>;
 
 /// Builds the complete task of a record. HttpTarget and AppEngineTarget create serializers for the
-/// usual cases; implement this for others.
+/// usual cases; implement this interface for any other case.
 template <typename T>
 class TaskSerializer {
  public:

@@ -62,7 +62,8 @@ struct SinkSettings {
 [[nodiscard]] bool UsesGoogle(const SinkSettings& settings);
 /// Returns FAILED_PRECONDITION if the sink uses Google's service and `request_timeout` exceeds that
 /// service's limit of 30 s. The client from MakeClient runs this check when it is first opened.
-/// `CheckSettings` does not run it, because a host may have a client of its own.
+/// `CheckSettings` does not run it, because a program may bring a client of its own instead of
+/// using MakeClient.
 [[nodiscard]] Status CheckDeadlines(const SinkSettings& settings);
 [[nodiscard]] Status CheckSettings(const SinkSettings& settings, bool has_fixed_queue);
 [[nodiscard]] Status CheckKeyFilePath(std::string_view path);

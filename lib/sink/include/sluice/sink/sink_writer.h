@@ -4,10 +4,11 @@
 // The interface through which a host writes records, with either delivery guarantee. host.h
 // explains terms such as host, checkpoint and barrier.
 //
-// At a barrier, call `Flush(false)` and then `PrepareCommit`, and store the returned envelopes in
-// the checkpoint. When the checkpoint is complete, pass the committer all envelopes of this and
-// earlier checkpoints that are not yet committed. At the end of the input, do the same with
-// `Flush(true)`. With at-least-once delivery there are no envelopes, so `Flush` is enough.
+// At a barrier, call `Flush(false)` and then `PrepareCommit`, and store the returned envelopes
+// (tasks that are built but not yet created) in the checkpoint. When the checkpoint is complete,
+// pass the committer all envelopes of this and earlier checkpoints that are not yet committed. At
+// the end of the input, do the same with `Flush(true)`. With at-least-once delivery there are no
+// envelopes, so `Flush` is enough.
 //
 // Threading: call a writer from one thread at a time. Its functions may run callbacks from the
 // mailbox on that thread.
@@ -35,14 +36,14 @@ class SinkWriter {
   /// dealt with by the failed-task handler. With exactly-once delivery, there is nothing to wait
   /// for.
   [[nodiscard]] virtual Status Flush(bool end_of_input) = 0;
-  /// Waits until no CreateTask call is in flight or waiting for a retry. If you use the startup
-  /// guard and can postpone a checkpoint, call this first. Then skip both `Flush` and the
-  /// checkpoint if `held()` is not 0, because the flush would fail the job.
+  /// Waits until no CreateTask call is in flight or waiting for a retry. If you use
+  /// WriterOptions::startup_guard and can postpone a checkpoint, call this first. Then skip both
+  /// `Flush` and the checkpoint if `held()` is not 0, because the flush would fail the job.
   [[nodiscard]] virtual Status Drain() { return {}; }
   /// Returns the number of refused tasks that WriterOptions::startup_guard is holding back.
   [[nodiscard]] virtual int held() const { return 0; }
-  /// Returns the tasks that were staged since the last call. The result is always empty with
-  /// at-least-once delivery, where `Flush` has already created the tasks.
+  /// Returns the tasks that were built (staged) since the last call. The result is always empty
+  /// with at-least-once delivery, where `Flush` has already created the tasks.
   [[nodiscard]] virtual StatusOr<std::vector<Envelope>> PrepareCommit() = 0;
   /// Closes the writer without flushing it, so records written since the last flush may never
   /// become tasks. Closing it again has no effect.

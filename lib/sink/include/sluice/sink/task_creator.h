@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface through which writers and committers create tasks. An implementation neither
-// retries nor classifies errors: it sends each call once and reports one result.
+// The interface through which writers and committers (see host.h) create tasks. An implementation
+// neither retries nor classifies errors: it sends each call once and reports one result.
 //
 // Threading: `Create`, `Close` and `Cancel` are called on the thread that calls the writer or
 // committer. The callback `done` may run on any thread. It may run before `Create` returns, and
@@ -57,7 +57,7 @@ class TaskCreator {
       CreateDone done);
 
   /// After `Cork`, the creator may hold new calls back until `Uncork` or `Close` sends them
-  /// together. Call `Uncork` before you wait for a result.
+  /// together, which saves system calls. Call `Uncork` before you wait for a result.
   virtual void Cork() {}
   virtual void Uncork() {}
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Derives task ids from deduplication keys.
+// Derives task ids from deduplication keys. A deduplication key is the string that the user's
+// TaskIdExtractor returns for a record. Records with the same key get the same task name, so the
+// queue rejects the duplicates.
 //
 // Threading: use each hasher from one thread at a time, because it reuses its digest context.
 

@@ -2,8 +2,8 @@
 #pragma once
 
 // Keeps envelopes (staged tasks) from the barrier at which the writer hands them over until they
-// are committed. Use it for exactly-once delivery if your host has no such component of its own.
-// host.h explains the terms. Call the collector as follows:
+// are committed. Use it for exactly-once delivery unless your host keeps track of uncommitted
+// envelopes itself, as Flink does. host.h explains the terms. Call the collector as follows:
 //
 //   At barrier k:          Add(k, writer.PrepareCommit()), then store Snapshot() in checkpoint k.
 //   When k is complete:    CommitUpTo(k). This also commits the batches of earlier checkpoints

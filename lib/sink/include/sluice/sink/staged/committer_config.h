@@ -12,7 +12,7 @@ namespace sluice::sink {
 
 /// CloudTasksSink::OpenCommitter fills this from the settings of the sink.
 struct StagedCommitterConfig {
-  /// The queue to which every envelope must belong.
+  /// The queue to which every envelope (see envelope.h) must belong.
   QueueDestination queue;
   /// The options that the committer shares with writers: the limit of tasks in flight, the retries
   /// after transient failures and after NOT_FOUND, and the per-destination metrics.

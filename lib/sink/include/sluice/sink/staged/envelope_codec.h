@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Serializes envelopes for checkpoints, and computes their deadlines. A serialized envelope is
-// called a frame, and docs/format/committer-state.md describes its format (version 1). These
-// functions treat the task as opaque bytes; task_check.h validates it.
+// Serializes envelopes (see envelope.h) for checkpoints, and computes their deadlines. A serialized
+// envelope is called a frame, which is unrelated to the frames of the server's log.
+// docs/format/committer-state.md describes its format (version 1). These functions treat the task
+// as opaque bytes; task_check.h validates it.
 //
 // Threading: the functions are pure and the types are plain values.
 // Failure: an invalid frame causes DATA_LOSS. Error messages never contain a payload, name or URL.

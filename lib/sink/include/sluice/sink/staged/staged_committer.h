@@ -3,8 +3,10 @@
 
 // The committer for exactly-once delivery, which most programs open with
 // CloudTasksSink::OpenCommitter. It creates the tasks of completed checkpoints under the names that
-// the writer gave them, so that the queue rejects duplicates. It starts no attempt at or after the
-// deadline of an envelope, unless the ExpiredEnvelopePolicy is kCreateAnyway.
+// the writer gave them, so that the queue rejects duplicates. Each task comes in an envelope (see
+// envelope.h) with a deadline, after which the queue may have forgotten the name. The committer
+// therefore starts no attempt at or after that deadline, unless the ExpiredEnvelopePolicy is
+// kCreateAnyway.
 //
 // Backoffs and RPC deadlines use the monotonic clock. The deadlines of envelopes use the wall
 // clock, which is comparable between machines.
