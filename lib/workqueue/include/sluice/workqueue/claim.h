@@ -36,12 +36,14 @@ class Claim {
   [[nodiscard]] std::int64_t priority() const;
   /// Returns the number of this attempt, which is 1 in the first run.
   [[nodiscard]] std::int64_t attempts() const;
-  /// Returns a number that differs in each run of the key. Compare tokens only for equality: the
-  /// token is the generation of the key's object, and Cloud Storage does not promise that
-  /// generations increase.
+  /// Returns a number that differs in each run of the key, so that a handler can tell the runs
+  /// apart. Compare tokens only for equality: the token is the version number that the store gave
+  /// the key's object (ObjectVersion::generation), and Cloud Storage does not promise that these
+  /// numbers increase.
   [[nodiscard]] std::int64_t fencing_token() const;
   /// Returns a token on which a stop is requested when this process loses the key (see
-  /// LeaseStatus). A run that ends within a second of the request ends before its lease expires.
+  /// LeaseStatus). A run that ends within a second of the stop request ends before its lease
+  /// expires.
   [[nodiscard]] std::stop_token ownership() const;
   /// Returns OK while this process holds the key. Once the key is lost, returns ABORTED if another
   /// process took it, or DEADLINE_EXCEEDED if the lease could not be refreshed in time.

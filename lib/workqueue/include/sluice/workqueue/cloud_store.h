@@ -3,7 +3,7 @@
 
 // An object store that keeps a work queue in a Cloud Storage bucket, using the JSON API. The bucket
 // must have neither object versioning nor a retention policy, because the queue relies on a deleted
-// generation being gone.
+// version of an object being gone.
 //
 // Each request is sent only once. Wrap the store in a RetryingStore to retry the idempotent
 // requests.

@@ -4,15 +4,16 @@
 // A dispatcher takes keys from a work queue and calls a handler for each of them in this process,
 // with a limit on how many run at the same time.
 //
-// The dispatcher never needs the whole queue in memory. It claims keys from a shortlist of the keys
-// that should run next, and keeps the shortlist up to date by reading queued/ one page after
-// another. For a large queue, the reads are spread over `sweep_round`, but the next page is read
-// immediately when the shortlist runs low. A high-priority key is therefore found within one round,
-// or sooner if its producer left a hint (see QueueOptions::leaves_hints).
+// The dispatcher never needs the whole queue in memory. It keeps only a shortlist of the keys that
+// should run next, and claims keys from that list (see claim.h). To keep the shortlist up to date,
+// it reads the queued keys from the object store, one page after another. Reading all pages once is
+// called a round. For a large queue, the reads of a round are spread over `sweep_round`, but the
+// next page is read immediately when the shortlist runs low. A high-priority key is therefore found
+// within one round, or sooner if its producer left a hint (see QueueOptions::leaves_hints).
 //
 // Every `pass_interval`, the dispatcher also makes a pass, which takes three listings whatever the
-// size of the backlog. A pass lists in-progress/ to recover the keys of processes that died, reads
-// the hints, and looks at the dead letters.
+// size of the backlog. A pass lists the keys in progress to recover the keys of processes that
+// died, reads the hints, and looks at the dead letters.
 //
 // If the store charges for requests, the dispatcher slows down while no key is ready, to fewer than
 // one request per `pass_interval`. Each poll then reads one page and makes only one of the three

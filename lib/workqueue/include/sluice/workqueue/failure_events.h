@@ -2,7 +2,7 @@
 #pragma once
 
 // Reports each failed run to an HTTP endpoint, as a CloudEvents 1.0 event in JSON. The event's type
-// and data are the same as in Chainguard's Go work queue (see docs/reference/workqueue.md). To use
+// and data are the same as in Chainguard's Go work queue (see docs/clients/workqueue.md). To use
 // it, call Report from DispatcherOptions::on_failure.
 //
 // Events never delay a dispatcher. If kPendingMax events are already waiting or being sent, a new

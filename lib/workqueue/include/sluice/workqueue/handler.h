@@ -23,7 +23,8 @@ struct Run {
   std::int64_t attempt = 1;
   std::int64_t attempts_max = 0;   // 0 means no limit
   std::int64_t fencing_token = 0;  // differs in each run; see Claim::fencing_token
-  /// Tells the handler to return early, because the key is lost or this process is stopping.
+  /// Tells the handler to return early, because this process is stopping or has lost the key (see
+  /// `lost`).
   std::stop_token stop = {};
   /// Tells the handler that the key is lost: another process has it, or may have it soon. The
   /// handler must return within a second, and its outcome does not matter.
@@ -68,7 +69,7 @@ struct Outcome {
   std::string reason = {};
   Duration delay = absl::ZeroDuration();
   /// For kLater, whether `delay` is a minimum, so that queueing the key again does not make it run
-  /// earlier. Such a delay is limited to one hour.
+  /// earlier. A minimum delay is limited to one hour.
   bool is_floor = false;
   /// For kDone, further keys to queue before this key is removed. If queueing any of them fails,
   /// the run counts as failed, so this key runs again.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The rules for valid keys, and the names of the objects that represent keys in the store. An
-// object's name is a prefix for the key's state, followed by the unchanged key. Chainguard's Go
-// work queue uses the same names.
+// The rules for valid keys, and the names of the objects that represent keys in the object store
+// (see object_store.h). An object's name is a prefix for the key's state, followed by the unchanged
+// key. Chainguard's Go work queue uses the same names.
 //
 // Threading: these are pure functions, which any thread may call.
 
@@ -31,7 +31,8 @@ inline constexpr std::size_t kKeyBytesMax = 1000;
 
 /// Checks a key that may already be in the store. This is more lenient than ValidateKey, because
 /// the Go work queue accepts any key that gives a valid object name in `state`. A valid name is
-/// UTF-8 of at most 1024 bytes, without CR or LF. Such keys can be read, run and revived.
+/// UTF-8 of at most 1024 bytes, without CR or LF. A key that passes only this check can still be
+/// read, run, and queued again from its dead letter.
 /// Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status ValidateStoredKey(KeyState state, std::string_view key);
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads a key's state, such as its priority and attempts, from the metadata of its object. The
-// names and formats of the entries are the same as in Chainguard's Go work queue, so that both
-// queues can share a bucket.
+// Reads a key's state, such as its priority and attempts, from the metadata of the key's object in
+// the store (see object_store.h). The names and formats of the entries are the same as in
+// Chainguard's Go work queue, so that both queues can share a bucket.
 //
 // These functions accept what any version has written: if an entry is missing or malformed, they
 // return the default that is documented here. The queue preserves entries that are not listed here.
@@ -30,8 +30,9 @@ inline constexpr std::string_view kFailedTime = "failed-time";
 /// The entry in which a dead letter has one line that says why its last run failed. The Go work
 /// queue does not write it.
 inline constexpr std::string_view kFailureReason = "failure-reason";
-/// The entry with a random id for each claim. If the store's response to a claim is lost, the
-/// process uses the id to find out whether its claim succeeded.
+/// The entry with a random id for each claim, which is a process's attempt to take the key and run
+/// it. If the store's response to a claim is lost, the process uses the id to find out whether its
+/// claim succeeded.
 inline constexpr std::string_view kClaimId = "claim-id";
 
 /// Go's zero time, the start of year 1, which stands for "no time" in the metadata.

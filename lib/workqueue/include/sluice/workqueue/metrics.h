@@ -2,7 +2,7 @@
 #pragma once
 
 // Collects the metrics of a work queue and writes them in Prometheus' text format. The names,
-// labels and buckets are the same as in Chainguard's Go work queue, and docs/reference/workqueue.md
+// labels and buckets are the same as in Chainguard's Go work queue, and docs/clients/workqueue.md
 // lists the metrics.
 //
 // Threading: any thread may use the metrics. One lock protects them all.

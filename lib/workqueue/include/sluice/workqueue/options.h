@@ -40,8 +40,9 @@ struct RequeueOptions {
   bool is_floor = false;
 };
 
-/// A warning that a key was claimed long after it became due. As in the Go work queue, the warning
-/// leaves out the key so that logs can be aggregated.
+/// A warning that a key started to run long after it became due. As in Chainguard's Go work queue,
+/// with which this queue is compatible, the warning leaves out the key so that logs can be
+/// aggregated.
 struct ScheduledWaitWarning {
   Duration wait;
   Duration threshold;
@@ -65,8 +66,9 @@ struct QueueOptions {
   Duration backoff_period = absl::Seconds(30);
   Duration backoff_max = absl::Minutes(10);
   /// Whether a key that was queued again during its run keeps the larger number of attempts when
-  /// the run puts it back. This ensures that a failing key reaches its attempt limit even if it is
-  /// queued often. The Go work queue forgets the attempts in this case.
+  /// the run puts it back, and its two entries are merged into one. This ensures that a failing key
+  /// reaches its attempt limit even if it is queued often. The Go work queue forgets the attempts
+  /// in this case.
   bool keeps_attempts = true;
   /// Whether to leave a hint when a key with a positive priority is queued. A hint is a note in the
   /// store that makes dispatchers look at the key right away. Without hints, a key behind a large

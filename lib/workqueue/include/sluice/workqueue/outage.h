@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A wrapper for handlers that keeps an outage from using up the attempts of all keys.
+// A wrapper for handlers that keeps an outage from using up the attempts of all keys. When a
+// service that the handler depends on is down, every run fails, so the wrapper holds retries back
+// until the service recovers.
 
 #include <memory>
 
@@ -14,8 +16,9 @@ namespace sluice::workqueue {
 /// its outcome to `breaker`. A waiting key keeps its lease, and loses no attempt if the dispatcher
 /// stops.
 ///
-/// A waiting key also occupies its worker, so retries can block untried keys. Therefore prefer
-/// DispatcherOptions::circuit_breaker, unless the dispatcher is in another process.
+/// A waiting key also counts towards the concurrency limit, so retries can block untried keys.
+/// Therefore prefer DispatcherOptions::circuit_breaker, unless the dispatcher is in another
+/// process.
 [[nodiscard]] Handler PauseDuringOutages(Handler handler,
                                          std::shared_ptr<env::CircuitBreaker> breaker);
 

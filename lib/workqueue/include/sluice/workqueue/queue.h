@@ -78,12 +78,12 @@ class WorkQueue {
   [[nodiscard]] std::vector<Status> EnqueueAll(std::span<const NewKey> keys);
 
   /// Works like EnqueueAll, but for the keys in Outcome::next_keys. They may come from a worker
-  /// that was written for the Go work queue, so they only need to be non-empty and to pass
-  /// ValidateStoredKey.
+  /// that was written for Chainguard's Go work queue, which accepts more keys than ValidateKey
+  /// does, so they only need to be non-empty and to pass ValidateStoredKey.
   [[nodiscard]] std::vector<Status> EnqueueNextKeys(std::span<const NewKey> keys);
 
-  /// Writes any buffered hints to the store (see QueueOptions::leaves_hints). The destructor also
-  /// does this.
+  /// Writes any buffered hints to the store. A hint tells dispatchers about a key with a positive
+  /// priority (see QueueOptions::leaves_hints). The destructor also does this.
   void FlushHints();
 
   /// Looks up a key. If the key is in several states at once, the result is the first of these: in

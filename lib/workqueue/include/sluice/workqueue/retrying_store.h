@@ -10,11 +10,13 @@
 //
 // - If a retried Copy finds that the destination exists, it returns the error of the first attempt,
 //   so that the caller checks who owns the object.
-// - If a retried Delete finds that the generation no longer exists, it succeeds.
+// - If a retried Delete finds that the requested version of the object no longer exists, it
+//   succeeds.
 // - If a retried Create finds that the object exists, it returns ALREADY_EXISTS.
 //
-// Lease refreshes are not retried, because they have no condition on the metageneration, and
-// because their caller must know in time whether they succeeded.
+// Lease refreshes are not retried, for two reasons. They do not name the version of the metadata
+// that they change (the metageneration, see object_store.h), so they are not idempotent. Their
+// caller must also know in time whether they succeeded.
 //
 // Threading: any thread may call the store.
 // Ownership: `random` must outlive the store.

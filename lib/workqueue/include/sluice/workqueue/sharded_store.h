@@ -7,7 +7,7 @@
 // nearly every key to a different store.
 //
 // Listings are merged, so each page costs one request to every store. Objects that belong to no
-// key, such as hints, are kept in the first store.
+// key, such as hints (see QueueOptions::leaves_hints), are kept in the first store.
 //
 // Threading: the store is thread-safe if the underlying stores are.
 // Failure: a listing fails if it fails in any of the stores.
@@ -24,7 +24,7 @@
 namespace sluice::workqueue {
 
 /// Returns the index of the store that has the objects of `key`. The index is the key's 32-bit
-/// FNV-1a hash modulo `count`, as in the sharded Go work queue.
+/// FNV-1a hash modulo `count`, as in Chainguard's Go work queue.
 /// Requires: `count` is positive.
 [[nodiscard]] std::size_t ShardOf(std::string_view key, std::size_t count);
 
@@ -38,8 +38,9 @@ class ShardedStore : public ObjectStore {
   /// Requires: `shards` is not empty.
   explicit ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards);
   /// Also detects misplaced keys. A program with a different list of stores can put a key into a
-  /// store where this program never looks it up. Listings leave out such objects and report them to
-  /// `on_misplaced`, so that a dispatcher does not wait for a key that it can never claim.
+  /// store where this program never looks it up. Listings leave out these misplaced objects and
+  /// report them to `on_misplaced`, so that a dispatcher does not wait for a key that it can never
+  /// claim.
   ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards, OnMisplaced on_misplaced);
 
   StatusOr<ListPage> List(const ListRequest& request) override;

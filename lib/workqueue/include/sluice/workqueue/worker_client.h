@@ -41,8 +41,8 @@ struct WorkerClientOptions {
   Duration timeout = absl::InfiniteDuration();
   Duration grace = absl::Seconds(5);
   Duration unreachable_max = absl::Minutes(1);
-  /// Returns the store's time, from which the delays of Outcome::next_keys are counted. If it is
-  /// unset, the system clock is used.
+  /// Returns the time on the queue's clock (ObjectStore::Now), from which the delays of
+  /// Outcome::next_keys are counted. If it is unset, the system clock is used.
   std::function<Time()> now;
   /// The token or client certificate with which to authenticate when ID tokens are not used.
   gcp::ClientIdentity identity = {};
