@@ -104,7 +104,7 @@ void SimNode::OnFailed(const Status& status) {
 
 Status SimNode::OnFrame(const journal::Position& position, std::string_view frame) {
   SyncLater();
-  Status kept = replica_->Keep(position, frame);
+  Status kept = replica_->AppendFrame(position, frame);
   if (!kept.ok() && !absl::IsDataLoss(kept)) Exit();  // a fault of the disk
   return kept;
 }

@@ -165,7 +165,7 @@ void GetCaller(Context& api, const Request& request, const Respond& respond) {
 // --- Health and telemetry ---
 
 Status CheckNodeReady(const Context& api) {
-  return api.parts.cluster == nullptr ? Status() : api.parts.cluster->CheckReady();
+  return api.parts.cluster == nullptr ? Status() : api.parts.cluster->CheckIsReadyOwner();
 }
 
 Status CheckPhase(const Context& api) {
@@ -189,8 +189,10 @@ Response GetHealth(Context& api, const Request& /*request*/) {
 
 Response GetReadiness(Context& api, const Request& /*request*/) {
   Status status = CheckPhase(api);
-  if (status.ok() && api.parts.cluster != nullptr) status = api.parts.cluster->CheckTakesCalls();
-  if (status.ok() && api.parts.shards != nullptr) status = api.parts.shards->CheckCanServe();
+  if (status.ok() && api.parts.cluster != nullptr)
+    status = api.parts.cluster->CheckCanServeOrHold();
+  if (status.ok() && api.parts.shards != nullptr)
+    status = api.parts.shards->CheckCanServeOrForward();
   return status.ok() ? OkResponse(responses::ServerStatus{"ready"}) : ErrorResponse(status);
 }
 

@@ -145,9 +145,9 @@ TEST_F(HttpClientRoutesTest, ARequestThroughTheProxyEndsItsOutage) {
   UseProxy();
   LocalFailures& failures = *options_.transfer.local_failures;
   const env::MonotonicTime now = std::chrono::steady_clock::now();
-  failures.Persists(LocalCause::kHttpProxy, now - std::chrono::hours(2));
+  failures.NoteAndGetAge(LocalCause::kHttpProxy, now - std::chrono::hours(2));
   EXPECT_EQ(Send({.url = UrlAt("127.0.0.1")}).http_status, 200);
-  EXPECT_EQ(failures.Persists(LocalCause::kHttpProxy, now), absl::ZeroDuration());
+  EXPECT_EQ(failures.NoteAndGetAge(LocalCause::kHttpProxy, now), absl::ZeroDuration());
 }
 
 TEST_F(HttpClientRoutesTest, AFailureNamesTheProxyButNotItsPassword) {

@@ -505,7 +505,7 @@ void HttpTransfer::MarkUnreachable() {
 void HttpTransfer::MarkLocal(LocalCause cause) {
   // After a redirect, the receiver has had the request, so the attempt must count.
   if (!is_first_hop()) return;
-  MarkLocal(cause, options_.local_failures->Persists(cause, std::chrono::steady_clock::now()));
+  MarkLocal(cause, options_.local_failures->NoteAndGetAge(cause, std::chrono::steady_clock::now()));
 }
 
 void HttpTransfer::MarkLocal(LocalCause cause, Duration age) {
@@ -530,7 +530,7 @@ void HttpTransfer::ClearLocalCauses() {
   if (route.proxy != nullptr) failures.Cleared(ProxyCauseOf(route));
 }
 
-HttpTransfer::Ended HttpTransfer::Take() {
+HttpTransfer::Ended HttpTransfer::TakeResult() {
   result_.latency = absl::FromChrono(std::chrono::steady_clock::now() - begun_at_);
   result_.url = std::exchange(parts_.url, {});
   if (!is_first_hop()) result_.url = Origin(result_.url);

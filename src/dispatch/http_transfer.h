@@ -70,7 +70,7 @@ class HttpTransfer {
     HttpResult result;
   };
   /// Returns the exchange with its result; the transfer can be used again.
-  Ended Take();
+  Ended TakeResult();
 
  private:
   static int OnRequest(void* self, char* target_ip, char* own_ip, int target_port, int own_port);

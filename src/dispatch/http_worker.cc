@@ -120,7 +120,7 @@ void HttpWorker::Track(HttpTransfer* transfer, HttpTransfer::State state) {
     waiting_.push_back(transfer);
     resume_at_ = std::min(resume_at_, transfer->resume_at());
   } else if (state == HttpTransfer::State::kEnded) {
-    HttpTransfer::Ended ended = transfer->Take();
+    HttpTransfer::Ended ended = transfer->TakeResult();
     free_.push_back(transfer);
     Finish(*ended.exchange, std::move(ended.result));
   }

@@ -14,7 +14,7 @@ constexpr Duration kRepeatDelayMax = absl::Minutes(1);
 
 }  // namespace
 
-Duration LocalFailures::Persists(LocalCause cause, env::MonotonicTime now) {
+Duration LocalFailures::NoteAndGetAge(LocalCause cause, env::MonotonicTime now) {
   env::MonotonicTime since = kAbsent;
   const bool is_new = StateOf(cause).since.compare_exchange_strong(since, now);
   return is_new ? absl::ZeroDuration() : absl::FromChrono(now - since);

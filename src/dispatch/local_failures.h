@@ -51,7 +51,7 @@ class LocalFailures {
       : is_strict_(is_strict), observer_(std::move(observer)) {}
 
   /// Records that `cause` is present, and returns how long it has been present.
-  Duration Persists(LocalCause cause, env::MonotonicTime now);
+  Duration NoteAndGetAge(LocalCause cause, env::MonotonicTime now);
   /// Records that `cause` is gone, because a request that it would have stopped is being sent. This
   /// is cheap enough to call for every request.
   void Cleared(LocalCause cause) {

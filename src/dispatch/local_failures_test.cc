@@ -17,12 +17,12 @@ TEST(LocalFailures, EachCauseHasItsOwnAgeUntilItClears) {
   const env::MonotonicTime begin{std::chrono::hours(1)};
   const env::MonotonicTime later = begin + std::chrono::hours(5);
   LocalFailures failures;
-  EXPECT_EQ(failures.Persists(LocalCause::kHttpsProxy, begin), ZeroDuration());
+  EXPECT_EQ(failures.NoteAndGetAge(LocalCause::kHttpsProxy, begin), ZeroDuration());
   failures.Cleared(LocalCause::kHttpProxy);
-  EXPECT_EQ(failures.Persists(LocalCause::kHttpsProxy, later), absl::Hours(5));
-  EXPECT_EQ(failures.Persists(LocalCause::kToken, later), ZeroDuration());
+  EXPECT_EQ(failures.NoteAndGetAge(LocalCause::kHttpsProxy, later), absl::Hours(5));
+  EXPECT_EQ(failures.NoteAndGetAge(LocalCause::kToken, later), ZeroDuration());
   failures.Cleared(LocalCause::kHttpsProxy);
-  EXPECT_EQ(failures.Persists(LocalCause::kHttpsProxy, later), ZeroDuration());
+  EXPECT_EQ(failures.NoteAndGetAge(LocalCause::kHttpsProxy, later), ZeroDuration());
 }
 
 TEST(LocalFailures, AttemptsAreRepeatedLessOftenAndCountAfterAnHour) {

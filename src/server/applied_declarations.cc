@@ -73,7 +73,7 @@ bool AppliedDeclarations::IsOutdated(Time now) const {
          stored_version_.read_at <= now;
 }
 
-void AppliedDeclarations::KeepSettings(config::Config* declared) const {
+void AppliedDeclarations::MarkUnchanged(config::Config* declared) const {
   ForEachDeclaration(*declared, [this](auto& each) {
     const std::string name = each.name.ToString();
     const auto before = stored_.find(DigestOf(name));

@@ -46,7 +46,7 @@ class AppliedDeclarations {
   /// settings and state. If a declaration said "running" before and still does, that state is
   /// removed from the declaration, so that a change to its other settings does not end an
   /// operator's pause.
-  void KeepSettings(config::Config* declared) const;
+  void MarkUnchanged(config::Config* declared) const;
   /// Records the declarations as applied. A resource that `failures` names keeps its previous
   /// entry.
   Status Save(const std::vector<std::string>& failures);
@@ -65,7 +65,7 @@ class AppliedDeclarations {
   std::map<std::string, Entry> declared_;  // by name
 };
 
-/// Removes from `declared` the declarations that KeepSettings has marked as unchanged and that are
+/// Removes from `declared` the declarations that MarkUnchanged has marked as unchanged and that are
 /// no longer in `on_disk`, the current content of the configuration file. Otherwise, a node that
 /// has not reloaded its file would recreate a resource that an operator has just retired.
 void OmitWithdrawn(const config::Config& on_disk, config::Config* declared);

@@ -351,7 +351,9 @@ std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects) {
                                  [&context] { return CheckKeyFile(context); },
                                  {}};
     if (context.options.cluster.is_on()) {
-      parts.give_way = [&context](const Status& damage) { context.membership->GiveWay(damage); };
+      parts.give_way = [&context](const Status& damage) {
+        context.membership->RestartToFetchCopy(damage);
+      };
     }
     context.scrubber = objects.Make<Scrubber>(std::move(parts));
     context.readiness->set_on_damage([&context] { context.scrubber->CheckSoon(); });

@@ -211,11 +211,11 @@ void Membership::Begin(std::function<front::cluster::OwnerLink::Settings()> read
       }});
 }
 
-void Membership::GiveWay(const Status& damage) {
+void Membership::RestartToFetchCopy(const Status& damage) {
   constexpr std::chrono::minutes kRetryAfter{10};
   const env::MonotonicTime now = std::chrono::steady_clock::now();
   if (parts_.damage_mark.was_tried && now < started_ + kRetryAfter) return;
-  if (!api_->CheckCanServe().ok()) return;
+  if (!api_->CheckCanServeOrForward().ok()) return;
   if (router()->is_serving() && !router()->roster().CheckSuccessor("", now).ok()) return;
   const std::string log_dir = env::JoinPath(options_.data_dir, engine::kLogDirName);
   if (WriteDamageMark(*parts_.files, log_dir, damage).ok())

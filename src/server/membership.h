@@ -99,7 +99,7 @@ class Membership final : private engine::ClusterListener {
   /// nothing unless another node can serve in the meantime. If the previous start found no copy, it
   /// also does nothing for the first ten minutes, so that the node does not restart in a loop. Any
   /// thread may call it.
-  void GiveWay(const Status& damage);
+  void RestartToFetchCopy(const Status& damage);
   /// Prepares the node to stop. An owner waits up to `shutdown_grace` for its attempts in flight,
   /// and keeps serving calls meanwhile. After that, if the cluster has a standby, new calls wait
   /// for the standby to take over.

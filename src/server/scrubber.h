@@ -32,9 +32,9 @@ class Scrubber {
     telemetry::Logger& log;
     std::function<Status()> check_log_opens;
     std::function<Status()> check_keys;
-    /// Asks a cluster node to replace its damaged data with an intact copy (Membership::GiveWay).
-    /// It is called repeatedly while there is damage. It is empty if the server is not a cluster
-    /// node.
+    /// Asks a cluster node to replace its damaged data with an intact copy
+    /// (Membership::RestartToFetchCopy). It is called repeatedly while there is damage. It is empty
+    /// if the server is not a cluster node.
     std::function<void(const Status&)> give_way;
   };
 

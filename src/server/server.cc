@@ -250,7 +250,7 @@ std::vector<std::string> ApplyChangedDeclarations(const Context& context, config
             "to apply this node's configuration file instead, send SIGHUP to this node"}});
       return {};
     }
-    applied->KeepSettings(&declared);
+    applied->MarkUnchanged(&declared);
     if (!applied->empty()) {
       const StatusOr<config::Config> on_disk = context.host.process->ReadConfig();
       if (on_disk.ok()) OmitWithdrawn(*on_disk, &declared);

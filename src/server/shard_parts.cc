@@ -59,7 +59,7 @@ std::optional<Failure> JoinShards(Context& context, PartObjects& objects) {
     auto loop = net::LoopThread::Start();
     if (!loop.ok()) return SettingsFailure(loop.status());
     const auto is_ready = [api = context.cluster_api] {
-      return api == nullptr || api->CheckReady().ok();
+      return api == nullptr || api->CheckIsReadyOwner().ok();
     };
     const auto declare = [&context](const shards::ShardState& state, engine::Engine& engine) {
       const env::MutexLock lock(context.declarations_mutex);

@@ -51,7 +51,7 @@ HttpResponse ViewWithProblem(responses::Cluster view, const Status& problem) {
 
 }  // namespace
 
-Status ClusterApi::CheckReady() const {
+Status ClusterApi::CheckIsReadyOwner() const {
   const engine::ClusterView view = parts_.node->view();
   if (!view.is_owner) {
     const bool has_owner =
@@ -64,18 +64,18 @@ Status ClusterApi::CheckReady() const {
   return {};
 }
 
-Status ClusterApi::CheckCanServe() const {
+Status ClusterApi::CheckCanServeOrForward() const {
   const engine::ClusterView view = parts_.node->view();
-  if (view.is_owner) return CheckReady();
+  if (view.is_owner) return CheckIsReadyOwner();
   SLUICE_RETURN_IF_ERROR(parts_.router->link().Find().status());
   return view.has_caught_up ? Status() : Unavailable("this node is catching up with the journal");
 }
 
-Status ClusterApi::CheckTakesCalls() const {
+Status ClusterApi::CheckCanServeOrHold() const {
   const engine::ClusterView view = parts_.node->view();
   const bool may_wait = !parts_.router->is_serving() && view.has_caught_up &&
                         parts_.router->link().CheckUsable().ok();
-  return may_wait ? Status() : CheckCanServe();
+  return may_wait ? Status() : CheckCanServeOrForward();
 }
 
 telemetry::ClusterStats ClusterApi::stats() const {
@@ -139,7 +139,7 @@ responses::Cluster ClusterApi::OwnView() const {
 responses::Cluster ClusterApi::Describe() const {
   responses::Cluster view = OwnView();
   Status problem = parts_.router->is_serving() ? Status() : parts_.router->link().Find().status();
-  problem.Update(CheckReady());
+  problem.Update(CheckIsReadyOwner());
   problem.Update(front::cluster::CheckFollowing(parts_.node->view()));
   if (!problem.ok()) view.problem = Message(problem);
   return view;
@@ -163,7 +163,7 @@ StatusOr<std::string> ClusterApi::SuccessorIn(std::string_view body) const {
     return InvalidArgument("to: must be the address of a standby");
   }
   std::string to = TextOrEmpty(fields.to);
-  SLUICE_RETURN_IF_ERROR(CheckReady());
+  SLUICE_RETURN_IF_ERROR(CheckIsReadyOwner());
   SLUICE_RETURN_IF_ERROR(front::cluster::CheckFollowing(parts_.node->view()));
   if (to == parts_.router->link().self().address) {
     return FailedPrecondition("{} is already the owner", to);
@@ -192,7 +192,7 @@ StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   const Json wanted = fields.format.is_set() ? fields.format.json : Json(journal::kFormatNewest);
   if (!wanted.is_number_unsigned()) return InvalidArgument("format: must be a positive integer");
-  SLUICE_RETURN_IF_ERROR(CheckReady());
+  SLUICE_RETURN_IF_ERROR(CheckIsReadyOwner());
   const NodeInfo& self = parts_.router->link().self();
   if (wanted.get<std::uint64_t>() > self.format_max) {
     return FailedPrecondition("the owner {} (version {}) reads formats up to {}, not {}",

@@ -54,14 +54,14 @@ class ClusterApi {
 
   /// Returns OK if this node is the owner, is serving and holds its lease. Otherwise returns
   /// UNAVAILABLE with the reason.
-  Status CheckReady() const;
-  /// Works like CheckReady, but also returns OK on a standby that has caught up and can reach a
-  /// ready owner.
-  Status CheckCanServe() const;
-  /// Works like CheckCanServe, but also returns OK on a caught-up standby that can make calls wait
-  /// until the next owner is ready. /readyz uses this check, so that a standby stays ready during a
-  /// failover.
-  Status CheckTakesCalls() const;
+  Status CheckIsReadyOwner() const;
+  /// Works like CheckIsReadyOwner, but also returns OK on a standby that has caught up and can
+  /// reach a ready owner.
+  Status CheckCanServeOrForward() const;
+  /// Works like CheckCanServeOrForward, but also returns OK on a caught-up standby that can make
+  /// calls wait until the next owner is ready. /readyz uses this check, so that a standby stays
+  /// ready during a failover.
+  Status CheckCanServeOrHold() const;
   [[nodiscard]] telemetry::ClusterStats stats() const;
 
   /// Returns the cluster as this node sees it. If this node is not serving, the result says why.

@@ -43,10 +43,10 @@ class ShardApi {
   /// Returns UNAVAILABLE with the reason until this shard's first shard list is confirmed. The list
   /// says which shard has which resource, and is confirmed once every shard in it has adopted it.
   Status CheckReady() const;
-  /// Works like CheckReady, but returns OK on a standby whose owner is not a shard yet. A cluster
-  /// becomes a shard by a rolling restart, in which the owner restarts last. Without this
+  /// Works like CheckReady, but returns OK on a standby whose owner is not a shard yet. A
+  /// cluster becomes a shard by a rolling restart, in which the owner restarts last. Without this
   /// exception, the restarted standbys would never be ready, so the owner's turn would never come.
-  Status CheckCanServe() const { return state()->instance == 0 ? Status() : CheckReady(); }
+  Status CheckCanServeOrForward() const { return state()->instance == 0 ? Status() : CheckReady(); }
   [[nodiscard]] shards::StatePtr state() const { return ownership_.state(); }
   [[nodiscard]] telemetry::ShardStats stats() const;
   /// Returns the shard list and the state of each shard, as this node sees them.

@@ -110,7 +110,7 @@ void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
 }
 
 // When the receiver ends. A pull waits a little longer for messages that are being read from disk.
-Time EndOfLease(const SubscriptionState& sub, const Receiver& receiver) {
+Time ReceiverEndTime(const SubscriptionState& sub, const Receiver& receiver) {
   return sub.load_needed_at && !receiver.is_stream ? receiver.until + kLoadWaitMax : receiver.until;
 }
 
@@ -119,7 +119,7 @@ void EndExpiredReceivers(MessageState& s, SubscriptionState& sub) {
   const bool is_blocked = sub.topic.damage && sub.load_needed_at == sub.topic.damage->first;
   std::vector<const Receiver*> expired;
   for (const Receiver* receiver : sub.receivers) {
-    if (EndOfLease(sub, *receiver) <= s.now || (is_blocked && !receiver->is_stream))
+    if (ReceiverEndTime(sub, *receiver) <= s.now || (is_blocked && !receiver->is_stream))
       expired.push_back(receiver);
   }
   for (const Receiver* receiver : expired) {
@@ -138,7 +138,8 @@ void EndExpiredReceivers(MessageState& s, SubscriptionState& sub) {
 
 void Reschedule(MessageState& s, SubscriptionState& sub) {
   Time next = sub.machine->NextDeadline(s.now);
-  for (const Receiver* receiver : sub.receivers) next = std::min(next, EndOfLease(sub, *receiver));
+  for (const Receiver* receiver : sub.receivers)
+    next = std::min(next, ReceiverEndTime(sub, *receiver));
   if (sub.resource.config.push && sub.window.paused_until() > s.now) {
     next = std::min(next, sub.window.paused_until());
   }

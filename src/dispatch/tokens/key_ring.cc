@@ -100,7 +100,7 @@ Status KeyRing::Renew(Time now) {
   SLUICE_ASSIGN_OR_RETURN(SigningKey fresh, SigningKey::Generate(FloorToSeconds(now)));
   keys.push_back(std::move(fresh));
   for (const SigningKey& key : keys_) {
-    if (key.created() + options_.life_time + kKeptAfter > now) keys.push_back(key);
+    if (key.created() + options_.life_time + kDeleteKeyAfter > now) keys.push_back(key);
   }
   if (options_.files != nullptr) {
     SLUICE_ASSIGN_OR_RETURN(const std::string text, Encode(keys));
@@ -127,7 +127,7 @@ StatusOr<std::vector<PublicKey>> KeyRing::Published(Time now) {
   SLUICE_RETURN_IF_ERROR(Renew(now));
   std::vector<PublicKey> published;
   for (const SigningKey& key : keys_) {
-    const bool is_past = key.created() + options_.life_time + kShownAfter <= now;
+    const bool is_past = key.created() + options_.life_time + kUnpublishKeyAfter <= now;
     if (!is_past || published.empty()) published.push_back(key.public_key());
   }
   return published;

@@ -30,11 +30,11 @@ namespace sluice::dispatch {
 inline constexpr Duration kPublishAhead = absl::Hours(2);
 /// When a new key is generated, the keys whose `life_time` ended at least this long ago are
 /// deleted.
-inline constexpr Duration kKeptAfter = absl::Hours(24);
+inline constexpr Duration kDeleteKeyAfter = absl::Hours(24);
 /// How long a key stays published after its `life_time`. Its successor may be generated up to
-/// kKeptAfter late. The old key then signs for another kPublishAhead, and its last tokens are valid
-/// for one more hour.
-inline constexpr Duration kShownAfter = absl::Hours(24 + 2 + 1);
+/// kDeleteKeyAfter late. The old key then signs for another kPublishAhead, and its last tokens are
+/// valid for one more hour.
+inline constexpr Duration kUnpublishKeyAfter = absl::Hours(24 + 2 + 1);
 inline constexpr std::uint64_t kKeyFileBytesMax = 1u << 20;
 
 class KeyRing {

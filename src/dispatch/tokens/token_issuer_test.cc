@@ -223,7 +223,7 @@ TEST_F(TokenIssuerTest, ANewKeyIsPublishedBeforeItSignsAndTheOldOneAfterwards) {
   clock_.now += kPublishAhead;
   EXPECT_EQ(HeaderOf(Bearer(kOidcToken))["kid"], ids[0]);
   ClaimsOf(last_of_first);
-  clock_.now += kShownAfter;
+  clock_.now += kUnpublishKeyAfter;
   EXPECT_EQ(KeyIds(), std::vector<std::string>{ids[0]});
 }
 

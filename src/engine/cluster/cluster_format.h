@@ -38,7 +38,7 @@ inline constexpr std::uint32_t kFormatWithAttemptDetails = 7;
 static_assert(kFormatWithJitter == journal::kFormatNewest);
 
 /// Removes the parts of `command` that a cluster of this `format` cannot store.
-inline void FitToFormat(std::uint32_t format, Command* command) {
+inline void DropWhatFormatCannotStore(std::uint32_t format, Command* command) {
   if (format >= kFormatWithTraces) return;
   if (auto* one = std::get_if<CreateTask>(command)) {
     one->task.request.trace_parent.clear();
@@ -47,7 +47,7 @@ inline void FitToFormat(std::uint32_t format, Command* command) {
   }
 }
 
-inline void FitToFormat(std::uint32_t format, core::AttemptOutcome* outcome) {
+inline void DropWhatFormatCannotStore(std::uint32_t format, core::AttemptOutcome* outcome) {
   if (format < kFormatWithResponses) outcome->response = nullptr;
 }
 

@@ -144,7 +144,7 @@ void MemberThread::OnReadFailed(const Status& status) {
 }
 
 Status MemberThread::OnFrame(const journal::Position& position, std::string_view frame) {
-  return standby_->Keep(position, frame);
+  return standby_->AppendFrame(position, frame);
 }
 
 void MemberThread::OnAccepted(journal::Kind kind) {

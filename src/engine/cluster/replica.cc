@@ -7,7 +7,7 @@
 
 namespace sluice::engine {
 
-Status Replica::Keep(const journal::Position& position, std::string_view frame) {
+Status Replica::AppendFrame(const journal::Position& position, std::string_view frame) {
   const std::string payload = WithJournalPosition(journal::EncodePosition(position), frame);
   // Decoded first: a frame that this build cannot read must not get into the log.
   SLUICE_ASSIGN_OR_RETURN(const DecodedFrame decoded, DecodeFrame(payload));

@@ -30,8 +30,8 @@ class Replica {
 
   /// Appends a frame from the journal to the log. The cluster protocol must have accepted the frame
   /// as valid.
-  Status Keep(const journal::Position& position, std::string_view frame);
-  /// Syncs the log, and then applies the frames that were appended by Keep to the store.
+  Status AppendFrame(const journal::Position& position, std::string_view frame);
+  /// Syncs the log, and then applies the frames that were appended by AppendFrame to the store.
   Status Sync();
   [[nodiscard]] bool is_synced() const { return unapplied_.empty(); }
 

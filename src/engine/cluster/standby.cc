@@ -21,9 +21,9 @@ Standby::Standby(const Options& options, EraserOptions eraser, Recovered recover
       synced_at_(now),
       flushed_at_(now) {}
 
-Status Standby::Keep(const journal::Position& position, std::string_view frame) {
+Status Standby::AppendFrame(const journal::Position& position, std::string_view frame) {
   bytes_since_flush_ += frame.size();
-  return replica_.Keep(position, frame);
+  return replica_.AppendFrame(position, frame);
 }
 
 Status Standby::Tick(const env::Clock& clock) {

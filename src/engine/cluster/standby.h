@@ -28,7 +28,7 @@ class Standby {
   Standby(const Options& options, EraserOptions eraser, Recovered recovered, store::Store& store,
           Duration now);
 
-  Status Keep(const journal::Position& position, std::string_view frame);
+  Status AppendFrame(const journal::Position& position, std::string_view frame);
   /// Syncs, flushes and compacts if that is due. Call it at least every kReplicaSyncInterval.
   Status Tick(const env::Clock& clock);
   /// Brings the store up to date.

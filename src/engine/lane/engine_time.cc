@@ -22,9 +22,9 @@ void EngineTime::Start(const Past& past, const env::ClockReading& reading) {
   clock_ = is_virtual_ ? now_ : wall_;
   is_skewed_ = !is_virtual_ && now_ - wall_ > kClockSlack;
   if (past.last == absl::UnixEpoch()) return;  // new data: nothing can expire by mistake
-  if (!is_virtual_ && past.ended_by != absl::UnixEpoch() &&
-      past.last - past.ended_by > kSweptWithin) {
-    doubt_ = {past.last - past.ended_by, now_};
+  if (!is_virtual_ && past.names_deleted_until != absl::UnixEpoch() &&
+      past.last - past.names_deleted_until > kSweptWithin) {
+    doubt_ = {past.last - past.names_deleted_until, now_};
   }
   if (now_ - past.last > kClockSlack) Skip(now_ - past.last);
 }

@@ -42,7 +42,7 @@ class EngineTime {
     /// The last engine time that was recorded. The Unix epoch means that the data is new.
     Time last = absl::UnixEpoch();
     /// The reserved task names that had expired by this time have been deleted.
-    Time ended_by = absl::UnixEpoch();
+    Time names_deleted_until = absl::UnixEpoch();
   };
   void Start(const Past& past, const env::ClockReading& reading);
   /// Advances the time to a new reading of the clock. Returns true if doubt() has changed, or if

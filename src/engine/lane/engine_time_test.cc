@@ -19,7 +19,7 @@ class EngineTimeTest : public testing::Test {
   // A start on data that was last used `ago`, when nothing was in doubt.
   void Start(Duration ago, bool is_virtual = false) {
     const Time last = kStart + passed_ - ago;
-    Start({.last = last, .ended_by = last - absl::Minutes(50)}, is_virtual);
+    Start({.last = last, .names_deleted_until = last - absl::Minutes(50)}, is_virtual);
   }
   void Start(const EngineTime::Past& past, bool is_virtual = false) {
     time_.emplace(is_virtual);
@@ -164,7 +164,7 @@ TEST_F(EngineTimeTest, AStartWithAWrongClockStaysInDoubtAfterARestartWithARightO
   EXPECT_LE(Sure(), kStart + passed_);
   for (int n = 0; n < 2; ++n) {
     // Expired names were deleted only up to the time that was not in doubt.
-    Start({.last = time_->now(), .ended_by = Sure()});
+    Start({.last = time_->now(), .names_deleted_until = Sure()});
     EXPECT_LE(Sure(), kStart + passed_);
     Pass(absl::Hours(1));
     EXPECT_LE(Sure(), kStart + passed_);

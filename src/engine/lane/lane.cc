@@ -52,7 +52,7 @@ Lane::Lane(const LaneOptions& options, const store::Store& store, LaneHost& host
 }
 
 Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& clock) {
-  time_.Start({.last = checkpoint.time, .ended_by = checkpoint.tombstone_floor}, clock);
+  time_.Start({.last = checkpoint.time, .names_deleted_until = checkpoint.tombstone_floor}, clock);
   tasks_.SetClockDoubt(time_.doubt());
   messages_.SetClockDoubt(time_.doubt());
   generated_id_key_ = checkpoint.generated_id_key;

@@ -105,7 +105,7 @@ Status Compactor::Evacuate(const std::set<std::uint32_t>& segments) {
   return absl::OkStatus();
 }
 
-StatusOr<bool> Compactor::Count() {
+StatusOr<bool> Compactor::CountLiveBytes() {
   // The position is read first, so that the census sees the messages of all frames up to it.
   SLUICE_ASSIGN_OR_RETURN(const Meta meta, ReadOrDefault(store_, store::kMetaKey, DecodeMeta));
   if (has_work_ || meta.applied != counted_) {
@@ -122,7 +122,7 @@ StatusOr<bool> Compactor::Count() {
 }
 
 StatusOr<bool> Compactor::Compact() {
-  SLUICE_ASSIGN_OR_RETURN(const bool is_counted, Count());
+  SLUICE_ASSIGN_OR_RETURN(const bool is_counted, CountLiveBytes());
   if (!is_counted || !allows_gaps_) return false;
   SLUICE_RETURN_IF_ERROR(EvacuateSparseSegments());
   const auto is_empty = [](const SegmentUse& segment) { return segment.live_bytes == 0; };

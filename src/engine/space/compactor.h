@@ -48,7 +48,7 @@ class Compactor {
 
   /// Updates live(), which is also the first step of Compact. Returns false if more calls are
   /// needed to finish the count.
-  StatusOr<bool> Count();
+  StatusOr<bool> CountLiveBytes();
   /// Moves the live messages of the sparsest segments, which have the smallest share of live bytes,
   /// into the store. If a segment can then be deleted, it records in the store which segments are
   /// still needed. Returns whether that record has changed.

@@ -82,7 +82,7 @@ void Eraser::CleanStore(Time now) {
 
 Status Eraser::CleanLog() {
   if (log_.SegmentSizes().begin()->first > sweep_->last_segment) return Finish();
-  SLUICE_ASSIGN_OR_RETURN(const bool is_counted, compactor_.Count());
+  SLUICE_ASSIGN_OR_RETURN(const bool is_counted, compactor_.CountLiveBytes());
   if (!is_counted) return {};
   std::optional<std::uint32_t> damaged;
   for (const auto& [segment, live_bytes] : compactor_.live().by_segment) {

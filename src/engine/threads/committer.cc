@@ -265,7 +265,7 @@ void Committer::WatchSpace() {
   if (is_low == is_space_low_) return;
   is_space_low_ = is_low;
   if (is_low) {
-    RequireOk(compactor_.Count().status(), "reading the store");
+    RequireOk(compactor_.CountLiveBytes().status(), "reading the store");
     UpdateSpaceHolders();
   }
   inbox_.PutEvent(SpaceChanged{is_low, DescribeSpaceHolders(space_use().holders)});

@@ -104,7 +104,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   }
 
   void Submit(Command command, Done done) override {
-    if (replication_ != nullptr) FitToFormat(replication_->format(), &command);
+    if (replication_ != nullptr) DropWhatFormatCannotStore(replication_->format(), &command);
     switch (inbox_.PutCommand(command, done)) {
       case Inbox::Refusal::kNone:
         return;
@@ -203,7 +203,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   void StartAttempt(core::StartAttempt attempt) override {
     const core::AttemptId id = attempt.id;
     dispatcher_.Start(std::move(attempt), [this, id](core::AttemptOutcome outcome) {
-      if (replication_ != nullptr) FitToFormat(replication_->format(), &outcome);
+      if (replication_ != nullptr) DropWhatFormatCannotStore(replication_->format(), &outcome);
       inbox_.PutEvent(AttemptFinished{id, std::move(outcome)});
     });
   }

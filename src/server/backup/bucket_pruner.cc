@@ -84,7 +84,8 @@ void BucketPruner::Note(const ManifestName& name, const Manifest& manifest) {
   noted_.insert(name.ToString());
   for (const Manifest::File& file : manifest.files) {
     for (const std::string& digest : file.pieces) {
-      Users& users = users_.try_emplace(digest, Users{name.number, name.number}).first->second;
+      UsageRange& users =
+          usage_.try_emplace(digest, UsageRange{name.number, name.number}).first->second;
       users = {std::min(users.first, name.number), std::max(users.last, name.number)};
       unneeded_since_.erase(digest);
     }
@@ -141,7 +142,7 @@ void BucketPruner::DeletePieces(const std::vector<ManifestName>& remaining,
                                 const std::map<std::string, Bucket::Object>& pieces, Round& round) {
   std::set<std::uint64_t> numbers;
   for (const ManifestName& each : remaining) numbers.insert(each.number);
-  std::erase_if(users_, [&numbers](const auto& each) {
+  std::erase_if(usage_, [&numbers](const auto& each) {
     const auto user = numbers.lower_bound(each.second.first);
     return user == numbers.end() || *user > each.second.last;
   });
@@ -150,7 +151,7 @@ void BucketPruner::DeletePieces(const std::vector<ManifestName>& remaining,
   const Time now = context_.engine->now();
   std::set<std::pair<Time, std::string>> due;  // the oldest first
   for (const auto& [digest, object] : pieces) {
-    if (users_.contains(digest) || digest.size() != 64) continue;
+    if (usage_.contains(digest) || digest.size() != 64) continue;
     const Time since = unneeded_since_.emplace(digest, now).first->second;
     if (now - since > kPieceGrace) due.emplace(object.written_at, digest);
   }

@@ -43,7 +43,7 @@ class BucketPruner {
   /// The numbers (ManifestName::number) of the first and the last backup that use a piece. The
   /// backups in between nearly always use the piece too. Only this range is kept, because a list of
   /// pieces for each backup would not fit into memory under a long retention policy.
-  struct Users {
+  struct UsageRange {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
   };
@@ -62,8 +62,8 @@ class BucketPruner {
   const Context& context_;
   Bucket& bucket_;
   const std::string generation_;
-  std::set<std::string> noted_;         // the names of the manifests that `users_` covers
-  std::map<std::string, Users> users_;  // by piece
+  std::set<std::string> noted_;              // the names of the manifests that `usage_` covers
+  std::map<std::string, UsageRange> usage_;  // by piece
   /// For each unused piece, the time at which it was first found to be unused. The piece is deleted
   /// only after a grace period, because a restore may still be downloading it. These times are not
   /// stored, so a restart begins the grace period again.

@@ -25,7 +25,7 @@ constexpr int kDispatchesPerAdvance = 512;
 void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   queue.flows.Prefetch(state);
   ReleaseWaitingFlows(queue, now);
-  if (NextTaskExpiry(state, queue) <= now) ExpireOldest(state, queue, now);
+  if (NextTaskExpiry(state, queue) <= now) StartExpiryCheck(state, queue, now);
 }
 
 /// Sends or ends the first task of a flow, or requests its body. Returns false if Admit has
@@ -127,7 +127,7 @@ void EvictFlows(MachineState& state) {
 }
 
 void Advance(MachineState& state, Time now) {
-  while (const auto name = state.catalogue.FirstReleased(state.sure_now())) {
+  while (const auto name = state.catalogue.FirstEndedReservation(state.sure_now())) {
     state.ledger.EraseQueueReservation(*name);
     state.catalogue.Release(*name);
   }

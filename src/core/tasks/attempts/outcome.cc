@@ -221,8 +221,9 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAt
   }
   if (is_by_key && is_success && attempt.is_forced) {
     throttle = {};
-  } else if (throttle.ConfirmsOverload(is_overloaded, now) || retry_after > absl::ZeroDuration() ||
-             (!is_app_engine && throttle.CompletesBadSample(is_success, now))) {
+  } else if (throttle.CountAndDetectOverload(is_overloaded, now) ||
+             retry_after > absl::ZeroDuration() ||
+             (!is_app_engine && throttle.SampleAndDetectFailure(is_success, now))) {
     throttle.Overloaded(is_by_key ? LimitsOf(queue, *attempt.flow).rate
                                   : queue.queue.config.rate.max_dispatches_per_second,
                         retry_after, now);

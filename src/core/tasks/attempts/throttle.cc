@@ -28,7 +28,7 @@ Duration RetryAfterOf(const AttemptOutcome& outcome, bool is_app_engine) {
   return std::clamp(outcome.retry_after, absl::ZeroDuration(), kRetryAfterMax);
 }
 
-bool Throttle::ConfirmsOverload(bool is_overloaded, Time now) {
+bool Throttle::CountAndDetectOverload(bool is_overloaded, Time now) {
   if (std::exchange(counted_at_, now) + kSampleSpan <= now) {
     attempts_ = 0;
     overloads_ = 0;
@@ -43,7 +43,7 @@ bool Throttle::ConfirmsOverload(bool is_overloaded, Time now) {
   return overloads_ > attempts_ * kOverloadShareMax;
 }
 
-bool Throttle::CompletesBadSample(bool is_success, Time now) {
+bool Throttle::SampleAndDetectFailure(bool is_success, Time now) {
   if (sampled_ == 0 || sample_began_ + kSampleSpan <= now) {
     sample_began_ = now;
     sampled_ = 0;

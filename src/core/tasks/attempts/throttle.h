@@ -63,10 +63,10 @@ class Throttle {
 
   /// Counts an attempt, whatever its outcome. Returns true if this attempt got an overload response
   /// and more than 20% of the recent attempts did.
-  bool ConfirmsOverload(bool is_overloaded, Time now);
+  bool CountAndDetectOverload(bool is_overloaded, Time now);
   /// Adds an attempt to the current sample. Pass only attempts that have not already lowered the
   /// rate. Returns true if the attempt completes the sample and most attempts in the sample failed.
-  bool CompletesBadSample(bool is_success, Time now);
+  bool SampleAndDetectFailure(bool is_success, Time now);
   void Overloaded(double configured, Duration retry_after, Time now);
   /// Raises the rate after a success, and returns true. Returns false instead if the rate has
   /// changed within the last kHalvingInterval. If `is_full` is false, the step is limited to

@@ -55,11 +55,11 @@ TEST(Throttle, ASampleIsBadWhenMoreThanHalfOfItFailed) {
   for (const int failures : {50, 51, 100}) {
     Throttle throttle;
     for (int i = 1; i < kSampleAttempts; ++i) {
-      EXPECT_FALSE(throttle.CompletesBadSample(i > failures, kFirstAttempt)) << i;
+      EXPECT_FALSE(throttle.SampleAndDetectFailure(i > failures, kFirstAttempt)) << i;
     }
-    EXPECT_EQ(throttle.CompletesBadSample(failures < 100, kFirstAttempt), failures > 50)
+    EXPECT_EQ(throttle.SampleAndDetectFailure(failures < 100, kFirstAttempt), failures > 50)
         << failures;
-    EXPECT_FALSE(throttle.CompletesBadSample(false, kFirstAttempt)) << "the next one begins";
+    EXPECT_FALSE(throttle.SampleAndDetectFailure(false, kFirstAttempt)) << "the next one begins";
   }
 }
 
@@ -68,7 +68,7 @@ TEST(Throttle, FailuresOfLongerThanAMinuteAreNoSample) {
   for (int i = 0; i < 10 * kSampleAttempts; ++i) {
     const Time now =
         kFirstAttempt + i * (kSampleSpan / (kSampleAttempts - 1) + absl::Microseconds(1));
-    EXPECT_FALSE(throttle.CompletesBadSample(false, now)) << i;
+    EXPECT_FALSE(throttle.SampleAndDetectFailure(false, now)) << i;
   }
 }
 
@@ -126,7 +126,7 @@ TEST(Throttle, RandomOverloadResponsesOfOneInTwentyCostLittleAtAnyRate) {
     for (int i = 0; i < kAttempts; ++i) {
       now += absl::Seconds(1 / throttle.RateFor(configured));
       const bool is_overloaded = SplitMix(i) % 20 == 0;
-      if (throttle.ConfirmsOverload(is_overloaded, now)) {
+      if (throttle.CountAndDetectOverload(is_overloaded, now)) {
         throttle.Overloaded(configured, absl::ZeroDuration(), now);
       } else if (!is_overloaded) {
         throttle.Succeeded(now);

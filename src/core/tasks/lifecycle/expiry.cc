@@ -20,7 +20,7 @@ Time NextTaskExpiry(const MachineState& state, const QueueRuntime& queue) {
   return expiry.create_time_min + queue.queue.config.task_ttl + state.doubt.span;
 }
 
-void ExpireOldest(MachineState& state, QueueRuntime& queue, Time now) {
+void StartExpiryCheck(MachineState& state, QueueRuntime& queue, Time now) {
   ExpiryState& expiry = queue.expiry;
   expiry.is_query_open = true;
   expiry.query_sequence_next = state.next_sequence;

@@ -16,12 +16,12 @@
 
 namespace sluice::core {
 
-/// Returns when ExpireOldest must be called next. Returns InfiniteFuture if the queue is empty, or
-/// while a query or load for its oldest task is in progress.
+/// Returns when StartExpiryCheck must be called next. Returns InfiniteFuture if the queue is empty,
+/// or while a query or load for its oldest task is in progress.
 [[nodiscard]] Time NextTaskExpiry(const MachineState& state, const QueueRuntime& queue);
 /// Starts the query for the oldest task. OldestFound then ends that task if it has expired.
 /// Requires: NextTaskExpiry(state, queue) <= now.
-void ExpireOldest(MachineState& state, QueueRuntime& queue, Time now);
+void StartExpiryCheck(MachineState& state, QueueRuntime& queue, Time now);
 
 void OldestFound(MachineState& state, QueueRuntime& queue, const std::optional<OldestTask>& oldest,
                  Time now);

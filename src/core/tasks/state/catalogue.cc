@@ -72,7 +72,7 @@ Time Catalogue::NextRelease() const {
   return reserved_by_end_.empty() ? absl::InfiniteFuture() : reserved_by_end_.begin()->first;
 }
 
-std::optional<QueueName> Catalogue::FirstReleased(Time now) const {
+std::optional<QueueName> Catalogue::FirstEndedReservation(Time now) const {
   if (NextRelease() > now) return std::nullopt;
   return reserved_by_end_.begin()->second;
 }

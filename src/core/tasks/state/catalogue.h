@@ -48,7 +48,7 @@ class Catalogue {
   [[nodiscard]] Time NextRelease() const;
   /// Returns the name whose reservation ends first, if it has ended by `now`. It does not release
   /// the name.
-  [[nodiscard]] std::optional<QueueName> FirstReleased(Time now) const;
+  [[nodiscard]] std::optional<QueueName> FirstEndedReservation(Time now) const;
 
  private:
   friend class QueueChange;

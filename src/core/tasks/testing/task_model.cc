@@ -65,7 +65,7 @@ void TaskModel::UpdateThrottle(ModelQueue& queue, bool is_retry, const AttemptOu
       is_response && (outcome.http_status == 429 || outcome.http_status == 503);
   const bool has_retry_after = is_overloaded && outcome.retry_after > absl::ZeroDuration();
   if (!Is2xx(outcome) && is_retry && !has_retry_after && queue.receiver.has_few_failures()) return;
-  const bool is_frequent = queue.overloads.ConfirmsOverload(is_overloaded, now);
+  const bool is_frequent = queue.overloads.CountAndDetectOverload(is_overloaded, now);
   if (!is_response) return;
   if (Is2xx(outcome) && queue.share < 1 &&
       now >= std::max(queue.halved_at, queue.raised_at) + absl::Seconds(1)) {
