@@ -172,7 +172,11 @@ void HttpConnector::UseCurrentAddress(env::MonotonicTime now) {
 
 bool HttpConnector::MoveToNextAddress() {
   if (addresses_.empty()) return false;
-  connection_->was_too_slow ? addresses_.Postpone() : addresses_.Drop();
+  if (connection_->was_too_slow) {
+    addresses_.Postpone();
+  } else {
+    addresses_.Drop();
+  }
   resolver_->SetFirstAddress(peer_name(), addresses_.empty() ? "" : addresses_.current());
   return !addresses_.empty();
 }

@@ -68,7 +68,11 @@ class ThreadPool::State : public std::enable_shared_from_this<State> {
       std::thread thread = std::move(threads_.back());
       threads_.pop_back();
       const MutexUnlock unlock(mutex_);
-      thread.get_id() == std::this_thread::get_id() ? thread.detach() : thread.join();
+      if (thread.get_id() == std::this_thread::get_id()) {
+        thread.detach();
+      } else {
+        thread.join();
+      }
     }
     is_stopped_ = true;
     wakeup_.NotifyAll();

@@ -43,7 +43,11 @@ class CallFlow {
                            : Respond(context, *std::move(verdict));
     }
     access_->DecideLater(question, [this, context, work = std::move(work)](Status status) mutable {
-      status.ok() ? Enter(context, std::move(work)) : Respond(context, std::move(status));
+      if (status.ok()) {
+        Enter(context, std::move(work));
+      } else {
+        Respond(context, std::move(status));
+      }
     });
   }
 
@@ -55,7 +59,11 @@ class CallFlow {
     const AccessQuestion question{context.method, context.resource, context.call->caller(), nullptr,
                                   std::move(topic)};
     auto go_on = [this, context, work = std::move(work)](Status status) mutable {
-      status.ok() ? work(context) : End(context, std::move(status));
+      if (status.ok()) {
+        work(context);
+      } else {
+        End(context, std::move(status));
+      }
     };
     if (std::optional<Status> verdict = access_->Decide(question))
       return go_on(*std::move(verdict));

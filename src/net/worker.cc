@@ -163,7 +163,11 @@ void Worker::DismissClients() {
     for (const auto& [connection, entry] : connections_) {
       Session* const session = connection->session();
       if (session == nullptr) continue;
-      std::exchange(entry->is_dismissed, true) ? session->Cancel() : session->BeginDrain();
+      if (std::exchange(entry->is_dismissed, true)) {
+        session->Cancel();
+      } else {
+        session->BeginDrain();
+      }
     }
   });
 }

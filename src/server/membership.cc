@@ -199,16 +199,22 @@ void Membership::MakeDonor() {
 void Membership::Begin(std::function<front::cluster::OwnerLink::Settings()> read_settings) {
   router()->link().CompareSettings(std::move(read_settings));
   node_->AllowClaims();
+  const auto on_fetched = [this](const Status& status) {
+    if (status.ok()) {
+      parts_.process->RequestRestart("the copy is ready");
+    } else {
+      parts_.process->OnFailed(status);
+    }
+  };
+  const auto keep_damaged_data = [this] {
+    parts_.process->RequestRestart(
+        "no undamaged copy is available, so this node keeps its own data despite the damage and "
+        "will try again later");
+  };
   fetcher_ = std::make_unique<CopyFetcher>(CopyFetcher::Dependencies{
       options_, engine_options_, *node_, *parts_.files, *parts_.clock, *parts_.log, security_,
-      [this] { return OpenJournal(options_.cluster, nullptr); },
-      [this](const Status& status) {
-        status.ok() ? parts_.process->RequestRestart("the copy is ready")
-                    : parts_.process->OnFailed(status);
-      },
-      parts_.damage_mark.damage.ok() ? std::function<void()>() : [this] {
-        parts_.process->RequestRestart("no undamaged copy is available, so this node keeps its own data despite the damage and will try again later");
-      }});
+      [this] { return OpenJournal(options_.cluster, nullptr); }, on_fetched,
+      parts_.damage_mark.damage.ok() ? std::function<void()>() : keep_damaged_data});
 }
 
 void Membership::RestartToFetchCopy(const Status& damage) {
@@ -260,8 +266,11 @@ void Membership::PrepareStop() {
   const auto is_present = [now](const front::cluster::Standby& each) {
     return each.StateAt(now) != front::cluster::Standby::State::kAbsent;
   };
-  std::ranges::any_of(calls.roster().List(now), is_present) ? calls.Leave()
-                                                            : calls.link().BeginDrain();
+  if (std::ranges::any_of(calls.roster().List(now), is_present)) {
+    calls.Leave();
+  } else {
+    calls.link().BeginDrain();
+  }
 }
 
 void Membership::OnChanged(const engine::ClusterView& view) {

@@ -140,8 +140,11 @@ void Readiness::OnJobWarning(const core::JobWarning& warning) {
     log.Warn(warning.event, {{"job", warning.job}, {"reason", warning.reason}});
   };
   // A failure must not hide the report of a skip, nor one such report another.
-  warning.event == "job_failed" ? jobs_.Warn(warning.job, write)
-                                : job_notes_.Warn(warning.job + ": " + warning.reason, write);
+  if (warning.event == "job_failed") {
+    jobs_.Warn(warning.job, write);
+  } else {
+    job_notes_.Warn(warning.job + ": " + warning.reason, write);
+  }
 }
 
 void Readiness::OnClockSkew(Duration clock_ahead) {

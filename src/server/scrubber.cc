@@ -93,8 +93,11 @@ void Scrubber::Run(const std::stop_token& stop) {
       parts_.log.Error("data_damaged", {{"reason", Message(status)},
                                         {"advice", parts_.give_way ? kAdviceForNode : advice}});
     } else if (status != reported) {
-      status.ok() ? parts_.log.Info("data_verified")
-                  : parts_.log.Warn("data_not_verified", {{"reason", Message(status)}});
+      if (status.ok()) {
+        parts_.log.Info("data_verified");
+      } else {
+        parts_.log.Warn("data_not_verified", {{"reason", Message(status)}});
+      }
     }
     reported = status;
     if (is_damage && parts_.give_way) parts_.give_way(status);

@@ -50,7 +50,11 @@ void AuditLog::Write(const AuditEvent& event) {
                         {"forwarded_for", event.address.forwarded_for},
                         {"key", more}...});
   };
-  event.key.empty() ? write() : write(event.key);
+  if (event.key.empty()) {
+    write();
+  } else {
+    write(event.key);
+  }
   --waiting_;
   if (const std::uint64_t dropped = dropped_.exchange(0); dropped > 0) {
     log_.Error("audit_events_dropped", {{"count", dropped}});

@@ -98,7 +98,11 @@ class Subscriber::Impl final : private PullStream::Owner,
     const bool was_full = !state_.HasRoom();
     const bool is_parked = state_.leases().Park(lease, clock_.Now());
     // No request follows whose response would let a stream without room be read again.
-    was_full ? WakeBy(Deadline::min()) : WakeAfterChange();
+    if (was_full) {
+      WakeBy(Deadline::min());
+    } else {
+      WakeAfterChange();
+    }
     return is_parked;
   }
 

@@ -133,7 +133,11 @@ Status EagerWriter::AwaitCapacity() {
 void EagerWriter::SetCorked(bool is_corked) {
   if (is_corked == is_corked_) return;
   is_corked_ = is_corked;
-  is_corked ? creator_->Cork() : creator_->Uncork();
+  if (is_corked) {
+    creator_->Cork();
+  } else {
+    creator_->Uncork();
+  }
 }
 
 /// Waits for a result or the time of the next retry.

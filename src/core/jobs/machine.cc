@@ -376,7 +376,11 @@ void JobMachine::Step(JobTime now, Room room) {
 
 std::optional<StartAttempt> JobMachine::StartDueAttempt(Job& job, JobTime now) {
   JobProgress& progress = job.progress;
-  progress.runs.empty() ? RunPassed(job, now) : CancelRuns(job, now);
+  if (progress.runs.empty()) {
+    RunPassed(job, now);
+  } else {
+    CancelRuns(job, now);
+  }
   const auto run = std::ranges::find_if(progress.runs, [now](const JobRun& each) {
     return each.attempt == 0 && each.attempt_time <= now.steady;
   });

@@ -216,7 +216,11 @@ void StoreLedger::PutKey(core::Incarnation queue, const core::KeyRecord& record,
                EncodeKeyRecord(record));
   if (record.is_reported() == was_failing) return;
   std::string index = store::QueueKeyKey(store::Family::kFailingKey, queue, record.key);
-  was_failing ? overlay_.Delete(std::move(index)) : overlay_.Put(std::move(index), "");
+  if (was_failing) {
+    overlay_.Delete(std::move(index));
+  } else {
+    overlay_.Put(std::move(index), "");
+  }
 }
 
 void StoreLedger::EraseKey(core::Incarnation queue, const core::KeyRecord& record) {

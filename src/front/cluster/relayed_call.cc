@@ -21,7 +21,11 @@ void RelayedCall::Cancel() {
 
 void RelayedCall::AwaitRoute() {
   find_(wait_, [self = shared_from_this()](const RouteOr& route) {
-    route.ok() ? self->Send(**route) : self->done_(ToGrpcStatus(route.status()), {}, {});
+    if (route.ok()) {
+      self->Send(**route);
+    } else {
+      self->done_(ToGrpcStatus(route.status()), {}, {});
+    }
   });
 }
 

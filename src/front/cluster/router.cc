@@ -161,8 +161,11 @@ bool Router::Admit(std::string_view path, net::GrpcCall* call) {
   if (is_for_nodes || HasProofHeader(call->request_headers())) {
     if (const Status status = AdmitFromNode(path, call); !status.ok()) {
       // The other node then sends the call to the next owner.
-      absl::IsUnavailable(status) && path != kReportPath ? call->Refuse()
-                                                         : call->Finish(ToGrpcStatus(status));
+      if (absl::IsUnavailable(status) && path != kReportPath) {
+        call->Refuse();
+      } else {
+        call->Finish(ToGrpcStatus(status));
+      }
       return false;
     }
   }

@@ -119,8 +119,11 @@ void JobsService::Serve(const Method& method, const std::string& name, Call& cal
   flow_.Begin(method, name, call,
               [this, command = std::move(command), response](const Context& context) {
                 const Status valid = JobName::Parse(context.resource).status();
-                valid.ok() ? Submit(context, command, response)
-                           : flow_.End(context, api::AtField("name", valid));
+                if (valid.ok()) {
+                  Submit(context, command, response);
+                } else {
+                  flow_.End(context, api::AtField("name", valid));
+                }
               });
 }
 
@@ -197,8 +200,11 @@ void JobsService::CreateJob(scheduler::CreateJobRequest& request, scheduler::Job
               [this, &request, &response](const Context& context) {
                 worker_.Post([this, context, &request, &response] {
                   StatusOr<engine::CreateJob> command = DecodeCreate(context, request);
-                  command.ok() ? Submit(context, *std::move(command), &response)
-                               : flow_.End(context, command.status());
+                  if (command.ok()) {
+                    Submit(context, *std::move(command), &response);
+                  } else {
+                    flow_.End(context, command.status());
+                  }
                 });
               });
 }
@@ -231,8 +237,11 @@ void JobsService::SubmitUpdate(const Context& context, const core::Job& present,
   request.mutable_job()->mutable_pubsub_target()->set_topic_name(message->topic);
   parts_.access->DecideLater({context.method, context.resource, context.call->caller(), &request},
                              [this, context, update = *command, response](const Status& verdict) {
-                               verdict.ok() ? Submit(context, update, response)
-                                            : flow_.End(context, verdict);
+                               if (verdict.ok()) {
+                                 Submit(context, update, response);
+                               } else {
+                                 flow_.End(context, verdict);
+                               }
                              });
 }
 

@@ -170,7 +170,11 @@ void PullStream::TakeRequest() {
   const bool is_first = resource_.empty();
   const std::string& subscription = is_first ? request_.subscription() : resource_;
   if (!CheckAccess(subscription, &PullStream::TakeRequest)) return;
-  is_first ? TakeFirst() : TakeLater();
+  if (is_first) {
+    TakeFirst();
+  } else {
+    TakeLater();
+  }
 }
 
 void PullStream::TakeFirst() {

@@ -20,8 +20,11 @@ void StreamOutbox::Confirm(const StreamAckIds& acks, const core::AckReport* repo
   const bool is_ack = acks.is_acknowledgement;
   if (report == nullptr) {
     for (const std::string& id : acks.ids) {
-      is_ack ? acknowledged_.add_temporary_failed_ack_ids(id)
-             : modified_.add_temporary_failed_ack_ids(id);
+      if (is_ack) {
+        acknowledged_.add_temporary_failed_ack_ids(id);
+      } else {
+        modified_.add_temporary_failed_ack_ids(id);
+      }
     }
     return OweResponse();
   }

@@ -13,7 +13,13 @@ constexpr Duration kStoredSuccessInterval = absl::Seconds(10);
 constexpr std::size_t kKeyErrorBytesMax = 300;
 
 void AdjustKeyCounters(const KeyRecord& record, bool is_added, QueueCounters* counters) {
-  const auto adjust = [is_added](std::uint64_t& count) { is_added ? ++count : --count; };
+  const auto adjust = [is_added](std::uint64_t& count) {
+    if (is_added) {
+      ++count;
+    } else {
+      --count;
+    }
+  };
   adjust(counters->key_record_count);
   if (!record.settings.empty()) adjust(counters->configured_key_count);
   if (record.is_reported()) adjust(counters->failing_key_count);
