@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Checks the properties of isolation (docs/reference/flow-control.md) against two runs of a world.
+// Checks the properties of isolation (docs/reference/keys.md) against two runs of a world.
 
 #include <cstdint>
 #include <map>

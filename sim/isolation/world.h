@@ -95,7 +95,7 @@ struct World {
   std::vector<Operation> operations;
 };
 
-/// Draws a world that stays within the bounds of docs/reference/flow-control.md.
+/// Draws a world that stays within the bounds of docs/reference/keys.md.
 [[nodiscard]] World DrawWorld(Random& random, bool is_push);
 
 /// Draws a long world with little traffic, in which keys fail and recover.

@@ -2,7 +2,7 @@
 #pragma once
 
 // The headers through which clients use Sluice's extensions of Cloud Tasks
-// (flow-control.md, history.md and signatures.md in docs/reference).
+// (keys.md, history.md and signatures.md in docs/reference).
 
 #include <array>
 #include <cstddef>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How long a key waits before its next run (docs/reference/workqueue.md#backoff).
+// How long a key waits before its next run (docs/clients/workqueue.md#backoff).
 //
 // Threading: any thread, if the random source allows it.
 

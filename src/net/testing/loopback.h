@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sockets on loopback addresses and ports that the system chooses, for tests and benchmarks.
+// Sockets on loopback addresses and ports that the system chooses, for tests.
 //
 // Threading: any thread.
 // Failure: ends the process; where these fail nothing can be tested.
