@@ -57,9 +57,11 @@ Status CheckSettings(const kafka::TopicAddress& address, int replicas,
 }  // namespace
 
 std::string CreateTopicCommand(const kafka::TopicAddress& address) {
+  // Kafka deletes only whole segments, so a long segment would keep erased data for a week.
   return fmt::format(
       "kafka-topics.sh --bootstrap-server {} --create --topic {} --partitions 1 "
-      "--replication-factor {} --config {}={}",
+      "--replication-factor {} --config {}={} --config retention.ms=21600000 "
+      "--config segment.ms=3600000",
       address.brokers, address.topic, kReplicasMin, kInSync, kInSyncMin);
 }
 

@@ -14,6 +14,11 @@ std::string Refusal(const kafka::Properties& settings, int replicas = 3) {
   return std::string(Message(CheckTopic({"b:1", "t"}, {"id", 1, replicas}, settings)));
 }
 
+TEST(KafkaTopicRules, TheSuggestedTopicForgetsErasedDataWithinHours) {
+  EXPECT_THAT(CreateTopicCommand({"b:1", "t"}),
+              EndsWith("--config retention.ms=21600000 --config segment.ms=3600000"));
+}
+
 TEST(KafkaTopicRules, TwoBrokersHaveEachRecordAndOneMayBeAway) {
   EXPECT_THAT(Refusal({{"min.insync.replicas", "1"}}), EndsWith("min.insync.replicas=2"));
   EXPECT_EQ(Refusal({{"min.insync.replicas", "2"}}), "");
