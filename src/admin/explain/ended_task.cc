@@ -28,7 +28,7 @@ std::string_view DescribeRemoval(const core::HistoryEntry& entry) {
   if (entry.has_final_status) return kEndedByNoRetry;
   // An entry of an earlier release or cluster format does not say whether no-retry ended the task.
   const bool is_cause_known = !entry.failures.empty() || entry.http_status == 0;
-  return is_cause_known ? "it used up its retries" : "the server gave up on it";
+  return is_cause_known ? "it used up its retries" : "the server stopped retrying it";
 }
 
 std::string DescribeEnd(const core::HistoryEntry& entry) {

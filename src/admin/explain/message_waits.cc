@@ -2,6 +2,7 @@
 #include "admin/explain/message_waits.h"
 
 #include "admin/explain/task.h"
+#include "base/counted.h"
 
 namespace sluice::admin {
 
@@ -126,7 +127,7 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kForwarding:
       return "its delivery attempts are exhausted; it is being forwarded to the dead letter topic";
     case MessageReason::kBehind:
-      return fmt::format("{} unacknowledged messages are ahead of it", wait.other);
+      return "it is behind " + Counted(wait.other, "unacknowledged message");
     case MessageReason::kBeforeSubscription:
       return fmt::format(
           "it was published before the subscription was created{}; a subscription receives only "

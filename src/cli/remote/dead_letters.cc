@@ -225,8 +225,8 @@ void DeadLetterCommands::AddFilters(CLI::App* command) {
 }
 
 void DeadLetterCommands::AddTo(Registry& tasks) {
-  Registry& letters =
-      tasks.AddGroup("dead-letters", "Inspect, resend or delete tasks that have failed for good.");
+  Registry& letters = tasks.AddGroup(
+      "dead-letters", "Inspect, resend or delete tasks that have failed permanently.");
   const auto add = [&](const char* name, const char* help,
                        CommandResult (DeadLetterCommands::*run)() const) {
     CLI::App* const command = letters.Add(name, help, this, run);
