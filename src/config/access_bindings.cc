@@ -20,7 +20,9 @@ class BindingReader {
                            const FilePosition& position) { ReadKey(key, value, position); });
     const bool is_complete = has_role_ && !binding_.members.empty();
     if (!is_complete && reader_.error_count() == errors_before) {
-      reader_.AddError(begin, path_ + ": needs role and members, to say who gets which role");
+      reader_.AddError(begin, path_ +
+                                  ": needs role and members; give this entry both keys, such as "
+                                  "\"role: sender\" and \"members: [serviceAccount:shop]\"");
     }
     if (binding_.resources.empty()) {
       binding_.resources.push_back(*access::ResourcePattern::Parse("*"));
@@ -78,9 +80,10 @@ class BindingReader {
 std::vector<access::Binding> ReadAccessBindings(const YAML::Node& list, YamlReader* reader) {
   std::vector<access::Binding> bindings;
   if (!list.IsSequence()) {
-    reader->AddError(reader->PositionOf(list.Mark()),
-                     fmt::format("{}: must be a list, each entry beginning with \"- role:\"",
-                                 kAccessBindingsKey));
+    reader->AddError(
+        reader->PositionOf(list.Mark()),
+        fmt::format("{}: must be a list; begin each entry with a line such as \"- role: sender\"",
+                    kAccessBindingsKey));
     return bindings;
   }
   for (const auto& entry : list) {

@@ -140,10 +140,10 @@ class ConfigReader {
     };
     if (resume_position_.has_value() && std::ranges::none_of(lists_, is_app_engine) &&
         std::ranges::none_of(config_.queues, is_running)) {
-      notes_.AddIgnored(
-          *resume_position_,
-          fmt::format("{} has no effect without the list queue, as in App Engine's queue.yaml",
-                      kResumeKey));
+      notes_.AddIgnored(*resume_position_,
+                        fmt::format("{} has no effect, because no queue in this file has \"state: "
+                                    "RUNNING\" or is listed under App Engine's key \"queue\"",
+                                    kResumeKey));
     }
   }
 
@@ -162,7 +162,8 @@ class ConfigReader {
     }
     if (key == "shards" && node.IsSequence()) {
       return reader_.AddError(position,
-                              "shards: the list belongs under shards.list, beside shards.version");
+                              "shards: must contain the keys \"version\" and \"list\"; move these "
+                              "entries under \"list\"");
     }
     const Option* option = FindOption(key);
     if (option == nullptr && HasGroup(Options(), key)) {
@@ -189,10 +190,10 @@ class ConfigReader {
 
   void AddUnknownKey(const std::string& key, const FilePosition& position) {
     if (FindQueueSetting(key) != nullptr || IsQueueGroup(key)) {
-      return reader_.AddError(position,
-                              fmt::format("{}: belongs in an entry of queues, topics "
-                                          "or subscriptions, which are lists: \"- name:\"",
-                                          key));
+      return reader_.AddError(
+          position, fmt::format("{}: belongs in an entry of queues, topics or subscriptions; move "
+                                "it below that entry's \"- name: NAME\" line",
+                                key));
     }
     std::vector<std::string_view> known(kListKeys.begin(), kListKeys.end());
     known.insert(known.end(), {kAccessBindingsKey, kShardListKey, kShardVersionKey,
@@ -237,7 +238,8 @@ class ConfigReader {
     if (!node.IsSequence()) {
       return reader_.AddError(
           reader_.PositionOf(node.Mark()),
-          fmt::format("{}: must be a list, each entry beginning with \"- name:\"", list));
+          fmt::format("{}: must be a list; begin each entry with a line such as \"- name: orders\"",
+                      list));
     }
     std::map<std::string, FilePosition> names;
     std::size_t index = 0;
@@ -338,8 +340,10 @@ Status CheckQueues(const Config& config, const core::TaskLimits& limits) {
     }
   }
   if (config.queues.size() > limits.queues_max) {
-    errors += fmt::format("{}queues: {} declared, above limits.queues_max {}",
-                          errors.empty() ? "" : "\n", config.queues.size(), limits.queues_max);
+    errors += fmt::format(
+        "{}queues: the file declares {}, but limits.queues_max is {}; remove some or raise the "
+        "limit",
+        errors.empty() ? "" : "\n", config.queues.size(), limits.queues_max);
   }
   return errors.empty() ? Status() : InvalidArgument("{}", errors);
 }

@@ -169,7 +169,7 @@ TEST(Config, ASettingWithTwoNamesIsRefused) {
             "sluice.yaml:4:3: queues[0].bucket_size: rate_limits.max_burst_size is already set at "
             "sluice.yaml:3:30");
   EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 0/s\n  state: RUNNING\n", kName)),
-              HasSubstr("0 pauses the queue, and state says RUNNING"));
+              HasSubstr("0 pauses the queue, but \"state\" is RUNNING"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  rate: 5\n", kName)), HasSubstr("not a rate such as 5/s"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  mode: pull\n", kName)), HasSubstr("push queues"));
   EXPECT_THAT(ErrorsOf(fmt::format("{}  target: a b\n", kName)),

@@ -75,7 +75,7 @@ class CronEntry {
   /// `seen` counts the identical entries before this one.
   StatusOr<JobDeclaration> Declare(const ServerOptions& options, std::map<std::string, int>* seen) {
     if (texts_["url"].empty() || texts_["schedule"].empty())
-      return InvalidArgument("an entry needs url and schedule");
+      return InvalidArgument("an entry needs the keys \"url\" and \"schedule\"");
     // The name must be the same in every release, or an upgrade would replace the job.
     const std::string identity = fmt::format("{}\n{}\n{}\n{}\n", texts_["url"], texts_["target"],
                                              texts_["schedule"], texts_["timezone"]);
@@ -123,8 +123,9 @@ void ReadCronList(const YAML::Node& list, const ServerOptions& options, YamlRead
   std::set<std::string>& names = jobs->cron_names.emplace();
   if (list.IsNull()) return;
   if (!list.IsSequence()) {
-    return reader->AddError(reader->PositionOf(list.Mark()),
-                            "cron: must be a list, each entry beginning with \"- url:\"");
+    return reader->AddError(
+        reader->PositionOf(list.Mark()),
+        "cron: must be a list; begin each entry with a line such as \"- url: /tasks/report\"");
   }
   std::map<std::string, int> seen;
   std::size_t index = 0;

@@ -171,7 +171,8 @@ TEST(ServerOptions, AJournalRejectsSettingsThatWouldHaveNoEffect) {
 
 TEST(ServerOptions, ANodeNeedsAnAddressThatOthersReachSafely) {
   for (const char* listen : {"127.0.0.1:0", "0.0.0.0:1", "[::]:1"}) {
-    EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"listen", listen}}), HasSubstr("set advertise"));
+    EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"listen", listen}}),
+                HasSubstr("set \"advertise\""));
   }
   EXPECT_THAT(RefusalOf({{"journal", kJournal}, {"advertise", "a.example:1"}}),
               HasSubstr("without encryption"));

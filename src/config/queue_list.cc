@@ -118,7 +118,8 @@ void QueueListReader::Read(std::string_view key, const YAML::Node& list,
   if (!list.IsSequence()) {
     return reader_.AddError(
         reader_.PositionOf(list.Mark()),
-        fmt::format("{}: must be a list, each entry beginning with \"- name:\"", key));
+        fmt::format("{}: must be a list; begin each entry with a line such as \"- name: orders\"",
+                    key));
   }
   std::size_t index = 0;
   for (const auto& entry : list) {

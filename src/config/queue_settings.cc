@@ -206,8 +206,9 @@ void CheckHeaderOptions(const QueueDeclaration& queue,
   const bool was_valid = core::ParseQueueOptions(queue.header_overrides()).ok();
   for (const auto& [option, value] : queue.options) {
     if (in_target.contains(option)) {
-      return report(option->key, fmt::format("is already set by {} at {}", option->header,
-                                             queue.PositionOf(kHttpTarget).ToString()));
+      return report(option->key,
+                    fmt::format("is already set by {} at {}; remove one of the two", option->header,
+                                queue.PositionOf(kHttpTarget).ToString()));
     }
     so_far[option] = value;
     const std::vector<core::Header> overrides = WithHeaderOptions({}, so_far);
@@ -298,7 +299,7 @@ std::vector<QueueSetting> MakeSynonyms() {
           "`app_engine_routing_override`, as v2beta3 prints it.", kRouting,
           front::tasks_v2::AppEngineRouting::descriptor(), SetRoutingOverride),
       Ignored("acl", "LIST", "Ignored, with a warning.",
-              "acl has no effect; access.bindings controls the access to queues"),
+              "acl has no effect; to control access to queues, use the key \"access.bindings\""),
       Ignored("purge_time", "TIME", "Ignored: an output field of the API.", ""),
       Ignored("stats", "MAP", "Ignored: an output field of the API.", ""),
   };
@@ -344,7 +345,8 @@ void FinishQueue(QueueDeclaration* queue,
   QueuePatch& settings = queue->settings;
   if (settings.max_dispatches_per_second == 0) {  // queue.yaml's way to pause a queue
     if (queue->state == core::QueueState::kRunning) {
-      report(kRate, "0 pauses the queue, and state says RUNNING; change one of the two");
+      report(kRate,
+             "0 pauses the queue, but \"state\" is RUNNING; raise the rate or remove \"state\"");
     }
     settings.max_dispatches_per_second.reset();
     queue->state = core::QueueState::kPaused;

@@ -40,19 +40,24 @@ Status CheckAlone(const ServerOptions& options) {
       {cluster.skip_topic_check, "cluster.skip_topic_check"},
       {cluster.adopt, "cluster.adopt"}};
   for (const auto& [is_set, key] : of_nodes) {
-    if (is_set) return InvalidArgument("{} is for a node of a cluster; set journal, too", key);
+    if (is_set)
+      return InvalidArgument("{} is for a node of a cluster; remove it, or also set \"journal\"",
+                             key);
   }
   if (cluster.detach && options.in_memory) {
     return InvalidArgument(
-        "cluster.detach is for the data_dir of a node, not for in_memory; remove one of the two");
+        "\"cluster.detach\" needs a node's data directory, so it cannot be used with "
+        "\"in_memory\"; remove one of the two");
   }
   return {};
 }
 
 Status CheckKafkaOptions(const ClusterOptions& cluster) {
   const std::pair<bool, std::string_view> of_postgres[] = {
-      {!cluster.journal_password_file.empty(), "journal_password_file; use journal_properties"},
-      {cluster.retention.has_value(), "cluster.retention; set retention.ms on the topic"},
+      {!cluster.journal_password_file.empty(),
+       "journal_password_file; put the password in the file that \"journal_properties\" names"},
+      {cluster.retention.has_value(),
+       "cluster.retention; set \"retention.ms\" on the Kafka topic instead"},
       {cluster.skip_storage_check, "cluster.skip_storage_check"}};
   for (const auto& [is_set, what] : of_postgres) {
     if (is_set) return InvalidArgument("a journal in Kafka does not take {}", what);
@@ -62,7 +67,8 @@ Status CheckKafkaOptions(const ClusterOptions& cluster) {
 
 Status CheckPostgresOptions(const ClusterOptions& cluster) {
   const std::pair<bool, std::string_view> of_kafka[] = {
-      {!cluster.journal_properties.empty(), "journal_properties; use parameters of the URL"},
+      {!cluster.journal_properties.empty(),
+       "journal_properties; add the settings to the journal's URL as parameters"},
       {cluster.skip_topic_check, "cluster.skip_topic_check"}};
   for (const auto& [is_set, what] : of_kafka) {
     if (is_set) return InvalidArgument("a journal in PostgreSQL does not take {}", what);
@@ -95,7 +101,7 @@ Status CheckNode(const ServerOptions& options) {
   const ListenAddress address = AdvertisedAddress(options);
   if (address.is_wildcard() || address.port == 0) {
     return InvalidArgument(
-        "other nodes cannot connect to {}; set advertise to the HOST:PORT at which they reach "
+        "other nodes cannot connect to {}; set \"advertise\" to the HOST:PORT at which they reach "
         "this one",
         address.ToString());
   }
@@ -199,10 +205,13 @@ Status CheckOptions(const ServerOptions& options) {
       !url.ok() && BucketUrl::IsMeant(options.backup.to))
     return InvalidArgument("backup.to: {}", Message(url.status()));
   if (!options.backup.to.empty() && options.in_memory) {
-    return InvalidArgument("backup.to cannot be used with in_memory, which has no data to back up");
+    return InvalidArgument(
+        "backup.to cannot be used with in_memory, which has no data to back up; remove one of the "
+        "two");
   }
   if (!options.in_memory && options.data_dir.empty()) {
-    return InvalidArgument("data_dir is empty; name a folder or set in_memory");
+    return InvalidArgument(
+        "\"data_dir\" has no value; set it to a folder, or set \"in_memory: true\"");
   }
   for (const ListenAddress& address : options.listen) {
     if (has_tls || options.allow_plaintext_remote || address.is_loopback()) continue;

@@ -84,16 +84,17 @@ class ShardListReader {
 
   Status CheckEntry(bool is_last) const {
     if (shard_.name.empty() || shard_.addresses.empty()) {
-      return InvalidArgument("needs name and addresses");
+      return InvalidArgument("needs the keys \"name\" and \"addresses\"");
     }
     if (is_last && has_resources_) {
       return InvalidArgument(
-          "the last shard takes the rest, so it has no resources; remove its \"resources\" key");
+          "the last shard takes the rest (all resources that no other shard lists), so remove its "
+          "\"resources\" key");
     }
     if (is_last || has_resources_) return {};
     return InvalidArgument(
-        "needs resources, the list of names that belong to this shard; only the last shard takes "
-        "the rest. For a shard that holds nothing yet, write \"resources: []\"");
+        "needs the key \"resources\", which lists the names that belong to this shard; only the "
+        "last shard takes the rest. For a shard that holds nothing yet, write \"resources: []\"");
   }
 
   YamlReader& reader_;
@@ -121,8 +122,8 @@ std::int64_t ReadShardVersion(const YAML::Node& node, YamlReader* reader) {
 std::vector<shards::Shard> ReadShardList(const YAML::Node& node, YamlReader* reader) {
   if (!node.IsSequence() || node.size() == 0 || node.size() > shards::kShardsMax) {
     reader->AddError(reader->PositionOf(node.Mark()),
-                     fmt::format("{}: must be a list of 1 to {} shards, each beginning with \"- "
-                                 "name:\"",
+                     fmt::format("{}: must be a list of 1 to {} shards; begin each entry with a "
+                                 "line such as \"- name: main\"",
                                  kShardListKey, shards::kShardsMax));
     return {};
   }

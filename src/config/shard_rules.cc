@@ -57,7 +57,8 @@ Status CheckShards(const Config& config, const ServerOptions& options) {
       return InvalidArgument("shards.watch needs shards.list in the configuration file");
     if (!shard.is_on() && shard.secret_file.empty() && list.version == 0) return {};
     return InvalidArgument(
-        "shard, shards.version and shards.secret_file need shards.list in the configuration file");
+        "the settings \"shard\", \"shards.version\" and \"shards.secret_file\" need shards.list in "
+        "the configuration file; add the list or remove them");
   }
   if (list.Find(shard.name) == nullptr) {
     return InvalidArgument("{}; start this node with --shard and one of {}",
@@ -69,12 +70,13 @@ Status CheckShards(const Config& config, const ServerOptions& options) {
       own.size() > 1 && !options.cluster.is_on()) {
     return InvalidArgument(
         "shard {} has {} addresses, but this server has no journal; list only one address, or set "
-        "journal to run the shard as a cluster",
+        "\"journal\" to run the shard as a cluster",
         shard.name, own.size());
   }
   if (list.version == 0) {
     return InvalidArgument(
-        "shards.version is missing; begin with 1, and raise it with each change");
+        "shards.version is missing; add \"version: 1\" under \"shards\", and raise it whenever you "
+        "change the list");
   }
   if (shard.secret_file.empty()) {
     return InvalidArgument(

@@ -453,5 +453,5 @@ class Attempts(KeysCase):
         self.assertIn("used up its retries", exhausted["summary"])
         self.assertNotIn("no_retry", json.dumps([exhausted, self.explain("exhausted")]))
         for task in gone, self.explain("gone"):
-            self.assertRegex(task["summary"], "option no-retry ended it.*HTTP 410")
+            self.assertRegex(task["summary"], "option --no-retry ended it.*HTTP 410")
             self.assertTrue(task["no_retry"])

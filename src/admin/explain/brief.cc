@@ -38,21 +38,25 @@ std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
     case kKeyRate:
       return of_key("is sending as fast as its rate limit allows");
     case kKeyThrottled:
-      return of_key(wait.until ? "has slowed down, because its receiver is overloaded or failing"
-                               : "is waiting, because several keys have failed at its host");
+      return of_key(
+          wait.until
+              ? "has slowed down, because its receiver is overloaded or failing"
+              : "is waiting, because requests to the same host keep failing for several keys");
     case kKeyConcurrency:
       return of_key("has as many requests in flight as its concurrency limit allows");
     case kKeyUnresponsive:
       return of_key("must wait until its receiver responds or other requests end");
     case kKeyOrder:
-      return of_key(key.block ? "sends in order, and its oldest task is failing"
-                              : "sends in order, and its oldest task has not finished");
+      return of_key(key.block
+                        ? "sends its tasks in order, so they wait for the oldest, which is failing"
+                        : "sends its tasks in order, so they wait for the oldest to finish");
     case kTurn:
       return "keys take turns, and other keys come first";
     case kKeyPaused:
       return of_key("sends nothing until it is resumed");
     case kHeld:
-      return "nothing is sent until an operator releases the deliveries, or a hand-over ends";
+      return "nothing is sent while the server runs with --hold-deliveries, or the cluster is "
+             "changing its owner";
   }
   return "";
 }

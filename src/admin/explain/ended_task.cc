@@ -19,7 +19,7 @@
 namespace sluice::admin {
 namespace {
 
-constexpr std::string_view kEndedByNoRetry = "the queue's option no-retry ended it";
+constexpr std::string_view kEndedByNoRetry = "the queue's option --no-retry ended it";
 
 /// Says why a task ended without a success.
 std::string_view DescribeRemoval(const core::HistoryEntry& entry) {

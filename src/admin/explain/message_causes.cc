@@ -65,16 +65,17 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek,
                   explanation);
   if (failing.blocked == 0) return;
   AddCauseWarning("KEY_BLOCKED",
-                  fmt::format("message {} blocks at least {} of {}", failing.id,
-                              Counted(failing.blocked, "message"),
+                  fmt::format("message {} blocks at least {} of {} until it is acknowledged",
+                              failing.id, Counted(failing.blocked, "message"),
                               shows_key ? fmt::format("ordering key \"{}\"", failing.ordering_key)
                                         : "its ordering key"),
                   explanation);
 }
 
 std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool may_peek) {
-  std::string text = fmt::format("its filter, {}, matches no message: {} checked so far",
-                                 e.resource.config.filter, Counted(e.filter.dropped, "message"));
+  std::string text =
+      fmt::format("its filter, {}, matches no message: {} checked so far and dropped",
+                  e.resource.config.filter, Counted(e.filter.dropped, "message"));
   if (!may_peek) return text;
   const auto& names = e.filter.dropped_attributes;
   if (names.empty())
@@ -114,8 +115,8 @@ void AddUnsubscribed(const core::UnsubscribedMessages& messages, responses::Topi
   explanation->published_without_subscription = messages.count;
   explanation->warnings->push_back(
       {"NO_SUBSCRIPTION",
-       fmt::format("it received {} while it had no subscription, most recently message "
-                   "{} at {}",
+       fmt::format("it received {} while it had no subscription, most recently message {} at {}; "
+                   "such messages are dropped unless the topic retains messages",
                    Counted(messages.count, "message"), messages.last_id,
                    TimeText(messages.last_time))});
 }

@@ -83,8 +83,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "no receiver is connected; start a subscriber, or read the messages with `sluice "
              "pull`";
     case MessageReason::kNoCredit:
-      return "every receiver is at its flow control limit and holds all the messages that it asked "
-             "for; it gets more when it acknowledges some";
+      return "every subscriber holds as many messages as its client's flow control settings allow; "
+             "it gets more when it acknowledges some";
     case MessageReason::kKeysTaken:
       return "the remaining messages have ordering keys whose earlier messages are not "
              "acknowledged "
@@ -100,8 +100,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kReading:
       return "it is being read from disk";
     case MessageReason::kDone:
-      return "it was acknowledged, skipped by a seek, or published before the subscription was "
-             "created";
+      return "it was acknowledged, skipped with `sluice subscriptions seek`, or published before "
+             "the subscription was created";
     case MessageReason::kFiltered:
       return "the subscription's filter excludes it";
     case MessageReason::kDeadLettered:
@@ -118,7 +118,9 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
                          TimeAndDelay(wait.until, now));
     case MessageReason::kKept:
       return fmt::format(
-          "it is acknowledged, but the earlier message {} of its ordering key is not", wait.other);
+          "it is acknowledged, but the earlier message {} of its ordering key is not; if that one "
+          "is redelivered, this one is too",
+          wait.other);
     case MessageReason::kRetried:
       return fmt::format("its last delivery failed; the next one is due at {}",
                          TimeAndDelay(wait.until, now));

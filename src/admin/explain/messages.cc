@@ -106,7 +106,8 @@ responses::Topic TopicResponse(const core::TopicExplanation& e, Time now) {
                          : fmt::format("{} subscriptions receive its messages", e.subscriptions);
   } else if (e.retention) {
     result.summary = fmt::format(
-        "it has no subscription: messages are kept for {}, and a new subscription can seek to them",
+        "it has no subscription: messages are kept for {}, and a new subscription can get them "
+        "with `sluice subscriptions seek`",
         DurationText(*e.retention));
   } else {
     result.summary =

@@ -211,8 +211,8 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
     case Reason::kKeyThrottled:
       if (!wait.until) {
         return fmt::format(
-            "the key {} waits because its host is throttled: several keys have failed there, and "
-            "none has succeeded since",
+            "the key {} waits because requests to the same host have failed for several keys; "
+            "Sluice throttles all requests to that host until one succeeds",
             key.key);
       }
       return fmt::format(
@@ -226,7 +226,7 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
       if (key.in_flight == 0) {
         return fmt::format(
             "the key {} waits for other attempts to finish, because the remaining concurrency is "
-            "reserved for keys with a recent success",
+            "reserved for keys that have recently had a successful attempt",
             key.key);
       }
       return fmt::format(

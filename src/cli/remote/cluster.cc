@@ -61,8 +61,10 @@ std::vector<std::string> DifferenceWarnings(const responses::Cluster& cluster) {
   std::vector<std::string> warnings;
   for (const responses::ClusterNode& node : cluster.nodes) {
     if (!node.differences) continue;
-    warnings.push_back(fmt::format("warning: {} differs from {} in {}", node.address, cluster.owner,
-                                   fmt::join(*node.differences, ", ")));
+    warnings.push_back(
+        fmt::format("warning: {} differs from {} in {}; give both nodes the same settings, or a "
+                    "failover will change them",
+                    node.address, cluster.owner, fmt::join(*node.differences, ", ")));
   }
   return warnings;
 }

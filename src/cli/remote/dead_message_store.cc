@@ -61,8 +61,9 @@ Status DeadMessageStore::Locate(const std::string& subscription, const std::stri
   }
   if (holder == subscription) return absl::OkStatus();
   if (!source.empty() && source != subscription) {
-    return InvalidArgument("--group {}: the dead letters of {} have no other group", source,
-                           subscription);
+    return InvalidArgument(
+        "--group {}: you have already selected the dead letters of {}; leave out --group", source,
+        subscription);
   }
   source = subscription;
   return absl::OkStatus();

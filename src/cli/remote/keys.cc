@@ -100,7 +100,7 @@ void PrintKeyOmissions(const responses::KeyChanged& change, const char* why_unat
                Counted(change.already_replayed, "dead letter"));
   }
   if (change.name_taken > 0) {
-    PrintError("leaving out {} whose name another task has now",
+    PrintError("leaving out {} whose task name is in use by another task",
                Counted(change.name_taken, "dead letter"));
   }
   if (change.unattributed == 0) return;
@@ -112,7 +112,7 @@ void PrintKeyOmissions(const responses::KeyChanged& change, const char* why_unat
 void WarnOfUnattributedTasks(const responses::KeyPage& page) {
   const std::uint64_t count = page.unattributed.value_or(0);
   if (count == 0) return;
-  PrintError("this does not cover {} that the queue accepted without flow control{}",
+  PrintError("this does not cover {} that the queue accepted while it did not use keys{}",
              Counted(count, "task"),
              page.flow_control
                  ? ""

@@ -46,7 +46,8 @@ const char* TypeNameOf(SettingKind kind) {
 
 Json DefaultForZero(const SettingFlag& flag, const std::string& text) {
   PrintError(
-      "warning: --{} {} selects the default value, because Google's API treats zero as unset",
+      "warning: --{} {} selects the default value, because Google's API treats zero as unset; the "
+      "`show` command prints the value in effect",
       flag.name, text);
   return nullptr;
 }

@@ -110,7 +110,10 @@ CommandResult ShardsCommand::Check(const std::string& file) const {
   SLUICE_ASSIGN_OR_RETURN(const config::Config config, config::ParseConfig(*text, file));
   const shards::ShardList& list = config.shards;
   if (list.shards.empty() || list.version == 0)
-    return InvalidArgument("{} needs shards.version and shards.list", file);
+    return InvalidArgument(
+        "{} needs shards.version and shards.list; add \"version\" and \"list\" under the key "
+        "\"shards\"",
+        file);
   SLUICE_RETURN_IF_ERROR(config::CheckDeclaredReferences(list, config));
   SLUICE_ASSIGN_OR_RETURN(
       const auto check,

@@ -178,8 +178,8 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
   if (without_request == 0) return batches;
   Status problem = FailedPrecondition(
       "{} cannot be replayed, because the history lacks the request: either the queue did not have "
-      "history=full at the time (`sluice queues update --history full`), or the history ran out of "
-      "space",
+      "`--history full` (history=full) at the time, or the history ran out of space. Set this "
+      "option with `sluice queues update`",
       Counted(without_request, "task"));
   if (batches.count == 0) return problem;
   PrintError("{}", Message(problem));

@@ -27,8 +27,8 @@ constexpr std::uint64_t kFoundTasksDefault = 50;
 
 Status NoHistory() {
   return FailedPrecondition(
-      "the server keeps no history: it is turned off (history.retention), or the cluster's format "
-      "is below 5 (`sluice cluster raise-format`)");
+      "the server keeps no history: either its setting \"history.retention\" is 0s, or the "
+      "cluster's data format is below 5 (raise it with `sluice cluster raise-format`)");
 }
 
 /// The sink's task names say nothing to a reader, so a search shows where the text is in the body.
@@ -62,7 +62,8 @@ void PrintFoundTask(const responses::Task& task) {
 void PrintMatchingTask(const responses::Task& task) {
   PrintFoundTask(task);
   const responses::TextMatch match = task.match.value_or(responses::TextMatch{});
-  if (match.field == "HASHED_ID") PrintLine("  exact match: the sink has named it after this id");
+  if (match.field == "HASHED_ID")
+    PrintLine("  exact match: a sink (such as `sluice sink`) derived the task's name from this id");
   if (match.field == "URL" && task.url != "") PrintLine("  URL {}", task.url.value_or(""));
   PrintExcerpt(task);
 }
@@ -279,8 +280,8 @@ CommandResult HistoryCommands::Replay() const {
     return FailedPrecondition("task {} has not finished: {}", task.name, task.summary);
   if (!task.replayable.value_or(false)) {
     return FailedPrecondition(
-        "the history has not kept the request of task {}. Either its queue lacked history=full, or "
-        "the history dropped the request to stay within history.bytes_max",
+        "the history has not kept the request of task {}. Either its queue did not have `--history "
+        "full`, or the history dropped the request to stay within history.bytes_max",
         task.name);
   }
   const requests::ReplayTasks request{.queue = name.queue.ToString(),
