@@ -33,7 +33,7 @@ sluice_library(sluice_admin
     overview/overview.cc overview/resource_history.cc overview/resource_history_samples.cc overview/stats_scan.cc
     shards/shard_api.cc shards/shard_calls.cc shards/shard_check.cc shards/shard_keys.cc shards/shard_merge.cc
     shards/shard_wait.cc
-    tasks/history_handlers.cc tasks/id_search.cc tasks/queue_handlers.cc tasks/queue_search.cc
+    tasks/history_handlers.cc tasks/id_search.cc tasks/loose_match.cc tasks/queue_handlers.cc tasks/queue_search.cc
     tasks/search_progress.cc tasks/search_text.cc tasks/task_list.cc tasks/task_search.cc tasks/task_selection.cc
     tasks/webhook_ids.cc
   DEPS sluice_journal
@@ -50,7 +50,7 @@ sluice_test(admin_test
     messages/message_calls_test.cc
     overview/overview_test.cc overview/resource_history_test.cc
     shards/shard_merge_test.cc
-    tasks/queue_search_test.cc tasks/task_list_test.cc
+    tasks/loose_match_test.cc tasks/queue_search_test.cc tasks/task_list_test.cc
     ${config_tests} ${responses_tests} ${telemetry_tests}
   DEPS sluice_admin sluice_front_testing
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

@@ -80,6 +80,7 @@ SearchedParts SearchedParts::Of(const core::HistoryEntry& entry) {
 SearchText::SearchText(const QueueName& queue, const std::string& text, bool matches_bodies)
     : queue_(queue.ToString()),
       filter_(text),
+      loose_(text),
       id_(WithoutQueue(queue, text)),
       hashed_id_(HashedTaskId(text)),
       matches_bodies_(matches_bodies) {}
@@ -99,15 +100,21 @@ std::optional<responses::TextMatch> SearchText::ExactMatch(const SearchedParts& 
 
 std::optional<responses::TextMatch> SearchText::PartialMatch(const SearchedParts& task) const {
   // The body comes first, because its excerpt tells the reader the most.
-  if (const auto at = matches_bodies_ ? filter_.Find(task.body) : std::nullopt) {
+  if (const auto match = matches_bodies_ ? FindIn(task.body) : std::nullopt) {
+    const auto at = static_cast<std::size_t>(match->data() - task.body.data());
     return responses::TextMatch{.field = "BODY",
-                                .excerpt = ExcerptOf(task.body, *at, text().size())};
+                                .excerpt = ExcerptOf(task.body, at, match->size())};
   }
   if (filter_.Matches(task.task_id)) return responses::TextMatch{.field = "NAME"};
-  if (filter_.Matches(task.url) || filter_.Matches(task.destination)) {
+  if (FindIn(task.url) || FindIn(task.destination)) {
     return responses::TextMatch{.field = "URL"};
   }
   return std::nullopt;
+}
+
+std::optional<std::string_view> SearchText::FindIn(std::string_view text) const {
+  const std::optional<std::size_t> at = filter_.Find(text);
+  return at ? text.substr(*at, filter_.text().size()) : loose_.FindIn(text);
 }
 
 bool SearchText::IsWebhookIdOf(const SearchedParts& task) const {

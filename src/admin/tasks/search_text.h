@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/tasks/loose_match.h"
 #include "admin/text_filter.h"
 #include "base/names.h"
 #include "core/tasks/lifecycle/history_entry.h"
@@ -54,17 +55,20 @@ class SearchText {
   /// A match is exact if the text is the task's id or name, its id before the sink hashed it, or
   /// its `webhook-id`. A copy also matches the id of its original.
   [[nodiscard]] std::optional<responses::TextMatch> ExactMatch(const SearchedParts& task) const;
-  /// A match is partial if the text occurs in the task's id, URL or body, ignoring ASCII case.
+  /// A match is partial if the text occurs in the task's id, URL or body, ignoring case.
   [[nodiscard]] std::optional<responses::TextMatch> PartialMatch(const SearchedParts& task) const;
 
   [[nodiscard]] const std::string& text() const { return filter_.text(); }
   [[nodiscard]] bool matches_bodies() const { return matches_bodies_; }
 
  private:
+  /// Returns the part of `text` that is the first partial match.
+  [[nodiscard]] std::optional<std::string_view> FindIn(std::string_view text) const;
   [[nodiscard]] bool IsWebhookIdOf(const SearchedParts& task) const;
 
   std::string queue_;
   TextFilter filter_;
+  LooseText loose_;
   std::string id_;  // The text without the queue, if it is the name of a task.
   std::string hashed_id_;
   bool matches_bodies_;
