@@ -18,6 +18,11 @@
 namespace sluice::admin::handlers {
 namespace {
 
+bool HasFilters(const TaskSelection& selection) {
+  return !selection.key.empty() || selection.outcome || selection.from != absl::InfinitePast() ||
+         selection.before != absl::InfiniteFuture();
+}
+
 /// One call of a search. Its callbacks keep it alive.
 class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
  public:
@@ -31,7 +36,8 @@ class QueueSearch : public std::enable_shared_from_this<QueueSearch> {
                .may_read_dead_letters =
                    Allows(api, request, "sluice.deadLetters.list", queue().ToString()),
                .may_read_bodies =
-                   Allows(api, request, "cloudtasks.tasks.fullView", queue().ToString())},
+                   Allows(api, request, "cloudtasks.tasks.fullView", queue().ToString()),
+               .has_filters = HasFilters(query_.selection)},
         responses_(ResponseAccessOf(api, request, queue().ToString())),
         text_(queue(), query_.text, scope_.may_read_bodies),
         respond_(std::move(respond)),

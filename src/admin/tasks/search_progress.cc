@@ -102,6 +102,8 @@ std::string DescribeSearch(const SearchProgress& progress, const SearchScope& sc
         "All exact matches are listed. So far, the search for partial matches has covered {}.",
         covered);
   }
+  if (scope.has_filters)
+    text += " It skipped tasks outside the key, time or outcome that you chose.";
   if (progress.without_request > 0) {
     text += fmt::format(
         " It could not look at the URL path and body of {}, because the history keeps them only "

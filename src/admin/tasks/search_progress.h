@@ -59,6 +59,7 @@ struct SearchScope {
   bool is_history_only = false;
   bool may_read_dead_letters = false;
   bool may_read_bodies = false;
+  bool has_filters = false;  // Whether a key, a time or an outcome narrows the search.
 
   [[nodiscard]] bool Includes(SearchPlace place) const;
 };
