@@ -242,7 +242,8 @@ class Keys(KeysCase):
             self.send(key=key)
         self.sluice("keys", "erase", "hooks", "erased", "--yes")
         self.serve(*self.flags)
-        self.sluice("keys", "pause", "hooks", "globex")
+        self.assertNotIn("misspelt", self.sluice("keys", "pause", "hooks", "globex").stderr)
+        self.assertIn("idle or misspelt", self.sluice("keys", "resume", "hooks", "globx").stderr)
         history = self.rows("tasks", "history", "hooks")
         last = {row["key"]: row["end_time"] for row in reversed(history) if row["state"] == "COMPLETED"}
         rows = self.rows("keys", "list", "hooks", "--all")

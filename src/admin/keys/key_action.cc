@@ -71,11 +71,6 @@ std::vector<std::string> NotesOnUpdate(const KeyActionRequest& request,
                                        const core::KeyUpdate& update) {
   std::vector<std::string> notes;
   const core::HttpTarget& overrides = update.queue_targets.http();
-  const bool is_erasure = request.action == KeyAction::kErase;
-  if (!update.is_known && !is_erasure)
-    notes.push_back(fmt::format(
-        "the key \"{}\" had no tasks, dead letters or settings, so it is idle or misspelt",
-        request.name.key));
   if (!request.patch.url.value_or("").empty()) {
     notes.emplace_back(
         "the URL applies to tasks with this Sluice-Key; their own Authorization and Cookie headers "
@@ -123,6 +118,26 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
 
   void OnUpdated(const core::KeyUpdate& update) {
     result_.notes = NotesOnUpdate(request_, update);
+    if (update.is_known || is_erasure()) return BeginPhases(update);
+    // A healthy key has no tasks or record either, so only the history tells it from a typo.
+    const auto self = shared_from_this();
+    SubmitOne<core::KeyPage>(
+        api_, engine::ListKeys{request_.name.queue, {.key = request_.name.key, .count_max = 1}, 0},
+        std::bind_front(&RunningKeyAction::Finish, self),
+        [self, update](const core::KeyPage& page) {
+          if (page.keys.empty() || !page.keys.front().health.last_success) self->NoteUnknownKey();
+          self->BeginPhases(update);
+        });
+  }
+
+  void NoteUnknownKey() {
+    result_.notes.insert(result_.notes.begin(),
+                         fmt::format("the key \"{}\" had no tasks, dead letters, settings or "
+                                     "recorded deliveries, so it is idle or misspelt",
+                                     request_.name.key));
+  }
+
+  void BeginPhases(const core::KeyUpdate& update) {
     const ClusterApi* const cluster = api_.parts.cluster;
     if (is_erasure() && cluster && cluster->stats().format < engine::kFormatWithErasures) {
       result_.notes.push_back(fmt::format(
