@@ -232,6 +232,11 @@ class Keys(KeysCase):
         self.assertRegex(self.sluice("tasks", "find", self.send()).stdout,
                          f"destination {moved.url.split('/')[2]}\n  request as created.*POST {self.receiver.url}")
 
+    def test_an_erasure_without_a_response_warns_against_resuming_the_key(self):
+        self.begin()
+        self.server.kill()
+        self.assertIn("do not resume", self.sluice("keys", "erase", "hooks", "acme", "--yes", code=1).stderr)
+
     def test_healthy_keys_are_listed_from_the_history_until_it_forgets_them(self):
         self.begin("--max-attempts", "1")
         self.assertIn("the history is empty", self.sluice("keys", "show", "hooks", "typo", code=1).stderr)
@@ -240,7 +245,7 @@ class Keys(KeysCase):
         for key in "globex", "acme", "initech", "erased", "acme":
             self.advance(60)
             self.send(key=key)
-        self.sluice("keys", "erase", "hooks", "erased", "--yes")
+        self.assertIn("within a day", self.sluice("keys", "erase", "hooks", "erased", "--yes").stderr)
         self.serve(*self.flags)
         self.assertNotIn("misspelt", self.sluice("keys", "pause", "hooks", "globex").stderr)
         self.assertIn("idle or misspelt", self.sluice("keys", "resume", "hooks", "globx").stderr)

@@ -144,6 +144,10 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
           "the erased bytes stay on the nodes' disks, because removing them needs cluster format "
           "{}; upgrade all nodes, run `sluice cluster raise-format`, and erase the key again",
           engine::kFormatWithErasures));
+    } else if (is_erasure()) {
+      result_.notes.emplace_back(
+          "the erased bytes leave the disk in the background, within a day; a backup that begins "
+          "before then may still contain them");
     }
     // These two examine each such task, and count only those without a Sluice-Key.
     const bool examines_tasks = is_erasure() || request_.action == KeyAction::kRetry;

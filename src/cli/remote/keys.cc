@@ -236,8 +236,14 @@ CommandResult KeyCommands::Retry() const {
 
 CommandResult KeyCommands::Erase() const {
   if (!is_confirmed_) SLUICE_RETURN_IF_ERROR(ConfirmErasure(names_.Queue(queue_)));
-  SLUICE_ASSIGN_OR_RETURN(const responses::KeyChanged change,
-                          ActAndPrint("erase", &PrintKeyErasure));
+  const StatusOr<responses::KeyChanged> result = ActAndPrint("erase", &PrintKeyErasure);
+  if (absl::IsUnavailable(result.status()) || absl::IsDeadlineExceeded(result.status())) {
+    PrintError(
+        "the erasure may be incomplete, so run this command again; until then, do not resume the "
+        "key, which would send its remaining tasks");
+  }
+  SLUICE_RETURN_IF_ERROR(result.status());
+  const responses::KeyChanged& change = *result;
   if (change.erased_tasks + change.erased_dead_letters + change.erased_history == 0) {
     PrintError(
         "the key had no tasks, dead letters or history; check its spelling, because case matters");
