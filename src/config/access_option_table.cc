@@ -35,12 +35,13 @@ void AddAccessOptions(std::vector<Option>* table) {
       ParseIssuers, &O::access, &A::issuers));
   add(ListOption(
       "access.audiences", "AUDIENCE",
-      "Audiences that a JSON Web Token may have. If a token has no audience, its scopes are "
-      "checked instead.",
+      "Accepted audiences (aud) of JSON Web Tokens, which keep out tokens meant for other "
+      "services. If a token has no audience, its scopes are checked instead.",
       [](std::string_view text) { return ParseList(text, AnyText); }, &O::access, &A::audiences));
   add(ListOption(
       "access.trusted_email_issuers", "ISSUER",
-      "Issuers whose email claim counts as verified when a token has no email_verified.",
+      "Issuers that you trust to verify email addresses, even though their tokens omit the claim "
+      "email_verified.",
       [](std::string_view text) { return ParseList(text, AnyText); }, &O::access,
       &A::trusted_email_issuers));
   add(DurationOption(

@@ -62,15 +62,16 @@ void AddClusterOptions(std::vector<Option>* table) {
                      "takes over after 1.5 times this long.",
                      &O::cluster, &C::lease));
   add(DurationOption("cluster.linger", absl::ZeroDuration(), absl::Seconds(1),
-                     "Under heavy load, how long calls may wait to share a write to the journal.",
+                     "Under heavy load, how long calls may wait so that Sluice can write them to "
+                     "the journal together. Waiting saves writes but adds latency.",
                      &O::cluster, &C::linger));
   // Empty by default, so that any value can be refused with Kafka.
   add(OptionalDurationOption("cluster.retention", absl::Seconds(2), absl::Hours(365 * 24),
                              "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
                              &ServerOptions::cluster, &ClusterOptions::retention));
   add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
-                    "Newest cluster format that this node accepts. If the node creates a cluster, "
-                    "the cluster uses this format.",
+                    "Newest data format that this node accepts, and the format of any cluster that "
+                    "it creates. Lower it to stay compatible with older versions of Sluice.",
                     &O::cluster, &C::format));
   add(TextOption("cluster.ca", "FILE",
                  "CA certificates (PEM) for verifying the other nodes. Defaults to the system's CA "

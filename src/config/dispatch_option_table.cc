@@ -100,7 +100,7 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                        "HTTP proxy for tasks and pushes: http://[USER:PASSWORD@]HOST:PORT.",
                        ParseProxyUrl, &O::delivery, &D::proxy));
   add(ListOption("dispatch.no_proxy", "HOST[:PORT]",
-                 "Targets that are reached without the proxy; a name includes its subdomains.",
+                 "Targets to reach without the proxy. A host name also covers its subdomains.",
                  ParseProxyExceptions, &O::delivery, &D::no_proxy));
   add(SwitchOption("dispatch.proxy_from_environment",
                    "Use the variables http_proxy, https_proxy, all_proxy and no_proxy for tasks "
@@ -111,12 +111,14 @@ void AddDeliveryOptions(std::vector<Option>* table) {
                  "the system.",
                  &O::delivery, &D::ca));
   add(TextOption("dispatch.client_cert", "FILE",
-                 "Certificate chain (PEM) for targets that request one; needs dispatch.client_key.",
+                 "Client certificate chain (PEM) for targets that require mutual TLS. Also set "
+                 "dispatch.client_key.",
                  &O::delivery, &D::client_cert));
   add(TextOption("dispatch.client_key", "FILE", "Private key (PEM); needs dispatch.client_cert.",
                  &O::delivery, &D::client_key));
   add(TextOption("dispatch.signing_secrets", "FILE",
-                 "Secrets for tasks with the header Sluice-Sign; reloaded when the file changes.",
+                 "File of secrets for signing tasks, which name their secret in the header "
+                 "Sluice-Sign. Sluice reloads the file when it changes.",
                  &O::delivery, &D::signing_secrets));
   add(IntegerOption("dispatch.response_bytes_max", 0, kKeptResponseBytesMax,
                     "How many bytes of the response body to keep when an attempt or push fails. "
@@ -170,7 +172,7 @@ void AddDispatchOptions(std::vector<Option>* table) {
                  "to allow any account.",
                  ParseServiceAccounts, &O::tokens_service_accounts));
   add(DurationOption("tokens.key_lifetime", absl::Hours(24), absl::Hours(24 * 3650),
-                     "How long a signing key is used before it is rotated.",
+                     "How long Sluice signs tokens with one key before it switches to a new key.",
                      &O::tokens_key_lifetime));
 }
 

@@ -28,8 +28,8 @@ constexpr std::string_view kFlowModes = "on|off";
 
 constexpr HeaderOption kHeaderOptions[] = {
     {"flow_control.mode", "flow-control-mode", kFlowControlHeader, "", StoredAs::kMode, kFlowModes,
-     "Whether the queue's keys take turns. With off, you cannot set the other flow control "
-     "options"},
+     "Whether the queue's keys take turns, so that one key's backlog does not delay the others. "
+     "With off, you cannot set the other flow control options"},
     {"flow_control.rate", "key-rate", kFlowControlHeader, "rate", StoredAs::kValue, "RATE",
      "Rate limit of each key, such as 5/s, 100/m or 20/h"},
     {"flow_control.burst", "key-burst", kFlowControlHeader, "burst", StoredAs::kValue, "N",
@@ -44,7 +44,8 @@ constexpr HeaderOption kHeaderOptions[] = {
      "DURATION",
      "How long an attempt may take (15s to 30m), for new tasks that set no deadline of their own"},
     {"history", "history", kQueueOptionsHeader, "history", StoredAs::kValue, "basic|full",
-     "With full, the history keeps the requests of finished tasks, so that they can be replayed"},
+     "Set to full to keep the requests of finished tasks in the history, so that you can replay "
+     "them"},
     {"events", "events", kQueueOptionsHeader, "events", StoredAs::kValue, "TOPIC",
      "Topic in the queue's project for events about failing keys and dead letters"},
     {"no_retry", "no-retry", kQueueOptionsHeader, "no-retry", StoredAs::kList, "STATUS,...",

@@ -22,12 +22,12 @@ void AddTaskLimits(std::vector<Option>* table) {
   add(DurationOption("limits.schedule_ahead_max", absl::Seconds(1), absl::Hours(24 * 3650),
                      "How far ahead a task may be scheduled.", &O::limits, &L::schedule_ahead_max));
   add(DurationOption("limits.queue_name_reservation", absl::ZeroDuration(), absl::Hours(24 * 365),
-                     "How long the name of a deleted queue stays reserved.", &O::limits,
+                     "How long after you delete a queue its name cannot be reused.", &O::limits,
                      &L::queue_name_reservation));
-  add(DurationOption(
-      "limits.tombstone_ttl_default", absl::Hours(1), absl::Hours(24 * 9),
-      "How long the name of a finished task stays reserved, unless its queue sets tombstone_ttl.",
-      &O::limits, &L::tombstone_ttl_default));
+  add(DurationOption("limits.tombstone_ttl_default", absl::Hours(1), absl::Hours(24 * 9),
+                     "How long a finished task's name stays reserved to prevent duplicates, unless "
+                     "its queue sets tombstone_ttl.",
+                     &O::limits, &L::tombstone_ttl_default));
   add(DurationOption(
       "limits.derived_burst_span", absl::ZeroDuration(), absl::Seconds(10),
       "A queue's default burst size is its rate times this duration, and at least 10.", &O::limits,
@@ -55,7 +55,8 @@ void AddTaskLimits(std::vector<Option>* table) {
                     "How many task bodies each queue reads from disk ahead of time.", &O::limits,
                     &L::prefetch_rows_max));
   add(IntegerOption("limits.dead_letters_max", 0, 10'000'000,
-                    "Maximum dead letters (tasks with exhausted retries) per queue; 0 keeps none.",
+                    "Maximum number of dead letters (tasks that ran out of retries or expired) per "
+                    "queue. Use 0 to keep none.",
                     &O::limits, &L::dead_letters_max));
   add(IntegerOption("limits.dead_letter_bytes_max", 0, std::int64_t{1} << 40,
                     "Maximum bytes of dead letters per queue. To make room, Sluice deletes the "
@@ -76,7 +77,7 @@ void AddTaskLimits(std::vector<Option>* table) {
       &O::limits, &L::history_retention));
   add(IntegerOption(
       "history.bytes_max", 0, std::int64_t{1} << 40,
-      "Maximum size of the history of all queues; with in_memory, the default is 8 MiB.",
+      "Maximum size of the history of all queues together. With in_memory, the default is 8 MiB.",
       &O::limits, &L::history_bytes_max));
 }
 
@@ -87,25 +88,25 @@ void AddMessaging(std::vector<Option>* table) {
   constexpr Duration kRetentionMax = absl::Hours(24 * 31);  // the maximum of the API
   const auto add = [&](Option option) { table->push_back(std::move(option)); };
   add(SwitchOption("pubsub.strict_modack_range",
-                   "Reject ModifyAckDeadline calls that set a deadline of 1 to 9 seconds. Streams "
-                   "are not affected.",
+                   "Reject ModifyAckDeadline calls that set a deadline of 1 to 9 seconds, as "
+                   "strict mode does. Streaming pulls are not affected.",
                    &O::pubsub, &P::is_modack_range_strict));
   add(ChoiceOption("pubsub.ack_failure_status", "FAILED_PRECONDITION|INVALID_ARGUMENT",
                    "Status of a failed acknowledgement under exactly-once delivery. Google returns "
                    "INVALID_ARGUMENT.",
                    &O::pubsub, &P::is_ack_failure_invalid_argument));
-  add(SwitchOption("pubsub.accept_exports",
-                   "Accept and store export and ingestion settings instead of refusing them. "
-                   "Sluice still exports and ingests nothing.",
-                   &O::pubsub, &P::accepts_exports));
+  add(SwitchOption(
+      "pubsub.accept_exports",
+      "Accept export and ingestion settings, such as those for BigQuery, so that a configuration "
+      "written for Google also works here. Sluice stores them but moves no data.",
+      &O::pubsub, &P::accepts_exports));
   add(DurationOption(
       "pubsub.pull_wait", absl::ZeroDuration(), absl::Hours(1),
-      "Maximum time that a pull waits for its first message; under virtual time it never "
-      "waits.",
+      "Maximum time that a pull waits for its first message. With virtual_time, pulls never wait.",
       &O::pubsub, &P::pull_wait));
   add(DurationOption("pubsub.stream_life", absl::ZeroDuration(), absl::Hours(24 * 7),
-                     "Maximum age of a stream, after which it ends with UNAVAILABLE and its client "
-                     "reconnects; 0s: unlimited.",
+                     "End each streaming pull with UNAVAILABLE after this time, so that its client "
+                     "reconnects. Use 0s to keep streams open.",
                      &O::message_limits, &L::stream_life));
   add(DurationOption("pubsub.topic_retention_default", absl::ZeroDuration(), kRetentionMax,
                      "How long a topic keeps messages so that subscriptions can seek back to them, "
@@ -136,8 +137,8 @@ void AddMessaging(std::vector<Option>* table) {
                     "at the limit, no new message is delivered.",
                     &O::message_limits, &L::held_max));
   add(IntegerOption("limits.outstanding_per_stream_max", 0, 10'000'000,
-                    "Maximum unacknowledged messages per stream, regardless of the client's flow "
-                    "control; 0: no limit.",
+                    "Maximum unacknowledged messages per streaming pull, even if the client asks "
+                    "for more. Use 0 to leave the limit to the client.",
                     &O::message_limits, &L::outstanding_per_stream_max));
   add(IntegerOption("limits.unsent_per_stream_bytes_max", 65'536, std::int64_t{1} << 30,
                     "Maximum bytes to buffer for a streaming client that is slow to read. A single "

@@ -77,34 +77,34 @@ void AddListener(std::vector<Option>* table) {
   add(NotInFile(
       TextOption("config", "FILE", "Configuration file (YAML); reloaded on SIGHUP.", &O::config)));
   add(MakeOption("listen", OptionKind::kList, "HOST:PORT",
-                 "Addresses to listen on; port 0 picks a free port. :PORT and [::]:PORT include "
-                 "IPv4 and IPv6.",
+                 "Addresses to listen on. Use :PORT or [::]:PORT for all IPv4 and IPv6 addresses. "
+                 "Port 0 picks a free port.",
                  ParseListen, ListenText, &O::listen));
   add(SwitchOption("allow_plaintext_remote",
                    "Allow listening without TLS on an address that other machines can reach.",
                    &O::allow_plaintext_remote));
   add(TextOption("tls.cert", "FILE", "Certificate chain (PEM); needs tls.key.", &O::tls_cert));
   add(TextOption("tls.key", "FILE", "Private key (PEM); needs tls.cert.", &O::tls_key));
-  add(ListOption(
-      "http.allowed_hosts", "NAME",
-      "Host names that HTTP requests may use, in addition to localhost and IP addresses; *.NAME "
-      "for subdomains, * for any. If empty, the name is checked only on loopback addresses.",
-      ParseAllowedHosts, &O::web, &WebAccessOptions::hosts));
+  add(ListOption("http.allowed_hosts", "NAME",
+                 "Host names by which HTTP clients may reach this server, besides localhost and IP "
+                 "addresses. Use *.NAME for subdomains, or * for any name. If the list is empty, "
+                 "Sluice checks names only when it listens on a loopback address.",
+                 ParseAllowedHosts, &O::web, &WebAccessOptions::hosts));
   add(ListOption("http.allowed_origins", "ORIGIN",
-                 "Web pages that may use this server (CORS), by their origin, such as "
-                 "http://localhost:4200; http://localhost:* for any port, * for any page.",
+                 "Origins of the web pages that may call this server (CORS), such as "
+                 "http://localhost:4200. Use http://localhost:* for any port, or * for any page.",
                  ParseAllowedOrigins, &O::web, &WebAccessOptions::origins));
   add(ChoiceOption("ui", "on|read-only|off",
                    "Whether to serve the console under /ui/. A read-only console hides its "
                    "actions, but does not restrict API clients.",
                    &O::ui));
   add(NotInFile(TextOption("port_file", "FILE",
-                           "Write the port of the first listen address to this file, atomically, "
-                           "when the server is ready.",
+                           "When the server is ready, write the port of its first listen address "
+                           "to this file, so that scripts can find it.",
                            &O::port_file)));
   add(NotInFile(TextOption("ready_message", "TEXT",
-                           "Print this text when the server is ready, for tools that wait for it; "
-                           "{port} is the first listener's port.",
+                           "Print this text when the server is ready, for tools that wait for it. "
+                           "{port} stands for the port of the first listen address.",
                            &O::ready_message)));
 }
 
@@ -138,7 +138,7 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    "Keep everything in memory. All data is lost when the server stops.",
                    &O::in_memory));
   add(ChoiceOption("durability", "sync|os",
-                   "With sync, acknowledged work survives a power failure. With os, it survives a "
+                   "With sync, confirmed writes survive a power failure. With os, they survive a "
                    "crash of the process, but a power failure can lose the last second.",
                    &O::durability));
   add(NotInFile(ListOption("accept_log_loss", "POSITION",
@@ -164,19 +164,24 @@ void AddStorageAndProcess(std::vector<Option>* table) {
   add(DurationOption("shutdown_grace", absl::ZeroDuration(), absl::Hours(1),
                      "How long shutdown waits for calls and attempts in flight.",
                      &O::shutdown_grace));
-  add(SwitchOption("strict", "Refuse what Google refuses, and use Google's defaults.", &O::strict));
+  add(SwitchOption("strict",
+                   "Refuse what Google refuses, and use Google's defaults. Use this to test code "
+                   "that will run against Google.",
+                   &O::strict));
   add(SwitchOption("allow_remote_reset",
                    "Allow /reset and /shutdown even on an address that other machines can reach.",
                    &O::allow_remote_reset));
   add(SwitchOption("hold_deliveries",
                    "Send no tasks or pushes and run no jobs, for example to inspect a backup.",
                    &O::hold_deliveries));
-  add(SwitchOption("virtual_time",
-                   "Stop the clock; it advances only through /admin/v1/time:advance.",
-                   &O::virtual_time));
+  add(SwitchOption(
+      "virtual_time",
+      "Stop the clock, so that tests can skip delays by calling /admin/v1/time:advance.",
+      &O::virtual_time));
   add(SwitchOption("enable_fault_injection", "Allow fault injection through /admin/v1/faults.",
                    &O::enable_fault_injection));
-  add(IntegerOption("fault_seed", 0, kInt64Max, "Random seed for fault rules with a probability.",
+  add(IntegerOption("fault_seed", 0, kInt64Max,
+                    "Seed for faults that are injected at random, so that a test can be repeated.",
                     &O::fault_seed));
   add(ChoiceOption("log.level", "debug|info|warn|error|off", "Minimum severity of log lines.",
                    &O::log_level));

@@ -50,7 +50,9 @@ void AddSearchOption(CLI::App* command, std::string* text, const char* help) {
 
 void AddKeyFilter(CLI::App* command, std::string* key) {
   command
-      ->add_option("--key", *key, "Only tasks with this key: their Sluice-Key, or else HOST:PORT")
+      ->add_option("--key", *key,
+                   "Only tasks with this key. A task's key is its Sluice-Key header, or else the "
+                   "HOST:PORT of its URL")
       ->type_name("KEY")
       ->check(&CheckNotEmpty);
 }

@@ -272,14 +272,14 @@ void ConsumeCommand::AddTo(Registry& registry) {
       command, "--lease", &lease_,
       "If this consumer crashes, its messages are redelivered after this time (10s to 10m)");
   AddSpanFlag(command, "--max-lease", &lease_max_,
-              "Longest time to hold a message before it is redelivered; grows to fit --timeout and "
-              "--later");
+              "Longest time to keep extending a message's lease. It is raised automatically if "
+              "--timeout or --later needs more");
   AddSpanFlag(command, "--later", &later_,
               "Retry delay when the command exits with code 75 (try later)");
   AddSpanFlag(command, "--backoff", &backoff_, "Initial retry delay; doubles with each failure");
   AddSpanFlag(command, "--grace", &grace_,
-              "At shutdown, how long commands may run on before they get SIGTERM; SIGKILL follows "
-              "after the same time again");
+              "At shutdown, how long commands have to finish before they get SIGTERM. After twice "
+              "this time, they get SIGKILL");
   AddSpanFlag(command, "--timeout", &timeout_,
               "Stop a command after this time and retry its message; 0: no limit");
   failures_.AddTo(command);

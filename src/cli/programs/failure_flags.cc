@@ -10,8 +10,8 @@ namespace sluice::cli {
 
 void FailureFlags::AddTo(CLI::App* command) {
   command->add_flag("--no-pause", never_pauses_,
-                    "Keep retrying as usual during an outage, when the command fails every time or "
-                    "cannot be started");
+                    "Keep retrying even if the command always fails or cannot start. By default, "
+                    "this counts as an outage and retries are held back");
   command->add_flag("--fail-on-dead-letters", fails_on_dead_letters_,
                     "Exit with code 1 if the run has produced a dead letter");
 }

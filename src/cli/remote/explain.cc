@@ -48,10 +48,10 @@ void PrintKeptFailures(const responses::Task& task) {
   const std::vector<responses::FailedAttempt>& failures = OrEmpty(task.attempts);
   const std::int64_t missing =
       task.dispatch_count - std::ssize(failures) - (task.state == "COMPLETED" ? 1 : 0);
-  PrintFailureLines(missing > 0
-                        ? fmt::format("failed attempts (the history has not kept {} more)", missing)
-                        : "failed attempts",
-                    FailureLines(failures, failures.size(), responses::OrEmpty(task.sent_url)));
+  PrintFailureLines(
+      missing > 0 ? fmt::format("failed attempts ({} more not recorded in the history)", missing)
+                  : "failed attempts",
+      FailureLines(failures, failures.size(), responses::OrEmpty(task.sent_url)));
 }
 
 /// Prints where a task that has ended was sent. Its own URL is labelled, because its key or its

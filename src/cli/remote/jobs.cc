@@ -47,7 +47,7 @@ constexpr SettingFlag kJobFlags[] = {
     {"max-retry-attempts", "retryConfig.retryCount", SettingKind::kInteger,
      "How many times to retry a failed run, from 0 to 5"},
     {"max-retry-duration", "retryConfig.maxRetryDuration", SettingKind::kWholeDuration,
-     "Keep retrying a run for this time"},
+     "How long to keep retrying a failed run"},
     {"min-backoff", "retryConfig.minBackoffDuration", SettingKind::kDuration,
      "Delay before the first retry", SettingFlag::kNotZero},
     {"max-backoff", "retryConfig.maxBackoffDuration", SettingKind::kDuration,

@@ -191,7 +191,7 @@ void KeyCommands::AddTo(Registry& registry) {
                              &KeyCommands::List, /*has_key=*/false);
   CLI::Option* const failing = list->add_flag(
       "--failing", only_failing_, "Only keys that have been failing for at least ten minutes");
-  list->add_flag("--all", has_recent_, "Also healthy keys that have a delivery in the history")
+  list->add_flag("--all", has_recent_, "Also list idle keys that have a delivery in the history")
       ->excludes(failing);
   AddLimitOption(list, &limit_);
   add("show", "Show the health and the settings of a key.", &KeyCommands::Show);
@@ -199,9 +199,10 @@ void KeyCommands::AddTo(Registry& registry) {
       add("update", "Change a key's settings. The change also applies to its waiting tasks.",
           &KeyCommands::Update);
   for (const auto& [flag, value, type, help] :
-       {std::tuple("--url", &url_, "URL", "Send its tasks here instead of to their own URL"),
+       {std::tuple("--url", &url_, "URL", "Send the key's tasks to this URL instead of their own"),
         std::tuple("--sign", &sign_, "NAME/LABEL",
-                   "Sign with this secret, or with two separated by a space"),
+                   "Name of the secret to sign with. While you rotate secrets, give two names "
+                   "separated by a space"),
         std::tuple("--rate", &rate_, "RATE", "Rate limit of the key, such as 5/s, 100/m or 20/h"),
         std::tuple("--burst", &burst_, "N",
                    "Number of attempts that can start at once after the key has been idle"),

@@ -51,7 +51,8 @@ constexpr SettingFlag kQueueFlags[] = {
     {"max-attempts", "retryConfig.maxAttempts", SettingFlag::Kind::kInteger,
      "Attempts before a task becomes a dead letter; -1: unlimited", SettingFlag::kNotZero},
     {"max-retry-duration", "retryConfig.maxRetryDuration", SettingFlag::Kind::kWholeDuration,
-     "Keep retrying for this long, even after --max-attempts; 0s: only the attempts count"},
+     "Keep retrying until this long after the first attempt, even beyond --max-attempts. With 0s, "
+     "--max-attempts alone decides"},
     {"min-backoff", "retryConfig.minBackoff", SettingFlag::Kind::kDuration,
      "Backoff before the first retry", SettingFlag::kNotZero},
     {"max-backoff", "retryConfig.maxBackoff", SettingFlag::Kind::kDuration, "Maximum backoff",
@@ -61,14 +62,15 @@ constexpr SettingFlag kQueueFlags[] = {
     {"task-ttl", "taskTtl", SettingFlag::Kind::kDuration,
      "How long a task may wait before it expires", SettingFlag::kNotZero},
     {"tombstone-ttl", "tombstoneTtl", SettingFlag::Kind::kDuration,
-     "How long the name of a finished task stays reserved", SettingFlag::kNotZero},
+     "How long a finished task's name stays reserved to prevent duplicates", SettingFlag::kNotZero},
     {"log-sampling-ratio", "stackdriverLoggingConfig.samplingRatio", SettingFlag::Kind::kNumber,
      "Fraction of attempts to log, from 0 to 1"},
     {"flow-control", kFlowControlHeader.data(), SettingFlag::Kind::kHeader,
-     "Replace all limits for each key: \"rate=5/s concurrency=2\", \"ordered\", on, off or "
-     "default"},
+     "Replace all per-key limits at once, such as \"rate=5/s concurrency=2\" or \"ordered\". Also "
+     "accepts on, off or default"},
     {"options", kQueueOptionsHeader.data(), SettingFlag::Kind::kHeader,
-     "Replace all options of Sluice-Queue: \"deadline=30s history=full\", or default"},
+     "Replace all of Sluice's queue options at once, such as \"deadline=30s history=full\". Use "
+     "default to reset them"},
 };
 
 double NumberAt(const Json& queue, const char* pointer) {

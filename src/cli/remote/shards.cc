@@ -91,7 +91,10 @@ void ShardsCommand::AddTo(Registry& registry) {
       this, &ShardsCommand::Run);
   command->add_option("--wait", wait_, "Wait up to this long for all shards to be ready")
       ->type_name("DURATION");
-  command->add_option("--list-version", version_, "Require this version of the list")
+  command
+      ->add_option("--list-version", version_,
+                   "Require this version of the shard list (shards.version), to confirm that a "
+                   "change has taken effect")
       ->type_name("N");
   command
       ->add_option(

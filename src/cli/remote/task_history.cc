@@ -144,15 +144,17 @@ class HistoryCommands {
 };
 
 void HistoryCommands::AddPageToken(CLI::App* command, const char* search_flag) {
-  command->add_option("--page-token", page_token_, "Continue a search where it has stopped")
+  command
+      ->add_option("--page-token", page_token_,
+                   "Continue a search, using the token that it printed")
       ->type_name("TOKEN")
       ->needs(search_flag);
 }
 
 void HistoryCommands::AddFind(CLI::App* find) {
   find->add_option("TEXT", text_,
-                   "A task's ID, or the task-id that the sink has hashed. With --queue, also a "
-                   "webhook-id, or a part of an ID, URL or body")
+                   "A task's ID, or the value of a sink's --task-id before hashing. With --queue, "
+                   "you can also give a webhook-id, or part of an ID, URL or body")
       ->required();
   find->add_option("--queue", queue_,
                    "Search the waiting tasks, dead letters and history of this queue for the text")
@@ -173,8 +175,9 @@ void HistoryCommands::AddTo(Registry& tasks) {
                                    this, &HistoryCommands::List);
   selection_.AddTo(list, "ended");
   selection_.AddOutcomeTo(list, "Only completed, exhausted, expired, deleted or purged tasks");
-  AddSearchOption(list, &text_,
-                  "Only tasks that `tasks find --queue` finds for this text, exact matches first");
+  AddSearchOption(
+      list, &text_,
+      "Search for this text as `tasks find --queue` does, and list exact matches first");
   AddLimitOption(list, &limit_);
   AddPageToken(list, "--search");
   CLI::App* const find =

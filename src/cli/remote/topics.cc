@@ -26,7 +26,8 @@ using Json = nlohmann::json;
 
 constexpr SettingFlag kTopicFlags[] = {
     {"message-retention-duration", "messageRetentionDuration", SettingFlag::Kind::kWholeDuration,
-     "Retain messages for this time, even if acknowledged"},
+     "Keep messages for this long, even if acknowledged, so that subscriptions can seek back to "
+     "them"},
 };
 
 class TopicCommands {

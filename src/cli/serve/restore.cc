@@ -130,9 +130,8 @@ void RestoreCommand::AddTo(Registry& registry) {
   CLI::Option* const dir =
       command->add_option("DIR", dir_, "A new or empty directory for the restored data");
   command
-      ->add_option(
-          "--from", series_,
-          "Whose backups to use, if SOURCE has those of several servers; --list shows the names")
+      ->add_option("--from", series_,
+                   "Server whose backups to use, if several share SOURCE. --list shows their names")
       ->type_name("NAME")
       ->check(&CheckNotEmpty);
   command

@@ -18,7 +18,7 @@ constexpr CommonFlag kCommonSinkFlags[] = {
     {"http.url", "URL of each task; ${FIELD} inserts a field"},
     {"task-id", "Records with the same value create only one task"},
     {"sink.delivery-guarantee", "at-least-once (default) or exactly-once"},
-    {"checkpoint-dir", "Where progress is saved; exactly-once needs it"},
+    {"checkpoint-dir", "Folder for progress; required for exactly-once"},
     {"on-failure", "What to do with a bad record (default: fail)"},
     {"config", "YAML file with these flags as its keys"},
 };

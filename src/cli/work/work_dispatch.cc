@@ -77,8 +77,8 @@ void AddWorkDispatchCommand(Registry& work, const std::vector<std::string>* stor
   command->add_option("--audience", flags->audience,
                       "Audience of the ID tokens for an https target [default: the URL]");
   command->add_flag("--no-id-tokens", flags->has_no_id_tokens,
-                    "Send no ID token; authenticate with SLUICE_TOKEN_FILE or "
-                    "SLUICE_CLIENT_CERTIFICATE, if set");
+                    "Authenticate with SLUICE_TOKEN_FILE or SLUICE_CLIENT_CERTIFICATE, if set, "
+                    "instead of Google's ID tokens");
   command
       ->add_option("--tls-ca", flags->tls_ca,
                    "Trust these certificates (PEM) instead of the system's")

@@ -165,7 +165,8 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
                       "Group keys by the text before this separator, such as a customer's ID, and "
                       "let the groups take turns");
   command->add_option("--identity", flags->identity,
-                      "Name to record as the owner of the keys that this process runs");
+                      "Name of this worker in metrics. Processes with the same name share the "
+                      "--owner-concurrency limit");
   command->add_option("--name", flags->name, "Queue name in metrics and events");
   command
       ->add_option("--event-url", flags->event_url,
@@ -174,13 +175,14 @@ void AddWorkDispatcherFlags(CLI::App* command, WorkDispatcherFlags* flags) {
   command->add_option("--metrics-file", flags->metrics_file,
                       "Write Prometheus metrics to this file every 10 seconds");
   command
-      ->add_option(
-          "--task-attempts-threshold", flags->task_attempts_threshold,
-          "Keys with more attempts than this appear in the metric workqueue_task_max_attempts")
+      ->add_option("--task-attempts-threshold", flags->task_attempts_threshold,
+                   "Report keys with more attempts than this in the metric "
+                   "workqueue_task_max_attempts, to spot those that keep failing")
       ->capture_default_str()
       ->check(CLI::NonNegativeNumber);
   AddSpanFlag(command, "--scheduled-wait-warning", &flags->scheduled_wait_warning,
-              "Warn when a key starts this long after it became due; 0: never");
+              "Warn that work is falling behind when a key starts this long after it became due. "
+              "Use 0 for no warnings");
 }
 
 CommandResult RunDispatcher(const std::vector<std::string>& stores,

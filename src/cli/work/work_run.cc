@@ -76,8 +76,8 @@ void AddWorkRunCommand(Registry& work, const std::vector<std::string>* stores) {
   AddSpanFlag(command, "--later", &flags->later,
               "Retry delay when the command exits with code 75 (try later)");
   AddSpanFlag(command, "--grace", &flags->grace,
-              "At shutdown, how long commands may run on before they get SIGTERM; SIGKILL follows "
-              "after the same time again");
+              "At shutdown, how long commands have to finish before they get SIGTERM. After twice "
+              "this time, they get SIGKILL");
   AddSpanFlag(command, "--timeout", &flags->timeout,
               "Stop a command after this time and count a failure; 0: no limit");
 }
