@@ -27,7 +27,10 @@ Status ReduceToTaskId(const std::string& queue, std::string* text) {
     text->erase(0, brief.size());
   }
   if (TaskName::Parse(full + *text).ok()) return absl::OkStatus();
-  return InvalidArgument("\"{}\" is not the name of a task of queue {}", *text, queue);
+  return InvalidArgument(
+      "\"{}\" is not the name of a task of queue {}; give the task's ID, which has only letters, "
+      "digits, hyphens and underscores",
+      *text, queue);
 }
 
 class LetterChooser {

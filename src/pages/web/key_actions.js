@@ -26,7 +26,7 @@ const SETTINGS = [
     label: 'Signing secret',
     kind: TEXT,
     placeholder: "Each task's own",
-    hint: 'Enter NAME/LABEL. While you rotate a secret, enter both, with a space between them.',
+    hint: 'Name a secret from the file on the server, such as hooks/acme. To rotate it, enter the new and the old name, with a space between them.',
   },
   {name: 'rate', label: 'Rate', kind: TEXT, placeholder: 'Not set', hint: 'Such as 5/s, 100/m or 20/h.'},
   {name: 'burst', label: 'Burst', kind: TEXT, placeholder: 'Not set', hint: 'How many attempts can start at once after the key has been idle.'},

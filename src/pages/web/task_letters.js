@@ -41,7 +41,7 @@ async function edit(queue, id, then) {
   return ask({
     title: `Edit and redrive ${idOf(letter.name)}`,
     action: 'Redrive',
-    text: 'This replaces the dead letter with a new task. If you chose the name of the task, the new one has the same name.',
+    text: 'This replaces the dead letter with a new task. It keeps a name that its sender chose, and otherwise gets a new one.',
     fields: requestFields({...letter, text}),
     async submit(values) {
       // A form changes line breaks, so a body that was not edited keeps its bytes.
