@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import unittest
 
 import source_files
@@ -135,9 +136,10 @@ class ReportTest(FolderTest):
 class ResponseTypesTest(unittest.TestCase):
     def test_a_member_must_be_in_the_list_of_fields(self):
         source = "struct A {\n  bool a = false;\n  Added<std::vector<double>> b;\n  SLUICE_RESPONSE_FIELDS(%s);\n};"
-        self.assertIn("b: number[];", response_types.declarations(source % "a, b"))
+        parse_structs = sys.modules["declarations"].parse_structs  # which the tool has imported
+        self.assertIn("b: number[];", response_types.declarations(parse_structs(source % "a, b")))
         with self.assertRaisesRegex(SystemExit, "differ in b"):
-            response_types.declarations(source % "a")
+            parse_structs(source % "a")
 
 
 if __name__ == "__main__":
