@@ -284,7 +284,7 @@ class Mistakes(ShardCase):
                 (lambda config: config["shards"].pop("version"), "shards.version is missing"),
                 (lambda config: config["shards"].pop("secret_file"), "shards.secret_file is missing"),
                 (lambda config: config["shards"].update(secret_file="/dev/null"), "shards.secret_file /dev/null"),
-                (lambda config: config.update(shards=config["shards"]["list"]), "belongs under shards.list"),
+                (lambda config: config.update(shards=config["shards"]["list"]), 'move these entries under "list"'),
                 (lambda config: config.update(subscriptions=[{"name": subscription("bills"), "topic": topic("orders-a")}]),
                  f"add {subscription('bills')} to the resources of shard a")]:
             config = shards.config(TWO)
