@@ -18,8 +18,8 @@ struct ClockDoubt {
 
   /// Returns `now` without the time that is in doubt. Irreversible expiry is decided by this time.
   [[nodiscard]] Time Sure(Time now) const { return now - span; }
-  /// Returns the time by which to measure a period that began at `from`. A period that began before
-  /// the latest jump is measured by Sure(now). A later period contains no jump, so `now` is used.
+  /// Returns the current time for measuring how long ago `from` was. If `from` is before the latest
+  /// jump, this is Sure(now), so that the jump does not count. Otherwise it is `now`.
   [[nodiscard]] Time SureSince(Time from, Time now) const { return from < since ? Sure(now) : now; }
 };
 

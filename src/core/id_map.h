@@ -6,7 +6,7 @@
 // restored, so they cannot serve as ids (docs/adr/0029).
 //
 // The map is a list of blocks, in each of which ids are consecutive. A sequence before the first
-// block is its own id, so that the ids that earlier releases issued stay valid.
+// block is its own id. Earlier releases issued sequences as ids, and these ids must stay valid.
 //
 // Threading: one thread.
 

@@ -15,8 +15,8 @@ namespace sluice::core {
 /// The strings hold the bytes that the target sent, so they are not always valid UTF-8. The
 /// dispatcher limits their length.
 struct KeptResponse {
-  /// True if the target has a private address whose responses must not be exposed. All other fields
-  /// are then empty.
+  /// True if the response must not be shown, because the target has a private address. All other
+  /// fields are then empty.
   bool is_withheld = false;
   bool is_truncated = false;  // true if `body` is only the beginning of the body
   std::string content_type;

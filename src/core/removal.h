@@ -86,10 +86,11 @@ class Removals {
   std::uint64_t total_ = 0;
 };
 
-/// The counts with which the simulator checks that no work of one kind has disappeared. Together
-/// with the removals, they must satisfy the equation accepted = waiting + completed + removed.
-/// `accepted` and `completed` count from the start of the process. Work that is redriven or
-/// forwarded to a dead letter topic is completed in one place and accepted in another.
+/// The counts of one WorkKind, with which the simulator checks that no work has disappeared.
+/// Together with the removals, they must satisfy the equation accepted = waiting + completed +
+/// removed. `accepted` and `completed` count from the start of the process. When work is redriven
+/// or forwarded to a dead letter topic, it counts as completed in the old place and as accepted in
+/// the new place.
 struct WorkBalance {
   std::uint64_t accepted = 0;
   std::uint64_t waiting = 0;

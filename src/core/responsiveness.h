@@ -6,8 +6,8 @@
 // requests the receiver may have.
 //
 // Even a healthy receiver fails now and then. Once a receiver has succeeded, we therefore tolerate
-// four failures in a row and one lost request. A receiver that has never succeeded is forgiven
-// nothing. Otherwise, the extra requests of a thousand dead receivers would delay every new
+// four failures in a row and one lost request. We tolerate neither from a receiver that has never
+// succeeded. Otherwise, the extra requests of a thousand dead receivers would delay every new
 // receiver.
 //
 // Threading: one thread. Failure: none.
@@ -56,8 +56,9 @@ class Responsiveness {
   /// Learns from the outcome of a request without changing the load. Use it for a request that was
   /// not passed to Started.
   void Observed(const SentRequest& request, RequestEnd end, Time now);
-  /// Starts a new record, because the receiver has been replaced. Requests that are still open
-  /// count only for open() and MeanAge(). Pass each of them to EndedAfterReset when it ends.
+  /// Forgets everything that was learned about the receiver, for example because a key has a new
+  /// URL. Requests that are still open count only for open() and MeanAge(). Pass each of them to
+  /// EndedAfterReset when it ends.
   void Reset();
   void EndedAfterReset(const SentRequest& request);
 
@@ -81,8 +82,9 @@ class Responsiveness {
   /// Returns whether the receiver has a recent success, and both its recent latency and the mean
   /// age of its open requests are under a second.
   [[nodiscard]] bool IsQuick(Time now) const;
-  /// Returns whether the receiver may be hanging, because it has an unanswered request. A receiver
-  /// that has ever succeeded is forgiven one lost request, so it must have two.
+  /// Returns whether the receiver may be hanging, because it has an unanswered request. If the
+  /// receiver has ever succeeded, one lost request is tolerated, so it takes two unanswered
+  /// requests.
   [[nodiscard]] bool owes_response() const { return unanswered_.slots > (has_succeeded() ? 1 : 0); }
   /// Returns whether the request that ended last was a failure.
   [[nodiscard]] bool has_failed() const { return failures_in_row_ > 0; }

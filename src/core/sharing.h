@@ -6,8 +6,10 @@
 //
 // Any receiver may use the first four fifths of a limit. The last fifth is a reserve, which keeps
 // receivers that hang from taking every slot. A request may use the reserve only if it qualifies
-// for a ReserveClass. That depends on whether its receiver is "responding" or "owes a response",
-// which responsiveness.h defines. docs/internals/scheduler.md has an example.
+// for a ReserveClass. That depends on its receiver (responsiveness.h). A receiver is "responding"
+// if it has a recent success and its open requests are not overdue. It "owes a response" if
+// requests have gone unanswered, so that it may be hanging. docs/internals/scheduler.md has an
+// example.
 //
 // Threading: one thread. Failure: none.
 
@@ -23,14 +25,14 @@ namespace sluice::core {
 /// The part of the reserve against which a request is counted.
 enum class ReserveClass : std::uint8_t {
   /// The reserve has not been reached, or the receiver is responding. In the reserve, a responding
-  /// receiver may leave two requests or a twentieth of the limit unanswered, whichever is more. It
-  /// may hold at most eight times as much as is still free.
+  /// receiver may leave two requests or a twentieth of the limit unanswered, whichever is more. Its
+  /// requests in flight may also use at most eight times the capacity that is still free.
   kOrdinary,
   /// A probe is a request that tests whether a receiver works. It goes to a receiver that is not
   /// known to respond and does not owe a response. All probes together may take a seventh of the
   /// limit.
   kProbe,
-  /// A probe to a host that has not yet answered the probe of another key. These probes together
+  /// A probe to a host that still has an unanswered probe from another key. These probes together
   /// may take a fortieth of the limit, so that a host cannot fill the reserve through its many
   /// keys.
   kSecondProbe,

@@ -78,8 +78,8 @@ using JobDefinitionPtr = std::shared_ptr<const JobDefinition>;
 
 struct JobRun {
   std::uint64_t number = 0;
-  /// The occurrence that each attempt reports to the receiver. It is on the system clock, while the
-  /// other times of a run are steady times (see JobTime).
+  /// The time at which this run was scheduled, which each attempt reports to the receiver. It is on
+  /// the system clock, while the other times of a run are steady times (see JobTime).
   Time schedule_time;
   Time begin_time;
   /// The start of the attempt in flight, or else the time at which the next attempt is due.
@@ -121,13 +121,13 @@ struct JobSkip {
 /// Returns a sentence that says how many runs were skipped, when, and why.
 [[nodiscard]] std::string DescribeSkip(const JobSkip& skip, const absl::TimeZone& zone);
 
-/// How far a job has advanced along its schedule. The next occurrence is computed from this
-/// position.
+/// The point in time up to which a job has worked through its schedule. The next occurrence is
+/// computed from this position.
 struct SchedulePosition {
   /// All occurrences up to this time have been handled.
   Time after;
-  /// The zone's UTC offset at `after`, in seconds, by the zone rules that were loaded when the
-  /// position was set.
+  /// The time zone's UTC offset at `after`, in seconds. It follows the zone rules that were loaded
+  /// when the position was set.
   std::int32_t offset = 0;
   /// The highest value that `after` has had. It is later than `after` if the clock has been set
   /// back.
@@ -192,8 +192,8 @@ struct Job {
   JobProgress progress;
 
   // The following members are not stored.
-  /// The occurrences before the next one that a clock change omits, as when daylight saving
-  /// time begins.
+  /// The occurrences that will not happen because a clock change skips their local time, as when
+  /// daylight saving time begins. Only occurrences before `progress.next_occurrence` are included.
   std::optional<Occurrences> omitted = {};
   /// An occurrence up to this time counts as missed because the server was down. The downtime lasts
   /// until the job's first attempt after the server has started.

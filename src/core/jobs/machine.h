@@ -31,8 +31,8 @@ inline constexpr AttemptId kFirstJobAttempt = AttemptId{1} << 63;
   return (in_flight_max + 4) / 5;
 }
 
-/// The interface through which the machine stores jobs and acts on the outside world. Everything
-/// that the machine passes to the host during one call becomes durable together.
+/// The interface through which the machine stores jobs and acts on the outside world. One call of
+/// the machine may pass several changes to the host, and they all become durable together.
 class JobHost {
  public:
   virtual void PutSettings(const Job& job) = 0;
@@ -69,9 +69,9 @@ class JobMachine {
   void ClockSetBack(Duration by, JobTime now);
 
   /// Creates a job. `is_declared` means that it comes from the configuration file. A declared job
-  /// is exempt from the limit on the total size of all jobs. Earlier releases counted fewer fields
-  /// towards that limit, so without the exemption, a configuration file that they accepted could
-  /// keep the server from starting.
+  /// is exempt from the limit on the total size of all jobs. The exemption lets the server start
+  /// with any configuration file that earlier releases accepted, although they counted fewer fields
+  /// towards that limit.
   /// Errors: ALREADY_EXISTS; RESOURCE_EXHAUSTED at the limit on the number or total size of jobs.
   StatusOr<Job> Create(const std::string& name, JobDefinitionPtr definition, bool is_paused,
                        JobTime now, bool is_declared = false);
@@ -126,7 +126,8 @@ class JobMachine {
   /// Begins a run for the earliest due time (occurrence) that has passed, and skips the later
   /// occurrences that have passed too.
   void RunPassed(Job& job, JobTime now);
-  /// Drops the runs that began before a pause, except where the receiver may still be working.
+  /// Drops the runs that began before the job was paused. A run is kept if its receiver may still
+  /// be working on it.
   void CancelRuns(Job& job, JobTime now);
   /// Starts the job's next attempt if one is due. Returns the HTTP request to send, if there
   /// is one.
@@ -139,9 +140,10 @@ class JobMachine {
   std::map<std::string, Job> jobs_;
   std::size_t bytes_ = 0;
   JobTime restored_at_;
-  /// The jobs in the order of their due times, in four sets (see DueSetOf in machine.cc). HTTP jobs
-  /// and message jobs are kept apart, so that hanging receivers do not hold up messages and a full
-  /// disk does not hold up requests. Each kind has a set for each of the two clocks in JobTime.
+  /// The jobs in the order of their due times, in four sets: HTTP jobs and message jobs each have a
+  /// set for each of the two clocks in JobTime (see DueSetOf in machine.cc). The two kinds of job
+  /// are kept apart so that hanging receivers do not hold up messages, and a full disk does not
+  /// hold up requests.
   std::array<DueSet, 4> due_;
   absl::flat_hash_map<AttemptId, std::string> open_;
   AttemptId next_attempt_ = kFirstJobAttempt;

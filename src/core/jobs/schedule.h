@@ -33,9 +33,9 @@ struct CalendarSchedule {
   NumberSet ordinals = NumberSet().set();  // 2 is, for example, the month's second Monday
   /// Whether it is enough for a date to be in either `days` or `weekdays`, instead of in both.
   bool matches_either_day = false;
-  /// Whether the job runs exactly once despite a clock change. A local time that the change
-  /// omits is then due right after the change, and a local time that it repeats is due only the
-  /// first time.
+  /// Whether the job runs exactly once despite a clock change, such as for daylight saving time. If
+  /// the change skips the job's local time, the job is due right after the change. If the change
+  /// repeats that time, the job is due only the first time.
   bool runs_once = false;
 };
 
@@ -73,9 +73,9 @@ struct Schedule {
   /// Returns the occurrences from `first` up to and including `through`, assuming that runs take no
   /// time. The cost grows with the number of days, not with the number of occurrences.
   [[nodiscard]] Occurrences From(Time first, Time through, const absl::TimeZone& zone) const;
-  /// Returns the occurrences that a clock change in (after, through] omits, for the first change
-  /// that omits any. Their `first` and `last` are the time of that change. Only a calendar schedule
-  /// with fixed hours can have omitted occurrences.
+  /// Finds the first clock change in (after, through] that skips the local time of any occurrence,
+  /// and returns the skipped occurrences. Their `first` and `last` are the time of that change.
+  /// Only a calendar schedule with fixed hours can have omitted occurrences.
   [[nodiscard]] std::optional<Occurrences> OmittedIn(Time after, Time through,
                                                      const absl::TimeZone& zone) const;
   /// Returns whether the schedule names certain hours of the day, so that a change of the zone
@@ -92,8 +92,8 @@ struct Schedule {
   bool is_extended = false;
   /// Whether the schedule needs cluster format 6, because older nodes cannot parse it.
   bool is_of_format_6 = false;
-  /// A warning about a step such as `*/90` that does not mean what it seems to. It is empty if the
-  /// schedule has no such step.
+  /// A warning about a misleading step in a cron field, such as `*/90`, which does not mean every
+  /// 90 minutes. It is empty if the schedule has no such step.
   std::string step_warning = {};
 };
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Moves a job along its schedule when the system clock advances or is corrected, and when the rules
-// of its time zone change. An occurrence is a time at which the schedule is due. All times here are
-// on the system clock. A job whose zone cannot be loaded does not move.
+// Updates when a job is next due. This is needed when the system clock advances or is corrected,
+// and when the rules of its time zone change. An occurrence is a time at which the schedule is due.
+// All times here are on the system clock. If a job's zone cannot be loaded, its schedule does not
+// advance.
 //
 // Pure functions; any thread.
 
@@ -27,9 +28,10 @@ void ScheduleFrom(Time now, Job* job);
 /// was missed remains the next one.
 void FollowZoneRules(Job* job);
 
-/// Reschedules the job from `now` if the clock has been set back to before the point that the job
-/// has reached in its schedule (SchedulePosition). `set_back` is the size of the correction, or
-/// zero if that is unknown, as it is at startup. Returns whether the job has changed.
+/// Handles a clock that was set back. If the job has already worked through its schedule beyond
+/// `now` (SchedulePosition), this reschedules the job from `now`. `set_back` is the size of the
+/// correction, or zero if that is unknown, as it is at startup. Returns whether the job has
+/// changed.
 bool FollowCorrectedClock(Time now, Duration set_back, Job* job);
 
 /// Handles a clock that was set back by mistake and has now jumped forward again. The occurrences

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts the dead letters that consumers publish to a dead letter topic themselves, instead of
-// leaving that to the server. It also reports dead letter topics that nobody reads.
+// A consumer can publish a failed message to the dead letter topic itself, instead of leaving that
+// to the server. This file counts such dead letters. It also reports dead letter topics that nobody
+// reads.
 
 #include "core/messages/state.h"
 
@@ -14,7 +15,8 @@ void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,
                                const MessagePayload& messages);
 
 /// Emits UnreadDeadLetters if the subscription's dead letter topic has no subscription of its own.
-/// The report is not repeated until a later call has found that the topic has a subscription.
+/// The report is emitted only once. It can come again only after a later call has found a
+/// subscription on the topic.
 void ReportUnreadDeadLetters(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

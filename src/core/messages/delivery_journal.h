@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes the delivery records of one subscription to the ledger (ledger.h): the ranges of messages
-// that are done, which means never delivered again, and the leases and failures of single messages.
-// The class remembers which records exist, so that it can erase the records that a new range
-// replaces one by one. It uses a range deletion only if there are many records, because range
-// deletions slow down later scans of the store.
+// Writes the delivery records of one subscription to the ledger (ledger.h). A done record holds a
+// range of messages that are never delivered again. A progress record holds the lease and the
+// failures of a single message. A new done range replaces the records inside it. The class
+// remembers which records exist, so that it can erase them one by one. It uses a range deletion
+// only if there are many records, because range deletions slow down later scans of the store.
 //
 // Threading: one thread.
 // Ownership: the ledger must outlive this object.
@@ -26,7 +26,8 @@ class DeliveryJournal {
   void RestoreDone(SequenceRange range) { done_[range.first] = range.last; }
   void RestoreProgress(MessageSequence sequence) { progress_.insert(sequence); }
 
-  /// PutDone and PutProgress implement the functions of DeliveryRecords that have the same names.
+  /// PutDone records a range as done, and replaces the records inside it. PutProgress records the
+  /// state of one message. Both implement DeliveryRecords (subscription_machine.h).
   void PutDone(SequenceRange range);
   void PutProgress(MessageSequence sequence, const DeliveryProgress& progress);
   /// Erases all records, for example after a seek or when the subscription is deleted.

@@ -2,9 +2,9 @@
 #pragma once
 
 // Defines the effects of the messaging machine: the actions that it asks the engine to perform. The
-// engine performs an effect only when the log is durable up to the position at which the effect was
-// computed. LoadMessages and FindByTime are exceptions: they only read, so they may run at once.
-// Each of these two gets exactly one response.
+// engine performs an effect only when all changes up to that point are durable. LoadMessages and
+// FindByTime are exceptions: they only read, so they may run at once. Each of these two gets
+// exactly one response.
 
 #include <cstdint>
 #include <string>
@@ -35,7 +35,7 @@ struct EndReceiver {
   Status status;
 };
 
-/// Tells a stream that the properties that its responses carry have changed.
+/// Tells a stream that the subscription's DeliveryProperties have changed.
 struct SendProperties {
   ReceiverId receiver = 0;
   DeliveryProperties properties;
@@ -97,8 +97,8 @@ struct UnreadDeadLetters {
   TopicName topic;
 };
 
-/// Reports that a subscription was deleted with its backlog, because it was not used for its
-/// expiration time.
+/// Reports that a subscription was deleted with its backlog, because it had been unused for longer
+/// than its expiration setting allows.
 struct SubscriptionExpired {
   SubscriptionName name;
   Duration ttl;               // the subscription's expiration setting

@@ -20,7 +20,8 @@
 namespace sluice::core {
 
 /// One reason why a message or a subscription is waiting, or why a message will not be delivered.
-/// Several reasons can apply at once. The reason determines what `until` and `other` mean.
+/// Several reasons can apply at once. The fields `until` and `other` add a time and a number, whose
+/// meanings are given with each reason.
 struct MessageWait {
   enum class Reason : std::uint8_t {
     // Reasons that apply to a whole subscription.
@@ -90,7 +91,8 @@ struct MessageExplanation {
   std::vector<PushFailure> push_failures;
 };
 
-/// The current levels of a subscription, and its counts since the process started.
+/// The current state of a subscription, such as its backlog, and its counts since the process
+/// started.
 struct SubscriptionStats {
   SubscriptionName name;
   TopicName topic;
@@ -109,11 +111,11 @@ struct SubscriptionStats {
   MessageSequence oldest_on_disk = 0;  // zero if the message is in memory or there is no backlog
   std::uint64_t streams = 0;
   std::uint64_t delivered = 0;
-  std::uint64_t redelivered = 0;  // the part of `delivered` that was delivered before
+  std::uint64_t redelivered = 0;  // how many of `delivered` were redeliveries
   std::uint64_t acknowledged = 0;
   std::uint64_t failed = 0;  // the number of nacks and expired leases
   std::uint64_t dead_lettered = 0;
-  /// The part of `dead_lettered` that went to a topic without a subscription.
+  /// How many of `dead_lettered` went to a topic without a subscription, where nobody reads them.
   std::uint64_t dead_lettered_unread = 0;
   Incarnation incarnation = 0;
   /// The number of messages that the topic has ever received, even before the subscription was
@@ -134,7 +136,8 @@ struct FailingMessage {
   MessageId id = 0;
 };
 
-/// What a filter has decided since the process started. Each message counts once.
+/// Whether a subscription's filter has matched any message since the process started, and what it
+/// dropped until then. Each message counts once.
 struct FilterRecord {
   bool has_matched = false;
   /// The number of messages that the filter dropped before its first match.
@@ -146,7 +149,8 @@ struct FilterRecord {
   [[nodiscard]] bool drops_all() const { return !has_matched && dropped > 0; }
 };
 
-/// Messages that were published while their topic had no subscription, since the process started.
+/// Counts the messages that were published while their topic had no subscription. The count begins
+/// when the process starts.
 struct UnsubscribedMessages {
   std::uint64_t count = 0;
   SequenceRange latest;  // the most recent unbroken run of these messages

@@ -29,12 +29,12 @@ class KeyWindow {
   [[nodiscard]] bool is_narrow() const { return size_ != 0; }
 
   void OnDone();
-  /// Narrows the window after a failed delivery. `lease` is the serial number of the failed lease,
-  /// and `next` is the number that the next lease will get. These numbers are needed because
-  /// failures of messages that were outstanding together count as one failure.
+  /// Narrows the window after a failed delivery. Failures of messages that were outstanding
+  /// together count as one failure. To detect this case, the function needs `lease`, the serial
+  /// number of the failed lease, and `next`, the number that the next lease will get.
   void OnFailure(std::uint64_t lease, std::uint64_t next);
-  /// Widens a narrow window to at least kAfterFailure, because the failing message was forwarded to
-  /// the dead letter topic.
+  /// Call this when the failing message has been forwarded to the dead letter topic. If the key is
+  /// limited, its window grows to at least kAfterFailure.
   void OnGivenUp();
 
  private:

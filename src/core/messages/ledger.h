@@ -48,9 +48,10 @@ class MessageLedger {
   virtual void EraseSchema(const SchemaName& name) = 0;
 
   /// Records a range of messages as done, so that they are not delivered again. The range is
-  /// identified by its first sequence. Here and below, `delivery` says whose records these are. For
-  /// a subscription, it is Subscription::delivery. For the messages that a topic no longer needs
-  /// (release.h), it is the topic's incarnation.
+  /// identified by its first sequence.
+  /// Here and below, `delivery` says whose records these are. For a subscription, it is
+  /// Subscription::delivery. A topic also has done ranges, for the messages that it no longer needs
+  /// (release.h). For those ranges, `delivery` is the topic's incarnation.
   virtual void PutDone(Incarnation delivery, SequenceRange range) = 0;
   virtual void EraseDone(Incarnation delivery, MessageSequence first) = 0;
   virtual void PutProgress(Incarnation delivery, MessageSequence sequence,
@@ -59,7 +60,7 @@ class MessageLedger {
   /// Erases all progress records in `range`, and all done ranges that begin in `range`, except for
   /// a done range that begins at `range.first`.
   virtual void EraseWithin(Incarnation delivery, SequenceRange range) = 0;
-  /// Erases all ranges and progress of the delivery.
+  /// Erases all done ranges and progress records that are stored under `delivery`.
   virtual void EraseDelivery(Incarnation delivery) = 0;
 
   /// Appends messages to the topic.

@@ -46,21 +46,21 @@ struct MessageLimits {
   /// sends them must have room for this many.
   std::size_t pushes_max = 10'000;
   std::size_t push_bytes_max = 256u << 20;  // the limit on the total size of their bodies
-  /// These two limit the failed pushes that are kept, with their responses, for explanations. The
-  /// limit on bytes applies to all subscriptions together.
+  /// Failed pushes are kept with their responses, so that operators can inspect them. These two
+  /// fields limit their number and size. The limit on bytes applies to all subscriptions together.
   std::size_t push_failures_per_subscription_max = 100;
   std::size_t push_failure_bytes_max = 16u << 20;
-  /// These two limit the recent messages that are kept in memory for MessageMachine::Tail, for each
-  /// topic and for all topics together.
+  /// Recent messages are kept in memory while somebody watches a topic (MessageMachine::Tail).
+  /// These two fields limit their size, for each topic and for all topics together.
   std::size_t tail_bytes_per_topic_max = 8u << 20;
   std::size_t tail_bytes_max = 32u << 20;
   /// How often the machine checks for expired messages and resources, and gives up the disk space
   /// of unneeded messages.
   Duration maintenance_interval = absl::Seconds(5);
-  /// The shortest gap between two calls that counts as a pause of the process. The caller advances
-  /// the machine more often than this, so a longer gap means that the process was suspended. Leases
-  /// are then extended by the gap, so that acknowledgements that were sent meanwhile still arrive
-  /// in time. The value is infinite when a test controls the clock.
+  /// If at least this much time passes between two calls, the machine assumes that the process was
+  /// suspended, because the engine normally calls it more often. Leases are then extended by the
+  /// gap, so that acknowledgements that were sent meanwhile still arrive in time. The value is
+  /// infinite when a test controls the clock.
   Duration pause_min = absl::InfiniteDuration();
 };
 

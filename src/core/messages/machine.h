@@ -55,9 +55,9 @@ class MessageMachine {
   MessageMachine& operator=(const MessageMachine&) = delete;
 
   // --- Recovery. Call these functions in this order, before any command. ---
-  /// `life` is the number of times that a process has started on this data, counting from 1. It
-  /// keeps the serial numbers of leases unique, so that an acknowledgement id from before a restart
-  /// cannot match a new lease.
+  /// `life` is the number of times that the server has started on this data directory, counting
+  /// from 1. It keeps the serial numbers of leases unique, so that an acknowledgement id from
+  /// before a restart cannot match a new lease.
   void RestoreCounters(Incarnation next_incarnation, std::uint64_t life);
   void RestoreExtent(Incarnation topic, const TopicExtent& extent);
   void RestoreIdBlock(Incarnation topic, const IdBlock& block);
@@ -66,8 +66,9 @@ class MessageMachine {
   void RestoreSnapshot(const Snapshot& snapshot);
   /// After all subscriptions are restored, restore their done ranges, and then their progress.
   void RestoreSubscription(const Subscription& subscription);
-  /// `delivery` is usually a Subscription::delivery. If it is the incarnation of a topic, the range
-  /// holds messages of that topic that nothing needs any more (release.h).
+  /// Restores a range of messages that are never delivered again. `delivery` usually identifies a
+  /// subscription's records (Subscription::delivery). If it is the incarnation of a topic, the
+  /// range holds messages of that topic that nothing needs any more (release.h).
   void RestoreDone(Incarnation delivery, SequenceRange range);
   void RestoreProgress(Incarnation delivery, MessageSequence sequence,
                        const DeliveryProgress& progress);
@@ -78,7 +79,8 @@ class MessageMachine {
   [[nodiscard]] Incarnation next_incarnation() const;
   /// Gives new messages ids from `first` on. Until this is called, their ids are their sequences.
   void BeginIds(MessageId first);
-  /// Returns the lowest id that no topic has reserved, or zero before BeginIds is called.
+  /// Returns the first message id of the next block of ids that a topic will reserve
+  /// (core/id_map.h), or zero before BeginIds is called.
   [[nodiscard]] MessageId next_id() const;
   /// Requires: the topic exists, or it was deleted and its messages are still kept.
   [[nodiscard]] MessageId IdOf(Incarnation topic, MessageSequence sequence) const;
@@ -158,8 +160,8 @@ class MessageMachine {
   /// delivery. Each outcome is kDone or kStale.
   StatusOr<AckReport> Return(const SubscriptionName& name, std::span<const AckId> ids, Time now);
   void PushFinished(PushId id, const PushOutcome& outcome, Time now);
-  /// HoldPushes keeps new push requests from starting until StartPushes is called. A new machine
-  /// does not hold pushes.
+  /// After HoldPushes, no new push request starts until StartPushes is called. A new machine allows
+  /// pushes.
   void HoldPushes();
   void StartPushes(Time now);
   /// Prepares for a hand-over to another node. From now on, only endpoints that acknowledge quickly
@@ -171,15 +173,15 @@ class MessageMachine {
   // --- Removal from a backlog ---
   // The messages must be in ascending order, and may be leased.
   // Errors: NOT_FOUND; FAILED_PRECONDITION if a subscription is detached.
-  /// Moves dead letters from the backlog of `name` back to their source subscription, in one atomic
-  /// step. Each letter loses its dead letter attributes and is appended to the source's topic,
-  /// where only the source receives it.
+  /// Moves dead letters from the backlog of `name` back to their source, the subscription in which
+  /// they failed. This is one atomic step. Each letter loses its dead letter attributes and is
+  /// appended to the source's topic, where only the source receives it.
   /// Errors: also the errors of Publish; FAILED_PRECONDITION if the source's topic was deleted.
   StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> Redrive(const SubscriptionName& name,
                                                                    const RedriveRequest& request,
                                                                    Time now);
   /// Deletes messages from the backlog. `incarnation` is the MessagePage::subscription that Peek
-  /// returned. It protects a new subscription that has the same name.
+  /// returned. It keeps the call from affecting a newer subscription of the same name.
   StatusOr<RemovalReport> DeleteMessages(const SubscriptionName& name, Incarnation incarnation,
                                          std::span<const MessageSequence> messages, Time now);
 
@@ -229,9 +231,9 @@ class MessageMachine {
   /// the message fail with DATA_LOSS. Streams end with UNAVAILABLE instead, because clients would
   /// not reopen them after any other error.
   void MessagesDamaged(const LoadMessages& request, const Status& cause, Time now);
-  /// Returns the error of a damaged message if a load of that message was requested since the last
-  /// call. Otherwise returns OK. This lets the engine fail a command that would otherwise wait for
-  /// a load that cannot succeed.
+  /// Lets the engine fail a command that would otherwise wait for a load that cannot succeed. If
+  /// the machine has requested the load of a damaged message since the last call, this returns that
+  /// message's error. Otherwise it returns OK.
   Status TakeDamageMet();
   /// Returns whether the message will never be delivered again. Such a message may already be gone
   /// from the disk.
@@ -247,16 +249,18 @@ class MessageMachine {
   /// Does everything that is due at `now`: ends leases, delivers messages and runs maintenance.
   /// Call it after every batch of commands, and whenever NextDeadline() is reached.
   void Advance(Time now);
-  /// Sets how much time is in doubt after a jump of the clock (core/clock_doubt.h). Until the next
-  /// call, nothing expires because of that time. This function may be called before Start.
+  /// Sets how much time a recent jump of the clock has added (core/clock_doubt.h). The jump may be
+  /// a mistake, so nothing expires because of that time. The value holds until the next call. This
+  /// function may be called before Start.
   void SetClockDoubt(const ClockDoubt& doubt);
   /// Postpones the expiration of subscriptions by `downtime`, a time in which the server did not
   /// run.
   void AddDowntime(Duration downtime);
   /// Begins or ends a stall, a time in which nothing can leave the server because it cannot commit.
-  /// Like a pause of the process, a stall does not count against a message: no lease expires,
-  /// nothing is delivered or pushed, and pulls keep waiting. Commands, outcomes and retention still
-  /// apply. The stall is assumed to have begun at the previous call that passed a time.
+  /// A stall must not use up delivery attempts. So while it lasts, no lease expires, nothing is
+  /// delivered or pushed, and pulls keep waiting. Commands and the outcomes of pushes are still
+  /// processed, and old messages still expire. The stall is assumed to have begun at the `now` of
+  /// the previous call.
   /// Requires: Start was called.
   void SetStalled(bool is_stalled, Time now);
   [[nodiscard]] Time NextDeadline() const;
@@ -279,7 +283,8 @@ class MessageMachine {
   /// them. May return ColdRead().
   StatusOr<TailPage> Tail(const TopicName& name, std::optional<MessageId> after,
                           std::size_t count_max, Time now);
-  /// Explains the subscription, and also `message` if it is set. May return ColdRead().
+  /// Returns the state of the subscription and what it is waiting for. If `message` is set, the
+  /// result also says why that message is waiting or will not be delivered. May return ColdRead().
   StatusOr<SubscriptionExplanation> Explain(const SubscriptionName& name,
                                             std::optional<MessageId> message, Time now);
   StatusOr<TopicExplanation> ExplainTopic(const TopicName& name) const;

@@ -10,19 +10,18 @@ namespace sluice::core {
 
 void RunMaintenance(MessageState& s);
 
-/// Does one short step of filtering for idle subscriptions. Normally, a pull applies the filter to
-/// the messages that it reads. If no pull has read further since the last maintenance, the
-/// subscription is queued for these steps instead, so that unwanted messages do not stay in its
-/// backlog. Each step starts at most one load, and a process examines each message only once in
-/// this way.
+/// Does one short step of filtering for idle subscriptions, so that unwanted messages do not stay
+/// in their backlogs. Normally, a pull applies the filter to the messages that it reads. A
+/// subscription is idle if no pull has read further since the last maintenance, and it is then
+/// queued for these steps. Each step starts at most one load, and a process examines each message
+/// only once in this way.
 void RunFilterStep(MessageState& s);
 /// Applies the filters of idle subscriptions to messages that were just loaded, before the cache
 /// can evict them.
 void FilterLoadedMessages(MessageState& s, TopicState& topic);
 
-/// Releases messages of the topic (release.h) without waiting for the next maintenance, if the
-/// subscription is done with thousands of them. Otherwise these messages would fill the cache in
-/// the meantime.
+/// If the subscription is done with thousands of messages, this frees the topic's unneeded messages
+/// at once (release.h). Otherwise they would fill the cache until the next maintenance.
 void ReleaseEarly(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

@@ -25,7 +25,7 @@ namespace sluice::core {
 
 class MapMessageLedger : public MessageLedger {
  public:
-  /// The records that belong to one Subscription::delivery.
+  /// The delivery records of one subscription, which are stored under its Subscription::delivery.
   struct Deliveries {
     std::map<MessageSequence, MessageSequence> done;  // maps a range's first sequence to its last
     std::map<MessageSequence, DeliveryProgress> progress;

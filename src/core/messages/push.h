@@ -7,7 +7,7 @@
 
 namespace sluice::core {
 
-/// Starts as many requests as the endpoint's window and the server's limit allow.
+/// Starts as many requests as the endpoint's limit (push_window.h) and the server's limit allow.
 void SendPushes(MessageState& s, SubscriptionState& subscription);
 
 }  // namespace sluice::core

@@ -8,8 +8,8 @@
 // no retry policy, consecutive failures also pause the endpoint: first for 100 ms, and then twice
 // as long each time, up to 60 s.
 //
-// The window grows only while it is in use, and shrinks while it is not, because an unused window
-// says nothing about the load that the handler can take.
+// The window grows only while requests fill about half of it or more, and shrinks otherwise. A
+// window that is mostly empty says nothing about the load that the endpoint's handler can take.
 //
 // A handler that queues its requests would be driven into timeouts by a growing window. A slow
 // success therefore shrinks the window. A success is slow if it took more than a quarter of the

@@ -8,7 +8,7 @@
 
 namespace sluice::core {
 
-/// Releases all messages that precede the oldest message that is still needed.
+/// Finds the oldest message that is still needed, and releases all messages before it.
 void ReleasePrefix(MessageState& s, TopicState& topic);
 
 /// Releases the unneeded messages that lie between needed messages. Messages that were published

@@ -34,7 +34,7 @@ struct Published {
   MessageId first_id = 0;  // the ids of one publish are consecutive
 };
 
-/// The result of a publish whose messages were not validated against the topic's current schema.
+/// Publish returns this if the messages were not validated against the topic's current schema.
 /// Nothing was published. The caller must check the messages against these revisions, and then
 /// publish again.
 struct SchemaCheckNeeded {

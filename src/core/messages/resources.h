@@ -72,7 +72,8 @@ struct PushTarget {
   bool has_token = false;
   std::string service_account_email;
   std::string audience;  // if empty, the endpoint is used
-  std::string version;   // the version of the envelope, which only the API layer interprets
+  /// The version of the format in which a push wraps the message. Only the API layer interprets it.
+  std::string version;
   friend bool operator==(const PushTarget&, const PushTarget&) = default;
 };
 
@@ -111,9 +112,9 @@ struct Subscription {
   /// The time of the last use, rounded down to the hour, plus the server's downtime since then. It
   /// is used only to decide when the subscription expires.
   Time last_active;
-  /// The first message that the subscription retains even if it was acknowledged. The value
-  /// increases with time, but a seek can lower it. The recorded value may be out of date, and is
-  /// recomputed after a restart.
+  /// From this message on, the subscription retains even acknowledged messages, so that it can seek
+  /// back to them. The value increases with time, but a seek can lower it. The recorded value may
+  /// be out of date, and is recomputed after a restart.
   MessageSequence retained_from = 1;
   /// The time of the last seek. Messages that the seek brought back are retained as if they had
   /// been published at this time.

@@ -62,12 +62,13 @@ struct TopicState {
   bool is_retention_query_open = false;
   /// No stored message was published before this time.
   Time kept_since = absl::InfinitePast();
-  Time next_early_release = absl::InfinitePast();  // see ReleaseEarly
+  /// The earliest time at which ReleaseEarly (maintenance.h) may again free unneeded messages.
+  Time next_early_release = absl::InfinitePast();
   bool is_loading = false;
-  /// The first sequences of the loads that wait for the running load to end.
+  /// The loads that wait for the running load to end. Each is given by its first sequence.
   std::deque<MessageSequence> pending_loads;
-  /// The message that the running load has found damaged, and the error. The engine is about to
-  /// repeat the load.
+  /// If the running load has found a damaged message, this is that message and the error. The
+  /// engine is about to repeat the load.
   std::optional<std::pair<MessageSequence, Status>> damage;
   AcceptedSchema accepted_schema;
   Status schema_error;  // if this is not OK, every publish fails with it
@@ -78,9 +79,9 @@ struct TopicState {
   /// watching the topic with MessageMachine::Tail.
   std::optional<Time> tailed_until;
 
-  /// The messages that will never be delivered again, even if older messages still may be
-  /// (release.h). They are recorded like the done ranges of a subscription, but under the topic's
-  /// incarnation.
+  /// The messages that will never be delivered again (release.h). Older messages may still be
+  /// needed. The released messages are recorded like the done ranges of a subscription, but under
+  /// the topic's incarnation.
   SequenceSet released;
   std::optional<DeliveryJournal> release_journal;
   MessageSequence end_at_last_release = 0;
@@ -128,8 +129,9 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
  public:
   SubscriptionState(MessageState& s, Subscription subscription, TopicState& topic);
 
-  /// Restarts delivery under a new Subscription::delivery, with only the given ranges done.
-  /// Messages that leave the backlog as a result are counted as removed for `cause`.
+  /// Discards all delivery state, as a seek requires, and starts over under a new
+  /// Subscription::delivery. Afterwards, only the messages in `done` are done. If this takes
+  /// messages out of the backlog, they are counted as removed for `cause`.
   void BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause);
   void CountRemoval(RemovalCause cause, std::uint64_t count);
   [[nodiscard]] DeliveryConfig ConfigForDelivery() const;
@@ -184,13 +186,16 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   std::optional<PushFailure> push_failure;  // the latest failure, without its response
   std::uint64_t pushes_failed_in_row = 0;
 
-  // These fields serve explanations, and are not recorded in the ledger.
-  MessageSequence earlier_messages = 0;  // see SubscriptionExplanation::earlier_messages
+  // These fields are for MessageMachine::Explain and the statistics. They are not recorded in the
+  // ledger.
+  /// The number of messages that the topic had received before the subscription was created, or
+  /// zero if that is unknown.
+  MessageSequence earlier_messages = 0;
   /// The number of messages that were redriven to other subscriptions of the same topic.
   std::uint64_t redriven_to_others = 0;
   FilterRecord filter_record;
-  /// Until this time, an explanation may wait for messages that the filter has not seen to be
-  /// loaded from disk.
+  /// MessageMachine::Explain tries the filter on further messages of the backlog. Until this time,
+  /// it may wait for such messages to be loaded from disk.
   std::optional<Time> filter_load_until;
 
   /// Messages recently forwarded to the dead letter topic, with their ids there.
@@ -199,7 +204,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   std::uint64_t dead_lettered_unread = 0;
   bool is_unread_reported = false;
 
-  // These fields track the filtering of an idle subscription. See RunFilterStep in maintenance.h.
+  // If nobody pulls, the filter is applied in the background (RunFilterStep in maintenance.h).
+  // These fields track that work.
   enum class Filtering : std::uint8_t { kOff, kQueued, kLoading };
   Filtering filtering = Filtering::kOff;  // kQueued while listed in MessageState::filter_queue
   MessageSequence cursor_at_maintenance = 1;
@@ -254,7 +260,8 @@ struct MessageState {
   const MessageLimits limits;
   MessageLedger& ledger;
   MessageEffects& effects;
-  /// The error of a damaged message whose load was requested. See MessageMachine::TakeDamageMet.
+  /// The error of a damaged message that the machine has asked to load.
+  /// MessageMachine::TakeDamageMet returns and clears it.
   Status damage_met;
 
   Incarnation next_incarnation = 1;
@@ -270,9 +277,9 @@ struct MessageState {
   PushId next_push = 1;
   bool is_pushing = true;
   bool is_winding_down = false;
-  Time now = absl::InfinitePast();  // the latest time that a call passed; never decreases
-  /// During a stall (MessageMachine::SetStalled), the time up to which leases have been extended.
-  /// It is empty at all other times.
+  Time now = absl::InfinitePast();  // the latest `now` of any call; never decreases
+  /// While the server cannot commit (MessageMachine::SetStalled), leases are extended again and
+  /// again. This is the time of the last extension. It is empty when there is no stall.
   std::optional<Time> stalled_through;
   Time maintenance_due = absl::InfinitePast();
   ClockDoubt clock_doubt;
@@ -317,7 +324,7 @@ struct MessageState {
   void Observe(Time t) {
     const Time before = std::exchange(now, std::max(now, t));
     if (stalled_through) {
-      // Extending takes time in proportion to the leases, so it waits until one of them could end.
+      // Extending visits every lease, so we put it off until a lease could otherwise end.
       if (now - *stalled_through >= kPauseGrace)
         ExtendLeases(*this, now - std::exchange(*stalled_through, now));
     } else if (now - before >= limits.pause_min && before != absl::InfinitePast()) {

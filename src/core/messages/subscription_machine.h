@@ -16,16 +16,16 @@
 //
 // Ordering: a message is delivered only when all earlier messages of its key are done or are leased
 // to the same receiver. An acknowledgement is early if an earlier message of the key is not
-// acknowledged yet. The machine keeps an early acknowledgement, with the leases that it waits for,
-// until the earlier messages are done. With exactly-once delivery, an early acknowledgement is
-// refused as unordered instead. When a message fails, all later messages of its key are withdrawn,
-// which ends their leases without counting a failure. They are redelivered after the failed
-// message, a few at a time (key_window.h).
+// acknowledged yet. The machine stores an early acknowledgement, together with the leases of the
+// earlier messages, until those messages are done. With exactly-once delivery, an early
+// acknowledgement is refused as unordered instead. When a message fails, all later messages of its
+// key are withdrawn, which ends their leases without counting a failure. They are redelivered after
+// the failed message, a few at a time (key_window.h).
 //
 // Each ordering key has an owner, which gets the key's messages. When a client replaces an ended
 // stream, the new stream is a different receiver but the same owner. Messages that were sent on the
-// ended stream may have been lost. The new stream therefore continues a key only after the client
-// has acknowledged the key's last outstanding message or extended its lease.
+// ended stream may have been lost. The new stream therefore gets further messages of a key only
+// after the client has acknowledged the key's last outstanding message or extended its lease.
 //
 // Without exactly-once delivery an expired lease can still be acknowledged until the message is
 // delivered again.
@@ -198,7 +198,7 @@ class SubscriptionMachine {
   /// The message that has failed most often. In a tie, it is the oldest such message.
   struct WorstMessage {
     MessageSequence sequence = 0;
-    std::int32_t failures = 0;      // valid until the machine next changes
+    std::int32_t failures = 0;      // the number of nacks and expired leases
     std::string_view ordering_key;  // valid until the next change
     std::size_t held_behind = 0;    // the number of later held messages with the same key
   };
@@ -215,7 +215,7 @@ class SubscriptionMachine {
   /// The counts since this machine was created.
   struct Stats {
     std::uint64_t delivered = 0;
-    /// The part of `delivered` that this machine knows to have been delivered before.
+    /// How many of `delivered` were redeliveries, as far as this machine knows.
     std::uint64_t redelivered = 0;
     std::uint64_t acknowledged = 0;
     std::uint64_t failed = 0;
@@ -223,8 +223,7 @@ class SubscriptionMachine {
   };
   [[nodiscard]] const Stats& stats() const { return stats_; }
   [[nodiscard]] std::uint64_t backlog() const { return topic_end_ - done_.size(); }
-  /// Returns how many messages an acknowledgement or the dead letter policy has taken out of the
-  /// backlog.
+  /// Returns how many messages have left the backlog by being acknowledged or dead-lettered.
   [[nodiscard]] std::uint64_t completed_count() const { return completed_count_; }
 
  private:
@@ -280,14 +279,16 @@ class SubscriptionMachine {
 
   // --- Pull ---
   bool CanDeliver(const Entry& entry, const Puller& puller) const;
-  /// Returns whether a message that is sent to `receiver` now is sure to arrive after the key's
-  /// outstanding messages. Requires: the receiver belongs to the key's owner.
+  /// Returns whether the key's next message can go to `receiver` now, without any risk that it
+  /// arrives before the key's outstanding messages. Requires: the receiver belongs to the key's
+  /// owner.
   bool FollowsOutstanding(const Key& key, ReceiverId receiver) const;
-  /// Returns whether the message would give the puller a new key although it may get no more keys.
+  /// Returns whether the message has a key that the puller does not own, while Puller::keys_left
+  /// allows no further key.
   bool IsOverKeyLimit(const Entry& entry, const Puller& puller) const;
-  /// Counts a message that must wait because its key is limited after a failure (key_window.h), and
-  /// returns whether the pull may read past it to look for other keys. That search is bounded,
-  /// because every message that it passes takes memory.
+  /// Call this when a message must wait because its key is limited after a failure (key_window.h).
+  /// It counts the message, and returns whether the pull may read past it to look for other keys.
+  /// That search is bounded, because every message that it passes takes memory.
   bool MayScanFurther(Time now);
   /// Returns whether `held_max` leaves room to hold the fresh message. A message before
   /// `restored_through_`, the last message that recovery restored, is exempt from that limit.
@@ -311,8 +312,8 @@ class SubscriptionMachine {
   AckOutcome AcknowledgeOne(const LeaseToken& token, Time now);
   AckOutcome AcknowledgeLate(const LeaseToken& token);
   void MarkDone(MessageSequence sequence);
-  /// Marks the key's early acknowledgements as done if they no longer wait for an earlier message.
-  /// Erases the key if it has no messages left.
+  /// Marks the key's early-acknowledged messages as done, once all earlier messages of the key are
+  /// done. Erases the key if it has no messages left.
   void ReleaseKey(Keys::iterator key);
 
   // --- Failures ---
@@ -342,7 +343,7 @@ class SubscriptionMachine {
     return config_.is_exactly_once ||
            (HasKey(entry.second) && entry.first <= entry.second.key->second.recorded_through);
   }
-  /// Records an early acknowledgement and the leases that it waits for.
+  /// Records an early acknowledgement, and the leases of the earlier messages of its key.
   void RecordEarlyAck(const Entry& entry);
 
   DeliveryConfig config_;
@@ -351,7 +352,8 @@ class SubscriptionMachine {
   DeliveryRecords& records_;
 
   SequenceSet done_;
-  /// The next message that a pull will read. From here on, only restored messages are held.
+  /// The next message that a pull will read. A message at or after the cursor is in `held_` only if
+  /// recovery has restored it.
   MessageSequence cursor_ = 1;
   MessageSequence topic_end_ = 0;
   MessageSequence restored_through_ = 0;

@@ -14,8 +14,9 @@ namespace sluice::core {
 /// Appends the messages to the topic and wakes its subscriptions. Returns the first sequence.
 MessageSequence AppendMessages(MessageState& s, TopicState& topic,
                                std::shared_ptr<const MessagePayload> payload);
-/// Returns the schema check that a publisher must perform before it can publish. Returns nothing if
-/// `checked` already equals the schema that the topic accepts.
+/// Returns the schema revisions against which a publisher must still validate its messages.
+/// `checked` names the revisions that it has already used. If the topic accepts exactly those
+/// revisions, the result is empty.
 /// Errors: NOT_FOUND if the schema, or a revision that the topic names, was deleted.
 StatusOr<std::optional<SchemaCheckNeeded>> NeededSchemaCheck(const MessageState& s,
                                                              const TopicState& topic,

@@ -2,12 +2,13 @@
 #pragma once
 
 // The effects: work that the state machine asks the engine to do, and events that it reports. The
-// engine answers each request for work exactly once, by calling the method of the machine that the
-// effect's comment names.
+// engine answers each request for work exactly once, by calling a method of the machine. Each
+// effect's comment names that method after "Answer:".
 //
-// The engine sends an attempt only after the log frame that records its start is durable. It may
-// run a load at once. The answer to a load reflects every change from before the request, but may
-// miss later changes. The machine merges those later changes into the answer itself.
+// The start of an attempt is recorded in a frame of the log, and the engine sends the attempt only
+// after that frame is durable. It may run a load at once. The answer to a load reflects every
+// change from before the request, but may miss later changes. The machine merges those later
+// changes into the answer itself.
 //
 // Plain values; any thread.
 
@@ -35,8 +36,9 @@ struct StartAttempt {
   Task task;                      // its dispatch_count includes this attempt
   double log_sampling_ratio = 0;  // the fraction of the queue's attempts to log
   QueueTargets targets;           // the queue's overrides when the attempt started
-  // Whether to leave out the key headers and the option headers (see base/sluice_headers.h). They
-  // are not sent to the target if Sluice has acted on them.
+  // Whether to leave out Sluice's own headers for keys, such as Sluice-Key, and for queue options,
+  // such as Sluice-Queue (see base/sluice_headers.h). They are not sent to the target if Sluice has
+  // acted on them.
   bool omits_key_headers = false;
   bool omits_option_headers = false;
   /// The name of the job that this attempt belongs to, or empty for the attempt of a task. The
@@ -54,8 +56,8 @@ struct LoadWindow {
   Incarnation queue = 0;
   ScheduleKey after;
   std::size_t rows_max = 0;
-  /// The key of the flow. It is empty for the queue's first flow, which uses the queue's own
-  /// schedule (see flows/queue_flows.h).
+  /// The key of the flow. It is empty for the "first flow", with which every queue begins and which
+  /// uses the queue's own schedule (see flows/queue_flows.h).
   std::string flow_key = {};
 };
 
@@ -87,8 +89,8 @@ struct FindOldest {
   Sequence from = 0;
 };
 
-/// Asks the engine to find the purged tasks with `from` <= sequence <= `through`, lowest first, and
-/// to read them into memory so that they can be erased.
+/// Asks the engine to find the purged tasks with `from` <= sequence <= `through`, lowest first. The
+/// engine also reads them into memory, so that they can be erased.
 /// Answer: TaskMachine::PurgedFound.
 struct FindPurged {
   Incarnation queue = 0;
@@ -115,7 +117,8 @@ struct TaskEnded {
   std::uint64_t count = 1;
 };
 
-/// Reports for the log that a task has exhausted its attempts or has expired. It needs no answer.
+/// Asks the engine to log that a task has exhausted its attempts or has expired. It needs no
+/// answer.
 struct TaskGaveUp {
   QueueName queue;
   std::shared_ptr<const TaskBody> body;
@@ -129,7 +132,8 @@ struct TaskGaveUp {
   std::string path_override = {};
 };
 
-/// Reports for the log something that a client probably did not intend. It needs no answer.
+/// Asks the engine to log a warning about something that a client probably did not intend. It needs
+/// no answer.
 struct QueueWarning {
   std::string_view event;  // the name of the log event; a string literal
   QueueName queue;

@@ -39,8 +39,8 @@ class Ledger {
   virtual void PutQueueReservation(const QueueName& name, Time until) = 0;
   virtual void EraseQueueReservation(const QueueName& name) = 0;
 
-  /// Stores the body of a new task, and adds its ScheduleEntry to the schedule of its flow, which
-  /// is the tasks of its key.
+  /// Stores the body of a new task, and adds its ScheduleEntry to the schedule of its flow. A flow
+  /// is the tasks of one key.
   virtual void PutTask(Incarnation queue, std::shared_ptr<const TaskBody> body) = 0;
   /// Replaces the progress of a live task. If the schedule time changes, the task's schedule entry
   /// moves from `before.progress.schedule_time` to `after.schedule_time`.

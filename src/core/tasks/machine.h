@@ -47,9 +47,9 @@ class TaskMachine {
   // token buckets of restored queues start empty. ---
   void RestoreCounters(Incarnation next_incarnation, Sequence next_sequence);
   void RestoreGeneratedIdKey(std::uint64_t key);
-  /// Adds a stored block of id numbers (see core/id_map.h). Blocks must be added in
-  /// ascending order. The engine also calls this after recovery, to begin this process's
-  /// block at next_sequence().
+  /// Adds a stored block of the numbers from which task ids are generated (see core/id_map.h).
+  /// Blocks must be added in ascending order. The engine also calls this after recovery, to begin
+  /// this process's block at next_sequence().
   void AddIdBlock(const IdBlock& block);
   void RestoreQueue(const Queue& queue, const QueueCounters& counters, const FlowRecord& first_flow,
                     Time now);
@@ -178,8 +178,8 @@ class TaskMachine {
   /// Errors: NOT_FOUND if the queue has been deleted.
   StatusOr<KeyPage> DescribeKeys(Incarnation queue, const KeySelection& selection,
                                  std::vector<StoredKey> records, bool is_complete, Time now);
-  /// Returns the state of keys that were looked up in the history. It leaves out a key of which
-  /// nothing is known. Errors: as for DescribeKeys.
+  /// Returns the state of keys that were looked up in the history. A key is left out if nothing is
+  /// known about it. Errors: as for DescribeKeys.
   StatusOr<KeyPage> DescribeRecentKeys(Incarnation queue, std::vector<RecentKey> keys, Time now);
 
   // --- Actions on one key. These commands return NOT_FOUND if the queue does not exist, and
@@ -191,9 +191,9 @@ class TaskMachine {
   /// Erases the key's settings and health, and removes the key's tasks from the queue's recent
   /// activity. May return ColdRead().
   Status ForgetKey(const KeyName& name, Time now);
-  /// Returns the load that reads the schedule with the key's tasks. With `of_unattributed`, the
-  /// load instead reads the schedule of the queue's tasks whose key is not known, and the result is
-  /// unset if the queue has no such tasks.
+  /// Returns the request with which the engine can read the key's schedule, and so find the key's
+  /// tasks. With `of_unattributed`, the request is instead for the queue's tasks whose key is not
+  /// known. The result is then unset if the queue has no such tasks.
   StatusOr<std::optional<LoadWindow>> PlanKeyScan(const KeyName& name, bool of_unattributed) const;
   /// Deletes the listed tasks of a key, or ends their backoff. May return ColdRead().
   StatusOr<KeyTasksChanged> ChangeKeyTasks(const KeyName& name, const KeyTaskChange& change,
@@ -244,7 +244,8 @@ class TaskMachine {
   [[nodiscard]] std::int32_t in_flight() const;
   [[nodiscard]] StartRange OpenAttemptStarts() const;
   /// Prepares for handing the cluster over to another node. From now on, the machine only starts
-  /// attempts that will most likely end within a second, and that the next owner could repeat.
+  /// attempts that will most likely end within a second. It never starts a task's last attempt,
+  /// because the next owner must be able to retry the task.
   void WindDown();
 
  private:

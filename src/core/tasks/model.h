@@ -103,7 +103,8 @@ struct HttpRequest {
   friend bool operator==(const HttpRequest&, const HttpRequest&) = default;
 };
 
-/// Returns the size that a request counts for, both in memory and in a dead letter.
+/// Returns the size of a request's URL, headers and body. The limits on memory and on dead letters
+/// both count this size.
 [[nodiscard]] std::size_t BytesOf(const HttpRequest& request);
 
 /// The identity of a task as its receiver sees it. The default `webhook-id` is computed from it.
@@ -125,11 +126,11 @@ struct TaskBody {
   /// Whether the server generated `task_id`. A generated id encodes the sequence, and has no entry
   /// in the name index (see task_id.h).
   bool is_generated_id = false;
-  /// Whether the task's flow, which is the tasks of its key, sends its tasks in the order of their
-  /// creation.
+  /// Whether the tasks of this task's key are sent in the order of their creation.
   bool is_ordered = false;
-  /// The key of the task's flow. It is empty if the task belongs to the queue's first flow, which
-  /// is always in memory and uses the queue's own schedule (see flows/queue_flows.h).
+  /// The key of the task's flow, which is the group of tasks with the same key. It is empty if the
+  /// task belongs to the "first flow", with which every queue begins. That flow is always in memory
+  /// and uses the queue's own schedule (see flows/queue_flows.h).
   std::string flow_key = {};
   /// The id and creation time that a redriven task had when it was first created.
   std::optional<TaskOrigin> origin = std::nullopt;
@@ -149,8 +150,8 @@ struct Attempt {
   friend bool operator==(const Attempt&, const Attempt&) = default;
 };
 
-/// A text that consecutive attempts share, because it seldom changes. It is null if it is not
-/// known.
+/// The URL or the error of an attempt, or null if it is not known. These texts seldom change, so
+/// consecutive attempts share one copy.
 using SharedText = std::shared_ptr<const std::string>;
 
 [[nodiscard]] inline bool AreEqual(const SharedText& a, const SharedText& b) {
@@ -232,7 +233,8 @@ struct DeadLetter {
   std::string key = {};  // as in DeadLetterHead; only set in the results of commands
 };
 
-/// What has become of the latest copy that a replay or an edit has made of a dead letter.
+/// Replaying or editing a dead letter creates a new task, its copy. This says what has become of
+/// the latest copy.
 enum class CopyState : std::uint8_t {
   kNone,
   kUnknown,  // an earlier release stored the dead letter, so only the history can tell
@@ -248,7 +250,8 @@ struct DeadLetterHead {
   std::uint64_t bytes = 0;       // the size of the request, the id and the past attempts
   std::int32_t last_status = 0;  // the HTTP status of the last attempt, or zero without a response
   std::string key;               // the task's Sluice-Key, or else its destination; empty if unknown
-  // The HashOfTaskId of the task's id and of its OriginalId. Zero means that the hash is unknown.
+  // Hashes of the task's id and, for a copy or a redriven task, of the id that it began with
+  // (lifecycle/copies.h). Zero means that the hash is unknown.
   std::uint32_t id_hash = 0;
   std::uint32_t original_id_hash = 0;
   CopyState copy = CopyState::kNone;
@@ -288,9 +291,9 @@ struct QueueCounters {
   std::uint64_t task_count = 0;
   /// A lower bound for the sequences of all stored task bodies, including those of purged tasks.
   Sequence body_floor = 0;
-  /// A lower bound for the schedule times of the live tasks in the first flow (see
-  /// TaskBody::flow_key). Scans begin at `body_floor` and `schedule_floor`, so that they need not
-  /// skip erased records.
+  /// A lower bound for the schedule times of the live tasks in the queue's own schedule, which the
+  /// first flow uses (see TaskBody::flow_key). Scans begin at `body_floor` and `schedule_floor`, so
+  /// that they need not skip erased records.
   Time schedule_floor = absl::InfinitePast();
   /// A user may choose a task name that equals an id which the server will generate later. This is
   /// the lowest id number for which that has happened, or zero if it has not happened. From this
@@ -300,8 +303,10 @@ struct QueueCounters {
   // The next counters describe the stored flows, which exclude the first flow.
   std::uint64_t flow_count = 0;
   std::uint64_t flow_task_count = 0;
-  std::uint64_t delayed_flow_count = 0;  // see FlowRecord::is_delayed
-  std::uint64_t last_ticket = 0;         // the last number given to a Turn, to break ties
+  /// The number of flows that may not send until after their first task is due, for example because
+  /// of a rate limit (see FlowRecord::is_delayed).
+  std::uint64_t delayed_flow_count = 0;
+  std::uint64_t last_ticket = 0;  // the last number given to a Turn, to break ties
 
   // The next counters describe the keys that have a KeyRecord.
   std::uint64_t key_record_count = 0;

@@ -44,8 +44,8 @@ struct TaskLimits {
   Duration queue_name_reservation = absl::ZeroDuration();
   /// How long the name of an ended task stays reserved, in a queue that sets no tombstone_ttl.
   Duration tombstone_ttl_default = kTombstoneTtlDefault;
-  /// If a queue sets no burst size, it gets the number of tokens that accrue at its rate in this
-  /// time, but at least 10.
+  /// If a queue sets no burst size, its burst size is its rate multiplied by this time, but at
+  /// least 10.
   Duration derived_burst_span = absl::Milliseconds(200);
   std::size_t queues_max = 10'000;
   std::size_t configured_keys_max = 10'000'000;  // keys with settings, per queue
@@ -200,7 +200,9 @@ struct QueueStats {
   bool lacks_server_capacity = false;
   bool is_stalled = false;  // whether due tasks wait for slots that overdue attempts occupy
   KeyStats keys = {};
-  bool is_held = false;         // whether the queue waits for the reason Wait::Reason::kHeld
+  /// Whether the queue holds back its attempts, as during a hand-over to another node
+  /// (Wait::Reason::kHeld).
+  bool is_held = false;
   std::string user_agent = {};  // the queue's option, or empty if it has none in force
 };
 
@@ -258,8 +260,8 @@ struct DeadLetterStats {
   std::uint64_t deleted = 0;
 };
 
-/// Tells which stored tasks of a queue are live. The engine needs this to list tasks directly from
-/// the store.
+/// Tells which stored tasks of a queue are live, that is, neither purged nor expired. The engine
+/// needs this to list tasks directly from the store.
 struct TaskListing {
   Incarnation queue = 0;
   Sequence first = 0;  // no live task has a lower sequence
@@ -268,7 +270,7 @@ struct TaskListing {
   QueueTargets targets = {};
 };
 
-/// The answer to FindOldest.
+/// A queue's oldest stored task, as the answer to FindOldest (effects.h).
 struct OldestTask {
   Sequence sequence = 0;
   Time create_time;

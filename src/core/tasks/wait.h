@@ -33,7 +33,7 @@ struct Wait {
     kKeyOrder,         // an earlier task of its ordered key has not ended
     kTurn,             // other keys of the queue are ahead of its key
     kKeyPaused,
-    kHeld,  // the server is holding back all attempts, or leaves the task to the next owner
+    kHeld,  // the server is holding back all attempts, or another node is about to take over
   };
   Reason reason;
   /// The time at which the wait ends. It is only set for a reason that ends at a known time, such

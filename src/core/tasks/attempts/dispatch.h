@@ -22,10 +22,11 @@ namespace sluice::core {
 /// attempt ended.
 void UnblockQueues(MachineState& state, bool allowed_probes);
 
-/// See TaskMachine::EvictFlows.
+/// Evicts flows from memory until the rest fit into their cache (see TaskMachine::EvictFlows).
 void EvictFlows(MachineState& state);
 
-/// See TaskMachine::Advance.
+/// Does the work that is due at `now`: it starts attempts, ends expired tasks, and requests loads
+/// (see TaskMachine::Advance).
 void Advance(MachineState& state, Time now);
 [[nodiscard]] Time NextDeadline(const MachineState& state);
 

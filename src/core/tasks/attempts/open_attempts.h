@@ -20,10 +20,12 @@
 
 namespace sluice::core {
 
-/// The conditions under which an attempt was allowed to start (see flows/admission.h).
+/// Says against which shared limits an attempt counts. Admission control (flows/admission.h)
+/// decides this when it lets the attempt start.
 struct Admission {
   ReserveClass reserve_class = ReserveClass::kOrdinary;
-  /// The host to which the attempt goes. It is null if the key itself is that host.
+  /// The host to which the attempt goes. It is null if the task's key is simply its host, so that
+  /// the key's own state already describes the host.
   std::shared_ptr<Destination> destination = nullptr;
   /// Whether the attempt is a probe, which tests a key that is not known to respond (see
   /// core/sharing.h). It then also counts among the probes of the destination.
@@ -40,8 +42,9 @@ struct OpenAttempt {
   /// The task's flow, which is the tasks of its key. A flow with an open attempt is never evicted,
   /// so the pointer is valid while the queue exists.
   Flow* flow = nullptr;
-  // The flow's counters of the same names when the attempt began. If they differ at its end, the
-  // key's URL or secret has changed or its state was reset, and the outcome is out of date.
+  // The values of Flow::redirections and Flow::resets when the attempt began. If they differ at its
+  // end, the key's URL or secret has changed or its state was reset, and the outcome is out of
+  // date.
   std::uint32_t redirections = 0;
   std::uint32_t resets = 0;
 };

@@ -17,7 +17,8 @@
 namespace sluice::core {
 
 /// The history keeps this many failed attempts of a task: the first one and the latest ones. A
-/// waiting task keeps as many different URLs and errors, so that none of these attempts lacks them.
+/// waiting task keeps the same number of different URLs and errors, so that the history can show
+/// the URL and the error of each attempt that it keeps.
 inline constexpr std::size_t kFailuresInHistoryMax = 8;
 inline constexpr std::size_t kKeptUrlBytesMax = 256;
 inline constexpr std::size_t kKeptErrorBytesMax = 200;

@@ -12,7 +12,7 @@
 
 namespace sluice::core {
 
-/// Brings the flows whose stored turns come next into memory. If the first of these flows is cold,
+/// Loads the flows that are next in line but not in memory. If the first of these flows is cold,
 /// this requests them all from the engine, and the queue waits for that load.
 void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now);
 

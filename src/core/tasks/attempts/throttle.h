@@ -4,7 +4,7 @@
 // Lowers the dispatch rate of a queue or key whose target is overloaded or fails most attempts.
 //
 // The rate is halved when more than 20% of the recent attempts got an overload response, when more
-// than half of the attempts in a sample failed, or when an overload response has a Retry-After. A
+// than half of a sample of 100 attempts failed, or when an overload response has a Retry-After. A
 // Retry-After also pauses sending. The rate is halved at most once per kHalvingInterval, because
 // many attempts may be in flight when a target becomes overloaded.
 //
@@ -12,8 +12,9 @@
 // kHalvingInterval. Otherwise, a target that handles only some of its requests would get the full
 // rate back at once. The throttle never changes the stored rate, and a restart resets it.
 //
-// A sample consists of many attempts in a short time. A few tasks that always fail therefore do not
-// slow the queue down, while a queue whose target is down sends about one attempt per second.
+// A sample counts only if all its attempts end within a minute. A few tasks that always fail are
+// too few to fill a sample, so they do not slow the queue down. If the target is down, the queue
+// slows to about one attempt per second.
 //
 // Threading: one thread. Failure: none.
 
@@ -70,8 +71,8 @@ class Throttle {
   void Overloaded(double configured, Duration retry_after, Time now);
   /// Raises the rate after a success, and returns true. Returns false instead if the rate has
   /// changed within the last kHalvingInterval. If `is_full` is false, the step is limited to
-  /// doubling the rate, so that the many keys of one host do not all speed up at once. A success
-  /// after 45 seconds of recovery restores the full rate in either case.
+  /// doubling the rate, so that the many keys of one host do not all speed up at once. In either
+  /// case, a success restores the full rate once the rate has been rising for 45 seconds.
   bool Succeeded(Time now, bool is_full = true);
   /// Ends the pause that a Retry-After asked for. Returns true if such a pause was in effect.
   bool Release(Time now) { return std::exchange(paused_until_, absl::InfinitePast()) > now; }

@@ -13,9 +13,9 @@ namespace sluice::core {
 
 Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value);
 
-/// Checks the signing headers of a new task. The secret that the task names need not exist if its
-/// key or queue overrides it with another secret. This lets an operator remove a leaked secret that
-/// producers still name.
+/// Checks the signing headers of a new task. If the task's key or queue overrides the task's
+/// secret, the task's own secret need not exist. This lets an operator remove a leaked secret even
+/// while producers still name it in their tasks.
 /// Requires: QueueFlows has loaded the flow of `key`, which holds the key's settings.
 Status CheckTaskSigning(const MachineState& state, QueueRuntime& queue, std::string_view key,
                         const HttpRequest& request);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Applies patches to a queue's overrides of its tasks' targets, and validates the result.
+// A queue can override the URL, headers and other parts of its tasks' requests (target.h). This
+// file applies patches to these overrides, and validates the result.
 //
 // Pure functions; any thread. Failure: INVALID_ARGUMENT. The message names the queue, the field as
 // the API spells it, and the rejected value.

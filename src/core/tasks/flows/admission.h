@@ -2,10 +2,11 @@
 #pragma once
 
 // Admission control: decides whether a flow (the tasks of one key; see flow.h) may send when its
-// turn has come. The decision depends on the reserve of slots (core/sharing.h) and on the health of
-// the task's destination, which is the host that it goes to. A flow that may not send moves to a
-// wait list of its destination, to another priority class, or to a later turn. It is not examined
-// again until the decision can have changed.
+// turn has come. The decision depends on whether the flow may use the last free slots, which are
+// mostly reserved for receivers that respond (core/sharing.h). It also depends on the health of the
+// task's destination, the host that it goes to. If a flow may not send, it moves to a wait list of
+// its destination, to another priority class, or to a later turn. It is not examined again until
+// the decision can have changed.
 //
 // Threading: one thread.
 
@@ -33,9 +34,9 @@ namespace sluice::core {
 [[nodiscard]] std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& flow,
                                              const Task& task);
 
-/// Schedules the next release of the destination, at which one flow leaves its wait lists and gets
-/// another chance to send. The release happens at `earliest`, or later if the destination's
-/// throttle requires it.
+/// Schedules the destination's next "release". At a release, one flow leaves the destination's wait
+/// lists and gets another chance to send. The release happens at `earliest`, or later if the
+/// destination's throttle requires it.
 void WakeDestination(QueueRuntime& queue, const std::shared_ptr<Destination>& destination,
                      Time earliest);
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Tracks the health of a destination, which is a host that a queue's tasks reach under a
-// Sluice-Key. A key without a recent success of its own is judged by its destination, so that an
-// overloaded host is relieved however many keys lead to it. Customers often share a host, so the
-// host is throttled only while several keys fail and none succeeds. This state is not stored.
+// Tracks the health of a destination, which is a host that a queue sends tasks to. Tasks with
+// different Sluice-Key headers can go to the same host. If a key has no recent success of its own,
+// the health of its destination decides whether the key may send. This relieves an overloaded host
+// however many keys lead to it. Customers often share a host, so the host is throttled only while
+// several keys fail and none succeeds. This state is not stored.
 //
 // Threading: one thread. Failure: none.
 
@@ -61,9 +62,9 @@ struct Destination {
   /// The last value of QueueTurns::backoff_generation that the destination has seen. A different
   /// value means that the queue has ended all backoffs since, so the throttle is reset.
   std::uint64_t backoff_generation = 0;
-  /// The last time at which a throttled key of this host got a full increase of its rate (see
-  /// Throttle::Succeeded). Only one key gets a full increase each second, so that many keys that
-  /// recover together do not overload the host again.
+  /// The last time at which a throttled key of this host had its rate raised by the full 5% (see
+  /// Throttle::Succeeded). Only one key gets that much each second. Otherwise many keys could
+  /// recover together and overload the host again.
   Time key_raised_at = absl::InfinitePast();
 
   /// The wait list for flows whose last attempt did not fail. Flows wait in the two lists until the
@@ -72,7 +73,8 @@ struct Destination {
   /// The wait list for flows whose last attempt failed, sorted by their number of failures in a
   /// row.
   TurnQueue failed;
-  /// The destination's key in QueueTurns::releases, if a release is scheduled.
+  /// When the next flow leaves the wait lists, if that is scheduled. The destination is listed
+  /// under this value in QueueTurns::releases.
   ScheduleKey release;
   std::uint32_t releases = 0;
   /// Whether flows were deferred, that is, given a much later turn because the wait lists were

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The scheduler's state in memory: a flow, which is the tasks of one key, and the turns of a
-// queue's flows. A turn is a flow's place in line: its entry in a ready queue, with the time at
+// Defines the scheduler's state in memory. A flow is the tasks of one key. Flows line up to send in
+// "ready queues". A turn is a flow's place in line: its entry in a ready queue, with the time at
 // which it may send. A ticket is a number from a counter that orders turns with the same time.
 // docs/internals/scheduler.md explains how they work together.
 //
@@ -31,10 +31,12 @@
 namespace sluice::core {
 
 /// Groups the flows by how well their receivers respond, so that failing keys cannot crowd out
-/// healthy keys. core/responsiveness.h defines the terms used below. Each class has a ready queue,
-/// whose flows are served round robin. The classes share the rate of the queue by weight.
+/// healthy keys. A flow is "responding" if it has a recent success and no overdue requests. It
+/// "owes a response" if its requests have gone unanswered (core/responsiveness.h). Each class has a
+/// ready queue, whose flows are served round robin. The classes share the rate of the queue by
+/// weight.
 enum class PriorityClass : std::uint8_t {
-  /// The flow is responding, and keeps up with its tasks.
+  /// The flow is responding, and sends its tasks soon after they become due.
   kPrompt,
   /// The flow's next request will test whether its receiver works (a probe), or the flow keeps
   /// failing despite a recent success. Flows whose turn was postponed (QueueTurns::Defer) and flows
@@ -42,15 +44,15 @@ enum class PriorityClass : std::uint8_t {
   kUntried,
   /// The flow is responding, but its tasks are late or it has many unanswered requests.
   kBacklog,
-  /// The flow may not use the slots that are reserved for responding receivers (core/sharing.h),
-  /// usually because it owes a response.
+  /// The flow may not use the last free slots, which are reserved for responding receivers
+  /// (core/sharing.h). Usually the reason is that it owes a response.
   kHeld,
   /// The flow keeps failing, and has no recent success.
   kFailing,
 };
 inline constexpr std::size_t kPriorityClassCount = 5;
 
-/// Why admission control (admission.h) has made a flow with a due task wait.
+/// Why a flow has to wait although it has a due task. Admission control (admission.h) decides this.
 enum class AdmissionWait : std::uint8_t {
   kNone,
   kThrottled,  // its destination is throttled
@@ -58,8 +60,8 @@ enum class AdmissionWait : std::uint8_t {
   kBehind,     // the queue's first flow (queue_flows.h) may have an earlier task of the same key
 };
 
-/// The shortest time by which a flow's turn is postponed when the wait lists of its destination
-/// (destination.h) are full.
+/// If too many flows already wait for a destination host (destination.h), a further flow's turn is
+/// postponed by at least this long.
 inline constexpr Duration kDeferral = absl::Seconds(30);
 
 struct Flow {
@@ -88,9 +90,9 @@ struct Flow {
   Responsiveness attempts;
   /// The key's own throttle. It is used only while the queue throttles each key separately.
   Throttle throttle;
-  /// The schedule time and sequence of an ordered flow's oldest task, once a turn has found that
-  /// the task is not due. An ordered flow sends its tasks in the order of their creation, so its
-  /// schedule has no times from which we could tell when that task is due.
+  /// The schedule time and sequence of an ordered flow's oldest task. An ordered flow sends its
+  /// tasks in the order of their creation, so its schedule does not say when they are due. This
+  /// field is set once the scheduler has read the oldest task and found that it is not due yet.
   std::optional<ScheduleKey> oldest_due;
   /// The earliest known schedule time among an ordered flow's tasks that are not in flight. Only
   /// statistics use it.
@@ -115,7 +117,8 @@ struct Flow {
     return key_record ? key_record->settings : kNone;
   }
 
-  /// Keeps the open attempts and the earlier outcomes from affecting later attempts.
+  /// Forgets how the receiver has responded so far, for example because the key has a new URL.
+  /// Attempts that are still open then no longer affect later attempts.
   void ForgetReceiver() {
     ++resets;
     attempts.Reset();
@@ -134,8 +137,8 @@ struct Flow {
 struct TurnRescan {
   Turn after;
   Time until;
-  /// The first ticket after the change. Turns with this ticket or a later one are already up to
-  /// date.
+  /// The first ticket that was issued after the change. Turns with this ticket or a later one were
+  /// computed after the change, so the scan skips them.
   std::uint64_t ticket_end = 0;
 };
 
@@ -144,14 +147,16 @@ struct QueueTurns {
 
   struct ClassTurns {
     TurnQueue ready_queue;
-    /// The virtual time at which the next attempt of this class starts (its start tag).
+    /// The virtual time at which the next attempt of this class starts (its start tag). Each
+    /// attempt advances it by the cost of the class, and among the classes with a due flow, the
+    /// lowest value goes first.
     std::uint64_t next_start = 0;
   };
   std::array<ClassTurns, kPriorityClassCount> classes;
   /// The start tag of the latest attempt, which is the clock of start-time fair queueing.
   std::uint64_t virtual_time = 0;
-  /// The class kUntried is not served before this time, because a destination's wait lists are
-  /// full. Pausing the class keeps its flows in order, which postponing each of them would not.
+  /// No flow of the class kUntried may send before this time, because a destination's wait lists
+  /// are full. We pause the whole class because postponing each flow would change their order.
   Time untried_paused_until = absl::InfinitePast();
   /// The destinations that have waiting flows, by the time at which each releases its next flow.
   absl::btree_map<ScheduleKey, std::shared_ptr<Destination>> releases;
@@ -198,9 +203,9 @@ struct QueueTurns {
   }
   void Remove(Flow& flow) { Set(flow, std::nullopt, ready_queue(PriorityClass::kUntried)); }
 
-  /// Postpones (defers) the turn of a flow. Deferred flows return at the rate of their queue, which
-  /// bounds the cost of looking at them again. They keep their tickets, because a new ticket would
-  /// change a stored counter and so cause a write.
+  /// Postpones (defers) the turn of a flow. The new turns are spaced out at the queue's rate, which
+  /// bounds the cost of looking at these flows again. The flow keeps its ticket, because a new
+  /// ticket would change a stored counter and so cause a write.
   void Defer(Flow& flow, Time earliest, const RateLimits& rate, Time now) {
     const AdmissionWait admission_wait = flow.admission_wait;
     last_deferred =

@@ -37,14 +37,15 @@ void BeginTurns(MachineState& state, QueueRuntime& queue);
 /// Errors: INVALID_ARGUMENT for the task's headers, and ColdRead() if the flow must be read first.
 StatusOr<TaskKey> PlanKey(MachineState& state, QueueRuntime& queue, const HttpRequest& request);
 
-/// Does what PlanKey does, for a dead letter. Its headers may be invalid if the queue ignored them
-/// when the task was created. The task's key is then its destination host.
+/// Finds the key of a dead letter that is being redriven, and loads its flow. Unlike PlanKey, it
+/// accepts invalid headers, because the queue may have ignored them when the task was created. The
+/// key of such a task is its destination host.
 /// Errors: ColdRead().
 StatusOr<TaskKey> PlanRedriveKey(MachineState& state, QueueRuntime& queue,
                                  const HttpRequest& request);
 
-/// Returns the flow for a key from PlanKey, and records that flow in the task. The caller must then
-/// add the task.
+/// Returns the flow that a new task joins, and records that flow in the task. `key` must come from
+/// PlanKey. The caller must then add the task.
 Flow& JoinFlow(MachineState& state, QueueRuntime& queue, const TaskKey& key, TaskBody* task);
 
 }  // namespace sluice::core

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Computes the rate and concurrency limits of a flow, which is the tasks of one key. A setting of
-// its key takes precedence over the header of its latest task, which takes precedence over the
-// queue's options. A throttle can lower the rate further.
+// Computes the rate and concurrency limits of a flow, which is the tasks of one key. The limits
+// come from three sources, in this order of precedence: the key's settings, the Sluice-Key-Limits
+// header of its latest task, and the queue's options. A throttle can lower the rate further.
 //
 // Threading: one thread. Failure: none.
 
@@ -16,9 +16,9 @@ namespace sluice::core {
 /// Returns the configured limits, ignoring the throttle. No member of the result is zero.
 [[nodiscard]] KeyLimits LimitsOf(const QueueRuntime& queue, const Flow& flow);
 
-/// Returns whether the flow has as many open attempts as it may. Attempts to an earlier URL of the
-/// key count only if the flow is ordered, that is, sends its tasks one at a time in the order of
-/// their creation.
+/// Returns whether the flow has as many open attempts as it may. If the key's URL has changed,
+/// attempts to the old URL count only if the flow is ordered, that is, sends its tasks one at a
+/// time in the order of their creation.
 [[nodiscard]] bool IsAtConcurrencyLimit(const QueueRuntime& queue, const Flow& flow);
 
 /// Returns a copy of the flow's token bucket, or nothing if only the queue's bucket limits the

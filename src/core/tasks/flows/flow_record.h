@@ -2,8 +2,8 @@
 #pragma once
 
 // A flow is the part of a queue that has one key: its tasks, limits and backoff. This file has what
-// is stored about a flow (docs/adr/0030). A queue's "first flow" is special, because it uses the
-// queue's own schedule and counters (queue_flows.h).
+// is stored about a flow (docs/adr/0030). Every queue begins with one flow, the "first flow". That
+// flow is special, because it uses the queue's own schedule and counters (queue_flows.h).
 //
 // Plain values; any thread.
 
@@ -64,10 +64,10 @@ struct FlowRecord {
   bool is_head_exact = false;
   /// The stored turn (see TurnPlace::ToStored). It may be earlier than necessary. It is too late
   /// only if the turn was postponed on purpose (QueueTurns::Defer), or if the queue has changed and
-  /// a TurnRescan has yet to correct it.
+  /// the background scan (TurnRescan) has yet to correct it.
   ScheduleKey turn;
-  /// Whether the flow's rate limit, its backoff or QueueTurns::Defer has put `turn` after the time
-  /// of its first task.
+  /// Whether `turn` is later than the time at which the flow's first task is due. The cause is the
+  /// flow's rate limit, its backoff, or a postponement (QueueTurns::Defer).
   bool is_delayed = false;
   std::optional<StoredBackoff> backoff;
 

@@ -23,16 +23,19 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
 [[nodiscard]] KeyStatus StatusOfUnknownKey(const MachineState& state, const QueueRuntime& queue,
                                            const std::string& key);
 
-/// See TaskMachine::DescribeKeys.
+/// Returns the state of the selected keys, given their stored `records` (see
+/// TaskMachine::DescribeKeys).
 [[nodiscard]] KeyPage DescribeKeys(const MachineState& state, const QueueRuntime& queue,
                                    const KeySelection& selection, std::vector<StoredKey> records,
                                    bool is_complete, Time now);
 
-/// See TaskMachine::DescribeRecentKeys.
+/// Returns the state of keys that were looked up in the history (see
+/// TaskMachine::DescribeRecentKeys).
 [[nodiscard]] KeyPage DescribeRecentKeys(const MachineState& state, const QueueRuntime& queue,
                                          std::vector<RecentKey> keys, Time now);
 
-/// Completes the statistics of a queue that takes turns, from the flows in memory.
+/// Adds the statistics of the flows in memory to `stats`. Use it for a queue that may have several
+/// flows (QueueRuntime::takes_turns).
 void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now,
                   QueueStats* stats);
 

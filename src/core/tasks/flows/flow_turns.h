@@ -5,10 +5,10 @@
 // one key, and flow.h defines the priority classes into which flows are sorted.
 //
 // A flow's turn, which is its place in line, is at the latest of four times: now, the time of its
-// next task, the time of its next token, and the end of its backoff. The flow gets a new turn after
-// each attempt, so always taking the earliest turn of a priority class serves its flows round
-// robin. The classes share the queue's rate by start-time fair queueing, so a class with little
-// traffic does not wait behind a busy one.
+// next task, the time at which its rate limit allows another attempt, and the end of its backoff.
+// Within a priority class, the earliest turn goes first. A flow gets a new turn after each attempt,
+// so the flows of a class are served round robin. The classes share the queue's rate by start-time
+// fair queueing, so a class with little traffic does not wait behind a busy one.
 //
 // Threading: one thread.
 
@@ -30,12 +30,14 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 /// class, and removes its turn. Call it before an attempt starts.
 void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
 
-/// Sets Flow::block if the task is the oldest of an ordered flow and has already had an attempt.
-/// Operators can then see which task holds up the key.
+/// Records in Flow::block that the task holds up its key, so that operators can see this. That is
+/// the case if the flow sends its tasks in order, and this task is its oldest and has already had
+/// an attempt.
 void NoteBlock(Flow& flow, const Task& task);
 
-/// Lowers `earliest_waiting` of an ordered flow by reading its next tasks, up to the first one that
-/// is due. Only statistics depend on this, so it skips the tasks that are not in memory.
+/// Updates Flow::earliest_waiting, the earliest schedule time among an ordered flow's waiting
+/// tasks. It reads the flow's next tasks until it finds a task that is due. Only statistics depend
+/// on this, so it skips the tasks that are not in memory.
 void LookForDueTask(MachineState& state, Flow& flow);
 
 /// Recomputes `earliest_waiting` after a task of an ordered flow has stopped waiting.
@@ -56,12 +58,13 @@ struct NextTurn {
 /// Returns the turn that the queue takes next. Requires: QueueRuntime::takes_turns().
 [[nodiscard]] NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue);
 
-/// Updates the flows after a change of the queue. Flows in memory are updated at once. A background
-/// scan (TurnRescan) updates the flows on disk whose turn is delayed by their rate or backoff.
+/// Recomputes the turns of the flows after a change of the queue. Flows in memory are updated at
+/// once. A flow on disk is updated later by a background scan (TurnRescan), if its rate or backoff
+/// has delayed its turn.
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
 
-/// Brings back the flows whose turns were postponed because too many flows waited for their
-/// destination host. Call it after a success of that host.
+/// When too many flows wait for one destination host, further flows have their turns postponed.
+/// This function ends those postponements. Call it after a success of that host.
 void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination);
 
 /// Ends the backoff of every flow.

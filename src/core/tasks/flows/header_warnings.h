@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Warns of Sluice-* headers that do not have the effect that a client has probably intended.
+// Warns when a Sluice-* header probably does not do what the client intended.
 //
 // Threading: one thread. Failure: none.
 

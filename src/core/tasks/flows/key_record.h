@@ -2,8 +2,8 @@
 #pragma once
 
 // The stored record of a key, which has the settings that an operator has given the key, and its
-// health (docs/reference/keys.md). A key has a record while it has settings. A key that has had a
-// failure also has a record while it has tasks or dead letters.
+// health (docs/reference/keys.md). A key has a record while it has settings. After a failure, a key
+// also has a record for as long as it has tasks or dead letters.
 //
 // Plain values; any thread.
 
@@ -22,7 +22,7 @@ inline constexpr Duration kKeyFailingAfter = absl::Minutes(10);
 /// An operator's settings for one key. An empty or zero value means that the setting is absent.
 struct KeySettings {
   std::string url;
-  std::string sign;  // as the value of Sluice-Sign
+  std::string sign;  // the signing secrets, written as in a Sluice-Sign header
   KeyLimits limits;
   bool is_paused = false;
 

@@ -22,7 +22,8 @@ struct KeyName {
   std::string key;
 };
 
-/// Describes the failed task that is the oldest of an ordered key, and so blocks the later tasks.
+/// Describes the task that blocks an ordered key. Such a key sends its tasks one at a time, so if
+/// its oldest task fails, all later tasks wait.
 struct KeyBlock {
   std::string task_id;
   /// The time of the task's first attempt.
@@ -70,8 +71,11 @@ struct KeyPage {
   /// empty on the last page.
   std::string next_after;
   std::uint64_t failing_count = 0;
-  std::uint64_t unattributed_tasks = 0;  // see QueueFlows::UnattributedTasks
-  // The engine sets these two in a page of recent keys, to say how far back it has looked.
+  /// The number of the queue's tasks whose key is not known, for example because they were created
+  /// while the queue ignored keys (see QueueFlows::UnattributedTasks).
+  std::uint64_t unattributed_tasks = 0;
+  // When keys are listed from the history, the engine sets these two fields. They say whether there
+  // is a history, and how far back it reaches.
   bool has_history = false;
   std::optional<Time> history_since = std::nullopt;
 };
@@ -91,10 +95,11 @@ struct KeyStats {
   /// respond (core/sharing.h).
   std::uint64_t held = 0;
   std::uint64_t stalled = 0;  // waiting for open attempts that are overdue
-  /// Whether some keys are throttled, and no other key has due tasks, open attempts or a known
-  /// success.
+  /// Whether all active keys are throttled, and there is at least one. A key without a throttle is
+  /// active if it has due tasks, open attempts or a known success.
   bool are_all_throttled = false;
-  /// The schedule time of the oldest due task that waits in an ordered key which is not paused.
+  /// The earliest schedule time among the due tasks that wait in ordered keys. Paused keys are left
+  /// out.
   std::optional<Time> ordered_due_since;
   std::vector<KeyStatus> most_limited;
   std::vector<std::pair<std::string, KeyHealth>> some_failing;
@@ -104,13 +109,14 @@ struct KeyUpdate {
   KeyStatus key;
   /// Whether the key had tasks, dead letters or a record before the update.
   bool is_known = false;
-  /// Whether the key has dead letters from an earlier release, for which only the history can tell
-  /// whether they were replayed (CopyState::kUnknown).
+  /// Whether the key has dead letters from an earlier release. Such dead letters do not record
+  /// whether they were replayed, so only the history can tell (CopyState::kUnknown).
   bool has_old_dead_letters = false;
-  /// Whether the queue ignores keys again, because the update removed the last settings of any key.
+  /// Whether the queue now ignores keys again. This can happen when the update leaves the queue
+  /// without any key that has settings.
   bool ignores_keys = false;
-  // The next two members count the tasks and dead letters of the whole queue whose key is not
-  // known.
+  // Some tasks and dead letters have no known key. The next two members count them, for the whole
+  // queue.
   std::uint64_t unattributed_tasks = 0;
   std::uint64_t unattributed_dead_letters = 0;
   QueueTargets queue_targets;
@@ -119,7 +125,7 @@ struct KeyUpdate {
 /// One step of an action on all tasks of a key. Tasks of other keys are skipped.
 struct KeyTaskChange {
   enum class Action : std::uint8_t {
-    kErase,  // without an entry in the history
+    kErase,  // deletes the tasks, without adding them to the history
     kRetry,  // ends the backoff of the tasks, so that they are due now
   };
   Action action = Action::kRetry;

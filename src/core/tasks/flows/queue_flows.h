@@ -3,14 +3,14 @@
 
 // The flows of one queue. A flow is the tasks of one key, and its turn is its place in line
 // (flow.h). This class finds the flows, counts their tasks, and moves them between the ledger and
-// memory. While a flow is in memory, its stored turn only has to be early enough for a restart. The
-// exact turn is written when the flow is evicted, so a busy flow causes no writes of turns.
+// memory. A flow's exact turn is stored only when the flow is evicted, so a busy flow causes no
+// writes of turns. Until then, the stored turn may be too early, which is harmless after a restart.
 //
 // Every queue begins with one flow, called the first flow, which is special. It is always in memory
 // and uses the queue's own schedule and counters, so that a queue with one destination stores no
 // turns and no separate schedule. Its tasks and loads have an empty `flow_key`. While the queue
-// ignores keys, the first flow takes the tasks of every key that has no tasks in another flow, and
-// then has no key of its own.
+// ignores keys, a new task joins the first flow unless its key has tasks in another flow. The first
+// flow then mixes several keys, and has no key of its own.
 //
 // This class hides how the first flow is stored and counted, but not that it exists. Until
 // QueueRuntime::takes_turns() is true, the first flow is the only one, and callers use first()
@@ -49,18 +49,20 @@ class QueueFlows {
   void Restore(const FlowRecord& record);
 
   /// Brings a flow into memory if it is stored or its key has a record. Returns false if a record
-  /// must first be read from disk. It writes nothing, so a command can call it among its reads.
+  /// must first be read from disk. It writes nothing, so a command may call it before it has
+  /// finished its other reads (see ledger.h).
   [[nodiscard]] bool Load(MachineState& state, std::string_view flow_key);
   /// Returns the flow, or null if it is not in memory.
   [[nodiscard]] Flow* Find(std::string_view flow_key);
   /// Requires: Load has succeeded for the task's key, or the task is in flight.
   [[nodiscard]] Flow& Of(const TaskBody& task);
   [[nodiscard]] const Flow& Of(const TaskBody& task) const;
-  /// Returns the first flow, which is the only flow of a queue that does not take turns.
+  /// Returns the first flow. It is the queue's only flow until QueueRuntime::takes_turns() is true.
   [[nodiscard]] Flow& first() { return first_; }
   [[nodiscard]] const Flow& first() const { return first_; }
 
-  /// Does what Load does, for the flow that a new task with this key would join.
+  /// Loads the flow that a new task with this key would join. Like Load, it returns false if a
+  /// record must first be read from disk.
   [[nodiscard]] bool LoadForNewTask(MachineState& state, std::string_view key);
   /// Returns the flow that a new task joins, or null if the caller must Add one. This may give the
   /// first flow a new key, or take its key away.
@@ -74,8 +76,8 @@ class QueueFlows {
   [[nodiscard]] bool IsAttributed(const Flow& flow) const {
     return !IsFirst(flow) || (first_.record.is_attributed && !first_.record.key.empty());
   }
-  /// Returns the number of tasks in the first flow if that flow is unattributed, and otherwise
-  /// zero. The settings of keys do not apply to these tasks.
+  /// Returns the number of tasks whose key is not known. These are all tasks of the first flow,
+  /// unless that flow is attributed. The settings of keys do not apply to these tasks.
   [[nodiscard]] std::uint64_t UnattributedTasks() const {
     return IsAttributed(first_) ? 0 : TaskCount(first_);
   }
@@ -84,7 +86,7 @@ class QueueFlows {
   [[nodiscard]] Flow* FindByKey(std::string_view key);
   /// Returns the flow that holds only this key's tasks, and adds one if there is none. The key's
   /// settings can be applied to that flow without affecting other keys.
-  /// Requires: LoadForNewTask has succeeded, and the queue takes turns.
+  /// Requires: LoadForNewTask has succeeded, and QueueRuntime::takes_turns() is true.
   Flow& Attribute(MachineState& state, std::string_view key);
 
   /// Returns whether `flow` must wait because the first flow may still have an earlier task with
@@ -120,7 +122,8 @@ class QueueFlows {
   [[nodiscard]] bool WantsPrefetch() const;
   /// Requests more of the first flow's schedule and of the stored turns, if few are in memory.
   void Prefetch(MachineState& state);
-  /// Computes the current value of QueueCounters::schedule_floor.
+  /// Computes a lower bound for the schedule times of the first flow's tasks, for
+  /// QueueCounters::schedule_floor.
   [[nodiscard]] Time ScheduleFloor() const;
 
   /// Visits the flows in memory.
@@ -130,8 +133,8 @@ class QueueFlows {
 
   /// Returns the number of keys that have tasks or a backoff.
   [[nodiscard]] std::uint64_t ListedCount(Time now) const;
-  /// Visits the flows of one page in any order. `records` are the stored records of the keys that
-  /// `selection` selects.
+  /// Visits the flows that belong on one page of a listing of keys, in any order. `records` are the
+  /// stored records of the keys that `selection` selects.
   void ForEachListed(const MachineState& state, const KeySelection& selection,
                      std::vector<StoredKey> records, bool is_complete, Time now,
                      absl::FunctionRef<void(const Flow&)> visit) const;

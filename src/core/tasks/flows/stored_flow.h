@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Converts between a flow in memory and its record and turn in the ledger, for QueueFlows. The turn
-// says when the scheduler next looks at the flow (flow.h).
+// Writes flows to the ledger and reads them back, for QueueFlows. A flow is stored as a record and
+// a turn. The turn says when the scheduler next looks at the flow (flow.h).
 //
 // Threading: one thread.
 

@@ -20,12 +20,14 @@ struct TaskKey {
   /// Whether the queue ignores keys. It then uses this key only to keep the task behind earlier
   /// tasks of the same key.
   bool is_ignored = false;
-  /// Whether a redrive or a replay creates the task, so that `limits` may be out of date.
+  /// Whether the task comes from a redrive or a replay. If so, `limits` are from the original
+  /// task's header, and may be out of date.
   bool is_repeat = false;
 };
 
-/// Returns the key of a task without Sluice-Key. This is `host:port` in lower case after the
-/// queue's URI override, or the App Engine service. It is never empty.
+/// Returns the key that a task gets if it has no Sluice-Key header. For an HTTP task, this is
+/// `host:port` in lower case, after the queue's URI override is applied. For an App Engine task, it
+/// is the service. It is never empty.
 [[nodiscard]] std::string DestinationKey(const HttpRequest& request, const QueueTargets& targets);
 [[nodiscard]] std::string DestinationOfUrl(std::string_view text, const QueueTargets& targets);
 

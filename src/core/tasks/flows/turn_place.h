@@ -2,9 +2,10 @@
 #pragma once
 
 // The sort key of a flow's turn, which decides where the flow stands in a ready queue or in the
-// wait list of a host (flow.h, destination.h). Most turns are due at a time. A flow that is in a
-// wait list, or has just left one, goes before all timed turns, and a paused flow goes after them.
-// A ticket, which is a number from a counter, orders turns that are otherwise equal.
+// wait list of a host (flow.h, destination.h). Most turns are due at a time. There are two
+// exceptions. If a flow is in a wait list or has just left one, it is at the "front", before all
+// timed turns. A paused flow goes after all timed turns. A ticket, which is a number from a
+// counter, orders turns that are otherwise equal.
 //
 // Plain values; any thread.
 
@@ -32,8 +33,9 @@ class TurnPlace {
     return {Kind::kPaused, 0, absl::InfiniteFuture(), ticket};
   }
 
-  // The stored format has only a time and a ticket. To keep the order, it encodes a place at the
-  // front as one microsecond after 1970 for each failure, and a pause as a time in the year 8307.
+  // The stored format has only a time and a ticket. The other kinds of place are therefore stored
+  // as times that sort the same way. A place at the front with N failures becomes N microseconds
+  // after the Unix epoch, and a pause becomes a time in the year 8307.
   static TurnPlace FromStored(const ScheduleKey& stored) {
     if (stored.time == kStoredPause) return Paused(stored.sequence);
     const bool is_front =

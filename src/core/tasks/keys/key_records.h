@@ -25,7 +25,7 @@ void NoteKeySuccess(MachineState& state, QueueRuntime& queue, Flow& flow);
 void NoteKeyFailure(MachineState& state, QueueRuntime& queue, Flow& flow, Time dispatch_time,
                     KeyError error);
 
-/// Erases the record of a key that has no settings, tasks or dead letters.
+/// Erases the key's record if the key has no settings, tasks or dead letters.
 void EraseKeyRecordIfUnused(MachineState& state, QueueRuntime& queue, Flow& flow);
 
 /// Returns whether the key has a record, and only its dead letters prevent the record's erasure.

@@ -14,8 +14,8 @@
 
 namespace sluice::core {
 
-/// Returns the destination, usually `host:port` (see DestinationKey), of the URL to which the task
-/// would be sent now.
+/// Returns the destination to which the task would be sent now. It usually has the form `host:port`
+/// (see DestinationKey).
 [[nodiscard]] std::string CurrentDestination(const HttpRequest& request, const KeySettings& key,
                                              const QueueTargets& targets);
 

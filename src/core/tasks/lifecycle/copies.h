@@ -20,7 +20,7 @@ namespace sluice::core {
 inline constexpr std::string_view kReplayMark = "-sluice-replay-";
 inline constexpr std::string_view kEditMark = "-sluice-edit-";
 
-/// Returns the id of the task with which a series of copies began. If `task_id` is not the id of a
+/// Returns the id of the original task, even for a copy of a copy. If `task_id` is not the id of a
 /// copy, returns it unchanged.
 [[nodiscard]] inline std::string_view IdBeforeMark(std::string_view task_id) {
   return task_id.substr(0, std::min(task_id.find(kReplayMark), task_id.find(kEditMark)));

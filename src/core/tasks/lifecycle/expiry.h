@@ -5,8 +5,8 @@
 // sequences, so it is enough to watch the oldest task of each queue.
 //
 // The machine queries for the oldest task when the earliest possible expiry has come. It also
-// queries after many tasks have ended. Scans of the store begin at the oldest known task, and would
-// otherwise have to skip more and more erased records.
+// queries after many tasks have ended, to keep scans of the store fast. These scans begin at the
+// oldest known task, so they would otherwise have to skip more and more erased records.
 //
 // Threading: one thread.
 

@@ -50,22 +50,24 @@ struct HistoryEntry {
   std::int32_t code = 0;  // google.rpc.Code
   Duration latency;
   std::shared_ptr<const TaskBody> body;  // null unless the queue keeps requests
-  // The next three members determine the `webhook-id` with which the task was sent. A value that
-  // the task or its queue sets comes first. Otherwise, a signed task has an id that is computed
-  // from the id and creation time that it first had.
+  // The next three members determine the `webhook-id` with which the task was sent. If the task or
+  // its queue sets that header, its value is used. Otherwise, the `webhook-id` of a signed task is
+  // computed from the task's original id and creation time.
   std::string own_webhook_id = {};
   bool is_signed = false;
   std::optional<TaskOrigin> origin = std::nullopt;
 
-  // The remaining members are not set below cluster format 7. Their URLs have a path only if the
-  // queue keeps requests.
+  // The remaining members are not set while the cluster's data format is older than version 7.
+  // Their URLs have a path only if the queue keeps requests.
   /// The first failed attempt and the latest ones, without their responses.
   std::vector<PastAttempt> failures = {};
-  /// Where the successful attempt went. To save space, it is empty if `destination` or
-  /// `is_sent_as_created` says the same.
+  /// The URL of the successful attempt. To save space, it is empty if the URL follows from
+  /// `destination` or `is_sent_as_created`.
   std::string sent_url = {};
   bool is_sent_as_created = false;  // whether the successful attempt went to the URL in `body`
-  bool has_final_status = false;    // see TaskProgress
+  /// Whether the task was not retried because the queue's option `no-retry` lists the status of its
+  /// last response.
+  bool has_final_status = false;
 
   [[nodiscard]] const std::string& key() const {
     return custom_key.empty() ? destination : custom_key;

@@ -25,7 +25,8 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
 Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                   std::optional<Admission> admission, Time now);
 
-/// Puts a task whose last open attempt failed back into the schedule, at `progress.schedule_time`.
+/// Puts a task back into the schedule, at `progress.schedule_time`. Call it when the task's last
+/// open attempt has failed.
 void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
                    const TaskProgress& progress);
 
@@ -41,9 +42,9 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   return ScheduleEntry(*task.body, task.progress.schedule_time);
 }
 
-/// If the task is a copy of a dead letter, records the state of the copy in that dead letter. If an
-/// operator later retries all tasks of the key, the receiver then does not get both the copy and
-/// the dead letter.
+/// If the task is a copy of a dead letter, records the state of the copy in that dead letter. This
+/// avoids a duplicate if an operator later retries all tasks of the key: the receiver could
+/// otherwise get both the copy and the dead letter.
 void NoteCopyState(MachineState& state, Incarnation queue, std::string_view task_id,
                    Sequence sequence, CopyState copy);
 

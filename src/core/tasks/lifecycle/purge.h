@@ -6,8 +6,8 @@
 // a restart.
 //
 // The name of a purged task stays reserved for tombstone_ttl from the time of the purge, and at
-// least until the cleanup has erased the task. If the queue is purged again, the reservation of the
-// names that are not erased yet starts from the later purge.
+// least until the cleanup has erased the task. If the queue is purged again before the cleanup has
+// finished, the remaining names are reserved from the time of the later purge.
 //
 // Threading: one thread.
 

@@ -31,7 +31,8 @@ class TombstoneSweep {
 
   /// Tells the sweep that a tombstone was written.
   void Added(Time reserved_until);
-  /// Tells the sweep that a new task has replaced a tombstone, so that it does not erase the name.
+  /// Tells the sweep that a new task has taken the name of an expired tombstone. The sweep must
+  /// then not erase that name.
   void Reused(Incarnation queue, std::string_view task_id);
 
   /// Returns when the next query is due, or InfiniteFuture while a query is in progress.

@@ -4,8 +4,8 @@
 // Generates the ids of tasks that are created without a name. An id has 19 decimal digits, looks
 // random, and never repeats.
 //
-// core/id_map.h assigns a number to the task's sequence, and the id is that number permuted with a
-// secret random key that is stored in the data directory. The permutation can be reversed, so the
+// First, core/id_map.h maps the task's sequence to a number. That number is then permuted with a
+// secret random key, which is stored in the data directory. The permutation can be reversed, so the
 // id needs no entry in the name index (see docs/format/store.md). Each queue has its own
 // permutation, so that an id from one queue can be used as a name in another.
 //

@@ -6,8 +6,9 @@
 //
 // A user may choose a "lookalike": a name that has the form of a generated id. If the server has
 // already issued that id, the name is permanently taken. Otherwise the name goes into the index.
-// The queue's lookalike_floor is the lowest future id number that such a name encodes. From that
-// number on, each generated id is checked against the index, and skipped if it is taken.
+// Such a name equals the id of some number that the server has yet to use. The queue's
+// lookalike_floor is the lowest of these numbers. From that number on, each generated id is checked
+// against the index, and skipped if it is taken.
 //
 // Threading: one thread. Failure: a function that needs a record from disk returns ColdRead() and
 // changes nothing.
@@ -40,7 +41,9 @@ struct FreeName {
   bool is_generated = false;
   Sequence sequence = 0;                       // the sequence that the new task gets
   std::optional<NameEntry> expired_tombstone;  // the expired reservation of the name, if any
-  std::uint64_t lookalike = 0;  // the future id number that the name encodes, or zero
+  /// If the name equals an id that the server will generate later, this is the number of that id.
+  /// Otherwise it is zero.
+  std::uint64_t lookalike = 0;
 };
 /// Checks that the name `task_id` is available, or generates an id if `task_id` is empty.
 /// Errors: ALREADY_EXISTS if the name is in use or reserved.

@@ -37,7 +37,8 @@ struct CompletedTask {
   std::int32_t dispatch_count = 0;
   std::int32_t http_status = 0;
   std::string key = {};
-  /// Where the last attempt went, if that differs from `url`, as after an override of the queue.
+  /// The URL of the last attempt if it differs from `url`, for example because the queue overrides
+  /// the host.
   std::string sent_url = {};
 };
 
@@ -66,8 +67,9 @@ class QueueActivity {
   void Created() { ++stats_.created; }
   void GaveUp(bool is_expired, Time now);
   void Redriven(bool was_expired, Time end_time);
-  /// An edit frees the name of a dead letter, creates a new task, and then deletes the dead letter.
-  /// It counts as a redrive once that last step is done.
+  /// Notes that a user has begun to edit a dead letter. An edit frees the dead letter's name,
+  /// creates a new task, and then deletes the dead letter. It counts as a redrive once that last
+  /// step is done.
   void EditBegan(Sequence letter, bool was_expired, Time end_time);
   void DeadLetterDeleted(Sequence letter);
   void Succeeded(const Task& task, std::string_view key, std::string_view url,

@@ -28,9 +28,9 @@ class DeadLetterIndex {
     absl::btree_set<Key> by_end;
     std::uint64_t bytes = 0;
   };
-  /// Orders the shares for eviction. Each element holds a share's negated count or size, and its
-  /// oldest dead letter. The largest share therefore sorts first, and its element names the dead
-  /// letter to evict.
+  /// Orders the shares for eviction, largest first. Each element holds a share's count or size,
+  /// negated to get that order, and the share's oldest dead letter. The first element therefore
+  /// names the dead letter to evict.
   using Ranking = absl::btree_set<std::pair<std::int64_t, Key>>;
   struct Letters {
     absl::btree_map<Sequence, DeadLetterHead> heads;

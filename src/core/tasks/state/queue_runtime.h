@@ -36,15 +36,16 @@ struct InFlightTask {
   AttemptId latest = 0;  // the attempt that `task.progress.last_attempt` describes
 };
 
-/// What a queue knows about its oldest live task, for expiry (see expiry.h). `sequence_min` and
-/// `create_time_min` are always valid lower bounds for all live tasks. A query for the oldest task
-/// raises them.
+/// What a queue knows about its oldest live task, for expiry (see expiry.h). No live task has a
+/// sequence below `sequence_min` or a creation time before `create_time_min`. A query for the
+/// oldest task raises both bounds.
 struct ExpiryState {
   Sequence sequence_min = 0;
   Time create_time_min = absl::InfinitePast();
 
   bool is_query_open = false;
-  Sequence query_sequence_next = 0;  // the query's answer may lack tasks from this sequence on
+  /// The next unused sequence when the query began. The answer may lack tasks that are newer.
+  Sequence query_sequence_next = 0;
   Time query_time;
   std::uint64_t ends_since_query = 0;
   std::optional<Sequence> loading;  // an expired task that is being loaded so that it can be ended
@@ -60,8 +61,8 @@ struct ExpiryState {
 struct PurgeCleanup {
   bool is_running = false;
   Sequence next = 0;  // all tasks with lower sequences have been erased
-  // The most tasks to erase in the next step. It shrinks when tasks that were loaded for a step are
-  // evicted before they are erased, which shows that the cache is too small for so many.
+  // The most tasks to erase in the next step. Each step loads its tasks first. If the cache evicts
+  // some of them before they are erased, it is too small for so many, and this number shrinks.
   std::size_t rows_max = 1;
   bool is_query_open = false;
 };
@@ -82,7 +83,7 @@ struct QueueRuntime {
   std::optional<QueueCounters> counters_saved;  // the counters as they were last stored
 
   TokenBucket bucket;  // fills at the throttled rate; see ApplyRate
-  Throttle throttle;   // unused while the queue throttles by key
+  Throttle throttle;   // unused while each key has its own throttle
   Capacity capacity;
   QueueFlows flows;
   QueueTurns turns;
@@ -90,14 +91,14 @@ struct QueueRuntime {
   Responsiveness attempts;  // includes the attempts of tasks that have ended
   std::int32_t attempts_of_live_tasks = 0;
 
-  /// Whether the queue, which has a single flow, must not send until another node has taken over
-  /// (see TaskMachine::WindDown).
+  /// Whether the queue leaves its next task to the node that is about to take over (see
+  /// TaskMachine::WindDown). Only a queue with a single flow uses this flag.
   bool waits_for_next_owner = false;
   /// The next task to be sent, while its body is being loaded.
   std::optional<Sequence> loading_front;
-  // The previous `loading_front`, once its load has finished. If this task is already missing from
-  // memory again, the tasks that were loaded with it may have evicted it from a small cache. It is
-  // then loaded alone.
+  // The previous `loading_front`, once its load has finished. With a small cache, the other tasks
+  // of that load may have evicted this task again. If it is missing, it is therefore loaded alone
+  // the next time.
   std::optional<Sequence> loaded_front;
 
   ExpiryState expiry;
@@ -123,15 +124,16 @@ struct QueueRuntime {
   /// Returns whether any key has settings. Flow control then stays on, because the settings would
   /// otherwise not apply to the key's tasks.
   [[nodiscard]] bool has_key_settings() const { return counters.configured_key_count > 0; }
-  /// Returns whether the queue's settings permit flow control. A queue that sends one task at a
-  /// time must opt in, because people rely on its order.
+  /// Returns whether the queue's settings permit flow control. A queue with a concurrency limit of
+  /// one must opt in, because people rely on such a queue to send its tasks in order.
   [[nodiscard]] bool allows_flow_control() const {
     return has_key_settings() || options.flow_mode == FlowMode::kOn ||
            (options.flow_mode == FlowMode::kAutomatic &&
             queue.config.rate.max_concurrent_dispatches > 1);
   }
-  /// Returns whether flow control is in effect. If it has been turned off, the remaining flows take
-  /// turns in a single priority class (see flow.h), and share the queue's throttle.
+  /// Returns whether flow control is in effect. If it has been turned off, the existing flows are
+  /// still served round robin, but with equal priority (see flow.h) and with the queue's one
+  /// throttle.
   [[nodiscard]] bool uses_flow_control() const { return takes_turns() && allows_flow_control(); }
   [[nodiscard]] bool applies_key_limits() const {
     return takes_turns() && (has_key_settings() || options.flow_mode != FlowMode::kOff);

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Counts how many of a queue's recent losses were redriven, so that the console need not report
-// them as undelivered. It covers the same period as the losses: those of this process, since the
-// last gap of kLossMemory between two of them.
+// Counts how many of a queue's recently lost tasks were redriven, so that the console need not
+// report them as undelivered. A task is lost when it expires or exhausts its attempts. Like the
+// console's count of losses, this count covers only the current process, and starts over after
+// kLossMemory without a loss.
 //
 // Threading: one thread. Failure: none.
 

@@ -49,9 +49,10 @@ struct MachineState {
   /// Returns the time by which tasks, task names and queue reservations expire. Expiry cannot be
   /// undone, so this time leaves out a recent jump of the clock (see core/clock_doubt.h).
   [[nodiscard]] Time sure_now() const { return doubt.Sure(now); }
-  /// Returns the time that decides whether a reserved name can be used again. Unlike sure_now(), it
-  /// trusts a jump from before Start. Such a jump usually just means that the server was off, and a
-  /// client that has waited for the end of a reservation must not be refused.
+  /// Returns the time that decides whether a reserved name can be used again. A client must not be
+  /// refused after it has waited for the end of a reservation. So unlike sure_now(), this time
+  /// includes a jump of the clock from before Start, which usually just means that the server was
+  /// off.
   [[nodiscard]] Time names_now() const { return sure_now() + doubt_at_start; }
   /// Returns the time against which a task's max_retry_duration is checked.
   [[nodiscard]] Time sure_now(const TaskProgress& progress) const {
@@ -71,11 +72,13 @@ struct MachineState {
   /// Whether queues may use the option `jitter`. It is false while the cluster may have nodes that
   /// would drop all options of such a queue.
   bool can_store_jitter = true;
-  /// Whether tasks may keep the URLs and errors of their attempts, and the history their failed
-  /// attempts. It is false while the cluster may have nodes that cannot read such records.
+  /// Whether tasks may keep the URLs and errors of their attempts, and whether the history may keep
+  /// failed attempts. It is false while the cluster may have nodes that cannot read such records.
   bool can_store_attempt_details = true;
 
-  bool is_winding_down = false;  // see TaskMachine::WindDown
+  /// Whether another node is about to take over, so that only quick attempts may start (see
+  /// TaskMachine::WindDown).
+  bool is_winding_down = false;
 
   FlowCache flow_cache;
   Destinations destinations;
@@ -88,8 +91,8 @@ struct MachineState {
   TombstoneSweep tombstones;
   DeadLetterIndex dead_letters;
   OperationIndex operations;
-  /// The most recently deleted queues whose names are not reserved, with the times of their
-  /// deletion. They are only kept to warn that Google would refuse to reuse these names.
+  /// The names and deletion times of recently deleted queues, unless the names are reserved. If a
+  /// client reuses such a name, we warn that Google would refuse it.
   std::deque<std::pair<QueueName, Time>> deleted_queues;
 };
 

@@ -10,7 +10,8 @@
 
 namespace sluice::core {
 
-/// See TaskMachine::Verify.
+/// Returns INTERNAL, naming the first invariant that does not hold, or OK (see
+/// TaskMachine::Verify).
 [[nodiscard]] Status Verify(const MachineState& state);
 
 }  // namespace sluice::core

@@ -6,9 +6,9 @@
 // Further entries are loaded from the ledger in the background, and the schedule may change during
 // such a load.
 //
-// Invariant: every entry of the ledger's schedule that is at or before the bound is in the
-// window, unless its task is in flight or purged. A "complete" window has no bound, and covers
-// the whole schedule.
+// Invariant: up to and including the bound, the window has every entry of the ledger's schedule,
+// except for tasks that are in flight or purged. A "complete" window has no bound, and covers the
+// whole schedule.
 //
 // Threading: one thread. Failure: none. If the answer to a load is out of date, the window drops it
 // and asks for another load.
@@ -61,7 +61,8 @@ class BasicWindow {
   /// Requires: !empty().
   [[nodiscard]] const Entry& front() const { return *entries_.begin(); }
   [[nodiscard]] const absl::btree_set<Entry>& entries() const { return entries_; }
-  /// Returns the bound of the invariant above, or nothing if the window is complete.
+  /// Returns the position up to which the window covers the schedule, or nothing if it covers all
+  /// of it.
   [[nodiscard]] const std::optional<Entry>& bound() const { return bound_; }
   [[nodiscard]] bool is_loading() const { return load_ != Load::kNone; }
 
