@@ -61,7 +61,7 @@ struct PurgeQueue {
   QueueName name;
   bool cancels_attempts = false;  // also abort the queue's attempts in flight
 };
-/// See core::TaskMachine::SetAccessPolicy.
+/// Replaces the queue's IAM policy. See core::TaskMachine::SetAccessPolicy.
 struct SetAccessPolicy {
   QueueName name;
   std::string policy;
@@ -100,7 +100,8 @@ struct AddTasks {
   std::vector<core::BatchTask> tasks;
   bool is_dry_run = false;
   /// For each task id, the history entry that the task copies. A task is left out if its entry is
-  /// gone, so that a replay cannot bring back what was erased after the replay had read it.
+  /// gone. Otherwise a replay could bring back a task that an operator erased while the replay was
+  /// running.
   std::map<std::string, HistoryNumber> originals = {};
 };
 struct ReadHistory {
@@ -119,9 +120,10 @@ struct ListTasks {
 struct ListKeys {
   QueueName queue;
   core::KeySelection selection;
-  /// If this is set, the command instead lists the keys that have a success in the history, in the
-  /// order of their positions and beginning at this one. With `selection.key`, it returns that key
-  /// if the history or the queue knows it. Of the rest of `selection`, only `count_max` applies.
+  /// If this is set, the command instead lists the keys that have a success in the history. They
+  /// come in the order of the history's index, beginning at this position. With `selection.key`, it
+  /// returns that key if the history or the queue knows it. Of the rest of `selection`, only
+  /// `count_max` applies.
   std::optional<KeyPosition> recent_from = std::nullopt;
 };
 /// This command and the next two call the core::TaskMachine methods of the same names.
@@ -136,7 +138,8 @@ struct ChangeKeyTasks {
   core::KeyName name;
   core::KeyTaskChange change;
 };
-/// Returns one page of the schedule that lists a key's tasks. See core::TaskMachine::PlanKeyScan.
+/// Returns one page of a key's schedule, which has an entry for each of its tasks. See
+/// core::TaskMachine::PlanKeyScan.
 struct ScanKey {
   core::KeyName name;
   bool of_unattributed = false;

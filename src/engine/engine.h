@@ -50,15 +50,16 @@ struct Options {
   std::size_t frame_bytes_soft_max = 8u << 20;
   /// The time between frames under load. A full frame is closed sooner (docs/adr/0003).
   Duration busy_frame_interval = absl::Milliseconds(3);
-  /// A frame that nobody waits for stays open this long, so that it can share a later sync.
+  /// If nobody waits for a frame, it stays open this long, so that later changes can share its
+  /// sync.
   Duration unawaited_frame_delay = absl::Milliseconds(20);
   /// Below this many free bytes on the log's device new work is refused (rule 5).
   std::uint64_t free_bytes_reserve = 128u << 20;
   /// Whether the error for a full disk names the largest queues and topics. Any caller can then see
   /// these names.
   bool names_space_holders = false;
-  /// If false, nothing is sent until StartDispatch is called. This keeps a server from using up
-  /// attempts before it finds out that its port is taken.
+  /// If false, nothing is sent until StartDispatch is called. A server can thus bind its port
+  /// first, and uses up no attempts if that fails.
   bool is_dispatching = true;
   /// Whether the clock is virtual, that is, moved by hand. The engine's time then follows at once.
   bool is_time_virtual = false;
@@ -68,8 +69,7 @@ struct Options {
 
 /// Sends task attempts. `Start` must not block. The dispatcher calls `finished` at most once, from
 /// any thread, and never after it was stopped, so stop it before destroying the engine. If
-/// `finished` is never called, the attempt counts as dispatched without a response after the
-/// server's next start.
+/// `finished` is never called, the server's next start treats the attempt as sent but unanswered.
 class Dispatcher {
  public:
   using Finished = absl::AnyInvocable<void(core::AttemptOutcome)>;
@@ -99,7 +99,7 @@ class EngineListener {
   /// Called when some of the task history was removed early, because the disk is filling up.
   virtual void OnHistoryTrimmed(std::uint64_t bytes) = 0;
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& letters) = 0;
-  /// Called again each time that an attempt to read the messages fails.
+  /// Reports messages that cannot be read from the log. It is called again after each failed read.
   virtual void OnUnreadableMessages(const UnreadableMessages& messages) = 0;
   virtual void OnSubscriptionExpired(const core::SubscriptionExpired& expired) = 0;
   virtual void OnQueueWarning(const core::QueueWarning& warning) = 0;
@@ -118,7 +118,7 @@ class EngineListener {
   virtual void OnWorkRemoved(const core::Removal& removal) = 0;
 };
 
-/// The engine's counters since the process started, and its current levels. Each number is exact,
+/// The engine's counters since the process started, and its current state. Each number is exact,
 /// but the numbers may be from slightly different moments.
 struct EngineMetrics {
   std::uint64_t commands = 0;
@@ -200,8 +200,9 @@ class Engine {
 
   [[nodiscard]] virtual EngineMetrics Metrics() const = 0;
 
-  /// Returns a secret random number that never changes for a data directory. It is the source of
-  /// the keys that protect what clients keep across a restart, such as acknowledgement ids.
+  /// Returns a secret random number that never changes for a data directory. Clients keep some
+  /// values across a restart of the server, such as acknowledgement ids. The keys that protect
+  /// these values are derived from this number.
   [[nodiscard]] virtual std::uint64_t identity_key() const = 0;
 
   /// Returns the engine's time, by which schedules, leases and retries are measured. It is never

@@ -19,8 +19,8 @@ namespace sluice::engine {
 using HistoryNumber = std::uint64_t;
 inline constexpr HistoryNumber kHistoryNumberMax = std::numeric_limits<HistoryNumber>::max();
 
-/// The place of a key in the history's index by key, which is sorted by a hash. Different keys can
-/// have the same position.
+/// The history has an index that finds entries by their task's key, and is sorted by a hash of that
+/// key. This is a key's position in the index. Different keys can have the same position.
 using KeyPosition = std::uint32_t;
 
 struct HistoryQuery {
@@ -42,7 +42,8 @@ struct HistoryQuery {
   HistoryNumber first = kHistoryNumberMax;
   std::size_t count_max = std::numeric_limits<std::size_t>::max();
 
-  /// Whether to also find the copies that replays and redrives made of the tasks in `task_ids`.
+  /// Whether to also find the copies of the tasks in `task_ids`. Replays and redrives create such
+  /// copies.
   bool finds_copies = false;
   /// Whether to erase the returned entries, together with the HTTP requests that the history has
   /// kept for them.

@@ -75,8 +75,9 @@ using JobCommand = std::variant<CreateJob, UpdateJob, GetJob, DeleteJob, SetJobP
 
 struct JobOptions {
   core::JobMachine::Limits limits = {};
-  /// Converts a job's message into a Publish command, and validates the message against the schema
-  /// unless that is null. It runs on the lane's thread. Jobs that publish to a topic require it.
+  /// Converts a job's message into a Publish command. If the second argument is not null, it also
+  /// validates the message against that schema. It runs on the lane's thread. Jobs that publish to
+  /// a topic require it.
   std::function<StatusOr<Publish>(const core::JobMessage&, const core::SchemaCheckNeeded*)>
       make_publish = {};
   /// Returns an error if the dispatcher is certain to refuse the request. The function may be

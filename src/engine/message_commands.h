@@ -89,7 +89,8 @@ struct DeleteSubscription {
 struct DetachSubscription {
   SubscriptionName name;
 };
-/// See core::MessageMachine::ExemptFromExpiration. Returns nothing.
+/// Keeps these subscriptions from expiring, in place of any earlier list. Returns nothing. See
+/// core::MessageMachine::ExemptFromExpiration.
 struct ExemptFromExpiration {
   std::vector<SubscriptionName> names;
 };
@@ -115,8 +116,9 @@ struct ModifyAckDeadlines {
   std::vector<Duration> extensions;  // one extension for all ids, or one for each id
 };
 
-/// Makes messages available again that were delivered to the front but never sent to the client.
-/// This does not count as a failed delivery. The result is an AckReport, as for ModifyAckDeadlines.
+/// Takes back messages that the front received but never sent to the client, so that they can be
+/// delivered again. This does not count as a failed delivery. The result is an AckReport, as for
+/// ModifyAckDeadlines.
 struct ReturnMessages {
   SubscriptionName name;
   std::vector<core::AckId> ids;
@@ -147,9 +149,9 @@ struct SetStreamLease {
   core::ReceiverId stream = 0;
   Duration lease;
 };
-/// Gives flow-control credit back to a stream, by reporting that `bytes` of the messages given to
-/// the sink were written to the client. MessagePayload::SizeOf defines how bytes are counted.
-/// Without this command, a stream stalls after a few megabytes.
+/// Reports that the StreamSink has written `bytes` bytes of messages to the client, so that the
+/// stream can get more messages. MessagePayload::SizeOf defines how bytes are counted. Without this
+/// command, a stream stalls after a few megabytes.
 struct StreamWritten {
   core::ReceiverId stream = 0;
   std::size_t bytes = 0;

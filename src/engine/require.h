@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// For reads that must succeed: without a record the engine would give wrong replies, so a failure
-// ends the process.
+// Ends the process if a read of a record fails, because the engine would give wrong replies without
+// that record.
 
 #include <string_view>
 #include <utility>

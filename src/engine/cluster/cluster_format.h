@@ -16,24 +16,35 @@ namespace sluice::engine {
 
 inline constexpr std::uint32_t kFormatWithTraces = 2;
 inline constexpr std::uint32_t kFormatWithResponses = 4;
-inline constexpr std::uint32_t kFormatWithIdBlocks = 5;  // see Lane::BeginIdsIfAllowed
-inline constexpr std::uint32_t kFormatWithFlows = 5;     // see core::TaskMachine::AllowFlowRecords
+/// From this format on, each start begins a new range of task and message ids (see
+/// Lane::BeginIdsIfAllowed).
+inline constexpr std::uint32_t kFormatWithIdBlocks = 5;
+/// Flow control begins with this format (see core::TaskMachine::AllowFlowRecords).
+inline constexpr std::uint32_t kFormatWithFlows = 5;
 /// The task history and signed tasks both begin with this format.
 inline constexpr std::uint32_t kFormatWithHistory = kFormatWithFlows;
-/// Releases without jobs refuse frames of this format, so such a release cannot overlook a job.
+/// Recurring jobs begin with this format. Releases that do not know jobs refuse its frames, so they
+/// cannot silently ignore a job.
 inline constexpr std::uint32_t kFormatWithJobs = kFormatWithIdBlocks;
-// The records of messages that nothing needs any more, messages that were moved into the store, and
-// gaps in the log (docs/adr/0032) all begin with kFormatWithIdBlocks.
-inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;  // see TaskHistory
+// Three features of log compaction (docs/adr/0032) also begin with kFormatWithIdBlocks: records
+// that list unneeded messages, moving messages into the store, and gaps in the log.
+
+/// From this format on, the history stores HTTP requests apart from its entries (see TaskHistory).
+inline constexpr std::uint32_t kFormatWithSeparateRequests = 6;
 inline constexpr std::uint32_t kFormatWithDeadLetterKeys = 6;
-inline constexpr std::uint32_t kFormatWithKeyRecords = 6;  // see core::TaskMachine::AllowKeyRecords
+/// The stored settings and health of keys begin with this format (see
+/// core::TaskMachine::AllowKeyRecords).
+inline constexpr std::uint32_t kFormatWithKeyRecords = 6;
 /// Before this format, a job's skipped runs and its position in its schedule are not stored, so
 /// they last only until the next failover.
 inline constexpr std::uint32_t kFormatWithJobSkips = 6;
-inline constexpr std::uint32_t kFormatWithJitter = 7;  // see core::TaskMachine::AllowJitter
-/// Before this format, erasing a key does not start a sweep (space/eraser.h).
+/// The queue option `jitter` begins with this format (see core::TaskMachine::AllowJitter).
+inline constexpr std::uint32_t kFormatWithJitter = 7;
+/// Before this format, erasing a key does not start the sweep that removes its bytes from the disk
+/// (space/eraser.h).
 inline constexpr std::uint32_t kFormatWithErasures = 7;
-/// See core::TaskMachine::AllowAttemptDetails.
+/// From this format on, the URLs and errors of attempts are stored, and the history keeps failed
+/// attempts (see core::TaskMachine::AllowAttemptDetails).
 inline constexpr std::uint32_t kFormatWithAttemptDetails = 7;
 static_assert(kFormatWithJitter == journal::kFormatNewest);
 

@@ -2,9 +2,10 @@
 #pragma once
 
 // One node of a cluster, as the server sees it. A node begins as a standby, which is like a server
-// that has not finished starting: it copies frames from the journal to its own log and store. Once
-// its claim to be the owner is accepted, TakeOver returns an ordinary engine whose frames go
-// through the journal. An owner cannot turn back into a standby; it has to restart.
+// that has not finished starting: it copies frames from the journal to its own log and store. To
+// become the owner, it writes a claim to the journal. Once that claim is accepted, TakeOver returns
+// an ordinary engine whose frames go through the journal. An owner cannot turn back into a standby;
+// it has to restart.
 //
 // Threading: any thread may call the node. Within ClusterListener::OnChanged, only `view` and
 // `repair_state` may be called.
@@ -38,18 +39,18 @@ class ClusterNode {
     /// The cluster to which the data is known to belong, or 0 if that is unknown. With 0, damaged
     /// data makes Open fail. Otherwise the node starts and reports the damage to the cluster.
     std::uint64_t cluster_id = 0;
-    /// The names of the shared values (see ReadShared) that a server does not update while it runs
-    /// without a cluster. They may be out of date afterwards, so they are deleted when that
-    /// server's data joins a cluster.
+    /// Shared values are small values that an owner stores for later owners (see ReadShared). A
+    /// server does not update the values named here while it runs without a cluster. They may then
+    /// be out of date, so they are deleted when that server's data joins a cluster.
     std::vector<std::string> outdated_when_alone = {};
     /// Damage that the caller has already found in the data. If it is set, the store may be null.
     Status damage = {};
   };
 
-  /// Recovers the local data, checks that the journal continues that data (it has the data's last
-  /// frame), and starts to follow the journal. If the journal belongs to the node's cluster but
-  /// does not continue its data, the node opens but is out of sync (see
-  /// ClusterView::replica_state). The listener may be called before Open returns.
+  /// Recovers the local data, checks that the journal has the data's last frame, and starts to read
+  /// the journal from there. If the journal belongs to the node's cluster but cannot bring the data
+  /// up to date, the node opens but is out of sync (see ClusterView::replica_state). The listener
+  /// may be called before Open returns.
   /// Errors: DATA_LOSS or FAILED_PRECONDITION, with a message that says what to do. UNAVAILABLE if
   /// the journal cannot be read.
   static StatusOr<std::unique_ptr<ClusterNode>> Open(const journal::MemberOptions& member,
@@ -76,8 +77,9 @@ class ClusterNode {
   /// Errors: those of Engine::Open.
   virtual StatusOr<std::unique_ptr<Engine>> TakeOver() = 0;
 
-  // These methods give access to journal::Member, which documents them. All except `repair_state`
-  // may block while a standby writes to its disk.
+  // These methods serve the repair of a cluster. They call the methods of the same names in
+  // journal::Member, which documents them. All except `repair_state` may block while a standby
+  // writes to its disk.
 
   [[nodiscard]] virtual journal::RepairState repair_state() const = 0;
   [[nodiscard]] virtual journal::LocalData data() const = 0;

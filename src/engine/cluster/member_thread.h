@@ -2,9 +2,9 @@
 #pragma once
 
 // The thread that runs a node's part of the cluster protocol (journal::Member), and the methods
-// through which other threads use that member. Until the node is elected, this thread passes frames
-// from the journal to the standby. After the election, it passes frames from the engine to the
-// journal.
+// through which other threads use that member. While the node is a standby, this thread passes
+// frames from the journal to the Standby object. Once the node is elected as the owner, it passes
+// frames from the engine to the journal.
 //
 // Threading: any thread may call it. Within ClusterListener::OnChanged, only `view` and
 // `repair_state` may be called.
@@ -46,7 +46,8 @@ class MemberThread final : public Replication,
                std::unique_ptr<Standby> standby);
   ~MemberThread() { Stop(); }
 
-  /// Starts the thread, and blocks until it is known whether the journal continues `data`.
+  /// Starts the thread, and blocks until it is known whether the journal has the last frame of
+  /// `data`. The node needs that frame to continue.
   /// Errors: those of ClusterNode::Open.
   Status Start(const journal::LocalData& data);
   void Stop();

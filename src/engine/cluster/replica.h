@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The local log and store of a standby. A replica continues where recovery ended, using frames from
-// the journal. The server and the simulator both use this class.
+// The local log and store of a standby. A replica starts with the data that was recovered at
+// startup, and adds the frames that arrive from the journal. The server and the simulator both use
+// this class.
 //
 // A frame reaches the store only after the log is synced (ARCHITECTURE.md, rule 1). After a power
 // cut the node may therefore be at an earlier position, from which it reads the journal again.
@@ -31,7 +32,7 @@ class Replica {
   /// Appends a frame from the journal to the log. The cluster protocol must have accepted the frame
   /// as valid.
   Status AppendFrame(const journal::Position& position, std::string_view frame);
-  /// Syncs the log, and then applies the frames that were appended by AppendFrame to the store.
+  /// Syncs the log, and then applies the newly appended frames to the store.
   Status Sync();
   [[nodiscard]] bool is_synced() const { return unapplied_.empty(); }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface through which the engine of a cluster's owner replicates its frames and checks its
-// lease, the time for which it is sure to remain the owner. An engine on a single machine has no
-// Replication.
+// On a cluster's owner, the engine uses this interface to replicate its frames and to check its
+// lease. The lease is the time for which the node is sure to remain the owner. An engine on a
+// single machine has no Replication.
 //
 // Threading: the committer (threads/committer.h) calls Send, AwaitAccepted and OnSealed. Any thread
 // may call the other methods.
@@ -35,7 +35,7 @@ class Replication {
   /// Returns the position of the frame that was sent, or nothing if the journal has not accepted
   /// the frame within `timeout`.
   virtual std::optional<journal::Position> AwaitAccepted(Duration timeout) = 0;
-  /// Reports that all frames whose positions AwaitAccepted has returned are on this node's disk.
+  /// Reports that this node's disk has every frame that AwaitAccepted has confirmed so far.
   virtual void OnSealed() = 0;
 
   /// Whether it is certain that no other node is the owner at the monotonic time `passed` (see

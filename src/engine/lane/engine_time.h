@@ -12,9 +12,9 @@
 //
 // Jobs need the wall clock itself, so they use clock(), which follows a step backwards at once.
 //
-// After the engine's time has followed a jump, it is "in doubt" until the clock has been steady for
-// kDoubtHold. Meanwhile, the skipped time does not count towards expiry that cannot be undone (see
-// core::ClockDoubt).
+// A jump ahead may be a mistake even after the engine's time has followed it. The skipped time is
+// therefore "in doubt" until the clock has been steady for kDoubtHold. Meanwhile, the skipped time
+// does not count towards expiry that cannot be undone (see core::ClockDoubt).
 //
 // Threading: one thread. The class reads no clock itself.
 
@@ -41,7 +41,7 @@ class EngineTime {
   struct Past {
     /// The last engine time that was recorded. The Unix epoch means that the data is new.
     Time last = absl::UnixEpoch();
-    /// The reserved task names that had expired by this time have been deleted.
+    /// The time up to which expired reservations of task names have been deleted.
     Time names_deleted_until = absl::UnixEpoch();
   };
   void Start(const Past& past, const env::ClockReading& reading);
@@ -67,8 +67,8 @@ class EngineTime {
 
   /// Returns what the wall clock is expected to show when the engine's time is `time`.
   [[nodiscard]] Time ClockAt(Time time) const { return time - (now_ - wall_); }
-  /// Converts a wall clock time, in the future or up to a few seconds ago, into the engine's time.
-  /// The result equals `wall` unless the clock was set back.
+  /// Converts a wall clock time into the engine's time. `wall` may be in the future, or up to a few
+  /// seconds in the past. The result equals `wall` unless the clock was set back.
   [[nodiscard]] Time WhenClockSays(Time wall) const;
 
  private:

@@ -2,8 +2,8 @@
 #pragma once
 
 // The part of a lane that runs the state machine of jobs. It puts the machine's records into the
-// open frame (the frame being filled) and its HTTP requests into the outbox, and publishes its
-// messages through the message machine.
+// open frame (the frame being filled). HTTP requests of jobs go into the outbox, and their messages
+// are published through the message machine.
 //
 // Threading: only the lane's thread uses it.
 // Ownership: the constructor's arguments must outlive it.
@@ -59,10 +59,10 @@ class JobLane final : private core::JobHost {
   MessageLane& messages_;
   const LaneContext context_;
   core::JobMachine machine_;
-  /// Whether jobs are scheduled by the engine's time instead of the wall clock, as they were by the
-  /// releases that wrote version 1 of the job progress record. It is set if jobs with a record of
-  /// that version are found while the engine's time is far ahead of the clock. The jobs then keep
-  /// their stored times until one of them runs or is changed.
+  /// Whether jobs are scheduled by the engine's time instead of the wall clock. Earlier releases
+  /// did this, and wrote version 1 of the job progress record. The flag is set if recovery finds
+  /// such records while the engine's time is far ahead of the clock. The jobs then keep their
+  /// stored times until one of them runs or is changed.
   bool uses_engine_time_ = false;
   bool has_progressed_ = false;
 };

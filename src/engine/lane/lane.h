@@ -2,8 +2,8 @@
 #pragma once
 
 // A lane runs the state machines of tasks (task_lane.h), messages (message_lane.h) and jobs
-// (job_lane.h). This class holds what they share: the open frame, which collects changes for the
-// next write to the log, the time, the outbox and the pending reads. It also refuses new work when
+// (job_lane.h). This class holds what they share: the time, the outbox, the pending reads, and the
+// open frame, which collects changes for the next write to the log. It also refuses new work when
 // space is low.
 //
 // Nothing leaves before it is durable (ARCHITECTURE.md, rule 2): replies, attempts and deliveries
@@ -52,7 +52,8 @@ struct LaneOptions {
   std::size_t frame_bytes_soft_max = 8u << 20;
   /// The lane takes no more commands while this many reads are pending.
   std::size_t reads_max = 10'000;
-  /// New work is refused while the changes that the store does not have yet exceed this size.
+  /// The limit on the size of the changes that have not reached the store yet. Above it, new work
+  /// is refused.
   std::size_t overlay_bytes_max = 256u << 20;
   /// Whether the clock is virtual, that is, moved by hand and never wrong.
   bool is_time_virtual = false;
@@ -72,7 +73,8 @@ class Lane {
   /// Errors: those of reading and decoding the records.
   Status Recover(const Checkpoint& checkpoint, const env::ClockReading& clock);
 
-  /// Runs one command; `done` is called when its reply may leave. Requires: WantsCommands().
+  /// Runs one command. `done` gets the reply once the changes behind it are durable. Requires:
+  /// WantsCommands().
   /// May move from `command` and `done`.
   void Handle(Command&& command, Done&& done, const env::ClockReading& clock);
   /// Returns false while the open frame is full or too many reads are pending. The caller should
@@ -87,7 +89,7 @@ class Lane {
 
   /// Makes sure that there is another frame, even if nothing changes.
   void RequestFrame();
-  /// Writes a record that belongs to none of the state machines, and calls `done` when it is
+  /// Writes a record for a caller outside the state machines, and calls `done` when the record is
   /// durable.
   void PutRecord(std::string key, std::string value, Outbox::Action done);
 
@@ -124,15 +126,15 @@ class Lane {
   void set_space_holders(std::string holders) { space_holders_ = std::move(holders); }
   [[nodiscard]] TaskHistory& history() { return tasks_.history(); }
 
-  /// Holds back attempts and pushes until StartDispatch is called. Attempts that a command
-  /// explicitly asks for are still sent.
+  /// Holds back attempts and pushes until StartDispatch is called. An attempt is still sent if a
+  /// command such as RunTask explicitly asks for it.
   void HoldDispatch();
   void StartDispatch(const env::ClockReading& clock);
   /// Prepares the hand-over to another node. If `sends_quick` is true, the lane from now on starts
   /// only requests that will most likely end within a second. If it is false, the lane starts none.
   void WindDown(bool sends_quick);
-  /// Whether an attempt or push that began before the last WindDown is still in flight. Any attempt
-  /// of a job counts too.
+  /// Whether the hand-over still has requests to wait for. These are the attempts and pushes that
+  /// began before the last WindDown, and all attempts of jobs.
   [[nodiscard]] bool HasAwaitedRequests() const;
   /// Whether an attempt or push in flight began less than `age` ago.
   [[nodiscard]] bool HasRequestsYoungerThan(Duration age) const;
@@ -140,7 +142,7 @@ class Lane {
   [[nodiscard]] bool has_open_requests() const {
     return in_flight() > 0 || messages_.machine().has_open_pushes();
   }
-  /// Holds dispatch permanently and ends background work, for a graceful stop.
+  /// Permanently stops starting attempts and pushes, and ends background work, for a graceful stop.
   void StopDispatch();
   /// Ends the pulls that are waiting for messages. They fail with UNAVAILABLE, except after
   /// WindDown, when they get an empty reply.

@@ -26,7 +26,7 @@ class LaneHost {
   virtual void Commit(Frame frame) = 0;
   /// Starts a read from disk. The host passes the result to Lane::OnRead.
   virtual void Read(ReadRequest request) = 0;
-  /// Sends an attempt whose start is durable. The host passes the outcome to
+  /// Sends an attempt. The record of its start is durable by now. The host passes the outcome to
   /// Lane::OnAttemptFinished.
   virtual void StartAttempt(core::StartAttempt attempt) = 0;
   /// Aborts the queue's attempts in flight. The host still reports an outcome for each of them.
@@ -35,9 +35,9 @@ class LaneHost {
   /// passes the outcome to Lane::OnPushFinished.
   virtual void StartPush(core::StartPush push) = 0;
   /// Returns false while another node may have taken over. Nothing leaves the lane meanwhile, not
-  /// even the reply to a read, and the time does not count against the leases of messages. The host
-  /// calls Lane::FinishRound when the node is sure of its ownership again. `passed` is a monotonic
-  /// time (see env::ClockReading).
+  /// even the reply to a read, and no lease of a message expires. The host calls Lane::FinishRound
+  /// when the node is sure of its ownership again. `passed` is a monotonic time (see
+  /// env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
   /// The newest data format that every node of the cluster can read, and that the lane may
   /// therefore write. It can rise while the lane runs.

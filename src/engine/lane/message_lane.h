@@ -50,7 +50,8 @@ class MessageLane {
   std::vector<TopicMessages> CloseFrame() { return ledger_.CloseFrame(); }
   void OnApplied(FrameNumber frame) { ledger_.cache().OnApplied(frame); }
 
-  /// See Lane::EndWaitingPulls.
+  /// Ends the pulls that are waiting for messages. They get an empty reply if `is_hand_over` is
+  /// set, and UNAVAILABLE otherwise (see Lane::EndWaitingPulls).
   void EndWaitingPulls(bool is_hand_over);
   void HoldPushes() { machine_.HoldPushes(); }
   void WindDown() { machine_.WindDown(); }
@@ -101,13 +102,14 @@ class MessageLane {
   absl::flat_hash_map<std::uint64_t, Done> seeks_;
   /// The commands that need messages from disk. They run again after the next load.
   std::vector<WaitingCommand> cold_;
-  // The loads that failed, each with the time at which the machine is told that it has finished.
-  // The delay keeps the machine from retrying the load at once.
+  // The loads that failed. To keep the machine from retrying at once, it learns of the end of each
+  // load only at the time given here.
   std::deque<std::pair<Time, core::LoadMessages>> unreadable_;
   /// The topic and last message of the latest lost range, so that a long range is reported once.
   std::pair<core::Incarnation, core::MessageSequence> lost_through_;
-  // For each search by time, the first matching message that the store did not have yet when the
-  // search began. It is the result if the store has no match. The key is the id of the query.
+  // A search by time reads the store, which lacks the newest messages. So when a search begins, we
+  // note the first match among those newest messages here, under the id of the query. It is the
+  // result if the store has no match.
   absl::flat_hash_map<std::uint64_t, std::optional<core::MessageSequence>> first_unstored_;
 
   MessageStats stats_;

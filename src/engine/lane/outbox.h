@@ -2,8 +2,9 @@
 #pragma once
 
 // Holds the replies, attempts and deliveries of a lane until the changes behind them are durable
-// (ARCHITECTURE.md, rule 2). Each entry waits for the last frame that had a change when the entry
-// was added, because the entry may depend on that change. The entries of a frame leave together.
+// (ARCHITECTURE.md, rule 2). An entry may depend on any change that was made before it was added,
+// so it waits for the frame with the latest of these changes. The entries of a frame leave
+// together.
 //
 // Threading: only the lane's thread uses it.
 // Ownership: the overlay and the host must outlive it.

@@ -56,7 +56,8 @@ class PendingReads {
   PendingReads(const Overlay& overlay, LaneHost& host) : overlay_(overlay), host_(host) {}
 
   void Request(decltype(ReadRequest::what) what, PendingRead pending);
-  /// Requests a read whose continuation needs nothing but the read itself.
+  /// Requests a read, and keeps a copy of `read` as the pending work that Take will return. Use it
+  /// if handling the result needs only the original request.
   template <typename Read>
   void Request(const Read& read) {
     Request(read, read);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Adds the publish time of the oldest unacknowledged message to the statistics of subscriptions
-// before they are sent. This needs a read if that message is no longer in memory, because only the
-// store then knows its publish time.
+// Completes the statistics of subscriptions before they are sent, by adding the publish time of
+// each subscription's oldest unacknowledged message. This needs a read if that message is no longer
+// in memory, because only the store then knows its publish time.
 //
 // Threading: only the lane's thread uses it.
 // Ownership: `reads` and `outbox` must outlive it.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The part of a lane that runs the commands of the task service. If a command needs a cold record,
-// one that is not in memory, it has the record read and runs the command again. It also turns the
-// effects of the state machine into reads and attempts.
+// The part of a lane that runs the commands of the task service. A record is "cold" if it is not in
+// memory. If a command needs a cold record, this class requests a read and then runs the command
+// again. It also turns the effects of the state machine into reads and attempts.
 //
 // Threading: only the lane's thread uses it.
 // Ownership: the ledger and the objects in the context must outlive it.
@@ -32,7 +32,8 @@ class TaskLane {
   /// Loads the state from the store and starts the machine.
   /// Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store, const Checkpoint& checkpoint);
-  /// See Lane::Handle. Requires: `command` is neither a MessageCommand nor a JobCommand.
+  /// Runs one command, and puts its reply into the outbox (see Lane::Handle).
+  /// Requires: `command` is neither a MessageCommand nor a JobCommand.
   void Handle(Command&& command, Done&& done);
   void OnRead(PendingTaskRead& pending, ReadResult& result);
   void OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome);
@@ -44,7 +45,7 @@ class TaskLane {
   void HoldDispatch() { is_dispatching_ = false; }
   void WindDown() { machine_.WindDown(); }
   void StartDispatch() { is_dispatching_ = true; }
-  /// Holds dispatch permanently and ends background work.
+  /// Holds back attempts permanently, and ends background work.
   void StopDispatch() {
     HoldDispatch();
     is_stopping_ = true;
@@ -82,11 +83,13 @@ class TaskLane {
   /// Moves the task out of `create`, unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);
-  /// Removes the tasks whose originals are no longer in the history.
+  /// Removes a task from a replay if the history entry that it copies has been erased.
   void DropCopiesOfErased(AddTasks& add);
-  /// Asks every node to remove deleted records from its disk (space/eraser.h).
+  /// Raises the stored count of erasures. This makes every node remove the bytes of erased records
+  /// from its disk (space/eraser.h).
   void CountErasure();
-  /// Whether the schedule time means the same on the client's clock and in the engine's time.
+  /// Whether the task's schedule time can be used as it is. Clients give wall clock times, which
+  /// must be converted if the engine's time differs from that clock.
   [[nodiscard]] bool IsScheduleKept(const core::NewTask& task) const;
   /// Runs `work` with reads that wait for the disk if necessary. Use it for records that a
   /// background read has just brought into memory. Otherwise a small cache could evict them first,

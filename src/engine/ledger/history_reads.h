@@ -25,8 +25,8 @@ struct HistoryRead {
   std::vector<HistoryBucket> request_buckets;
 };
 
-/// Fills in the key ranges and the buckets (groups of consecutive entries; see task_history.h) that
-/// the query in `read` has to search.
+/// Works out which key ranges and buckets the query has to search, and stores them in `read`. A
+/// bucket is a group of consecutive entries (see task_history.h).
 /// Requires: `read` has at least one queue.
 void PlanHistoryRead(std::span<const HistoryBucket> all, HistoryRead* read);
 

@@ -39,7 +39,8 @@ class MessageCache {
   /// until the next call of a non-const method.
   [[nodiscard]] const core::MessageBatch* Find(core::Incarnation topic,
                                                core::MessageSequence sequence) const;
-  /// Returns the first message published at or after `time` whose location is not in the store yet.
+  /// Searches the newest messages, which the store does not know of yet. Returns the first of them
+  /// that was published at or after `time`.
   [[nodiscard]] std::optional<core::MessageSequence> FirstUnstored(core::Incarnation topic,
                                                                    Time time) const;
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads messages from the log, at the locations that the store has recorded. Messages whose
-// location is not in the store yet are in the message cache instead, and the lane combines both
-// sources.
+// Reads messages from the log, at the locations that the store has recorded. The store does not
+// have the locations of the newest messages yet, so the lane takes those messages from the message
+// cache.
 //
 // Threading: the reads run on a thread of the reader pool, and use only the store and the log.
 // Failure: a store that cannot be read ends the process. An error of the log is returned.
@@ -44,7 +44,7 @@ struct UnreadableMessages {
   bool is_lost = false;
 };
 
-/// Whether a read of the log that failed in this way would fail again.
+/// Whether this error from reading the log is permanent, so that a retry would fail too.
 [[nodiscard]] inline bool IsDamage(const Status& failure) {
   return absl::IsDataLoss(failure) || absl::IsNotFound(failure) || absl::IsOutOfRange(failure);
 }

@@ -6,9 +6,9 @@
 // The open frame is the frame that is being filled. If a key changes several times in one frame,
 // only the last value is written.
 //
-// A task causes about twenty changes, but few of the keys are ever scanned here. So the keys are
-// kept in a hash table. The keys of a family (those with the same first byte) are sorted only when
-// CaptureRange copies a range of that family.
+// The keys are kept in a hash table, because writes are frequent and range scans are rare: a task
+// causes about twenty changes, and few of them are ever scanned here. The keys of a family (those
+// with the same first byte) are sorted only when CaptureRange copies a range of that family.
 //
 // Threading: only the lane's thread uses it. A `Capture` is a copy and may go to another thread.
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Chooses how many bytes a load of messages reads from the log. The size doubles as long as the
-// subscription that works through a backlog uses everything that was loaded for it. If the cache
-// evicts messages before they are used, the size falls to the amount that was used. The loads of
-// all backlogs together therefore settle at what the cache can hold, whatever else passes through
-// the cache.
+// Chooses how many bytes a load of messages reads from the log. While a subscription works through
+// a backlog, the size doubles each time that it uses all of the previous load. If the cache evicts
+// messages before they are used, the size falls to the amount that was used. The loads of all
+// backlogs together therefore settle at what the cache can hold, whatever else passes through the
+// cache.
 //
-// A backlog is recognized by its position: a load continues an earlier load if it begins within
-// that load or shortly after it.
+// Loads do not name their subscription, so we match them by position. A load belongs to the same
+// backlog as an earlier load if it begins within that load or shortly after it.
 //
 // Threading: only the lane's thread uses it.
 

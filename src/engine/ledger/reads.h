@@ -36,7 +36,8 @@ struct ListRead {
   std::size_t count_max = 0;
 };
 
-/// Reads records that a command did not find in memory, which brings them into the store's cache.
+/// Brings records into the store's cache by reading them, after a command did not find them in
+/// memory.
 struct WarmRead {
   std::vector<std::string> keys;
 };

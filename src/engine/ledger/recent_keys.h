@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds the keys of a queue that have a successful delivery in the history. A healthy key has no
-// record of its own, because a million keys that are used once must not fill the store. So this
-// read walks through the history's index by key instead. It runs on a thread of the reader
-// pool (reads.h).
+// Finds the keys of a queue that have a successful delivery in the history. It walks through the
+// history's index of keys, because a healthy key has no record of its own. Otherwise a million keys
+// that are each used once would fill the store. It runs on a thread of the reader pool (reads.h).
 //
 // Failure: a store that cannot be read ends the process.
 
@@ -25,7 +24,8 @@ struct RecentKeyRead {
   /// If this is not empty, the result has exactly this key, whether or not it has had a success.
   std::string key;
   KeyPosition first = 0;
-  /// Keys with the same position are always on one page, which may then have more than this.
+  /// The most keys on a page. A page may exceed this, because keys with the same KeyPosition always
+  /// stay together.
   std::size_t count_max = 1;
   Time since;                          // older entries are past the retention
   std::vector<HistoryNumber> buckets;  // the buckets of entries, newest first

@@ -5,9 +5,9 @@
 // entries are grouped into buckets. Only the list of buckets is in memory, and a bucket is removed
 // as a whole (docs/adr/0031).
 //
-// The HTTP requests of the tasks are stored in separate buckets. When space is short, entries and
-// requests are each entitled to half of it. A request never outlives its entry, because it can only
-// be read or erased through that entry.
+// The HTTP requests of the tasks are stored in separate buckets. When the history reaches its size
+// limit, entries and requests are each entitled to half of that size. A request never outlives its
+// entry, because it can only be read or erased through that entry.
 //
 // Threading: only the lane's thread uses it.
 // Ownership: the overlay must outlive it.

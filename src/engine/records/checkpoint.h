@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Defines the checkpoint, which holds the counters and times that each frame contains besides its
-// changes. Also defines the store's meta record, which says up to which frame the store is current.
+// Defines the checkpoint: the engine's counters and times, which every frame contains in addition
+// to its changes. Also defines the store's meta record, which says up to which frame the store is
+// current.
 //
 // Threading: any thread may call these pure functions.
 // Failure: decoders return the errors that task_records.h describes.
@@ -31,9 +32,9 @@ struct Checkpoint {
   /// The next incarnation (unique number) for a topic, a subscription or a subscription's delivery
   /// state. Queues are numbered separately, by `next_incarnation`.
   core::Incarnation next_message_incarnation = 1;
-  /// The lowest number from which on no ids of tasks or messages have been reserved (id_blocks.h).
-  /// Zero means that there are no id blocks, and that the checkpoint is written in the format of
-  /// earlier releases.
+  /// All ids of tasks and messages that have been reserved so far are below this number
+  /// (id_blocks.h). Zero means that there are no id blocks, and that the checkpoint is written in
+  /// the format of earlier releases.
   std::uint64_t next_id = 0;
 };
 

@@ -19,8 +19,8 @@
 namespace sluice::engine {
 
 /// Adds the record of the journal position to `batch`. `position` is already encoded. `epoch` is
-/// the count of server starts, from the checkpoint of the same frame. It lets ReadLocalData notice
-/// that a server has since run on the data without its cluster.
+/// the count of server starts, from the checkpoint of the same frame. If a server later runs on
+/// this data outside the cluster, the count changes, and ReadLocalData notices that.
 void PutJournalPosition(std::string_view position, std::uint64_t epoch, store::Batch* batch);
 /// Reads how far the store has followed the journal. Once a server has run on the data without its
 /// cluster, the data no longer has a position.

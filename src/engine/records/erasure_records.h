@@ -2,8 +2,9 @@
 #pragma once
 
 // The two records that say whether erased data is still on a node's disk (docs/format/records.md).
-// The lane counts erasures in a record that all nodes share. Each node notes in a record of its own
-// how many of them it has removed from its disk (space/eraser.h).
+// The lane counts erasures in a record that all nodes share. Each node then removes the erased
+// bytes from its disk in a "sweep" (space/eraser.h), and notes in a record of its own how many
+// erasures it has covered.
 //
 // Threading: any thread that may use the store may call these functions.
 // Failure: readers return the errors of the store, and those that task_records.h describes.

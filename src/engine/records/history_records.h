@@ -15,9 +15,9 @@
 
 namespace sluice::engine {
 
-/// A bucket holds either consecutive entries of all queues, with their indexes, or the HTTP
-/// requests of the tasks in consecutive entries. Entries are grouped in this way so that a single
-/// range deletion can remove many of them.
+/// The history is grouped into buckets, so that a single range deletion can remove many entries. A
+/// bucket covers consecutive entries of all queues. It holds either these entries with their
+/// indexes, or the HTTP requests of their tasks.
 struct HistoryBucket {
   enum class Kind : std::uint8_t {
     kCombined,  // entries that contain their requests

@@ -37,8 +37,8 @@ struct IdSources {
 /// data has no record of them.
 [[nodiscard]] std::uint64_t FirstIdOfProcess(const IdSources& sources);
 
-/// Writes the record of a block. Every frame that uses a block writes it again, so that no id
-/// changes if an operator accepts the loss of an earlier frame.
+/// Writes the record of a block. The record is written again in every frame that uses the block.
+/// Ids thus stay the same even if an earlier frame is lost and an operator accepts that loss.
 void WriteIdBlock(core::Incarnation owner, const core::IdBlock& block, Overlay* overlay);
 
 /// Visits the blocks of each owner in ascending order.

@@ -10,15 +10,15 @@
 //     c.Time(thing.create_time);
 //   }
 //
-// which a RecordEncoder and a RecordDecoder both run. A field that was added in a later version of
-// the record goes behind a test such as `if (c.version() >= 2)`. Fields is found by
+// which a RecordEncoder and a RecordDecoder both run. If a later version of the record adds a
+// field, put that field behind a test such as `if (c.version() >= 2)`. Fields is found by
 // argument-dependent lookup, so it must be in this namespace and not in an unnamed one. Declare it
 // `static`, which lets the compiler inline it. Only .cc files that define records should include
 // this header.
 //
 // Threading: the same rules apply as for ByteWriter and ByteReader.
-// Failure: a decoder does not stop at the end of its input, where it reads zeros, nor at a value
-// that no encoder writes. DecodeRecord returns DATA_LOSS afterwards in both cases.
+// Failure: a decoder does not stop at an error. Past the end of its input it reads zeros, and after
+// an invalid value it continues. In both cases, DecodeRecord then returns DATA_LOSS.
 
 #include <algorithm>
 #include <cstddef>

@@ -75,7 +75,8 @@ void Fields(Codec& c, FieldRef<Codec, core::PastAttempt> attempt) {
 
 enum class StoredText : std::uint8_t { kNone, kRepeated, kNew };
 
-/// Stores `text`, or only a mark if it equals `latest`, the last text before it that is not null.
+/// Stores `text`. If it equals `latest`, only a mark is stored. `latest` is the most recent earlier
+/// text that was not null.
 inline void TextFields(RecordEncoder& c, const core::SharedText& text, core::SharedText& latest) {
   if (text == nullptr) return c.AnyEnum(StoredText::kNone);
   if (core::AreEqual(text, latest)) return c.AnyEnum(StoredText::kRepeated);

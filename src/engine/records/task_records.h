@@ -38,8 +38,8 @@ namespace sluice::engine {
 [[nodiscard]] std::string EncodeFlow(const core::FlowRecord& flow);
 [[nodiscard]] StatusOr<core::FlowRecord> DecodeFlow(std::string_view value);
 
-/// These two functions return the store keys of a task's schedule entry and of a flow's turn, which
-/// is the time at which the queue next looks at the tasks of one key.
+/// These two functions return the store keys of a task's schedule entry and of a turn. A turn is
+/// the time at which the queue next looks at the tasks of one key.
 [[nodiscard]] std::string ScheduleKeyOf(core::Incarnation queue, const core::TaskBody& body,
                                         Time schedule_time);
 [[nodiscard]] std::string TurnKeyOf(core::Incarnation queue, const core::ScheduleKey& turn);

@@ -41,7 +41,7 @@ struct BackupSource {
   /// The paths of further files to copy if they exist. They must be small, and must only ever be
   /// replaced as a whole.
   std::vector<std::string> others;
-  /// Returns when everything appended to the log before is on disk.
+  /// Blocks until the log is on disk, up to the last frame that was appended before the call.
   std::function<void()> sync_log;
   /// A backup fails rather than leave fewer than this many bytes free on its disk. If it shares a
   /// disk with the log, it must leave twice as many, because below that the server would begin to

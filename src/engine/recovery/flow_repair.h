@@ -14,7 +14,9 @@
 
 namespace sluice::engine {
 
-/// Gives each flow that disagrees with its schedule an exact task count and a turn that is due.
+/// Compares each flow's record with the flow's schedule entries. If the task count or the first
+/// task does not match, this corrects the record. It also moves that flow's turn into the past, so
+/// that the scheduler looks at the flow right after the start.
 /// Requires: the task of every schedule entry exists.
 Status RepairFlows(store::Store& store, const core::Queue& queue);
 

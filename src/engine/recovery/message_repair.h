@@ -14,7 +14,8 @@
 
 namespace sluice::engine {
 
-/// See RepairAfterLoss for the parameters.
+/// `lost` lists the lost parts of the log. Adds a sentence to `warnings` for each kind of record
+/// that was removed or changed (see RepairAfterLoss).
 Status RepairMessages(store::Store& store, const std::vector<log::RecoveryReport::Lost>& lost,
                       std::vector<std::string>* warnings);
 

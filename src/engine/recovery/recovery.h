@@ -32,8 +32,9 @@ struct Recovered {
   log::RecoveryReport report;
 };
 
-/// Opens the log in `log_dir` and applies every frame that `store` does not have yet.
-/// `fresh_id_key` becomes the generated_id_key of a new data directory.
+/// Opens the log in `log_dir` and applies every frame that `store` does not have yet. If the data
+/// directory is new, `fresh_id_key` becomes its secret key for generating task ids
+/// (Checkpoint::generated_id_key).
 StatusOr<Recovered> Recover(env::FileSystem& files, const std::string& log_dir,
                             const log::Options& options, store::Store& store,
                             std::uint64_t fresh_id_key);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Loads what the messaging service keeps in memory from the store, which must hold everything
-// that the log holds: topics, schemas, snapshots, subscriptions and the state of deliveries.
+// Loads the in-memory state of the messaging service from the store: topics, schemas, snapshots,
+// subscriptions and the state of deliveries. The store must be up to date with the log.
 
 #include <map>
 
@@ -22,9 +22,9 @@ Status RestoreMessages(const store::Store& store, const Checkpoint& checkpoint,
 /// whose messages are still needed.
 StatusOr<std::map<core::Incarnation, core::TopicExtent>> ReadExtents(const store::Store& store);
 
-/// Adds the ranges that are stored for `owner` to `done`. If `owner` is a Subscription::delivery,
-/// the ranges hold the messages that the subscription is done with. If `owner` is a topic, they
-/// hold the topic's messages that nothing needs any more.
+/// Reads the stored message ranges of `owner` into `done`. If `owner` identifies a subscription's
+/// records (Subscription::delivery), the ranges hold the messages that the subscription is done
+/// with. If `owner` is a topic, they hold the topic's messages that nothing needs any more.
 Status ReadDoneRanges(const store::Store& store, core::Incarnation owner, core::SequenceSet* done);
 
 }  // namespace sluice::engine

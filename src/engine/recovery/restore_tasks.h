@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Loads what the task service keeps in memory from the store, which must hold everything that
-// the log holds: queues, reserved names, dead letters, operations.
+// Loads the in-memory state of the task service from the store: queues, reserved names, dead
+// letters and operations. The store must be up to date with the log.
 
 #include "core/tasks/machine.h"
 #include "engine/records/frame.h"

@@ -12,7 +12,8 @@
 
 namespace sluice::engine {
 
-/// See RepairAfterLoss for the parameters.
+/// Adds a sentence to `warnings` for each kind of record that was removed or changed (see
+/// RepairAfterLoss).
 Status RepairTasks(store::Store& store, std::vector<std::string>* warnings);
 
 }  // namespace sluice::engine

@@ -21,8 +21,8 @@
 namespace sluice::engine {
 
 struct CompactorOptions {
-  /// The number of wasted bytes that are tolerated on top of twice the size of the live messages,
-  /// so that messages are rarely copied just before they are acknowledged.
+  /// The log may be this many bytes larger than twice the size of the live messages. This slack
+  /// makes it rare for messages to be copied just before they are acknowledged.
   std::uint64_t slack_bytes = 0;
   /// If the disk has fewer free bytes than this, `slack_bytes` does not apply.
   std::uint64_t tight_free_bytes = 0;
@@ -43,11 +43,12 @@ class Compactor {
   Compactor(const CompactorOptions& options, store::Store& store, log::Log& log)
       : options_(options), store_(store), log_(log), census_(store, log) {}
 
-  /// Takes all three steps. It flushes only if `must_flush` is set or the flush frees segments.
+  /// Calls Compact, flushes the store, and calls DeleteSegments. It skips the flush unless
+  /// `must_flush` is set or the flush would free segments.
   Status Run(bool must_flush);
 
-  /// Updates live(), which is also the first step of Compact. Returns false if more calls are
-  /// needed to finish the count.
+  /// Counts the bytes of live messages in each segment, for live(). Compact also begins with this
+  /// count. Returns false if more calls are needed to finish the count.
   StatusOr<bool> CountLiveBytes();
   /// Moves the live messages of the sparsest segments, which have the smallest share of live bytes,
   /// into the store. If a segment can then be deleted, it records in the store which segments are
@@ -57,7 +58,7 @@ class Compactor {
   /// them.
   Status DeleteSegments();
   /// Moves the live messages of these segments into the store, however many they are, so that the
-  /// next Run deletes the segments. Requires: Count has just returned true.
+  /// next Run deletes the segments. Requires: CountLiveBytes has just returned true.
   Status Evacuate(const std::set<std::uint32_t>& segments);
 
   /// Whether Compact should be called again without waiting for more frames.
@@ -65,7 +66,7 @@ class Compactor {
   [[nodiscard]] const MessageCensus::LiveBytes& live() const { return live_; }
   /// Returns the bytes in completed segments that do not belong to live messages.
   [[nodiscard]] std::uint64_t ReclaimableBytes() const;
-  /// Whether a recent attempt to evacuate the segment has met damage.
+  /// Whether the segment's messages recently could not be moved into the store, because of damage.
   [[nodiscard]] bool is_unreadable(std::uint32_t segment) const {
     return unreadable_.contains(segment);
   }
@@ -95,7 +96,8 @@ class Compactor {
   std::uint64_t evacuated_count_ = 0;
 };
 
-/// Returns the needed segments as Compact has recorded them. Opening the log requires this list.
+/// Returns the list of log segments that are still needed, which Compact has recorded in the store.
+/// Opening the log requires this list.
 StatusOr<log::NeededSegments> ReadNeededSegments(const store::Store& store);
 
 }  // namespace sluice::engine

@@ -12,8 +12,8 @@
 // 4. It records which erasures it has covered.
 //
 // Only the last step stores anything about the sweep, so after a crash, a stop or a takeover the
-// sweep simply begins again. A sweep is expensive, so erasures that follow soon after one wait, and
-// share the next.
+// sweep simply begins again. A sweep is expensive, so sweeps are at least
+// EraserOptions::sweep_interval apart. All erasures in between wait for the next sweep.
 //
 // Threading: the thread that uses the compactor.
 // Ownership: the store, the log, the compactor and the clock must outlive it.
@@ -38,7 +38,8 @@ struct EraserOptions {
   Duration sweep_interval = absl::Hours(6);
   /// A sweep waits rather than leave less than this free on the disk.
   std::uint64_t free_bytes_min = 0;
-  /// Gets the same calls as EngineListener::OnErasureSweep.
+  /// Is called with OK when a sweep has finished, and with an error when something delays it, like
+  /// EngineListener::OnErasureSweep.
   std::function<void(const Status&)> report = [](const Status&) {};
 };
 
@@ -59,7 +60,8 @@ class Eraser {
   /// Gives up the running sweep, without waiting for the store.
   void Abandon();
 
-  /// Whether the sweep waits for a frame, because the current segment ends only with the next one.
+  /// Whether the sweep is waiting for another frame to be written. The log ends its current segment
+  /// only when the next frame arrives.
   [[nodiscard]] bool needs_frame() const { return sweep_ && sweep_->needs_frame; }
   /// Whether the compactor should run after this step, to delete old segments.
   [[nodiscard]] bool needs_compaction() const { return sweep_ && sweep_->is_store_clean; }

@@ -10,7 +10,7 @@
 // (ARCHITECTURE.md, rule 1).
 //
 // At light load, waking a thread costs more than its work. So the lane's thread writes a small
-// frame itself, and the store thread applies the frames of a short interval together.
+// frame itself, and the store thread collects frames for a short time before it applies them.
 //
 // In a cluster, a frame is committed when the journal has accepted it, and only then is it appended
 // to the log. The log is synced for many frames at once, and the store waits for that sync.
@@ -82,8 +82,9 @@ class Committer {
   /// Requires: the previous frame is committed.
   void Commit(Frame frame);
 
-  /// Blocks until every frame that was committed before the call is on disk, even with
-  /// log::Durability::kOs. Any thread except the lane's may call this.
+  /// Blocks until the disk has every frame that was committed before the call. This holds even if
+  /// the log does not normally sync (log::Durability::kOs). Any thread except the lane's may call
+  /// this.
   void SyncLog();
 
   /// Makes frames go to the store without delay from now on. Any thread may call this.
@@ -157,8 +158,8 @@ class Committer {
   bool is_log_in_use_ ABSL_GUARDED_BY(commit_mutex_) = false;
   /// Whether the log thread is waiting for the lane's thread to finish with the log.
   bool is_log_awaited_ ABSL_GUARDED_BY(commit_mutex_) = false;
-  // The time at which to seal the log (see Stop) unless another frame comes first. It is
-  // MonotonicTime::max() if the log is already sealed.
+  // The time at which to seal the log, that is, to mark it as fully synced (see Stop), unless
+  // another frame comes first. It is MonotonicTime::max() if the log is already sealed.
   env::MonotonicTime seal_at_ ABSL_GUARDED_BY(commit_mutex_);
 
   env::Mutex apply_mutex_;

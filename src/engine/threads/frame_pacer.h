@@ -24,8 +24,8 @@ class FramePacer {
 
   /// After a frame with fewer commands than this, the next frame does not wait.
   static constexpr std::size_t kBusyCommands = 6;
-  /// A frame with this many commands is worth a sync. It also makes the next frame linger, if
-  /// Delays::linger is set.
+  /// With this many commands, a frame is large enough to justify the cost of its sync. It also
+  /// makes the next frame linger, if Delays::linger is set.
   static constexpr std::size_t kFullCommands = 32;
   /// A frame of this size never waits.
   static constexpr std::size_t kFullBytes = 512u << 10;
@@ -35,8 +35,8 @@ class FramePacer {
   static constexpr std::chrono::milliseconds kPause{2};
   /// A stall is a pause during which the clients really were waiting for replies. This many stalls
   /// show that the clients have few calls outstanding, so that lingering would only slow them down.
-  /// No frame then lingers for kBackoff. A lingering frame that ends without a pause resets the
-  /// count.
+  /// No frame then lingers for kBackoff. The count of stalls is reset when a frame lingers to its
+  /// end without a pause.
   static constexpr int kStallsMax = 4;
   static constexpr std::chrono::seconds kBackoff{2};
 

@@ -3,9 +3,9 @@
 
 // The queue from other threads to the lane. It carries the commands of clients, and events such as
 // the results of the lane's own requests. Commands are limited in number and bytes, and are refused
-// beyond these limits, except for the commands that keep an open stream going. Events always fit,
-// because the lane limits its requests. The lane takes a whole batch with one lock and at most one
-// wake-up.
+// beyond these limits, except for the commands that keep an open stream going. Events are never
+// refused. Their number is bounded anyway, because the lane limits how many requests it has in
+// flight. The lane takes a whole batch with one lock and at most one wake-up.
 //
 // Threading: any thread may put commands and events. Only the lane's thread takes them.
 
