@@ -3,12 +3,14 @@
 
 // Decides which records of the journal count, although many nodes write to it. The records that
 // count form a chain of links. A link is a claim (its writer becomes the owner), a frame, a
-// heartbeat, or a leave (the owner stops). Each link names its predecessor. The first complete link
-// that names the end of the chain is accepted and becomes the new end. All other links are void.
-// This rule depends only on the order of the journal, so all nodes agree.
+// heartbeat, or a leave (the owner stops). Each link names its predecessor. Several links may name
+// the current end of the chain. The first of them to be complete is accepted, and becomes the new
+// end. All other links are void. This rule depends only on the order of the journal, so all nodes
+// agree.
 //
-// The rule has three consequences. The writer of an accepted claim has read every accepted frame.
-// The former owner's next frame is void. A record that is stored twice counts only once.
+// The rule has three consequences. First, a node can become the owner only after it has read every
+// accepted frame. Second, once it has, the former owner's next frame is void. Third, if a record is
+// stored twice, it counts only once.
 //
 // Threading: one thread. The class is a pure state machine.
 
@@ -44,8 +46,8 @@ class Chain {
 
   [[nodiscard]] const Position& end() const { return end_; }
 
-  /// Whether claims are blocked, because a hold (Verdict::kHold) has been read since both the last
-  /// link and the last recovery.
+  /// Whether no node may claim ownership, because the journal may have lost work. A hold
+  /// (Verdict::kHold) sets this state, and the next link or recovery ends it.
   [[nodiscard]] bool is_held() const { return is_held_; }
 
   /// Decides what the next record of the journal means for the chain.
@@ -58,8 +60,8 @@ class Chain {
   [[nodiscard]] std::string_view body() const { return body_; }
 
   /// Accepts a link that the caller has written, without reading it back from the journal.
-  /// Requires: the link names the end, and its parts are the only records from there up to
-  /// `offset`.
+  /// Requires: the link's predecessor is the end of the chain. Between that end and `offset`, the
+  /// journal has only the link's own parts.
   /// Errors: DATA_LOSS if the cluster configuration in `body` cannot be decoded.
   Status Accept(Offset offset, const Header& header, std::string_view body);
 

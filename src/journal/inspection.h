@@ -18,8 +18,8 @@ StatusOr<bool> Contains(PolledJournal& journal, const LinkName& link);
 /// Whether the journal has the whole history of the cluster, so that an empty node can follow it.
 StatusOr<bool> HasWholeHistory(PolledJournal& journal, std::uint64_t cluster_id);
 
-/// Writes a hold, which is a record that keeps other nodes from claiming ownership, if the journal
-/// has lost the last frame of `data`. A node calls this before it restarts, because a standby
+/// Writes a hold if the journal has lost the last frame of `data`. A hold is a record that keeps
+/// other nodes from claiming ownership. A node calls this before it restarts, because a standby
 /// without that frame might otherwise take over in the meantime.
 Status HoldIfAhead(PolledJournal& journal, const MemberOptions& options, const LocalData& data,
                    const env::Clock& clock, env::Random& random);

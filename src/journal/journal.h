@@ -6,10 +6,11 @@
 // table in PostgreSQL (postgres_journal.h).
 //
 // A journal must guarantee only two things. All readers see the same record at an offset. A
-// confirmed append survives the loss of a machine, together with all records before it. A record
-// that was read but not confirmed may still be lost, because Kafka before 3.7 serves records that
-// only one broker has. An append may be delayed for any time, overtake another append, be stored
-// twice, or be stored although it was reported as failed.
+// confirmed append survives the loss of a machine, together with all records before it. Nothing
+// else is guaranteed. A record may be lost even after it was read, if it is not confirmed yet,
+// because Kafka before 3.7 serves records that only one broker has. An append may be delayed for
+// any time, overtake another append, be stored twice, or be stored although it was reported as
+// failed.
 //
 // Threading: see each method. Only Poll blocks.
 
@@ -42,8 +43,8 @@ class JournalListener {
   /// stored, now or later. Any other error is permanent, so a retry would not help.
   virtual void OnAppended(std::uint64_t tag, const StatusOr<Offset>& offset) = 0;
   /// Delivers the next record, which is valid until the call returns. Some offsets have no record,
-  /// for example where Kafka keeps a transaction marker. Of consecutive offsets without a record,
-  /// the last is delivered as an empty record.
+  /// for example where Kafka keeps a transaction marker. For each run of such offsets, an empty
+  /// record is delivered at the last offset.
   virtual void OnRecord(Offset offset, std::string_view record) = 0;
   /// Called when reading has ended permanently. OUT_OF_RANGE means that the journal does not have
   /// the next offset.

@@ -22,8 +22,8 @@ struct KafkaJournalOptions {
   std::string url;  // kafka://HOST:PORT,.../TOPIC
   /// The path of a file with librdkafka properties for TLS and SASL, or empty if there is none.
   std::string properties_file;
-  /// Skips the checks of the topic's settings and replication factor, for which the operator
-  /// vouches.
+  /// Skips the checks of the topic's settings and replication factor. The operator must then make
+  /// sure that they are right.
   bool skips_topic_check = false;
   Duration open_deadline = absl::Seconds(30);
   /// An optional callback that receives warnings about the brokers. Any thread may call it.

@@ -31,7 +31,8 @@
 
 namespace sluice::journal {
 
-/// Receives the results of a member, which calls it from within its JournalListener methods.
+/// Receives the results of a member. The member calls it from within its own JournalListener
+/// methods.
 class MemberHost {
  public:
   /// Delivers another node's frame once it is accepted into the chain, and the journal is known to
@@ -66,12 +67,12 @@ struct LocalData {
 class Member final : public JournalListener {
  public:
   enum class Role : std::uint8_t {
-    /// The node does not know yet whether the journal continues its data, that is, has the data's
-    /// last frame.
+    /// The node can only continue if the journal has the node's last frame, and it is still
+    /// checking that.
     kJoining,
     kStandby,
     kOwner,
-    /// The journal does not continue the node's data; `replica_state` says why.
+    /// The node cannot bring its data up to date from the journal; `replica_state` says why.
     kOutOfSync,
     /// The node has left or failed.
     kEnded,
@@ -115,14 +116,16 @@ class Member final : public JournalListener {
 
   [[nodiscard]] RepairState repair_state() const;
   [[nodiscard]] ReplicaState replica_state() const;
-  /// Sets the activity and the grant that this node reports in its status records (see the fields
-  /// of StatusRecord). It does nothing unless the node is out of sync.
+  /// Sets what this node reports in its status records (see StatusRecord). `activity` tells the
+  /// operator what the node is doing. `grant` is the digest of a token with which it will request a
+  /// copy of another node's data. The call does nothing unless the node is out of sync.
   void Announce(std::string activity, std::string grant);
   /// Checks a request for a copy of this node's data. Returns true if another node has announced
   /// `grant`, the digest of the request's token, in the journal. Each grant works only once.
   bool TakeGrant(const std::string& grant) { return board_.TakeGrant(grant, Now()); }
-  /// Begins to append a recovery, which records the history that an operator has chosen. Returns
-  /// the value that Recoveries::count will have if the recovery is valid.
+  /// Begins to append a recovery. This record says whether the cluster continues from the journal
+  /// or from a node's data, as an operator has chosen after the journal lost frames. Returns the
+  /// value that Recoveries::count will have if the recovery is valid.
   /// Errors: those of RepairState::Choose. UNAVAILABLE if the member has ended or is catching up.
   StatusOr<std::uint64_t> Recover(std::string_view from);
   /// Whether the journal has yet to confirm a status record or recovery.
@@ -164,7 +167,8 @@ class Member final : public JournalListener {
   [[nodiscard]] ClusterConfig ConfigFor(Kind kind);
   void BeginLink(Kind kind);
   Status OnStored(Offset offset);
-  /// Whether the outgoing link is the end of the chain already, and only lacks its confirmation.
+  /// Whether this node has already read its outgoing link back and accepted it, and only waits for
+  /// the journal to confirm the append.
   [[nodiscard]] bool IsReadBack() const;
   void ReadBack();
   void ReadFrom(Offset offset);
@@ -216,8 +220,9 @@ class Member final : public JournalListener {
   Plan after_silence_;
   /// The last accepted frame, kept here until the journal is known to have confirmed it.
   std::optional<UnconfirmedFrame> unconfirmed_;
-  /// The offset of the last hold (Chain::Verdict::kHold) that made the node read the end of its
-  /// chain again. A hold suggests that the journal has lost records, possibly including that end.
+  /// A hold (Chain::Verdict::kHold) suggests that the journal has lost records, so the node checks
+  /// that the end of its chain is still there. This is the offset of the last hold that caused such
+  /// a check.
   Offset rechecked_at_ = -1;
 
   // The state of an out-of-sync node. `tail_scan_` is set exactly while the node is out of sync.

@@ -20,8 +20,8 @@ inline constexpr std::uint32_t kFormatWithSecretPerOwner = 3;
 struct MemberOptions {
   std::string cluster = "sluice";  // a journal with another name is refused
   std::string address;             // where other nodes reach this one
-  /// An owner serves for this long after the start of its last accepted append. Standbys try to
-  /// take over after a silence of one and a half leases.
+  /// An owner may serve requests for this long, counted from when it began its last append that was
+  /// accepted. Standbys try to take over after a silence of one and a half leases.
   Duration lease = absl::Seconds(2);
   /// Under heavy load, an owner gathers commands into one frame for up to this long. Fewer frames
   /// are cheaper, because a request costs a Kafka broker as much CPU time as 100 KiB of payload.

@@ -4,8 +4,8 @@
 // A journal that is stored in a PostgreSQL table, and accessed with libpq.
 //
 // Threading: see PolledJournal. One internal thread appends and reads. A second thread deletes
-// expired records over a short-lived connection, because deleting large files takes longer than the
-// owner's lease, and must therefore not hold up its appends.
+// expired records over a short-lived connection, so that appends need not wait. Deleting large
+// files can take longer than the owner's lease.
 // Failure: once it is open, the journal waits for a database that is unreachable, full or
 // unsuitable. If the database has lost its last records, appends and reads fail with DATA_LOSS.
 
@@ -21,7 +21,7 @@
 namespace sluice::journal {
 
 struct PostgresJournalOptions {
-  std::string url;  // see postgres/url.h
+  std::string url;  // a libpq URI with the extra parameter `table` (see postgres/url.h)
   /// The path of a file with the password, or empty if there is none.
   std::string password_file;
   /// The name of the cluster. A table that belongs to another cluster is refused.

@@ -17,9 +17,10 @@ namespace sluice::journal {
 /// The version of the layout. Raise it for a change that earlier releases cannot work with.
 inline constexpr std::int64_t kPostgresLayout = 1;
 
-/// A line in the procedure T_begin that marks the revision of the routines. A node replaces
-/// routines that lack this line. For a compatible change to the routines, add another line and keep
-/// this one, so that older nodes do not undo the change.
+/// A line that marks the revision of the journal's SQL routines. It is part of the procedure
+/// T_begin, where T is the name of the table. A node replaces routines that lack this line. For a
+/// compatible change to the routines, add another line and keep this one, so that older nodes do
+/// not undo the change.
 inline constexpr std::string_view kRoutinesRevision = "-- Includes revision 2.";
 
 /// The name of a schema, as the server has quoted it.
@@ -28,8 +29,8 @@ struct PostgresSchema {
   std::string literal;  // the identifier as a string constant
 };
 
-/// An SQL expression whose value changes with each setting on which durability depends. A session
-/// uses it to notice that the settings have changed since it checked them.
+/// An SQL expression that combines all settings on which durability depends. A session uses it to
+/// notice that the settings have changed since it checked them.
 inline constexpr std::string_view kDurabilitySql =
     "concat_ws(',', current_setting('fsync'), current_setting('full_page_writes'), "
     "current_setting('synchronous_commit'), current_setting('synchronous_standby_names') <> '')";

@@ -24,13 +24,13 @@ enum class Kind : std::uint8_t {
   kHeartbeat = 3,  // the owner has nothing else to write
   kLeave = 4,      // the owner has stopped serving
   kProbe = 5,      // a standby tests the journal; never part of the chain
-  kRecovery = 6,   // an operator has chosen a history (status_record.h)
+  kRecovery = 6,   // an operator has chosen whose data to continue from (status_record.h)
 };
 
 /// Identifies a link of the chain. The default value stands for the point before the first link.
 struct LinkName {
   std::uint64_t id = 0;  // random, not 0
-  Offset offset = -1;    // of the record that completed it
+  Offset offset = -1;    // the offset of the record that completed the link
   friend bool operator==(const LinkName&, const LinkName&) = default;
 };
 
@@ -69,9 +69,9 @@ struct Recoveries {
   std::uint64_t count = 0;
   /// The offset of the last recovery, or -1.
   Offset last = -1;
-  /// The offset of the last recovery that chose a node's data rather than the journal, or -1. A
-  /// node whose data is from before this offset cannot follow the journal past it, unless that data
-  /// was chosen.
+  /// The offset of the last recovery that chose a node's data rather than the journal, or -1. Only
+  /// a node with the chosen data can follow the journal past this offset. Other nodes with older
+  /// data need a copy.
   Offset floor = -1;
 
   friend bool operator==(const Recoveries&, const Recoveries&) = default;

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// What a node knows about the repair of its cluster, and the two decisions that depend on it: which
-// copy of another node's data may replace this node's data, and from which history an operator may
-// continue (README.md). The histories differ when the journal has lost frames that a node still
-// has. The operator's choice is called a recovery.
+// Holds what a node knows about the repair of its cluster (README.md), and makes two decisions. The
+// first is which copy of another node's data may replace this node's data. The second arises when
+// the journal has lost frames that a node still has, so that their histories differ. An operator
+// must then choose from which history to continue, and this file checks that choice, which is
+// called a recovery.
 //
 // Threading: any thread; these are plain values.
 
@@ -36,7 +37,7 @@ struct RepairState {
   /// Errors: FAILED_PRECONDITION, with the reason why the copy is unusable.
   Status CheckCopy(const Position& copy, Offset first, bool is_in_journal) const;
   /// Returns the recovery that continues from `from`, which is a node's address or kFromJournal.
-  /// The caller has to set `read_to`.
+  /// The caller has to set Recovery::read_to, which says how far it has read the journal.
   /// Errors: FAILED_PRECONDITION if no recovery is needed, or if the node has no usable data.
   /// NOT_FOUND if the node is not reachable.
   StatusOr<Recovery> Choose(std::string_view from) const;

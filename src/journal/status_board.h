@@ -2,8 +2,9 @@
 #pragma once
 
 // Keeps the status records that a node has recently read, and sends the node's own status records
-// and recoveries. Nodes use these two kinds of record to repair a cluster (status_record.h), so the
-// nodes of a healthy cluster write neither. They are not links of the chain (chain.h).
+// and recoveries. A status record describes its writer's data, and a recovery records an operator's
+// choice of the data from which to continue (status_record.h). Nodes write these records only to
+// repair a cluster. They are not links of the chain (chain.h).
 //
 // Threading: one thread. Times are values of the monotonic clock (ClockReading::passed).
 

@@ -21,7 +21,7 @@ namespace sluice::journal {
 enum class ReplicaState : std::uint8_t {
   kStandby = 1,
   kOwner = 2,
-  /// The node has confirmed frames that the journal has lost.
+  /// The node has frames that the journal once confirmed but has since lost.
   kAhead = 3,
   /// The node's data is missing, damaged, too old, or from a history that was discarded.
   kNeedsCopy = 4,
@@ -66,13 +66,14 @@ struct StatusRecord {
 struct Recovery {
   /// The new value of Recoveries::count.
   std::uint64_t count = 0;
-  /// The first offset that the writer had not read. This recovery is void if another valid recovery
-  /// precedes it at this offset or later, because the writer did not know of that decision.
+  /// The first offset that the writer had not read. If another valid recovery lies between that
+  /// offset and this recovery, the writer did not know of that decision, so this recovery is void.
   Offset read_to = 0;
   /// The id of the frame from which the cluster continues, or 0 to continue from the journal.
   std::uint64_t base_id = 0;
 
-  /// Returns `before` with this recovery, which is stored at `offset`.
+  /// Returns the summary `before`, updated to include this recovery. `offset` is where this
+  /// recovery is stored.
   [[nodiscard]] Recoveries AppliedTo(const Recoveries& before, Offset offset) const;
   friend bool operator==(const Recovery&, const Recovery&) = default;
 };

@@ -26,8 +26,8 @@ class TailScan {
       : cluster_id_(cluster_id), read_to_min_(from), recoveries_(known) {}
 
   /// Learns or checks the id of the cluster from a record. Returns false for a stray record, which
-  /// proves nothing about the journal. Its writer lost the race to found the cluster, or was
-  /// following records that this journal does not have.
+  /// proves nothing about the journal. A record is stray if its writer lost the race to found the
+  /// cluster, or was following records that this journal does not have.
   /// Errors: FAILED_PRECONDITION if the record shows that the journal belongs to another cluster.
   StatusOr<bool> Identify(Offset offset, const Header& header);
   void Learn(const Recoveries& known);
@@ -41,9 +41,9 @@ class TailScan {
  private:
   std::uint64_t cluster_id_;
   bool is_identified_ = false;
-  /// A recovery is void if its writer had not read the previous valid recovery. From this offset
-  /// on, the scan has seen no recovery that could be valid. A new recovery is therefore certain to
-  /// be valid if its writer had read up to here.
+  /// The offset from which the scan has seen no recovery that could be valid. A recovery is void
+  /// only if its writer had not read the previous valid recovery. So a new recovery is certain to
+  /// be valid if its writer had read up to this offset.
   Offset read_to_min_;
   Recoveries recoveries_;
 };
