@@ -3,17 +3,19 @@
 
 // Keeps idle connections by destination, and decides when each one is closed.
 //
-// libcurl's own pool cannot close a connection on demand or on a timer, and searches all
-// connections to a host for each request. Every connection therefore lives alone in a libcurl
-// share, which is a handle for state that several transfers can use. A transfer uses the connection
-// by attaching to that share, and destroying the share closes the connection (docs/adr/0009).
+// This class replaces libcurl's own pool, which cannot close a connection on demand or on a timer,
+// and searches all connections to a host for each request. Here, every connection lives alone in a
+// libcurl share, which is a handle for state that several transfers can use. A transfer uses the
+// connection by attaching to that share, and destroying the share closes the connection
+// (docs/adr/0009).
 //
 // A connection is normally closed after `idle_time_max`, the idle time that is assumed to be safe.
 // A few connections of each destination stay open longer. By watching when the destination closes
 // them, the pool learns how long idle connections can safely be reused (idle_limit.h).
 //
 // Threading: a pool is used by one thread, and must never be called from a callback of libcurl.
-// Ownership: a connection belongs to its transfer from Take or Create until Return.
+// Ownership: a connection belongs to the request that uses it (HttpTransfer) from Take or Create
+// until Return.
 
 #include <curl/curl.h>
 
@@ -68,7 +70,7 @@ class ConnectionPool {
   ConnectionPool(const ConnectionPoolOptions& options, CurlReactor* reactor)
       : options_(options), reactor_(*reactor) {}
 
-  /// Returns the most recently used connection of `route` that is fit for a request, or null. If
+  /// Returns the most recently used connection of `route` that can safely be reused, or null. If
   /// `is_last_attempt` is true, the pool does not return a connection that has been idle for
   /// `idle_time_max` or longer, because a NAT may have dropped it, and the failed request would not
   /// be retried.
@@ -86,8 +88,9 @@ class ConnectionPool {
 
   /// Closes the connection that has been idle longest. Returns false if none is idle.
   bool CloseOldest();
-  /// Closes the connections that have been idle too long, and checks on the connections that are on
-  /// trial (see PooledConnection::trial). Returns the time at which it must be called again.
+  /// Closes the connections that have been idle too long, and runs the delayed checks that are due,
+  /// such as whether a request is suspiciously slow (see PooledConnection::trial). Returns the time
+  /// at which it must be called again.
   env::MonotonicTime Maintain(env::MonotonicTime now);
 
   /// Returns the number of calls to Create so far.

@@ -3,10 +3,11 @@
 
 // Makes libcurl verify servers with the certificates of a net::TrustStore.
 //
-// Left to itself, libcurl parses the whole CA bundle for each connection if there is a CA
-// directory, and otherwise caches the bundle for a day. The only way to keep libcurl from loading
-// certificates is to turn CURLOPT_SSL_VERIFYPEER off. This class does that, and turns verification
-// on in the OpenSSL context of each connection instead. libcurl still checks the host name.
+// The aim is to keep libcurl from loading certificates itself. Otherwise it parses the whole CA
+// bundle for each connection if there is a CA directory, and caches the bundle for a day if there
+// is none. The only way to prevent the loading is to turn CURLOPT_SSL_VERIFYPEER off. This class
+// does that, and turns verification on in the OpenSSL context of each connection instead. libcurl
+// still checks the host name.
 //
 // Threading: any thread may call the methods.
 
@@ -30,7 +31,7 @@ namespace sluice::dispatch {
 class CurlTrust {
  public:
   /// Makes `easy` trust only the certificates in the PEM file `ca_file`. If `ca_file` is empty, the
-  /// certificates come from the locations that env/posix/ca_bundle.h finds, with libcurl's built-in
+  /// system's certificates are trusted. env/posix/ca_bundle.h locates them, with libcurl's built-in
   /// CA directory as the default. This object must outlive the transfers of `easy`.
   explicit CurlTrust(CURL* easy, const std::string& ca_file = {});
   CurlTrust(const CurlTrust&) = delete;

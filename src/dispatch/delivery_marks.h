@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The headers by which the admin API recognizes a request as a delivery (a task, job or push) from
-// a Sluice server, and the header by which it tells the sender that it has denied the delivery.
-// Clients cannot set or remove these request headers (base/http_headers.h).
+// The request headers that mark a delivery (a task, job or push) from a Sluice server. The admin
+// API uses them to recognize and deny deliveries, so clients cannot set or remove them
+// (base/http_headers.h). This file also has the response header that reports such a denial.
 
 #include <string_view>
 

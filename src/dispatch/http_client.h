@@ -7,7 +7,7 @@
 //
 // Threading: any thread may call Submit, Stop and stats. The client calls the methods of an
 // exchange on its own threads.
-// Ownership: an exchange belongs to the client from Submit until it is finished.
+// Ownership: an exchange belongs to the client from Submit until it has received its result.
 // Failure: Submit never blocks and never fails. If a request fails, the failure is the result of
 // its exchange. An exchange that would exceed `in_flight_max` is not sent, and gets a failure as
 // its result.

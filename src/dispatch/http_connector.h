@@ -8,9 +8,10 @@
 // closes the socket of an address that has failed, but opens the socket for the next address only
 // when one of its timers happens to fire, which delays the request.
 //
-// The outbound policy (outbound_policy.h) sees each address just before its socket is opened, so a
-// name cannot change its address between check and use. A proxy resolves names itself, so the
-// connector checks all addresses of the name before it sends a request through a proxy.
+// The outbound policy decides which destinations may be reached (outbound_policy.h). It checks each
+// address just before the socket is opened, so a name cannot change its address between check and
+// use. A proxy resolves names itself, so the connector checks all addresses of the name before it
+// sends a request through a proxy.
 //
 // Threading: a connector is used by one thread.
 
@@ -38,7 +39,7 @@ class HttpConnector {
  public:
   enum class Step : std::uint8_t {
     kAttached,  // the handle can be added to the reactor
-    kWaiting,   // call Attach again when a lookup has ended, and at `retry_at()`
+    kWaiting,   // call Attach again when a DNS lookup has ended, and at `retry_at()`
     kFailed,    // `failure()` has the reason
   };
 

@@ -28,14 +28,15 @@ namespace sluice::dispatch {
 /// called.
 struct HttpRequestParts {
   core::HttpMethod method = core::HttpMethod::kPost;
-  /// The URL, encoded as by UrlForRequest (url.h).
+  /// The URL, in the encoded form that UrlForRequest (url.h) returns.
   std::string url;
   /// The headers, without Host, Content-Length and the other framing headers, which the client
   /// adds.
   HeaderLines& headers;
   /// The body, which is sent only with POST, PUT and PATCH. It must live as long as the exchange.
   std::string_view body;
-  /// The timeout for the whole request, including the DNS lookup. It runs in real time.
+  /// The timeout for the whole request, including the DNS lookup. It runs in real time, even if the
+  /// server uses a simulated clock.
   Duration deadline;
   /// If false, a redirect response is the result, even if the client is set to follow redirects.
   bool may_redirect = true;
@@ -44,8 +45,8 @@ struct HttpRequestParts {
   /// idle for long, because they may be broken.
   bool is_last_attempt = false;
   bool has_token = false;
-  // Describe sets one of the next two fields if it fails through the server's own fault:
-  // `lacks_token` if the token could not be issued, or `secret_missing_for` to the time for which a
+  // If Describe fails through the server's own fault, it sets one of the next two fields.
+  // `lacks_token` means that the token could not be issued. `secret_missing_for` says how long a
   // signing secret has been missing.
   bool lacks_token = false;
   std::optional<Duration> secret_missing_for = std::nullopt;
@@ -54,7 +55,7 @@ struct HttpRequestParts {
 struct HttpResult {
   enum class Kind : std::uint8_t {
     kResponse,          // a status and all headers arrived
-    kTimedOut,          // the request was sent, but no full response head arrived in time
+    kTimedOut,          // the request was sent, but the status and headers did not arrive in time
     kConnectionFailed,  // the connection failed or broke, or the request cannot be sent
   };
   Kind kind = Kind::kConnectionFailed;
@@ -68,15 +69,17 @@ struct HttpResult {
   Duration latency;
   /// The part of the response that is kept for operators. It is null if the status is below 300.
   core::SharedResponse response = nullptr;
-  /// Whether nothing was sent because the host is unknown or accepts no connection.
+  /// Whether nothing was sent because the host has no DNS address or accepts no connection.
   bool is_unreachable = false;
-  /// Whether nothing was sent for a reason on this server's side (local_failures.h).
+  /// Whether nothing was sent through this server's own fault, such as a lack of file descriptors.
+  /// This is called a local failure (local_failures.h).
   bool is_local = false;
   /// If this delay is not zero, the attempt does not count towards the retry limits, and is
   /// repeated after the delay. It is set only for a local failure.
   Duration repeat_after = absl::ZeroDuration();
-  /// The URL of the request, or empty if Describe has not given one. After a redirect, it is only
-  /// the origin of the last request: the rest comes from a response, which not everyone may read.
+  /// The URL of the request, or empty if Describe has not given one. After a redirect, it has only
+  /// the scheme, host and port of the last request. The path and query are left out because they
+  /// come from a response, and reading responses needs a permission.
   std::string url = {};
 };
 

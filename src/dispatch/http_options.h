@@ -24,18 +24,17 @@ struct HttpTransferOptions {
   std::string ca_file;
   /// The certificate to present to targets, or null for none. It must outlive the client.
   ClientCertificate* client_certificate = nullptr;
-  /// The tracker of the failures that are this server's own fault. Clients whose options are copies
-  /// of each other share one tracker.
+  /// The tracker of the failures that are this server's own fault. A copy of these options points
+  /// to the same tracker, so several clients can share it.
   std::shared_ptr<LocalFailures> local_failures = std::make_shared<LocalFailures>();
   /// The timeout for opening a new connection. The request's deadline applies, too.
   Duration connect_timeout = absl::Seconds(30);
-  /// How many bytes to keep of the body of a response with a status of 300 or more, so that
-  /// operators can see why an attempt failed. If the limit is zero, nothing of the response is
-  /// kept.
+  /// How many bytes of the body to keep if a response has a status of 300 or more. They show
+  /// operators why an attempt failed. If the limit is zero, nothing of the response is kept.
   std::size_t kept_body_bytes_max = 1024;
-  /// Whether to keep the failure responses of all destinations, including private services, whose
-  /// responses clients should not normally see. If false, a response is kept only if
-  /// OutboundPolicy::ExposesResponses is true for its destination.
+  /// Whether to keep failure responses even from private addresses, which Sluice's API clients
+  /// should not normally see. If false, a response is kept only if its destination is public or
+  /// explicitly allowed (OutboundPolicy::ExposesResponses).
   bool keeps_private_responses = false;
   /// How many bytes of a response body are read. Whatever is not kept is discarded. If a body is
   /// longer than this limit, the connection is closed.
@@ -54,10 +53,10 @@ struct ConnectionPoolOptions {
   /// The limit on idle connections. The client lowers it to a quarter of the process's limit on
   /// file descriptors if that is less.
   std::size_t idle_connections_max = 2000;
-  /// How long a connection may be idle and still be reused, until its destination is known to keep
-  /// idle connections open for longer (idle_limit.h). Some servers, such as gunicorn, close a
-  /// connection after two idle seconds, and a request that is on its way at that moment fails. The
-  /// default leaves half a second for the round trip.
+  /// How long a connection may be idle and still be reused. The pool allows more once it has
+  /// learned that the destination keeps idle connections open for longer (idle_limit.h). Some
+  /// servers, such as gunicorn, close a connection after two idle seconds, and a request that is on
+  /// its way at that moment fails. The default leaves half a second for the round trip.
   Duration idle_time_max = absl::Milliseconds(1500);
   /// The age after which a connection gets no further request, so that a busy queue follows changes
   /// in DNS.
@@ -73,7 +72,8 @@ struct HttpClientOptions {
   /// The limit on requests that are submitted and not yet finished. Each may need a file
   /// descriptor.
   std::size_t in_flight_max = 10'000;
-  /// The number of destinations whose proxy, policy decision, addresses and TLS session are cached.
+  /// The number of destinations in the cache, which keeps the proxy, policy decision, addresses and
+  /// TLS session of each.
   std::size_t destinations_max = 4096;
   std::size_t threads = 1;
 };

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A libcurl easy handle together with the state of one request. A transfer turns an exchange
-// (http_exchange.h) into a libcurl request, and libcurl's response into a result; CurlReactor runs
-// it. Transfers are reused, because creating a handle costs about a tenth as much as a request.
+// A libcurl easy handle together with the state of one request. Its input is an exchange, an object
+// that describes one request and receives the result (http_exchange.h). The transfer turns the
+// exchange into a libcurl request, and libcurl's response into a result. An event loop, the
+// CurlReactor, runs the transfer. Transfers are reused, because creating a handle costs about a
+// tenth as much as a request.
 //
 // A "hop" is one request on the wire: the original request, or one that follows a redirect.
 //
 // libcurl is set to add no headers, proxies, cookies or credentials of its own, and to use only
-// HTTP and HTTPS. A request contains only what the exchange specifies, and the framing headers.
+// HTTP and HTTPS. A request contains only what the exchange specifies, and the framing headers such
+// as Host and Content-Length.
 //
 // Threading: a transfer is used by one thread.
 // Failure: every failure of a request is reported in its HttpResult.
@@ -38,9 +41,9 @@ namespace sluice::dispatch {
 class HttpTransfer {
  public:
   enum class State : std::uint8_t {
-    kRunning,  // call Continue when the reactor reports the handle
-    kWaiting,  // no connection yet; call Resume when a lookup has ended, and at `resume_at()`
-    kEnded,    // call Take to get the result
+    kRunning,  // call Continue when the reactor reports the transfer as completed
+    kWaiting,  // no connection yet; call Resume when a DNS lookup has ended, and at `resume_at()`
+    kEnded,    // call TakeResult to get the result
   };
 
   /// All arguments must outlive the transfer.
@@ -51,7 +54,7 @@ class HttpTransfer {
   HttpTransfer(const HttpTransfer&) = delete;
   HttpTransfer& operator=(const HttpTransfer&) = delete;
 
-  /// Returns the transfer that owns `easy`, a handle that the reactor has reported.
+  /// Returns the transfer that owns `easy`, a handle that the reactor has reported as completed.
   static HttpTransfer* Of(CURL* easy);
 
   /// Starts the request of an exchange.
@@ -61,7 +64,7 @@ class HttpTransfer {
   State Continue(CURLcode code);
   State Resume();
   /// Ends the request and closes its connection if the exchange has been cancelled. Returns whether
-  /// it did; if so, Take returns the result.
+  /// it did; if so, TakeResult returns the result.
   bool EndIfCancelled();
   [[nodiscard]] env::MonotonicTime resume_at() const;
 
@@ -101,16 +104,17 @@ class HttpTransfer {
   void SetTimedOut();
   [[nodiscard]] bool is_first_hop() const;
   void SetHopFailure(std::string_view why);
-  /// Works like SetHopFailure, but the message also names the proxy if there is one.
+  /// Sets the result's message to the origin of the current hop, the proxy if there is one, and
+  /// `why`.
   void SetRouteFailure(std::string_view why);
-  /// Records that the host to connect to is unknown or accepts no connection. If that host is a
-  /// proxy, the failure is also marked as local (local_failures.h), because the proxy is our own
-  /// responsibility.
+  /// Records that the host has no DNS address or accepts no connection. If that host is our proxy,
+  /// the failure is also marked as local, which means that it is this server's fault and not the
+  /// receiver's (local_failures.h).
   void MarkUnreachable();
   void MarkLocal(LocalCause cause);
   void MarkLocal(LocalCause cause, Duration age);
-  /// Tells LocalFailures that the causes which could have stopped this request are gone. It is
-  /// called when the request is being sent.
+  /// Tells LocalFailures that this request is being sent. That proves that certain causes of
+  /// failure, such as a lack of file descriptors, are gone.
   void ClearLocalCauses();
 
   const HttpTransferOptions& options_;

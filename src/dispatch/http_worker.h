@@ -5,7 +5,8 @@
 //
 // Threading: any thread may call the methods. The worker calls the methods of an exchange (a
 // request, see http_exchange.h) on its own thread.
-// Ownership: an exchange belongs to the worker from Submit until it is finished or abandoned.
+// Ownership: an exchange belongs to the worker from Submit until it has received its result, or
+// until Stop destroys it.
 
 #include <atomic>
 #include <cstddef>
@@ -33,7 +34,8 @@ class HttpWorker {
   using OnClosed = std::function<void(const HttpExchange&)>;
 
   /// The limits in `options` are for the whole client, and the worker takes its share of them.
-  /// `options` must outlive the worker. It calls `on_closed` just before it finishes an exchange.
+  /// `options` must outlive the worker. The worker calls `on_closed` just before it passes an
+  /// exchange its result.
   HttpWorker(const HttpClientOptions& options, OnClosed on_closed);
   HttpWorker(const HttpWorker&) = delete;
   HttpWorker& operator=(const HttpWorker&) = delete;

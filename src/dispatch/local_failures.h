@@ -52,8 +52,8 @@ class LocalFailures {
 
   /// Records that `cause` is present, and returns how long it has been present.
   Duration NoteAndGetAge(LocalCause cause, env::MonotonicTime now);
-  /// Records that `cause` is gone, because a request that it would have stopped is being sent. This
-  /// is cheap enough to call for every request.
+  /// Records that `cause` is gone. Call it when a request is being sent, if `cause` would have
+  /// prevented that request. This is cheap enough to call for every request.
   void Cleared(LocalCause cause) {
     std::atomic<env::MonotonicTime>& since = StateOf(cause).since;
     if (since.load() != kAbsent) since = kAbsent;

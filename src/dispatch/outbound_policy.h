@@ -3,16 +3,18 @@
 
 // Decides which destinations tasks and pushes may reach (docs/operations/deliveries.md).
 //
-// The most specific of the operator's rules decides, and `deny` wins a tie. A destination that
-// matches no rule is allowed.
+// The operator configures allow and deny rules. The most specific rule that matches decides, and
+// `deny` wins a tie. A destination that matches no rule is allowed.
 //
 // After that, built-in default rules deny link-local addresses and cloud metadata services. To
-// override a default rule, an allow rule must be of the same kind (HostPattern::Kind) and at least
-// as specific. A wide allow rule therefore cannot open these destinations by accident, and the
-// owner of an allowed name cannot reach them by changing the name's address.
+// override a default rule, an allow rule must be of the same kind, such as a host name or an
+// address range (HostPattern::Kind), and at least as specific. A wide allow rule therefore cannot
+// open these destinations by accident, and the owner of an allowed name cannot reach them by
+// changing the name's address.
 //
-// Finally, dispatch.public_only denies all other private addresses, unless an allow rule names the
-// destination explicitly. The rule must have its exact name, or a range within its private network.
+// Finally, the setting dispatch.public_only denies all other private addresses, unless an allow
+// rule names the destination explicitly. Such a rule must give either the destination's exact name,
+// or an address range that lies within the destination's private network.
 //
 // Threading: a policy is immutable, so any thread may use it.
 
@@ -42,8 +44,8 @@ class OutboundPolicy {
   /// For a URL that cannot be sent at all, returns the reason for that.
   [[nodiscard]] std::optional<std::string> DenialOfUrl(std::string_view url) const;
 
-  /// Returns whether any allow rule is an address or a range. If so, a name that is denied before
-  /// it is resolved may still turn out to be allowed by its address.
+  /// Returns whether any allow rule is an address or a range. If so, the denial of an unresolved
+  /// name is not final, because the name's address may turn out to be allowed.
   [[nodiscard]] bool AllowsByAddress() const;
 
   /// Returns whether deliveries may call the admin API at `destination`. That requires an allow
@@ -51,9 +53,10 @@ class OutboundPolicy {
   /// (admin/delivery_guard.h).
   [[nodiscard]] bool AllowsAdminApi(const Destination& destination) const;
 
-  /// Returns whether clients may read the responses of `destination`. They may if it has a public
-  /// address, if an allow rule has exactly its name, or if it matches an allowed range that lies
-  /// within its private network. An unknown address counts as private.
+  /// Returns whether Sluice's API clients may see the responses that `destination` sends to
+  /// deliveries. They may if it has a public address, if an allow rule has exactly its name, or if
+  /// it matches an allowed range that lies within its private network. An unknown address counts as
+  /// private.
   [[nodiscard]] bool ExposesResponses(const Destination& destination) const {
     return IsPublicOrExplicitlyAllowed(destination);
   }

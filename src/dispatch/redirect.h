@@ -4,9 +4,9 @@
 // Decides whether to follow a redirect, and with which request. Only http and https locations are
 // followed.
 //
-// Google turns a POST into a GET after 301 and 302. A 200 response to that GET completes a task
-// whose handler never received its body, so Sluice changes the method only in strict mode
-// (`--strict`), in which it behaves as Google does.
+// Sluice keeps the method after 301 and 302, whereas Google turns a POST into a GET. With Google's
+// rule, a 200 response to the GET would complete the task although its handler never received the
+// body. Sluice follows that rule only in strict mode (`--strict`).
 //
 // Threading: FollowRedirect keeps no state, so any thread may call it.
 
@@ -21,7 +21,7 @@
 namespace sluice::dispatch {
 
 struct Redirect {
-  /// The URL of the next request, encoded as by UrlForRequest.
+  /// The URL of the next request, in the encoded form that UrlForRequest returns.
   std::string url;
   core::HttpMethod method = core::HttpMethod::kPost;
   bool is_body_kept = true;

@@ -2,9 +2,9 @@
 #pragma once
 
 // Builds the headers of an attempt. The task's own headers come first. The queue's headers override
-// them, and names that are reserved for Cloud Tasks are left out. The headers that Cloud Tasks
-// itself adds come next, with names that depend on the type of target (HTTP, App Engine or job).
-// The HTTP client adds the framing headers (Host, Content-Length).
+// them. A header is left out if Cloud Tasks reserves its name. The headers that Cloud Tasks itself
+// adds come next, with names that depend on the type of target (HTTP, App Engine or job). The HTTP
+// client adds the framing headers (Host, Content-Length).
 //
 // Threading: the function is pure, so any thread may call it.
 

@@ -41,9 +41,10 @@ struct Route {
   /// The time at which the host's addresses must be looked up and checked again to keep `failure`
   /// current. It is set only for a host name that is reached through a proxy.
   std::optional<std::chrono::steady_clock::time_point> lookup_expiry;
-  /// Whether clients may read the responses of a host name that is reached through a proxy. They
-  /// may if the last lookup of the name found addresses, and OutboundPolicy::ExposesResponses is
-  /// true for each of them.
+  /// Whether Sluice's API clients may see this host's responses. The field applies only to a host
+  /// name that is reached through a proxy. It is true if the last lookup of the name found
+  /// addresses, and each of them is public or explicitly allowed
+  /// (OutboundPolicy::ExposesResponses).
   bool has_exposed_addresses = false;
   std::shared_ptr<SavedSession> tls_session = std::make_shared<SavedSession>();
   mutable IdleLimit idle_limit = {};

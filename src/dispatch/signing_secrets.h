@@ -2,7 +2,7 @@
 #pragma once
 
 // The secrets with which requests are signed, and the keys that are derived from them. The secrets
-// come from the file that the setting dispatch.signing_secrets names.
+// come from a file, whose path is the setting dispatch.signing_secrets.
 //
 // Threading: a table is immutable, and SigningSecrets is thread-safe.
 // Failure: error messages never quote the file, so they cannot reveal a secret.
@@ -53,8 +53,8 @@ class SigningSecrets final : public core::SecretDirectory {
                                                        std::string_view queue) const;
 
   /// Records that an attempt needs the secret `name`, which is missing. Returns the time since an
-  /// attempt first found it missing, which decides whether the failed attempt counts
-  /// (local_failures.h).
+  /// attempt first found it missing. That time decides whether the failed attempt counts against
+  /// the retry limits (local_failures.h).
   Duration NoteMissing(std::string_view name, Time now) const;
 
  private:

@@ -32,7 +32,7 @@ struct TargetOptions {
 
 struct Target {
   core::HttpMethod method = core::HttpMethod::kPost;
-  /// The URL, encoded as by UrlForRequest.
+  /// The URL, in the encoded form that UrlForRequest returns.
   std::string url;
   Duration deadline;
   /// Whether the attempt may follow redirects, provided that the server is set to follow them.
@@ -41,8 +41,9 @@ struct Target {
 
 /// Returns the target of `attempt`.
 /// Errors: INVALID_ARGUMENT if UrlForRequest rejects the URL. NOT_FOUND if an App Engine service
-/// has no address. In strict mode (`--strict`), also INVALID_ARGUMENT if the URL has a malformed
-/// percent escape, or if the task has a body and its queue sets a method that cannot have one.
+/// has no address. In strict mode (`--strict`), which imitates Google's service, also
+/// INVALID_ARGUMENT if the URL has a malformed percent escape, or if the task has a body and its
+/// queue sets a method that cannot have one.
 [[nodiscard]] StatusOr<Target> TargetOf(const core::StartAttempt& attempt,
                                         const TargetOptions& options);
 

@@ -4,11 +4,11 @@
 // Sends task attempts and reports their outcomes. The core decides when an attempt is due, whether
 // its outcome is a success and when to retry.
 //
-// An attempt that Stop interrupts has no outcome. Its start is already durable, so the log keeps
-// "sent, no response", and the task is due again after the restart. Reporting a failed connection
-// would record a failure that the target did not cause.
+// An attempt that Stop interrupts has no outcome. It is not reported as a failed connection,
+// because the target did not cause the interruption. The attempt's start is already durable, so it
+// stays recorded as "sent, no response", and the task is due again after the restart.
 //
-// Deadlines run in real time, also when the server's clock is virtual.
+// Deadlines run in real time, even if the server uses a simulated clock (`--virtual-time`).
 //
 // Threading: any thread may call the methods. `finished` runs on a thread of the dispatcher, never
 // within Start.

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Applies a queue's URI override to the URL of a task, part by part.
+// Applies a queue's URI override to the URL of a task. The override is a queue setting that
+// replaces parts of every task's URL, such as the host or the path.
 //
 // Threading: these functions are pure, so any thread may call them.
 

@@ -13,10 +13,10 @@
 
 namespace sluice::dispatch {
 
-/// Returns `url` in the form in which it is sent. The host is found as browsers find it, and an
-/// international name is converted to Punycode. In the other parts, spaces, control bytes and bytes
-/// above 126 are percent-encoded, while existing percent signs stay as they are. The fragment is
-/// removed.
+/// Returns `url` in the form in which it is sent. The host is parsed as leniently as browsers parse
+/// it: for example, a backslash ends the host. An international host name is converted to Punycode.
+/// In the other parts, spaces, control bytes and bytes above 126 are percent-encoded, while
+/// existing percent signs stay as they are. The fragment is removed.
 /// Errors: INVALID_ARGUMENT for a scheme other than http and https, and for an invalid host or
 /// port.
 [[nodiscard]] StatusOr<std::string> UrlForRequest(std::string_view url);

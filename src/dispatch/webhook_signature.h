@@ -15,8 +15,8 @@ namespace sluice::dispatch {
 /// full name of the task's queue, or of the job.
 [[nodiscard]] std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& task);
 
-/// Signs `request` with the secrets that its Sluice-Sign header names, and replaces that header
-/// with webhook-id, webhook-timestamp and webhook-signature. `secrets` may be null.
+/// Signs `request`. Its Sluice-Sign header says which secrets to use, and is replaced with
+/// webhook-id, webhook-timestamp and webhook-signature. `secrets` may be null.
 /// Requires: the method, the body and the other headers are final.
 /// Errors: after any error, the request must not be sent. If `secrets` is not null and lacks a
 /// named secret, the function also sets `request->secret_missing_for`.

@@ -6,8 +6,9 @@
 //
 //   created and published ──> signs ──> only published ──> no longer published ──> deleted
 //
-// A new key is published kPublishAhead before it starts to sign, so that verifiers have fetched it
-// by then. The exception is a key without a predecessor, which signs at once. An old key stays
+// A key is "published" while the server offers its public half to those who verify tokens. A new
+// key is published kPublishAhead before it starts to sign, so that verifiers have fetched it by
+// then. The exception is a key without a predecessor, which signs at once. An old key stays
 // published until all tokens that it signed have expired.
 //
 // Threading: any thread may call the methods. Calls wait while a key is generated or written.
@@ -31,9 +32,9 @@ inline constexpr Duration kPublishAhead = absl::Hours(2);
 /// When a new key is generated, the keys whose `life_time` ended at least this long ago are
 /// deleted.
 inline constexpr Duration kDeleteKeyAfter = absl::Hours(24);
-/// How long a key stays published after its `life_time`. Its successor may be generated up to
-/// kDeleteKeyAfter late. The old key then signs for another kPublishAhead, and its last tokens are
-/// valid for one more hour.
+/// How long a key stays published after its `life_time`. The value is the sum of three delays. The
+/// key's successor may be generated up to kDeleteKeyAfter late. The old key then signs for another
+/// kPublishAhead, and its last tokens are valid for one more hour.
 inline constexpr Duration kUnpublishKeyAfter = absl::Hours(24 + 2 + 1);
 inline constexpr std::uint64_t kKeyFileBytesMax = 1u << 20;
 

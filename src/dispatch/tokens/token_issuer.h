@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Issues the bearer tokens of attempts and pushes. They are JSON Web Tokens for any service account
-// that a task, queue or subscription names. Handlers find the public keys that verify a token
-// through the OpenID Connect discovery document. Tokens are cached and reused.
+// Issues the bearer tokens of attempts and pushes. They are JSON Web Tokens, and a task, queue or
+// subscription may ask for one in the name of any service account. To verify a token, the receiving
+// handler looks up the public keys through the OpenID Connect discovery document. Tokens are cached
+// and reused.
 //
 // Threading: any thread may call the methods. Issuing a token takes about a millisecond, and longer
 // if a key has to be generated first.
@@ -26,8 +27,8 @@
 namespace sluice::dispatch {
 
 inline constexpr Duration kTokenLifetime = absl::Hours(1);
-/// A cached token that expires sooner than this is not used, so that a token is still valid when
-/// the handler checks it.
+/// The minimum time that a cached token must have left to be reused. The margin keeps a token valid
+/// until the handler checks it.
 inline constexpr Duration kTokenReserve = absl::Minutes(15);
 
 inline constexpr std::string_view kDiscoveryPath = "/.well-known/openid-configuration";
@@ -38,7 +39,8 @@ class TokenIssuer final : public TokenSource {
  public:
   struct Dependencies {
     std::unique_ptr<KeyRing> keys;
-    /// A clock that shows the real time, even if the server's clock is virtual.
+    /// A clock that shows the real time, even if the server uses a simulated clock
+    /// (`--virtual-time`).
     env::Clock* clock = nullptr;
   };
   explicit TokenIssuer(Dependencies dependencies);
