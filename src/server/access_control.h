@@ -8,7 +8,8 @@
 // call the other methods.
 // Ownership: the dependencies must outlive this object, and this object must outlive the services
 // and the network server.
-// Failure: access_sources.h describes what happens when tokens or keys cannot be read.
+// Failure: an unreadable token file or key file makes Start fail. Later read errors are logged, and
+// access_sources.h says which tokens and keys then stay in use.
 
 #include <memory>
 #include <vector>
@@ -33,7 +34,7 @@ class AccessControl {
     env::FileSystem* files = nullptr;
     telemetry::Logger* log = nullptr;
     env::Executor* log_writer = nullptr;
-    env::Executor* worker = nullptr;  // resumes calls that waited for a stored policy
+    env::Executor* worker = nullptr;  // resumes calls that waited for an IAM policy to be read
   };
 
   /// Reads the token file and the key sets, and begins to watch them for changes.
@@ -50,7 +51,7 @@ class AccessControl {
   /// at URLs, are reloaded in the background.
   void Reload(const Settings& settings);
 
-  /// Clears the caches of stored policies and queue settings, after POST /reset has discarded all
+  /// Clears the caches of IAM policies and queue settings, after POST /reset has discarded all
   /// data.
   void ForgetResources();
 

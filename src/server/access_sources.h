@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps the authenticator's tokens and keys up to date. A "source" is either the token file or the
-// key set of one issuer, which is a file or a URL.
+// Keeps up to date the tokens and keys with which the server authenticates its clients. A "source"
+// is either the token file or the public keys of one trusted token issuer. Such a key set comes
+// from a file or a URL.
 //
 // A file is reloaded when it changes. A URL is fetched again every hour, or after a minute if the
 // last fetch failed or a token used an unknown key. Both intervals are capped at 25% of
@@ -11,11 +12,11 @@
 // Threading: call Load first. After that, any thread may call Refresh, and only the thread of
 // `reader_` touches the sources.
 // Ownership: the authenticator, the clock, the file system and the log must outlive this object.
-// Failure: a file that cannot be read at startup makes the start fail. An empty key file is only a
-// warning then, because another process may be about to fill it, or an operator may have emptied it
-// to revoke its keys. Later errors, and all errors of URLs, are logged once. If a source is missing
-// or empty, its tokens or keys are revoked. After any other error, the last valid tokens or keys
-// stay in use, but keys expire when they reach access.keys_max_age.
+// Failure: the start fails if a file cannot be read. An empty key file at startup causes only a
+// warning, because another process may be about to fill it, or an operator may have emptied it to
+// revoke its keys. Later errors, and all errors of URLs, are logged once. If a source is missing or
+// empty, its tokens or keys are revoked. After any other error, the last valid tokens or keys stay
+// in use, but keys expire when they reach access.keys_max_age.
 
 #include <atomic>
 #include <cstdint>
@@ -61,7 +62,7 @@ class AccessSources {
     bool is_url = false;
     std::string text = {};  // the content that the authenticator uses; empty if it has none
     std::string last_error = {};
-    Duration tried_at = {};      // the time of the last read attempt (ClockReading::passed)
+    Duration tried_at = {};      // the time of the last read attempt, on the monotonic clock
     Duration read_at = {};       // the time of the last successful read
     bool is_key_wanted = false;  // a token has used an unknown key since the last attempt
     bool is_missing = false;     // the last attempt found the source missing or empty

@@ -39,16 +39,16 @@ class AppliedDeclarations {
                       const DeclaredVersion& version);
 
   [[nodiscard]] bool empty() const { return declared_.empty(); }
-  /// Whether the cluster has applied different declarations, from a file that was read more
-  /// recently than this node's file.
+  /// Whether this node's configuration file is outdated. It is if the cluster has applied different
+  /// declarations, from a file that was read more recently.
   [[nodiscard]] bool IsOutdated(Time now) const;
   /// Marks each unchanged declaration as `only_creates`, so that an existing resource keeps its
-  /// settings and state. If a declaration said "running" before and still does, that state is
-  /// removed from the declaration, so that a change to its other settings does not end an
-  /// operator's pause.
+  /// settings and state. It also protects an operator's pause when the other settings of a resource
+  /// change: if the declared state was "running" before and still is, that state is removed from
+  /// the declaration.
   void MarkUnchanged(config::Config* declared) const;
-  /// Records the declarations as applied. A resource that `failures` names keeps its previous
-  /// entry.
+  /// Records the declarations as applied. If a resource appears in `failures`, it keeps its
+  /// previous entry.
   Status Save(const std::vector<std::string>& failures);
 
  private:
@@ -65,9 +65,9 @@ class AppliedDeclarations {
   std::map<std::string, Entry> declared_;  // by name
 };
 
-/// Removes from `declared` the declarations that MarkUnchanged has marked as unchanged and that are
-/// no longer in `on_disk`, the current content of the configuration file. Otherwise, a node that
-/// has not reloaded its file would recreate a resource that an operator has just retired.
+/// Keeps a node that has not reloaded its file from recreating a resource that an operator has just
+/// deleted. `on_disk` is the current content of the configuration file. A declaration is removed
+/// from `declared` if it is missing from `on_disk` and MarkUnchanged has marked it as unchanged.
 void OmitWithdrawn(const config::Config& on_disk, config::Config* declared);
 
 }  // namespace sluice::server

@@ -16,7 +16,9 @@ namespace sluice::server {
 
 struct ClusterMark {
   std::uint64_t cluster_id = 0;  // 0 if there is no mark
-  std::uint64_t recoveries = 0;  // in a backup, how often the cluster had been recovered by then
+  /// In a backup, the cluster's count of recoveries at that time. The count grows whenever an
+  /// operator recovers the cluster from a loss of journal records.
+  std::uint64_t recoveries = 0;
 
   friend bool operator==(const ClusterMark&, const ClusterMark&) = default;
 };

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Fetches a copy of the cluster's data for a node that cannot continue with its own data
-// (journal/README.md). It tries these sources until one works: the other nodes, the scheduled
-// backups from newest to oldest, and finally a replay of the journal from its first record. The
-// copy is downloaded and verified beside the old data, and the next start installs it.
+// Fetches a copy of the cluster's data for a node that cannot continue with its own data, for
+// example because that data is damaged or too far behind the journal (journal/README.md). It tries
+// these sources until one works: the other nodes, the scheduled backups from newest to oldest, and
+// finally a replay of the journal from its first record. The copy is downloaded and verified beside
+// the old data, and the next start installs it.
 //
 // Threading: the fetcher runs on its own thread.
 // Ownership: the dependencies must outlive this object.

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Writes and reads the damage mark, a file with which a node that has found damage tells its next
-// start to fetch a copy of the data (copy_fetcher.h). The mark counts for only one start: if no
-// copy is available, the node comes back with its own data, most of which is intact. The file is in
-// the log's folder, so it disappears together with the damaged data.
+// Writes and reads the damage mark. A cluster node writes this file when it finds that its data is
+// damaged. At its next start, the node sees the file and fetches an intact copy of the data
+// (copy_fetcher.h). The mark counts for only one start: if no copy is available, the node comes
+// back with its own data, most of which is intact. The file is in the log's folder, so it
+// disappears together with the damaged data.
 //
 // Threading: any thread; the functions block.
 

@@ -6,18 +6,18 @@
 //   LOCK     the lock file; remains after the server has stopped
 //   log/     the log (src/log)
 //   store/   RocksDB (src/store)
-//   shards.json        the state of a shard that is a single server (src/shards)
+//   shards.json        the state of a shard that is not a cluster (src/shards)
 //   last-backup        an empty file whose time is that of the last backup (upkeep.h)
 //   started-empty      records that a server with backups began empty (backup/empty_start.h)
 //   signing-keys.json  the keys that sign tokens (src/dispatch/tokens), if any were used
-// A cluster node has further entries for its repair (docs/format/journal.md). Backups to a bucket
-// also add entries (docs/format/bucket.md).
+// A cluster node has further entries, which it uses to replace its data (docs/format/journal.md).
+// Backups to a bucket also add entries (docs/format/bucket.md).
 //
 // Only the server's user can read the content. The directory itself keeps the mode with which it
 // was created.
 //
 // Threading: use it from one thread.
-// Failure: see Open.
+// Failure: Open fails if the directory is unsuitable, locked by another process, or inaccessible.
 
 #include <memory>
 #include <optional>
@@ -54,7 +54,7 @@ class DataDirectory {
 
   /// Returns false only if there is no store and the log's folder is empty.
   [[nodiscard]] bool HasData(const env::FileSystem& files) const;
-  /// Completes a committed replacement of the data (data_replacement.h).
+  /// Replaces the data with a downloaded copy, if one is complete and waiting (data_replacement.h).
   /// Requires: the log and the store are not open.
   Status InstallCopy(env::FileSystem& files) const;
 

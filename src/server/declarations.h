@@ -32,20 +32,21 @@ std::vector<std::string> ApplyDeclaredResources(const config::Config& config,
 /// Warns that a reload of the configuration has undone changes that were made through the API, by
 /// resetting resources to their declared settings.
 ///
-/// Resources that `failures` names are skipped, so pass the failures of both this reload and the
-/// previous one. If this reload refused a declaration, nothing was undone. If the previous reload
-/// refused it, that refusal is why the resource differed from its declaration.
+/// A resource gets no warning if it appears in `failures`. Pass the failures of both this reload
+/// and the previous one. If this reload refused a declaration, nothing was undone. If the previous
+/// reload refused it, that refusal is why the resource differed from its declaration.
 void WarnOfUndoneChanges(const std::vector<config::UndoneChanges>& undone,
                          const std::vector<std::string>& failures, telemetry::Logger& log);
 
-/// Warns about service accounts that declarations use but tokens.service_accounts does not list.
-/// Does nothing if that list is empty. An unlisted account is not an error, since the same operator
-/// controls the declarations and the list.
+/// Warns if a declaration uses a service account that is missing from the setting
+/// tokens.service_accounts. Does nothing if that list is empty. An unlisted account is not an
+/// error, since the same operator controls the declarations and the list.
 void WarnOfUnlistedAccounts(const config::Config& config, const config::ServerOptions& options,
                             telemetry::Logger& log);
 
-/// Warns about declared queues whose events topic `engine` does not have. This is not an error,
-/// because the topic can be created later. Call it after the topics have been applied.
+/// Warns if a declared queue publishes its events to a topic that does not exist in `engine`. This
+/// is not an error, because the topic can be created later. Call it after the topics have been
+/// applied.
 void WarnOfMissingEventsTopics(const config::Config& config, engine::Engine& engine,
                                std::string_view advice, telemetry::Logger& log);
 

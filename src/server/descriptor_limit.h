@@ -17,9 +17,9 @@ namespace sluice::server {
 /// Raises the soft limit to the hard limit. Returns the current limit, or 0 if it is unknown.
 std::uint64_t RaiseDescriptorLimit();
 
-/// Makes the kernel allocate the table of descriptors now. Once the process has several threads,
-/// each doubling of the table blocks every thread that opens a socket or file for an RCU grace
-/// period, which can take tens of milliseconds.
+/// Makes the kernel allocate the table of descriptors now, to avoid stalls later. Once the process
+/// has several threads, each doubling of the table can take tens of milliseconds (an RCU grace
+/// period). During that time, no thread can open a socket or file.
 void GrowDescriptorTable(std::uint64_t limit);
 
 /// Returns how many descriptors the server needs when connections, attempts and pushes are all at

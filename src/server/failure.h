@@ -13,7 +13,8 @@
 namespace sluice::server {
 
 struct Failure {
-  /// kStopped is not an error: a signal has ended a start that was waiting.
+  /// kStopped is not an error: a signal arrived while the server's startup was waiting for
+  /// something.
   enum class Kind : std::uint8_t { kOther, kSettings, kDataInUse, kDataDamaged, kStopped };
 
   Kind kind = Kind::kOther;
@@ -32,8 +33,7 @@ struct Failure {
   return {DataFailure(status).kind, fmt::format("data in {}: {}", where, Message(status))};
 }
 
-/// Returns the Failure for something that the settings name, such as a file or an address, and that
-/// could not be used.
+/// Returns the Failure for an unusable file, address or other resource from the settings.
 [[nodiscard]] inline Failure SettingsFailure(const Status& status) {
   const bool is_invalid = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);
   return {is_invalid ? Failure::Kind::kSettings : Failure::Kind::kOther,

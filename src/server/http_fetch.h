@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sends one HTTP request and waits for the response. It is used for the key sets of issuers, for
-// S3, and by the commands that call a server. It runs on libcurl, which reads the standard proxy
-// variables. Redirects are not followed.
+// Sends one HTTP request and waits for the response. It is used to fetch the public keys of token
+// issuers, for S3, and by the commands that call a server. It runs on libcurl, which reads the
+// standard proxy variables. Redirects are not followed.
 //
 // Threading: any thread.
 

@@ -4,11 +4,12 @@
 // Routes each HTTP request to the REST APIs, the token issuer, the admin API or the console.
 //
 // It first checks the request's host name and origin (listener/web_access.h) and, if access control
-// is on, the client. A shard then forwards requests about the resources of other shards. A standby
-// forwards requests to the owner, unless they are about the standby itself.
+// is on, the client's identity and permissions. A shard then forwards requests about the resources
+// of other shards. A standby forwards requests to the owner, unless they are about the standby
+// itself.
 //
-// The REST APIs are built on first use, because their routes come from the descriptors of the APIs,
-// which take some milliseconds to build.
+// The REST APIs are built on first use, because their routes come from Protocol Buffers
+// descriptors, which take some milliseconds to build.
 //
 // Threading: the same rules apply as for the handlers that it calls.
 // Ownership: this object owns the REST APIs. The other handlers must outlive it.
@@ -109,8 +110,8 @@ class HttpRoutes final : public net::HttpHandler {
 
   /// Whether the request must be forwarded to the cluster's owner. A standby serves three kinds of
   /// request itself: requests about the node, "/" for liveness checks, and the request for its view
-  /// of the cluster, which is needed when there is no owner. An owner that has lost its lease also
-  /// serves the console and the public keys.
+  /// of the cluster, which is needed when there is no owner. An owner that has lost its lease
+  /// serves the same requests, and also the console and the public keys.
   [[nodiscard]] bool IsForOtherNode(const net::HttpRequest& request) const {
     if (router_ == nullptr || router_->takes_calls()) return false;
     if (router_->is_serving() && IsPublic(request)) return false;

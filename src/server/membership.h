@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Makes a server a node of a cluster. It connects the journal, the engine::ClusterNode that follows
-// the journal, the router that forwards calls to the owner, and the cluster's admin calls. It also
-// logs changes of the cluster, and tells the process when to take over, restart or exit.
+// Makes a server a node of a cluster. It wires four things together: the journal, the
+// engine::ClusterNode (which applies the journal's records), the router (which forwards calls to
+// the owner), and the cluster's admin calls. It also logs changes of the cluster, and tells the
+// process when to take over, restart or exit.
 //
 // Threading: call this class on the thread that starts and stops the server. Any thread may use the
 // objects that its accessors return.
@@ -51,7 +52,8 @@ class NodeProcess {
   virtual Status CheckRestart() = 0;
   /// Reads the configuration that is now on disk. Blocks.
   virtual StatusOr<config::Config> ReadConfig() = 0;
-  /// Exits or restarts the process, as engine::ClusterListener::OnFailed requires.
+  /// Reports that the node cannot continue. It must exit or restart the process, as
+  /// engine::ClusterListener::OnFailed describes.
   virtual void OnFailed(const Status& status) = 0;
 
  protected:
@@ -119,7 +121,7 @@ class Membership final : private engine::ClusterListener {
  private:
   void OnChanged(const engine::ClusterView& view) override;
   void OnFailed(const Status& status) override;
-  /// Returns an error if this node is about to found a new cluster, but the backups show that a
+  /// Returns an error if this node is about to create a new cluster, but the backups show that a
   /// cluster of that name already exists.
   Status CheckFounding() const;
   void MakeDonor();

@@ -5,10 +5,10 @@
 // with an empty engine that has a new log and store. A reset therefore leaves nothing behind and
 // frees all memory.
 //
-// Ids that clients got before a reset cannot be confused with new ids. The new engine takes over
-// the old engine's time, its counters, and the secret that protects ids (Engine::identity_key), so
-// an old acknowledgement id is recognized as stale and no task id is generated twice. Stream ids
-// include the number of the engine that opened the stream.
+// Clients may still have ids from before a reset, and these must not be confused with new ids. The
+// new engine takes over the old engine's time, its counters, and the secret that protects ids
+// (Engine::identity_key), so an old acknowledgement id is recognized as stale and no task id is
+// generated twice. Stream ids include the number of the engine that opened the stream.
 //
 // Threading: the same as Engine. Any thread except the lane (the engine's thread) may call Reset.
 // Ownership: the objects that the dependencies point to must outlive this object.

@@ -24,7 +24,8 @@ class NodeEngine final : public engine::Engine {
  public:
   explicit NodeEngine(engine::ClusterNode* node) : node_(*node) {}
 
-  /// Opens the real engine. It has the requirements and errors of ClusterNode::TakeOver.
+  /// Opens the real engine. Call it once the node has been elected. The other requirements and the
+  /// errors are those of ClusterNode::TakeOver.
   Status TakeOver() {
     has_attempted_ = true;
     SLUICE_ASSIGN_OR_RETURN(engine_, node_.TakeOver());
@@ -44,8 +45,8 @@ class NodeEngine final : public engine::Engine {
     return is_open_ ? engine_->StageBackup(dir) : node_.Backup(dir, /*is_staged=*/true);
   }
   void Stop(Duration grace) override {
-    // A node that was elected while it was stopping takes over first, because stopping the engine
-    // is what leaves the cluster cleanly.
+    // If the node was elected while it was stopping, it first opens the engine, because an owner
+    // can leave the cluster cleanly only by stopping its engine.
     if (!has_attempted_ && node_.view().is_owner) {
       IgnoreError(TakeOver(), "the other nodes then wait for the lease to expire");
     }

@@ -65,7 +65,8 @@ struct Host {
   /// Makes the process call Server::Stop and exit. It may be called on any thread and must not
   /// block.
   std::function<void()> request_stop = nullptr;
-  /// Interrupts a start that is waiting, for example for the bucket that it restores from.
+  /// Interrupts the server's startup while it waits, for example for a bucket from which it
+  /// restores a backup.
   std::stop_token stop = {};
 };
 
@@ -91,13 +92,15 @@ struct Context {
   std::atomic<bool> has_config_reload_failed = false;
   std::atomic<bool> has_tls_reload_failed = false;
 
-  DataDirectory* data = nullptr;                                // null with in_memory
-  engine::Engine::Dependencies* engine_dependencies = nullptr;  // filled until the engine opens
-  /// The id in the data directory's cluster mark (cluster_mark.h). It is 0 if there is no mark, or
-  /// if this server is not a cluster node.
+  DataDirectory* data = nullptr;  // null with in_memory
+  /// The engine's dependencies, which the earlier parts fill in before the engine opens.
+  engine::Engine::Dependencies* engine_dependencies = nullptr;
+  /// The id of the cluster to which the data directory belongs, according to its marker file
+  /// (cluster_mark.h). It is 0 if there is no such file, or if this server is not a cluster node.
   std::uint64_t cluster_id = 0;
   /// The damage that was found in the data of a cluster node. The start continues despite this
-  /// damage, because the node can replace its data with a copy (copy_fetcher.h).
+  /// damage, because the node can replace its data with a copy from another node or from a backup
+  /// (copy_fetcher.h).
   Status damage;
   DamageMark damage_mark;
   /// The store, which the engine or the cluster node owns. It is null with in_memory, or if
@@ -121,10 +124,12 @@ struct Context {
 
   env::ThreadPool* log_writer = nullptr;
   Readiness* readiness = nullptr;
-  Compatibility compatibility{options.strict};  // logs its reports once log_writer exists
+  /// Handles the cases in which Sluice differs from Google. It logs them once `log_writer` exists.
+  Compatibility compatibility{options.strict};
 
-  env::ThreadPool* worker = nullptr;          // shared by all services
-  env::ThreadPool* schema_worker = nullptr;   // checking a large publish can take seconds
+  env::ThreadPool* worker = nullptr;  // shared by all services
+  /// The thread for slow checks. Validating a large publish against a schema can take seconds.
+  env::ThreadPool* schema_worker = nullptr;
   env::ThreadPool* backup_worker = nullptr;   // also runs resets
   BackupSchedule* backup_schedule = nullptr;  // null without backup.to
   Scrubber* scrubber = nullptr;               // null without `store`
@@ -145,9 +150,9 @@ struct Context {
   net::GrpcMethods* methods = nullptr;  // valid until OpenPort moves them to the port
   listener::PortServer* port = nullptr;
 
-  // Stopping the port sets these two fields, and stopping the engine then uses them. They are the
-  // time that is left for attempts in flight, and the drain of client calls that a cluster's owner
-  // runs in the background.
+  // Stopping the port sets these two fields, and stopping the engine then uses them.
+  // `attempts_grace` is the time that is left for attempts in flight. `background_drain` is set
+  // only on a cluster's owner, which finishes its open client calls in the background.
   Duration attempts_grace = options.shutdown_grace;
   std::future<void> background_drain;
 };
@@ -171,8 +176,8 @@ std::optional<Failure> JoinCluster(Context& context, PartObjects& objects);
 
 // --- shard_parts.cc ---
 std::optional<Failure> JoinShards(Context& context, PartObjects& objects);
-/// Loads the stored state of the shard. If the server is not a shard, but its data belonged to the
-/// last remaining shard, forgets that state.
+/// Loads the stored state of the shard. If the server is no longer configured as a shard, deletes
+/// that state instead, provided that it lists no other shard.
 /// Requires: the engine is open.
 std::optional<Failure> OpenShardState(Context& context);
 /// Returns the configuration. On a shard, it has only the declared resources that the shard serves.

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Tells HTTP and gRPC health checks whether the server is ready, and logs the engine's events. For
-// example, the server is not ready while its disk is nearly full (docs/adr/0015).
+// Tells HTTP and gRPC health checks whether the server is ready. For example, the server is not
+// ready while its disk is nearly full (docs/adr/0015). This class also logs the engine's events.
 //
 // Threading: any thread. The engine calls the listener methods on its own thread (the lane), and
 // these calls never block.
@@ -50,7 +50,7 @@ class Readiness final : public engine::EngineListener {
   /// to other nodes.
   void DismissClients();
   /// Pass true while this server is a new shard that may not serve yet, because not all shards have
-  /// adopted its first shard list (shards/README.md).
+  /// adopted its first shard list, which says which shard has which resource (shards/README.md).
   void SetShardWaiting(bool is_waiting);
   /// Marks the server as stopping. After this call, the arguments of Begin are no longer used.
   void End();
@@ -84,7 +84,7 @@ class Readiness final : public engine::EngineListener {
   telemetry::WarningLimiter keys_;
   telemetry::WarningLimiter dropped_events_;
   telemetry::WarningLimiter jobs_;
-  /// Limits all job warnings other than failures, separately for each job and text.
+  /// Rate-limits all job warnings other than failures, separately for each job and text.
   telemetry::WarningLimiter job_notes_;
   telemetry::RemovalLog removals_;
   std::function<void()> on_damage_;

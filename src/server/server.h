@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A running server, either on its own or as a node of a cluster. A node forwards its calls to the
-// owner until TakeOver. server.cc lists the server's parts, such as its storage, engine and port,
-// in the order in which they start. They stop in reverse order.
+// A running server, either on its own or as a node of a cluster. A node starts as a standby, which
+// forwards its calls to the cluster's owner until TakeOver makes it the owner. server.cc lists the
+// server's parts, such as its storage, engine and port, in the order in which they start. They stop
+// in reverse order.
 //
 // Threading: use it from one thread.
 // Ownership: the objects that the Host points to must outlive the server.
@@ -51,10 +52,11 @@ class Server {
 
   /// Stops the server. It accepts no new calls, and gives the calls and attempts in flight
   /// `shutdown_grace` to finish. Attempts that started during that time get up to one more second.
-  /// Then everything is made durable, and a single server writes a last backup to its bucket.
+  /// Then everything is made durable, and a server outside a cluster writes a final backup if
+  /// backup.to is a bucket.
   ///
-  /// The owner of a cluster waits for its attempts first, and passes its last calls to its
-  /// successor.
+  /// The owner of a cluster waits for its attempts first, and forwards its last calls to the next
+  /// owner.
   ///
   /// Stop may be called again, but no other method may be called after it.
   void Stop() { parts_.Stop(); }

@@ -33,8 +33,8 @@ using ReadVariable = std::function<const char*(const char*)>;
 
 struct Settings {
   config::ServerOptions options;
-  /// The content of the configuration file, plus the resources that flags and environment variables
-  /// declare.
+  /// The content of the configuration file, plus the resources that are declared by flags and
+  /// environment variables.
   config::Config config;
   dispatch::HttpClient::Options delivery;       // from the options and the environment
   front::sharding::ShardSecrets shard_secrets;  // from shards.secret_file
@@ -50,13 +50,14 @@ struct Settings {
 StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& read_variable,
                                 env::FileSystem& files);
 
-/// Returns the keys of the server options that differ and that a reload cannot change.
+/// Returns the keys of the options that differ between `running` and `wanted`, apart from options
+/// that a reload can change.
 [[nodiscard]] std::vector<std::string> Differences(const config::ServerOptions& running,
                                                    const config::ServerOptions& wanted);
 
-/// Logs the warnings about a valid configuration file. Declarations that Google would refuse or
-/// treat differently are reported through `compatibility`, which logs each kind of difference only
-/// once.
+/// Logs the warnings about a valid configuration file. If Google would refuse a declared resource
+/// or treat it differently, that is reported through `compatibility`, which logs each kind of
+/// difference only once.
 void LogNotes(const config::Config& file, const Compatibility& compatibility,
               telemetry::Logger& log);
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Wraps the engine of a shard to guard what it creates. No matter how a command got here, it can
-// only create resources that this shard serves, and they must not refer to resources of another
-// shard. After a restore, nothing is dispatched until all shards have agreed on the list that says
-// which shard has which resource, because the restored queues may have moved to another shard. That
-// agreement is called confirming the list.
+// Wraps the engine of a shard, and checks every command that creates a resource, whichever API it
+// came from. This shard must serve the new resource, and the resource must not refer to resources
+// of another shard. After a restore, nothing is dispatched at first, because the restored queues
+// may have moved to another shard. Dispatching starts once all shards have agreed on the shard
+// list, which says which shard has which resource. That agreement is called confirming the list.
 //
 // Threading: the same as Engine.
 // Ownership: `engine` and `ownership` must outlive the commands that are submitted here.

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Makes a server a node of a shard, and applies the rules of shards/README.md. It adopts new shard
-// lists, which say which shard has which resource. It confirms a list once every shard has reported
-// that list, and only then serves the resources that the list newly gives it. It stores each new
-// state of the shard before using that state. A standby copies the state of its owner.
+// Makes a server a node of a shard (shards/README.md has the rules). A shard list says which shard
+// has which resource. The shard first adopts a new list, which means that it stores the list and
+// reports it to the other shards. It confirms the list once every shard has reported that list.
+// Only then does it serve the resources that it gains from the list. It stores each new state of
+// the shard before using that state. A standby copies the state of its owner.
 //
 // Threading: call Open, Start, Load and Stop on the thread that starts and stops the server. They
 // block. Background work runs on this object's own thread.
@@ -46,7 +47,7 @@ class ShardMember {
     const env::Clock* clock = nullptr;  // the clock that the APIs use
     Readiness* readiness = nullptr;
     telemetry::Logger* log = nullptr;
-    /// Returns false on a cluster node that does not hold the lease.
+    /// Returns false on a cluster node that does not hold the owner's lease.
     std::function<bool()> is_ready;
     /// Creates the declared resources that the shard serves in the given state. It is called before
     /// clients can request these resources.
@@ -60,8 +61,8 @@ class ShardMember {
 
   /// Reads the stored state and adopts the configured list. If that list is refused, the shard
   /// keeps its stored list. If there is no stored list either, a cluster that already has resources
-  /// keeps serving all resources, under a list with version 0 that has only this shard. A single
-  /// server fails in that case, because its data may be a restored backup.
+  /// keeps serving all resources, under a list with version 0 that has only this shard. A server
+  /// outside a cluster fails in that case, because its data may be a restored backup.
   /// Requires: the engine is open.
   std::optional<Failure> Open();
   /// Begins to poll the nodes of all shards, and waits up to a second for their first reports.

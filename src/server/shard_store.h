@@ -2,8 +2,8 @@
 #pragma once
 
 // Loads and saves the state of a shard, which mainly consists of the list that says which shard has
-// which resource. A single server keeps the state in a file of its data directory, and a cluster
-// keeps it in the journal. With `in_memory`, it is not stored.
+// which resource. A server outside a cluster keeps the state in a file of its data directory, and a
+// cluster keeps it in the journal. With `in_memory`, it is not stored.
 //
 // Threading: one thread at a time. Calls block. A standby may only call Load.
 // Ownership: the file system and the cluster node must outlive this object.
@@ -25,8 +25,8 @@ struct ShardStore {
   /// Stores `state`, which is durable when the call returns. After an error, either the old or the
   /// new state may be stored.
   Status Save(const shards::ShardState& state) const;
-  /// Forgets the stored state. It is for a server that starts without the setting `shard`, and so
-  /// would serve every resource. That is allowed only if no other shard is left.
+  /// Deletes the stored state. Call it when a former shard starts without the setting `shard`, and
+  /// so would serve every resource. That is allowed only if no other shard is left.
   /// Errors: ABORTED if the stored list still has other shards.
   Status Leave() const;
 

@@ -5,7 +5,7 @@
 // cluster, so that tokens stay valid after a takeover.
 //
 // Threading: any thread. The functions block. SyncSigningKeys, ShareSigningKeys and SharedIssuerUrl
-// may only be called on a node that has taken over.
+// may only be called on a node that has taken over as owner.
 // Failure: SyncSigningKeys, ShareSigningKeys and SharedIssuerUrl can fail in the same ways as
 // ClusterNode::WriteShared.
 
@@ -20,16 +20,17 @@
 
 namespace sluice::server {
 
-/// Writes the cluster's keys to the file at `path`. If the cluster has no keys yet, it takes the
-/// keys from that file instead. The file exists if the cluster was founded on the data of a single
-/// server.
+/// Writes the cluster's keys to the file at `path`. If the cluster has no keys yet, the cluster
+/// adopts the keys from that file instead. The file exists if the cluster began with the data of a
+/// server that ran without a cluster.
 Status SyncSigningKeys(engine::ClusterNode& node, env::FileSystem& files, const std::string& path);
 
 /// Stores `keys` for later owners. It implements dispatch::KeyRing::Options::share.
 Status ShareSigningKeys(engine::ClusterNode& node, std::string keys);
 
-/// Returns `tokens.issuer` if it is set. Otherwise, returns the URL of the first owner that ran
-/// without this setting.
+/// Returns the URL that names the cluster as the issuer in its tokens. That is the setting
+/// `tokens.issuer` if it is set. Otherwise it is the URL of the first owner that ran without this
+/// setting.
 /// Errors: besides the errors of ClusterNode::WriteShared, INVALID_ARGUMENT if access control
 /// trusts that owner's URL as an issuer.
 StatusOr<std::string> SharedIssuerUrl(engine::ClusterNode& node,

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Reads the file that dispatch.signing_secrets names, and reloads it when it changes.
+// Reads the file of secrets with which deliveries are signed, and reloads it when it changes. Its
+// path is the setting dispatch.signing_secrets.
 //
 // Threading: call Load on the thread that starts and stops the server. Any thread may call the
 // other methods.

@@ -24,8 +24,8 @@ Status VerifyRequestedBackup(const Context& context, const std::string& dir);
 
 [[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context);
 
-/// Checks the file of signing keys with dispatch::KeyRing::CheckFile. Always succeeds on a cluster
-/// node, which keeps the keys in its store.
+/// Checks that the file of token signing keys is intact (dispatch::KeyRing::CheckFile). Always
+/// succeeds on a cluster node, which keeps the keys in its store.
 /// Requires: the server has a data directory.
 Status CheckKeyFile(const Context& context);
 

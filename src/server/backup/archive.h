@@ -5,7 +5,7 @@
 // its data with a copy.
 //
 // Threading: use an archive from one thread. Calls block.
-// Ownership: an archive must outlive the sources that its Read method returns.
+// Ownership: an archive must outlive each OpenedBackup that its Read method returns.
 
 #include <cstdint>
 #include <functional>
@@ -45,8 +45,8 @@ struct OpenedBackup {
 /// called on any thread.
 using AcceptDamage = std::function<void(const Status&)>;
 
-/// Returns the suffix with which the name of a cluster's generation ends. All owners of the cluster
-/// write to that one generation.
+/// Returns the end of the name of a cluster's generation, which is its folder in the bucket. All
+/// owners of the cluster write to that one folder.
 [[nodiscard]] std::string GenerationSuffixOf(std::uint64_t cluster_id);
 
 /// Returns the names of the manifests in a generation, oldest first.
@@ -71,8 +71,8 @@ class BackupArchive {
   /// Returns the backup's time from its manifest, including the fraction of a second that the name
   /// lacks. Returns nullopt if there is no manifest or it cannot be read.
   [[nodiscard]] std::optional<Time> ExactTimeOf(const StoredBackup& backup) const;
-  /// Returns the path or URL of a backup that a cluster named `name` has written, or an empty
-  /// string if there is no such backup.
+  /// Looks for a backup of the cluster `name`. Returns its path or URL, or an empty string if none
+  /// exists.
   [[nodiscard]] StatusOr<std::string> FindCluster(const std::string& name) const;
 
  private:

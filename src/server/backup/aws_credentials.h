@@ -62,8 +62,8 @@ class AwsCredentials {
 
 /// Returns the value of AWS_REGION, or else of AWS_DEFAULT_REGION, or else an empty string.
 [[nodiscard]] std::string AwsRegion(const Variables& variables);
-/// Returns the endpoint in the environment variable named `of_service`, or else in
-/// AWS_ENDPOINT_URL, without a trailing slash.
+/// Returns the endpoint of a service, without a trailing slash. `of_service` is the name of the
+/// environment variable to read first, and AWS_ENDPOINT_URL is the fallback.
 [[nodiscard]] std::string AwsEndpoint(const Variables& variables, const char* of_service);
 [[nodiscard]] inline const char* AwsDomain(std::string_view region) {
   return region.starts_with("cn-") ? "amazonaws.com.cn" : "amazonaws.com";

@@ -43,7 +43,7 @@ class Bucket {
   struct Object {
     std::uint64_t bytes = 0;
     Time written_at;           // by the service's clock; the epoch if unknown
-    bool is_archived = false;  // it is in an archive class, and unreadable until it is thawed
+    bool is_archived = false;  // in cold storage, such as Glacier; unreadable until restored
   };
   struct Listing {
     std::map<std::string, Object> objects;

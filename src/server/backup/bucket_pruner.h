@@ -52,8 +52,8 @@ class BucketPruner {
   /// Returns the manifests that remain.
   std::vector<ManifestName> DeleteManifests(const std::vector<ManifestName>& manifests,
                                             Round& round);
-  /// Downloads the remaining manifests that have not been passed to Note yet, to learn which pieces
-  /// they need. It downloads only a limited number in each round. Returns whether the pieces of all
+  /// Learns which pieces the remaining backups need, by downloading each manifest that Note has not
+  /// seen. It downloads only a limited number in each round. Returns whether the pieces of all
   /// remaining backups are now known.
   StatusOr<bool> ReadUnknown(const std::vector<ManifestName>& remaining);
   void DeletePieces(const std::vector<ManifestName>& remaining,

@@ -2,9 +2,10 @@
 #pragma once
 
 // Decides which backup is "the newest", for `sluice restore` and for backup.restore_if_empty. It
-// chooses only if all backups come from one server. A server begins a new series of backups
-// whenever it is restored or copied (generation.h), and these series must not overlap in time. In
-// any other case it refuses to guess, because the histories of two servers cannot be merged later.
+// chooses only if all backups come from one server. One server can have several series of backups,
+// because it begins a new series whenever it is restored or copied (generation.h). These series
+// must not overlap in time. In any other case, the operator must choose, because the histories of
+// two servers cannot be merged later.
 //
 // Threading: any thread. ChooseNewest blocks only if `exact_time` blocks.
 

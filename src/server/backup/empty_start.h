@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Remembers that a single server began with an empty data directory, and whether backup.to already
-// had backups of another data directory at that time. If so, the server may have lost its disk,
-// which raises an alert. The file `started-empty` (docs/format/bucket.md) keeps both facts, so that
-// a restart does not end the alert.
+// Remembers that a server outside a cluster began with an empty data directory, and whether
+// backup.to already had backups of another data directory at that time. If so, the server may have
+// lost its disk, which raises an alert. The file `started-empty` (docs/format/bucket.md) keeps both
+// facts, so that a restart does not end the alert.
 //
 // Threading: any thread may call IsReported. Call the other methods from one thread.
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Tracks which generation a single server writes its backups to. A generation is a folder of the
-// bucket to which only one server writes at a time (docs/format/bucket.md).
+// Tracks the bucket folder to which a server outside a cluster writes its backups. Such a folder is
+// called a generation, and only one server writes to it at a time (docs/format/bucket.md).
 //
 // The generation's name is kept in the data directory but not in backups, so a restored server
 // begins a new generation, and cannot overwrite or remove the backups of the original server. A
@@ -20,8 +20,8 @@
 
 namespace sluice::server {
 
-/// Identifies the server that wrote a series of backups, as far as the name of the series
-/// (StoredBackup::series) reveals.
+/// Identifies the server that wrote a series of backups. The fields are parsed from the name that
+/// those backups share (StoredBackup::series).
 struct BackupWriter {
   static BackupWriter Of(const std::string& series);
 
@@ -36,16 +36,16 @@ struct Generation {
   /// identifies the server's data, and begins the name of each of its generations.
   static Generation Load(env::FileSystem& files, const std::string& dir, const std::string& series,
                          Time now);
-  /// Returns the stored generation even if `dir` is a copy, which must not write to that
-  /// generation.
+  /// Returns the stored generation even if `dir` is a copy of another data directory. A server on
+  /// such a copy must not write to that generation.
   static std::optional<Generation> ReadStored(env::FileSystem& files, const std::string& dir);
   static Generation Begin(const std::string& series, Time now);
   /// Makes the server in `dir` begin a new generation.
   static Status Forget(env::FileSystem& files, const std::string& dir);
   Status Save(env::FileSystem& files, const std::string& dir) const;
 
-  /// Whether another server has written any of `found`, the manifests in this generation. Each
-  /// backup has one manifest (manifest.h).
+  /// Whether another server has written a backup to this generation. `found` lists the generation's
+  /// manifests. Each backup has one manifest, which lists its files (manifest.h).
   [[nodiscard]] bool IsShared(const std::vector<ManifestName>& found) const;
 
   std::string name;

@@ -4,7 +4,8 @@
 // Notices that a data directory is outdated: another copy of the same server has written a backup
 // since the directory was restored or last backed up. That happens if a restore ran before the old
 // server had stopped, or if an old disk comes back after a replacement has run. The directory then
-// lacks the work of the other copy, and its next backup would pass for the newest.
+// lacks the work of the other copy, and its next backup would be mistaken for the most complete
+// one.
 //
 // Threading: call these functions from one thread. They block.
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Implements backup.restore_if_empty, which fills the empty data directory of a single server with
-// the newest backup in its bucket. As on a cluster node, the backup is downloaded beside the data
-// and installed only when it is complete (data_replacement.h). After a crash, the next start
-// therefore begins the restore again.
+// Implements backup.restore_if_empty, which fills the empty data directory of a server outside a
+// cluster with the newest backup in its bucket. As on a cluster node, the backup is downloaded
+// beside the data and installed only when it is complete (data_replacement.h). After a crash, the
+// next start therefore begins the restore again.
 //
 // Threading: call these functions on the thread that starts and stops the server. RestoreAtStart
 // blocks for as long as the bucket is unreachable.

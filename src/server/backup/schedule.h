@@ -2,7 +2,7 @@
 #pragma once
 
 // Writes a backup to `backup.to` at each interval, and then removes this server's oldest backups. A
-// single server also writes a last backup to its bucket when it stops.
+// server outside a cluster also writes a final backup when it stops, if `backup.to` is a bucket.
 //
 // The schedule reads the time of the newest backup from the folder or bucket itself. A restart or a
 // failover therefore neither repeats nor postpones a backup, and a backup that has vanished is
@@ -39,12 +39,12 @@ class BackupSchedule {
   void Start();
   /// Abandons a running backup. Requires: the engine still exists.
   void Stop();
-  /// Announces that the server is stopping, so that a backup which the engine aborts does not count
-  /// as a failure. Does not block.
+  /// Announces that the server is stopping, so that it does not count as a failure if the engine
+  /// aborts a backup. Does not block.
   void BeginStop() { is_stopping_ = true; }
 
-  /// Writes the last backup to the bucket. If that fails, logs which work is not backed up. Does
-  /// nothing if backup.to is a folder, or if the schedule was never started.
+  /// Writes the final backup of a stopping server to the bucket. If that fails, logs which work is
+  /// not backed up. Does nothing if backup.to is a folder, or if the schedule was never started.
   /// Requires: the engine and this schedule have stopped.
   void WriteLast();
 
@@ -57,13 +57,13 @@ class BackupSchedule {
   /// Whether the last attempt to remove old backups has left some that it should have removed. Any
   /// thread.
   [[nodiscard]] bool has_removal_failed() const { return has_removal_failed_; }
-  /// Whether the server began empty within the last day although backups of another data directory
-  /// existed, which suggests a lost disk (empty_start.h). Any thread.
+  /// Whether the server may have lost its disk: within the last day, it started with an empty data
+  /// directory although backups of another data directory existed (empty_start.h). Any thread.
   [[nodiscard]] bool has_started_empty() const {
     return empty_start_.IsReported(context_.clock->Now());
   }
   /// Returns the age of the newest backup, and whether the journal still has all changes since that
-  /// backup, which a node needs to catch up from it. Any thread.
+  /// backup. A node needs those changes to catch up after restoring the backup. Any thread.
   /// Requires: the server is a node of a cluster.
   [[nodiscard]] responses::ClusterBackups Describe() const;
 
@@ -76,8 +76,8 @@ class BackupSchedule {
   /// Fails if backup.to cannot be read.
   Status LookForOtherData();
   [[nodiscard]] ClusterMark CurrentMark() const;
-  /// Returns the same result as RunRound. On success, sets `due_` to the time at which RunRound
-  /// must run next.
+  /// Writes a backup if one is due or requested, and returns its location or an empty string. On
+  /// success, sets `due_` to the time at which RunRound must run next.
   StatusOr<std::string> WriteIfDue(Time now, bool is_requested);
   /// Writes a backup and returns its location.
   /// Requires: BackupTarget::FindNewest has just been called.

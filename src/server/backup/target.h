@@ -26,16 +26,17 @@ class BackupTarget {
     std::function<Status()> check_running;
     /// Called each time an upload has verified or stored more data.
     std::function<void()> on_progress;
-    /// Returns true during the last backup of a stopping server, which no later backup can replace.
+    /// Returns true while a stopping server writes its final backup. No later backup can make up
+    /// for a failure of that backup.
     std::function<bool()> is_last;
   };
 
   virtual ~BackupTarget() = default;
 
   /// Lists the backups that actually exist. Returns the time of the newest backup if that backup is
-  /// complete, has the cluster id and the count of recoveries in `mark` (cluster_mark.h), and is
-  /// not dated in the future. Otherwise returns nullopt. Write and Prune rely on the listing from
-  /// this call.
+  /// usable: it is complete, it is not dated in the future, and its cluster id and count of
+  /// recoveries equal those in `mark` (cluster_mark.h). Otherwise returns nullopt. Write and Prune
+  /// rely on the listing from this call.
   virtual StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) = 0;
   /// Writes and verifies a backup, and returns its location.
   /// Errors: DATA_LOSS if the backup is damaged.
