@@ -18,9 +18,9 @@
 
 namespace sluice::admin {
 
-/// Whether `path` is one of the admin paths that Google's emulator also has. Deliveries may never
-/// call these paths, even if the operator's rules (dispatch/outbound_policy.h) let them call the
-/// rest of the admin API.
+/// Whether `path` is /reset or /shutdown, the two admin paths that Google's emulator also has.
+/// Deliveries may never call these paths, even if the operator's rules (dispatch/outbound_policy.h)
+/// let them call the rest of the admin API.
 [[nodiscard]] inline bool IsEmulatorPath(std::string_view path) {
   return path == "/reset" || path == "/shutdown";
 }

@@ -60,11 +60,12 @@ struct Dependencies {
   /// Returns the statistics of all parts of the server except the engine, which GetMetrics queries
   /// itself.
   std::function<telemetry::MetricsInput()> collect_stats;
-  const telemetry::History* history = nullptr;      // Null if the server keeps no metrics history.
-  ResourceHistory* resource_history = nullptr;      // Null if the server keeps no chart samples.
-  const telemetry::RemovalLog* removals = nullptr;  // Null if the server keeps no removal log.
-  env::Executor* worker = nullptr;                  // Renders responses.
-  env::Executor* backup_worker = nullptr;           // Runs backups and resets, which may block.
+  const telemetry::History* history = nullptr;  // Null if the server keeps no metrics history.
+  ResourceHistory* resource_history = nullptr;  // Null if the server keeps no chart samples.
+  /// The record of work that was removed unfinished, such as expired tasks. It may be null.
+  const telemetry::RemovalLog* removals = nullptr;
+  env::Executor* worker = nullptr;         // Renders responses.
+  env::Executor* backup_worker = nullptr;  // Runs backups and resets, which may block.
   telemetry::Logger* log = nullptr;
   telemetry::AuditLog* audit_log = nullptr;                     // May be null.
   std::function<Status(const std::string& dir)> verify_backup;  // May be null.
@@ -76,8 +77,8 @@ struct Dependencies {
   const ShardApi* shards = nullptr;     // Null if the server is not a shard.
   dispatch::OutboundPolicy outbound_policy;
   /// `reset` and `request_stop` implement /reset and /shutdown. Both are null if the server has a
-  /// data directory. `reset` blocks, and returns an error message for each resource declared in the
-  /// configuration that it could not create again.
+  /// data directory. `reset` blocks, and creates the resources of the configuration again. It
+  /// returns an error message for each resource that could not be created.
   std::function<StatusOr<std::vector<std::string>>(std::uint64_t* removed_count)> reset;
   std::function<void()> request_stop;
   bool allows_remote_reset = false;
@@ -108,8 +109,8 @@ using Response = net::HttpResponse;
 /// unknown permission.
 [[nodiscard]] bool Allows(const Context& api, const Request& request, std::string_view permission,
                           std::string_view resource);
-/// Returns whether the caller may read the responses of targets, which requires the permission
-/// `sluice.responses.get` on `resource`.
+/// Returns whether the caller may read the responses that targets sent to attempts and pushes. That
+/// requires the permission `sluice.responses.get` on `resource`.
 [[nodiscard]] ResponseAccess ResponseAccessOf(const Context& api, const Request& request,
                                               std::string_view resource);
 
@@ -160,8 +161,9 @@ void RaiseFormat(Context& api, const Request& request, const Respond& respond);
 void ResetData(Context& api, const Request& request, const Respond& respond);
 void ShutDown(Context& api, const Request& request, const Respond& respond);
 
-/// A handler that may wait for a long time. Its requests therefore count towards a limit of their
-/// own instead of kAdminRequestsOpenMax, and each ends when its client disconnects.
+/// A handler that may wait for a long time. Its requests therefore have a limit of their own,
+/// separate from the general limit on open requests (kAdminRequestsOpenMax). Each request ends when
+/// its client disconnects.
 using Waiting = void (*)(Context&, const Request&, net::HttpResponder);
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder);
 

@@ -65,8 +65,8 @@ using RequestField =
 Status ReadRequestFields(const nlohmann::json& json, std::string_view names,
                          std::initializer_list<RequestField> fields);
 
-/// Fills in a struct of responses/requests.h. A missing field keeps its empty value, so the handler
-/// has to check the fields that it requires.
+/// Fills in `request`, one of the structs in responses/requests.h, from the JSON body of a request.
+/// A missing field keeps its empty value, so the handler has to check the fields that it requires.
 /// Errors: INVALID_ARGUMENT if `json` is not an object, or if a member is unknown or has the wrong
 /// type. Ignoring an invalid member would be dangerous: a misspelt filter would widen a delete.
 template <typename Request>

@@ -27,7 +27,7 @@ struct Route {
     kAnyPhase = 2,
     /// The handler checks the request body itself, so HttpApi does not.
     kChecksBody = 4,
-    /// Access control denies the request, as if it had no route.
+    /// With access control, the request is always denied, like a request for an unknown path.
     kAlwaysDenied = 8,
     /// The route changes something, so its requests appear in the audit log.
     kAudited = 16,

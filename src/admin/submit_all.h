@@ -2,7 +2,7 @@
 #pragma once
 
 // Submits several commands to the engine at once, and calls a callback when all replies have
-// arrived. Unlike config/engine_call.h, it does not block a thread while it waits.
+// arrived. Unlike the helpers in config/engine_call.h, it does not block a thread while it waits.
 //
 // Threading: any thread may submit commands. `done` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must outlive the replies.

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Implements GET /admin/v1/whoami, which returns the caller's identity and the projects that a
-// client such as the console can offer to the caller. The list has the projects that the caller's
-// role bindings name, and the existing projects whose overview the caller may read.
+// Implements GET /admin/v1/whoami, which returns the caller's identity and a list of projects, from
+// which the caller can choose in the console. A project is listed if it appears in the caller's
+// role bindings, or if it exists and the caller may read its overview.
 //
 // Threading: `respond` runs on the worker (a shared thread pool), or immediately if no projects
 // have to be looked up.
@@ -21,7 +21,7 @@ namespace sluice::admin {
 inline constexpr std::size_t kCallerProjectsMax = 1000;
 
 /// `caller` is null if access control is off. If `overview` is null, the response lists only the
-/// projects that the caller's role bindings name.
+/// projects in the caller's role bindings.
 void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview* overview,
                 const Respond& respond);
 

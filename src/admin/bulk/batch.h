@@ -2,8 +2,8 @@
 #pragma once
 
 // Defines the batches of ids in which a client changes many tasks at once. The call `tasks:select`
-// returns a batch, and the calls that delete, expedite or replay tasks accept one (see
-// bulk_handlers.h).
+// returns a batch, and the calls in bulk_handlers.h accept one. They delete tasks, replay them, or
+// expedite them (make them due now).
 //
 // Threading: the functions are pure, so any thread may call them.
 

@@ -17,9 +17,10 @@ void DeleteTasks(Context& api, const Request& request, const Respond& respond);
 void ExpediteTasks(Context& api, const Request& request, const Respond& respond);
 void ReplayTasks(Context& api, const Request& request, const Respond& respond);
 
-/// Counts how many of the history entries in `ids` a replay with `replay_id` would skip because it
-/// has already copied them, and passes the count to `then`. The `replay_id` identifies one replay,
-/// so that repeating its calls makes no second copies. Changes nothing. Errors go to `respond`.
+/// Counts the history entries in `ids` that were already copied under `replay_id`, and passes the
+/// count to `then`. A replay skips these entries, so that repeating its calls makes no second
+/// copies. The `replay_id` identifies one replay across its calls. Changes nothing. Errors go to
+/// `respond`.
 void CountEarlierReplays(const Context& api, const QueueName& queue, const std::string& replay_id,
                          const std::vector<std::string>& ids, const Respond& respond,
                          std::function<void(std::uint64_t)> then);

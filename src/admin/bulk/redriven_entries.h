@@ -3,11 +3,11 @@
 
 // Chooses which history entry to replay for a task that has ended more than once.
 //
-// A dead letter that is redriven and fails again has several entries in the history. A replay must
-// copy only one entry, because each copy gets its own `webhook-id` header, so the receiver could
-// not recognize the other copies as duplicates. The replay takes the latest entry, which belongs to
-// the current dead letter. That way, a later `keys:retry`, which redrives the dead letters of a
-// key, can tell that this dead letter has already been copied, and skips it.
+// If a dead letter is redriven and fails again, the task has several entries in the history. A
+// replay must copy only one entry, because each copy gets its own `webhook-id` header, so the
+// receiver could not recognize the other copies as duplicates. The replay takes the latest entry,
+// which belongs to the current dead letter. That way, a later `keys:retry`, which redrives the dead
+// letters of a key, can tell that this dead letter has already been copied, and skips it.
 //
 // Threading: any thread may call the function. The callbacks run on the worker (a shared thread
 // pool).

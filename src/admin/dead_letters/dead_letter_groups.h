@@ -2,8 +2,8 @@
 #pragma once
 
 // Implements POST /admin/v1/dead-letters:groups. It counts the dead letters of a queue by the cause
-// of their failure (see explain/failure.h), and then reads one example for each of the largest
-// groups.
+// of their failure, which is the error without its ids, numbers and times (see explain/failure.h).
+// It then reads one example for each of the largest groups.
 //
 // Threading: `respond` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must stay alive until the response is sent.

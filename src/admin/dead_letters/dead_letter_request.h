@@ -34,13 +34,13 @@ struct DeadLetterRequest {
   /// The ids of the tasks to select. If the set is empty, any task matches.
   std::set<std::string> tasks;
   TextFilter filter;
-  /// The cause of failure to select, as the hash that AttemptFailure::CauseKey returns. If it is
-  /// empty, any cause matches.
+  /// Selects only dead letters that failed for this cause. The value is a hash from
+  /// AttemptFailure::CauseKey. If it is empty, any cause matches.
   std::string cause;
   ResponseAccess responses = ResponseAccess::kDenied;
 
-  /// Whether the request has criteria that the engine does not apply. If so, the caller must check
-  /// each dead letter that the engine returns with Selects.
+  /// Whether the request has criteria that the engine does not apply. If so, the caller must pass
+  /// each dead letter from the engine to Selects.
   [[nodiscard]] bool selects_by_content() const {
     return !tasks.empty() || !filter.empty() || !cause.empty();
   }

@@ -23,9 +23,9 @@ namespace sluice::admin {
 
 inline constexpr std::size_t kLettersPerScanStep = 256;
 
-/// Calls `visit` for each dead letter that `first`, the command for the first step, selects,
-/// stopping early if `visit` returns false. Then calls `done`. Each step reads up to
-/// `first.selection.count_max` dead letters.
+/// Calls `visit` for each selected dead letter, and then calls `done`. The scan stops early if
+/// `visit` returns false. `first` is the command for the first step, and says which dead letters to
+/// select. Each step reads up to `first.selection.count_max` dead letters.
 void ScanDeadLetters(engine::ListDeadLetters first, engine::Engine& engine, env::Executor& worker,
                      std::function<bool(const core::DeadLetter&)> visit,
                      std::function<void(const Status&)> done);

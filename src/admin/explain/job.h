@@ -16,7 +16,7 @@ namespace sluice::admin {
 inline constexpr std::size_t kJobsPerPage = 100;
 
 /// Returns the short form of a job for listings. It has only the next run, and omits attempts,
-/// skips and warnings.
+/// skipped runs and warnings.
 [[nodiscard]] responses::Job JobRow(const core::Job& job);
 [[nodiscard]] responses::Job JobExplanation(const core::Job& job, ResponseAccess access);
 /// Returns the next runs of a schedule, and any warnings about it.

@@ -14,11 +14,13 @@
 
 namespace sluice::admin {
 
-/// Sets `status` and `failing_message`, and appends to `warnings`.
+/// Diagnoses problems such as failing pushes or a filter that drops every message. In
+/// `explanation`, it sets `status` and `failing_message`, and appends to `warnings`.
 void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
                            responses::Subscription* explanation);
 
-/// Sets `published_without_subscription`, and appends to `warnings`.
+/// Reports the messages that were published while the topic had no subscription. In `explanation`,
+/// it sets `published_without_subscription`, and appends to `warnings`.
 void AddUnsubscribed(const core::UnsubscribedMessages& messages, responses::Topic* explanation);
 
 }  // namespace sluice::admin

@@ -23,8 +23,9 @@ namespace sluice::admin {
 void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& worker,
                   const Respond& respond, ResponseAccess responses = ResponseAccess::kDenied);
 
-/// `missing_events_topic` is the name of the queue's events topic if that topic does not exist.
-/// Only ExplainQueue looks it up, so the rows of lists lack this warning.
+/// Describes a queue. If the queue publishes its events to a topic that does not exist, pass that
+/// topic's name as `missing_events_topic`, and the result has a warning about it. Only ExplainQueue
+/// looks the topic up, so the rows of lists lack this warning.
 [[nodiscard]] responses::Queue QueueResponse(const core::Queue& queue,
                                              const core::QueueStats& stats, Time now,
                                              ResponseAccess responses = ResponseAccess::kDenied,

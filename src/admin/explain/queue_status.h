@@ -17,8 +17,8 @@ namespace sluice::admin {
 
 /// How long a failure affects the status of an empty queue.
 inline constexpr Duration kFailureCountsFor = absl::Minutes(5);
-/// How long a failure affects the status of a queue that has tasks. Those tasks may be in backoff,
-/// so this is twice the default maximum backoff.
+/// How long a failure affects the status of a queue that has tasks. The value is twice the default
+/// maximum backoff, because those tasks may all be waiting for a retry.
 inline constexpr Duration kFailureCountsWithTasksFor = absl::Hours(2);
 /// These limits keep a few bad tasks from making a queue look unhealthy. Recent failures do not
 /// affect the status of an empty queue if at most kFewExhaustedMax tasks exhausted their retries,

@@ -21,8 +21,9 @@
 
 namespace sluice::admin {
 
-/// The number of most recent attempts whose response is always shown in full. An older attempt that
-/// got the same response as the attempt before it is only marked with `same_response`.
+/// The number of most recent attempts whose response is always shown in full. If an older attempt
+/// got the same response as the attempt before it, the response is left out and the attempt is
+/// marked with `same_response`.
 inline constexpr std::size_t kRepeatedResponsesShownMax = 10;
 
 inline constexpr std::string_view kThrottleAdvice =
@@ -59,8 +60,8 @@ inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGH
 [[nodiscard]] responses::Reason MakeReason(std::string_view code, std::string text,
                                            const std::optional<Time>& until = std::nullopt);
 
-/// Returns one reason with its code, its sentence and its short form. The parameters are those of
-/// DescribeWait.
+/// Returns one reason with its code, its sentence and its short form. `queue` is the queue's full
+/// name. `key` is needed only for reasons that concern a key.
 [[nodiscard]] responses::Reason ReasonOf(const core::Wait& wait, const std::string& queue, Time now,
                                          const core::KeyStatus& key = {});
 

@@ -7,8 +7,8 @@
 // the seed, the rule's id and the number of calls that matched before.
 //
 // Matching rules are evaluated in the order in which they were added. Their delays add up, and the
-// first rule that fails or drops the call ends the evaluation. Rules that act after the call is
-// durable (`after_commit`) apply only to successful calls.
+// first rule that fails or drops the call ends the evaluation. A rule with `after_commit` acts once
+// the call is durable, so it applies only to successful calls.
 //
 // Threading: any thread may call the methods. Delayed calls continue on a timer thread.
 // Ownership: the injector owns the rules and the delayed calls until `Stop`. The clock must outlive

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Puts a queue into one of two states that clients of Google's service cannot cause themselves, so
-// that users can test their applications against them:
+// Lets users test their applications against two states of a queue. Both occur in Google's service,
+// but clients cannot bring them about there:
 //   disable-queue {"queue": Q}
 //       The queue accepts tasks but sends none until ResumeQueue. This is the core's DISABLED
 //       state.
 //   idle-queue {"queue": Q, "lasts": "5m"}
 //       The queue behaves as after 30 days without use: starting with the next call, it returns
-//       NOT_FOUND for the given time. This is implemented as a fault rule.
+//       NOT_FOUND for the given time. It is implemented as a rule of the FaultInjector.
 //
 // Threading: any thread may call these functions. They are pure, except that Finish adds the rule.
 

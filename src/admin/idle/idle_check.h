@@ -7,8 +7,8 @@
 // the handler of a message may create a task. The check therefore reads the subscriptions, then all
 // queues in a single command, and then the subscriptions again. If a subscription was idle at the
 // first reading and has the same counts at the second, it was also idle in between, when the queues
-// were read. Jobs are read before and after the queues. A job counts as busy from the time a run is
-// due until that run ends.
+// were read. Jobs are read before and after the queues. A job counts as busy from the moment when a
+// run becomes due until that run ends.
 //
 // Threading: any thread may start a check. `done` runs on the worker (a shared thread pool).
 // Ownership: the engine, the worker and the checker must outlive the callbacks.

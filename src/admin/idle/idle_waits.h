@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Implements POST /admin/v1/wait. It repeats the check in idle_check.h until everything is idle,
-// the timeout expires, the client disconnects or the server stops. Timeouts are measured in real
-// time, even if the server uses virtual time.
+// Implements POST /admin/v1/wait. It repeatedly checks the requested queues and subscriptions for
+// work (idle_check.h), until they are all idle, the timeout expires, the client disconnects or the
+// server stops. Timeouts are measured in real time, even if the server uses virtual time.
 //
 // Threading: any thread may call the methods, and none of them blocks.
 // Ownership: the engine and the worker (a shared thread pool) must outlive this object. This object

@@ -24,7 +24,9 @@ enum class KeyAction : std::uint8_t { kUpdate, kPause, kResume, kRetry, kErase }
 
 /// The stages of an action, each of which works on one kind of data. kEarlierCopies searches the
 /// history for dead letters that were already replayed, so that a retry can skip them.
-/// kUnattributedTasks goes through the queue's tasks whose key is not known.
+/// kUnattributedTasks goes through the tasks that are not stored by key, for example because the
+/// queue ignored keys when they were created. kRecord ends an erasure by deleting the key's own
+/// stored record.
 enum class KeyPhase : std::uint8_t {
   kEarlierCopies,
   kDeadLetters,
@@ -49,9 +51,9 @@ using KeyCursor = std::variant<core::ScheduleKey, core::DeadLetterCursor, Histor
 struct KeyProgress {
   std::size_t phase = 0;
   Time began;
-  /// The sequence number from which tasks are newer than the action. A retry skips these tasks,
-  /// because its own redrives create new tasks, which it must not retry again. Zero means that the
-  /// number is not known yet.
+  /// Tasks with this sequence number or a higher one were created after the action began. A retry
+  /// skips these tasks, because its own redrives create new tasks, which it must not retry again.
+  /// Zero means that the number is not known yet.
   core::Sequence sequence_end = 0;
   std::optional<KeyCursor> after;  // The position within the current phase.
 
@@ -61,7 +63,8 @@ struct KeyProgress {
 struct KeyActionRequest {
   KeyAction action = KeyAction::kUpdate;
   core::KeyName name;
-  core::KeyPatch patch;  // The change to the key's record, which is the action's first step.
+  /// The change to the key's stored settings and state. Applying it is the action's first step.
+  core::KeyPatch patch;
   std::optional<KeyProgress> progress;
 
   /// `verb` is the part of the path after `keys:`.

@@ -47,9 +47,10 @@ StatusOr<SubscriptionName> ParseSubscription(const requests::SubscriptionField& 
 /// Parses the optional field `after`, which is a message id.
 StatusOr<std::optional<core::MessageId>> ParseAfter(const requests::AfterMessage& field);
 
-/// Whether the filter's text occurs in the message's data, in its ordering key, or in an attribute
-/// written as `KEY=VALUE`, or equals the message's id. For the short ids that earlier releases
-/// assigned, it is enough that the text occurs in the id.
+/// Whether the message matches the filter. It does if the filter's text occurs in the message's
+/// data, in its ordering key, or in an attribute written as `KEY=VALUE`. It also matches if the
+/// text equals the message's id. Earlier releases assigned short ids, and for these it is enough
+/// that the text occurs in the id.
 [[nodiscard]] bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message);
 
 /// Returns the subscription that a dead letter came from according to its attributes, or nullopt if

@@ -23,8 +23,8 @@ inline constexpr int kPeekPageMax = 1000;
 /// The maximum size of the data and attributes in one page. Messages that do not fit go on the next
 /// page, but the first message is always included.
 inline constexpr std::size_t kPeekBytesMax = std::size_t{4} << 20;
-/// The limits on how many messages and bytes one filtered peek reads. At either limit, the peek
-/// returns its page even if the page is not full.
+/// The limits on how many messages and bytes one `messages:peek` call with a filter reads. At
+/// either limit, the peek returns its page even if the page is not full.
 inline constexpr std::size_t kSearchMessagesMax = 50'000;
 inline constexpr std::size_t kSearchBytesMax = std::size_t{64} << 20;
 

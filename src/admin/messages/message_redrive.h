@@ -3,9 +3,9 @@
 
 // Redrives dead letters to the subscriptions that they came from, one bounded command at a time.
 //
-// A dead letter names its source subscription in attributes, which any publisher can forge. The
-// caller must therefore be allowed to publish to the topic of that subscription, and the message
-// must match the topic's schema.
+// A dead letter names its source subscription in attributes, which any publisher can forge. A
+// redrive is therefore checked like a publish: the caller must be allowed to publish to the topic
+// of that subscription, and the message must match the topic's schema.
 //
 // Threading: only one thread at a time may work on a redrive. Callbacks run on the worker (a shared
 // thread pool).

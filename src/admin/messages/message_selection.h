@@ -29,8 +29,8 @@ class MessageSelection {
   [[nodiscard]] const SubscriptionName& subscription() const { return subscription_; }
   /// Returns the command that reads the next page, or nullopt after the last page.
   [[nodiscard]] std::optional<engine::PeekMessages> NextRead() const;
-  /// Returns the selected messages of the page that NextRead asked for. Messages that are published
-  /// after the first page was read are never selected, so a redrive ends even if its messages fail
+  /// Returns the selected messages of the page that NextRead asked for. A message is never selected
+  /// if it was published after the first page was read, so a redrive ends even if its messages fail
   /// again and return to this backlog.
   std::vector<core::BatchedMessage> Choose(const core::MessagePage& page);
   /// Returns the requested ids that are not in the backlog, as far as the pages read so far show.

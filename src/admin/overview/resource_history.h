@@ -3,8 +3,8 @@
 
 // Implements POST /admin/v1/history, which returns the activity of one queue or subscription over
 // the last hours, for charts. To collect this data, the class samples the statistics of all queues
-// and subscriptions every two seconds of real time. It skips the scan if the engine's counters show
-// that nothing has happened.
+// and subscriptions every two seconds of real time. It skips reading them if the engine's counters
+// show that nothing has happened.
 //
 // A history belongs to one incarnation of a resource, that is, to its life from creation to
 // deletion. A resource that is created again, including by a reset, begins a new history. Samples
@@ -15,8 +15,8 @@
 // the worker (a shared thread pool).
 // Ownership: the dependencies must outlive this object, and this object must outlive the engine's
 // last reply.
-// Failure: if the engine refuses a scan, the events since the last sample appear at a later point
-// of the chart.
+// Failure: if the engine refuses to return the statistics, the events since the last sample appear
+// at a later point of the chart.
 
 #include <cstdint>
 #include <optional>
@@ -65,7 +65,8 @@ class ResourceHistory {
     std::optional<std::uint64_t> changes = std::nullopt;
   };
 
-  /// Returns the moment for a new sample, or nullopt if the current interval already has a sample.
+  /// Returns the tick and the clock times for a new sample, or nullopt if the current interval
+  /// already has a sample.
   std::optional<SampleMoment> NextMoment();
   template <typename Row>
   void Scan(StatsScan<Row>& scan, Samples* samples, const SampleMoment& moment);
@@ -76,8 +77,8 @@ class ResourceHistory {
   const Dependencies parts_;
   StatsScan<engine::NamedStats> queue_scan_{*parts_.engine, *parts_.worker};
   StatsScan<core::SubscriptionStats> subscription_scan_{*parts_.engine, *parts_.worker};
-  /// Also guards `queues_` and `subscriptions_`. They have no annotation because they are passed by
-  /// address.
+  /// Besides the annotated members, this mutex guards `queues_` and `subscriptions_`. They have no
+  /// annotation because they are passed by address.
   env::Mutex mutex_;
   Samples queues_{SampleTable(parts_.real_clock->Now())};
   Samples subscriptions_{SampleTable(parts_.real_clock->Now())};

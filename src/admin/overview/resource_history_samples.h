@@ -48,7 +48,7 @@ class SampleSeries {
  public:
   /// Appends `sample` unless it equals the previous sample. `tick` must increase from call to call.
   void Add(SampleTick tick, const ResourceSample& sample);
-  /// Drops the samples that no chart from `now` on needs.
+  /// Thins out older samples. A sample is dropped if no chart will need it at `now` or later.
   void Thin(SampleTick now);
   /// Keeps only the newest `samples_max` samples. If any are dropped, the history then begins at
   /// the oldest remaining sample.
@@ -95,9 +95,9 @@ class SampleTable {
   struct Row {
     core::Incarnation incarnation = 0;
     ResourceSample sample;
-    /// The part of `sample.created` that was counted before the resource existed, and that the
-    /// table subtracts. A subscription needs this, because its counter is that of its topic. Only
-    /// the value in a resource's first row is used.
+    /// The part of `sample.created` that was counted before the resource existed. The table
+    /// subtracts it. A subscription needs this, because its counter is that of its topic. Only the
+    /// value in a resource's first row is used.
     std::optional<std::uint64_t> created_before = std::nullopt;
   };
 

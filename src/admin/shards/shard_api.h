@@ -2,8 +2,8 @@
 #pragma once
 
 // Implements the admin calls that concern all shards. Each call asks the shards, including this
-// one, on behalf of the client, and merges their responses. Calls about a single resource do not
-// come here, because they are routed to its shard first.
+// one, on behalf of the client, and merges their responses. Calls about one particular resource do
+// not come here, because they are routed to its shard first.
 //
 // Threading: any thread may call the methods, and none of them blocks. Responses are merged on the
 // worker (a shared thread pool).

@@ -2,7 +2,7 @@
 #pragma once
 
 // Sends HTTP requests to several shards at once, and sorts their responses into successes,
-// unavailable shards and refusals.
+// unavailable shards, and refusals (all other errors).
 //
 // Threading: any thread may send requests. `done` runs on the worker (a shared thread pool).
 // Ownership: ShardCalls::links and the worker must outlive the calls.

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Serves the public signing keys of all shards at /jwks and /certs. Every request asks the shards
-// again, because a cached response could lack a key that is already in use: a shard signs with its
-// first key as soon as that key exists. The last known keys of each shard are kept, so that they
-// can be served while the shard is down.
+// Serves the public keys of all shards at /jwks and /certs, so that targets can verify the tokens
+// of any shard. Every request asks the shards again, because a cached response could lack a key
+// that is already in use: a shard signs with its first key as soon as that key exists. The last
+// known keys of each shard are kept, so that they can be served while the shard is down.
 //
 // Threading: any thread may call the methods, and nothing blocks. No other lock is taken while the
 // mutex is held.

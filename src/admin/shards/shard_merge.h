@@ -25,8 +25,8 @@ using ShardOffsets = std::map<std::string, std::size_t>;
 StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
 
 /// Merges one page from each shard into a page of at most `page_size` rows.
-/// Requires: the rows have ranks (see OverviewRequest::has_ranks), and each shard's page begins at
-/// its entry in `offsets`.
+/// Requires: each row says where it belongs in the requested order (see
+/// OverviewRequest::has_ranks), and each shard's page begins at its entry in `offsets`.
 [[nodiscard]] responses::QueueOverview MergeOverviews(
     const ByShard<responses::QueueOverview>& pages, std::size_t page_size,
     const ShardOffsets& offsets);
@@ -34,8 +34,8 @@ StatusOr<ShardOffsets> ParseShardOffsets(std::string_view token);
     const ByShard<responses::SubscriptionOverview>& pages, std::size_t page_size,
     const ShardOffsets& offsets);
 [[nodiscard]] responses::Caller MergeCallers(const ByShard<responses::Caller>& callers);
-/// Adds up the series of all shards, aligned at their most recent points. The result uses the
-/// longest step of any shard.
+/// Adds up the metrics charts of all shards, aligned at their most recent points. The time between
+/// two points of the result is the longest that any shard uses.
 [[nodiscard]] responses::ServerHistory MergeHistories(
     const ByShard<responses::ServerHistory>& histories);
 [[nodiscard]] responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& reports);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handlers that list the presets for a new queue, that purge or delete a queue, and that free
-// the name of one of its dead letters.
+// The handlers that concern a whole queue. They list the presets (ready-made settings for a new
+// queue), purge or delete a queue, and free the name of one of its dead letters.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
@@ -11,7 +11,8 @@
 namespace sluice::admin::handlers {
 
 Response GetQueuePresets(Context& api, const Request& request);
-/// Ends the reservation of a dead letter's name, so that an edited task can be created with it.
+/// Lets a dead letter's name be used again, so that an edited task can be created with that name.
+/// The queue would otherwise reject that task as a duplicate.
 void FreeDeadLetterName(Context& api, const Request& request, const Respond& respond);
 void DeleteEmptyQueue(Context& api, const Request& request, const Respond& respond);
 void PurgeQueue(Context& api, const Request& request, const Respond& respond);

@@ -4,8 +4,8 @@
 // Searches one queue for a text. This implements `tasks:search`, and `tasks:history` with `search`.
 //
 // There is no index for text, so the search reads the tasks in steps. It compares them on the
-// worker, which leaves the lane and the reader threads free for deliveries. One call takes a
-// bounded number of steps, so its page may be empty without being the last.
+// worker (a shared thread pool), which leaves the engine's threads free for deliveries. One call
+// takes a bounded number of steps, so its page may be empty without being the last.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
@@ -24,7 +24,7 @@ inline constexpr std::size_t kWaitingTasksPerSearchStep = 2000;
 inline constexpr std::size_t kEntriesPerSearchStep = 4000;
 
 struct SearchQuery {
-  /// Its outcome and its time range apply only to the history.
+  /// The queue, key and other criteria. The outcome and the time range apply only to the history.
   TaskSelection selection;
   std::string text;  // Must have passed CheckSearchText.
   std::size_t page_size = 0;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// How far a search of a queue has come. The server keeps nothing between the calls of a search, so
-// the page token contains all of this, and stays valid after a restart or a failover.
+// Tracks the progress of a text search in a queue, which takes several calls. The server keeps
+// nothing between these calls. Instead, the page token contains the whole progress, so it stays
+// valid after a restart or a failover.
 //
 // Threading: these are plain values, which any thread may use.
 
@@ -16,16 +17,18 @@
 
 namespace sluice::admin {
 
-/// The places are in the order in which a task passes through them. A search follows that order, so
-/// it does not miss a task that ends in the meantime.
+/// The places where a search looks for tasks, in the order in which a task passes through them. A
+/// search follows that order, so it does not miss a task that ends in the meantime.
 enum class SearchPlace : std::uint8_t { kWaiting, kDeadLetters, kHistory, kEnd };
 
 /// The task at which a search continues.
 struct SearchPosition {
   SearchPlace place = SearchPlace::kWaiting;
-  /// A task's sequence, or the number of an entry of the history. Zero is the start of the place.
+  /// A task's sequence number, or the number of an entry in the history. Zero is the start of the
+  /// place.
   std::uint64_t number = 0;
-  /// When the task there was created if it is waiting, and otherwise when it ended.
+  /// The creation time of the task at this position if it is waiting, and otherwise the time at
+  /// which it ended.
   Time time = absl::UnixEpoch();
 
   /// Returns the start of the following place.
@@ -34,14 +37,17 @@ struct SearchPosition {
   }
 };
 
-/// Exact matches come first, but no index has the `webhook-id`. A search therefore makes two
-/// passes. The first returns the exact matches, and notes where the first partial match is. The
-/// second begins there and returns the partial matches, so it costs nothing if there are none.
+/// The state of a search. A search returns exact matches before partial matches (search_text.h
+/// defines both). It cannot look up the exact matches, because `webhook-id` headers have no index,
+/// so it makes two passes over the tasks. The first returns the exact matches, and notes where the
+/// first partial match is. The second begins there and returns the partial matches, so it costs
+/// nothing if there are none.
 struct SearchProgress {
   bool is_first_pass = true;
   SearchPosition next;
   SearchPosition first_partial_match = {SearchPlace::kEnd};
-  /// The number of entries that the first pass has found in the history without their request.
+  /// The number of history entries in the first pass whose URL and body could not be searched,
+  /// because the history did not keep the task's request.
   std::uint64_t without_request = 0;
 
   [[nodiscard]] bool is_done() const { return next.place == SearchPlace::kEnd; }

@@ -22,13 +22,14 @@
 
 namespace sluice::admin {
 
-/// This is enough for the full name of any task.
+/// The longest text that a search accepts. It is enough for the full name of any task.
 inline constexpr std::size_t kSearchTextBytesMax = 1000;
 
 /// Errors: INVALID_ARGUMENT that names `field`, if `text` is empty or too long.
 Status CheckSearchText(std::string_view field, std::string_view text);
 
-/// Returns the id that the sink gives to a task whose `task-id` is `text`.
+/// Returns the hash of `text`. `sluice sink` uses this hash as the id of a task if the record's
+/// `task-id` is `text`.
 [[nodiscard]] std::string HashedTaskId(std::string_view text);
 
 /// The parts of a task that a search compares. It points into the task, which must outlive it.
@@ -37,8 +38,8 @@ struct SearchedParts {
   static SearchedParts Of(const core::HistoryEntry& entry);
 
   std::string_view task_id;
-  // The id and the creation time of the original task, if this one is a copy, and otherwise its
-  // own.
+  // If a replay or redrive made this task as a copy, these are the id and the creation time of the
+  // original task. Otherwise they are the task's own.
   std::string_view origin_id;
   Time origin_time;
   std::string_view own_webhook_id;
@@ -69,7 +70,8 @@ class SearchText {
   std::string queue_;
   TextFilter filter_;
   LooseText loose_;
-  std::string id_;  // The text without the queue, if it is the name of a task.
+  /// The text to compare with task ids. If the text is a task's name, the queue's part is removed.
+  std::string id_;
   std::string hashed_id_;
   bool matches_bodies_;
 };

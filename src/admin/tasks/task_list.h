@@ -5,8 +5,8 @@
 // the order of their creation, each with the reasons why it is waiting. If the request asks for the
 // state COMPLETED, it lists the recently completed tasks instead, newest first.
 //
-// One call reads only a bounded number of tasks, using the engine's reader threads. A page can
-// therefore be short or even empty without being the last page.
+// One call reads only a bounded number of tasks, on the threads that the engine has for reading the
+// store. A page can therefore be short or even empty without being the last page.
 //
 // Threading: `respond` runs on the worker (a shared thread pool). If the request is invalid,
 // `respond` runs immediately on the calling thread.

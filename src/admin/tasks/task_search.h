@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds a task by its name and explains it, even after the task has ended. Several tasks can have
-// had the same name, so a live task takes precedence. If there is none, the search takes the latest
-// task of that name among the dead letters, the recently completed tasks and the history.
+// Finds a task by its name, and explains why it is waiting or how it ended. Several tasks can have
+// had the same name. A task that is still in the queue takes precedence. If there is none, the
+// search takes the latest task of that name among the dead letters, the recently completed tasks
+// and the history.
 //
 // Threading: `respond` runs on the worker (a shared thread pool).
 // Ownership: the engine and the worker must stay alive until the response is sent.

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Implements `tasks:webhook-ids`, which returns the `webhook-id` header that each waiting task gets
-// when it is signed. Clients cannot compute the id. It depends on the exact time of the task's
-// creation and, for a redriven task, on the original task, and the public API shows neither.
+// Implements `tasks:webhook-ids`, which returns the `webhook-id` header of waiting tasks. The
+// server adds this header to a task's request when it signs the request. Clients cannot compute the
+// id. It depends on the exact time of the task's creation and, for a redriven task, on the original
+// task, and the public API shows neither.
 //
 // Threading, ownership and failure: the rules in handlers.h apply.
 
