@@ -59,8 +59,8 @@ struct ReceiverOptions {
   /// Receiver::properties changes.
   std::function<void()> on_change;
   std::function<void(std::string_view)> warn;
-  /// The initial flow limit, which makes the receiver hold fewer messages than `messages_max`.
-  /// Receiver::SetFlow changes it later. If it is unset, there is no such limit.
+  /// The initial flow limit, an adjustable limit on held messages that is lower than
+  /// `messages_max`. Receiver::SetFlow changes it later. If it is unset, there is no such limit.
   std::optional<FlowLimit> flow = std::nullopt;
   /// Called when leases have expired. Use Receiver::Holds to find out which messages are affected.
   std::function<void()> on_expiry = {};
@@ -101,18 +101,18 @@ class Receiver {
   virtual std::size_t Close(Duration limit) = 0;
 
   // The functions below are optional. A receiver works without overriding them, but a message that
-  // waits for a handler may then be redelivered, which uses up one of its attempts. A consumer that
-  // calls them has set ReceiverOptions::flow and ReceiverOptions::on_expiry. None of these
-  // functions may run a callback directly.
+  // waits for a handler may then be redelivered, which uses up one of its attempts. They may assume
+  // that ReceiverOptions::flow and ReceiverOptions::on_expiry are set. None of these functions may
+  // run a callback directly.
 
   /// Changes how many messages the receiver should hold.
   virtual void SetFlow(const FlowLimit& /*flow*/) {}
   /// Returns whether the message can still be settled and its lease is not known to have expired.
   [[nodiscard]] virtual bool Holds(std::uint64_t /*lease*/) { return true; }
-  /// Keeps the later messages of an ordering key from overtaking a message that is about to be
-  /// given back with Return. Until it is given back, the later messages stay leased but no longer
-  /// count as held, and no further messages of the key arrive. Returns false if the receiver does
-  /// not support this, in which case the caller gives back the later messages itself.
+  /// Preserves the order of an ordering key when one of its messages is about to be given back with
+  /// Return. Until that message is given back, the later messages stay leased but no longer count
+  /// as held, and no further messages of the key arrive. Returns false if the receiver does not
+  /// support this, in which case the caller gives back the later messages itself.
   [[nodiscard]] virtual bool SuspendKey(std::uint64_t /*lease*/, LaterMessages /*later*/) {
     return false;
   }
@@ -130,8 +130,8 @@ class Receiver {
   /// with Return, its redelivery waits for both its delay and Unpark.
   ///
   /// Returns false if the message is not held or the receiver does not support parking. Without
-  /// parking, the retries that are held back block other messages. A receiver that supports parking
-  /// must also support SuspendKey.
+  /// parking, held-back retries count towards the limits, and so keep other messages from arriving.
+  /// A receiver that supports parking must also support SuspendKey.
   [[nodiscard]] virtual bool Park(std::uint64_t /*lease*/) { return false; }
   /// Ends the parking of a message. It has no effect on a message that is not parked.
   virtual void Unpark(std::uint64_t /*lease*/) {}

@@ -15,7 +15,7 @@
 // For any other type, specialise Codec<T>.
 //
 // If a topic has an Avro schema with binary encoding, its messages are converted to JSON first, so
-// a handler can take one of the JSON types.
+// a handler can take nlohmann::json or a type that has from_json.
 //
 // Threading: any thread may use a codec.
 // Failure: INVALID_ARGUMENT means that the data is at fault, and says what is wrong with it. After
@@ -36,8 +36,8 @@
 
 namespace sluice::consumer {
 
-/// The encoding of the JSON types. It has no effect on strings, bytes and Protocol Buffers
-/// messages.
+/// The encoding of nlohmann::json and of the types that convert to it. It has no effect on strings,
+/// bytes and Protocol Buffers messages.
 enum class Format : std::uint8_t { kJson, kCbor, kMessagePack };
 
 /// The names of the attributes that the service adds to a message after validating it against the

@@ -64,8 +64,9 @@ struct ConformanceFailure {
   Status status;
 };
 
-/// Runs the checks and returns the failures. Checks that need a feature listed in `lacks` are
-/// skipped. The checks run concurrently, unless the service's time is simulated.
+/// Runs the checks and returns the failures. `lacks` lists the features that the service does not
+/// have. A check is skipped if it needs one of them. The checks run concurrently, unless the
+/// service's time is simulated.
 std::vector<ConformanceFailure> RunConformance(const ConformanceTarget& target,
                                                std::span<const ConformanceCheck::Needs> lacks = {});
 

@@ -14,8 +14,8 @@
 //
 // Delivery is at least once, so handlers must tolerate duplicates. A message is handled again if
 // the process died, the handler failed, or the acknowledgement was lost. If the subscription has
-// exactly-once delivery, no handler starts for a message whose lease has expired or whose
-// acknowledgement the service has confirmed.
+// exactly-once delivery, no handler starts for a message once its lease has expired, or once the
+// service has confirmed its acknowledgement.
 //
 // Threading: make all calls to Handle from one thread, before Start. Any thread may call the other
 // functions, but a handler may call only Stop, Pause, Resume, state and Metrics.
@@ -56,10 +56,11 @@ class Consumer {
   }
 
   /// Starts the consumer. It checks all settings, then checks the topics and subscriptions and
-  /// creates any that are missing (see HandlerSettings::topic), and then begins to receive. Call it
-  /// only once.
+  /// begins to receive. Missing topics and subscriptions are created if the handler's settings name
+  /// a topic (see HandlerSettings::topic). Call it only once.
   /// Errors: INVALID_ARGUMENT for invalid settings; FAILED_PRECONDITION if there is no handler or a
-  /// resource does not match the settings; any error from the service or from a start hook.
+  /// resource does not match the settings; any error from the service or from the hooks
+  /// ConsumerOptions::before_start and after_start.
   Status Start();
   /// Asks the consumer to stop, and returns without waiting. The consumer requests no more
   /// messages, and has ConsumerOptions::drain to handle the messages that it has already received.
@@ -70,12 +71,13 @@ class Consumer {
   /// ConsumerOptions::overtime.
   Status Wait();
   /// Starts the consumer, runs it until SIGINT, SIGTERM or an error, and returns the exit code for
-  /// the process. Errors are printed to standard error. After DEADLINE_EXCEEDED (see Wait), it ends
-  /// the process instead of returning, because the destructor would wait for the running handlers.
+  /// the process. Errors are printed to standard error. If handlers are still running when the time
+  /// for stopping is up (see Wait), it ends the process instead of returning, because the
+  /// destructor would wait for them.
   int Main();
 
   /// Stops receiving from `subscription` until Resume is called. Messages that are waiting for a
-  /// handler go back to the service, which costs each of them an attempt.
+  /// handler go back to the service, which uses up one delivery attempt of each.
   /// Errors: NOT_FOUND if the subscription has no handler; FAILED_PRECONDITION if the consumer is
   /// stopping.
   Status Pause(std::string_view subscription);

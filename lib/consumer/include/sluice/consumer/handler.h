@@ -4,7 +4,8 @@
 // Describes which functions can be passed to Consumer::Handle, and adapts them for the consumer.
 // Only this comment concerns users; the code below is internal.
 //
-// A handler has one of these signatures, where T is a type that has a codec (see codec.h):
+// A handler has one of these signatures, where T is a type into which message data can be decoded
+// (see codec.h):
 //
 //   R(T)                          takes the decoded data of one message
 //   R(T, const Message&)          takes the decoded data and the message itself
@@ -273,7 +274,7 @@ class TypedHandler final : public AnyHandler {
 
   static decltype(auto) Invoke(const F& function, Call& call, Input& input) {
     if constexpr (kIsBatch && kIsRaw) {
-      // Messages whose outcome middleware has already decided were moved to the end.
+      // If middleware has already decided a message's outcome, that message was moved to the end.
       return function(std::span<const Message>(call.messages.data(), input.places.size()));
     } else if constexpr (kIsBatch) {
       return function(std::move(input.values));

@@ -13,7 +13,8 @@
 //   EXPECT_EQ(broker->Deliveries("orders-worker").size(), 1);
 //
 // Time is simulated. Leases, delays, backoffs and timeouts expire when the test calls Advance. Only
-// short timers of consumers and publishers fire on their own (see LocalBrokerOptions::short_wait).
+// timers of consumers and publishers that are due within 100 ms fire on their own
+// (LocalBrokerOptions::short_wait changes this limit).
 //
 // Unlike the server, the broker keeps all messages in memory until it is destroyed, and it sends no
 // requests to push endpoints.
@@ -21,7 +22,8 @@
 // Threading: any thread may call the broker. Callbacks and timers run on a single thread of the
 // broker, never inside the call that caused them. They must not call Advance, WaitUntilIdle or
 // Receiver::Close.
-// Failure: errors are as described in broker.h, except that calls work without Connect.
+// Failure: calls return the status that a service would respond with (see broker.h). Unlike with
+// other brokers, they work without Connect.
 
 #include <google/pubsub/v1/pubsub.pb.h>
 #include <google/pubsub/v1/schema.pb.h>
@@ -41,16 +43,16 @@ namespace sluice::consumer {
 struct LocalBrokerOptions {
   /// The project to which short names, such as "orders", belong.
   std::string project = "local";
-  /// A timer that is set at most this far ahead fires after the same amount of real time, and moves
-  /// the broker's time forward with it. This lets a publisher batch its messages as it does in
-  /// production, without a call to Advance.
+  /// The longest delay for which a timer fires on its own. Such a timer waits in real time, and
+  /// then moves the broker's time forward by the same amount. This lets a publisher batch its
+  /// messages as it does in production, without a call to Advance.
   Duration short_wait = absl::Milliseconds(100);
 };
 
 /// One delivery of a message to a consumer, and what the consumer did with it.
 struct LocalDelivery {
   enum class State : std::uint8_t {
-    /// The consumer has neither acknowledged nor returned the message yet.
+    /// The consumer has neither acknowledged the message nor returned it for redelivery yet.
     kHeld,
     /// The consumer acknowledged the message. It also does so for a message that it drops or
     /// publishes as a dead letter.
@@ -88,7 +90,7 @@ class LocalBroker final : public Broker {
   std::unique_ptr<Receiver> Receive(ReceiverOptions options) override;
   [[nodiscard]] Timers& timers() override;
 
-  // --- Functions for tests. Names may be short, except in CreateSchema. ---
+  // --- Functions for tests. Names may be bare ids such as "orders", except in CreateSchema. ---
 
   /// Creates a subscription. Also creates the topic if it does not exist.
   Status Subscribe(std::string_view subscription, std::string_view topic);

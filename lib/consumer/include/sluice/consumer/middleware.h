@@ -20,8 +20,8 @@ namespace sluice::consumer {
 
 /// The result of Middleware::Before. The default value lets handling continue immediately.
 struct Decision {
-  /// How long to wait before handling continues. During the wait, the message counts towards
-  /// HandlerSettings::workers.
+  /// How long to wait before handling continues. During the wait, the message counts towards the
+  /// limit on concurrent calls (HandlerSettings::workers).
   Duration wait = absl::ZeroDuration();
   /// If set, the message gets this outcome, and neither later middleware nor the handler sees it.
   std::optional<Outcome> outcome = std::nullopt;

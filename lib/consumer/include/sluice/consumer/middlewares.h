@@ -4,7 +4,7 @@
 // Ready-made middleware for logging, rate limiting, deduplication and tracing. Add it to
 // HandlerSettings::middleware or ConsumerOptions::middleware.
 //
-// Where a function takes `timers`, pass Broker::timers(). The timers must outlive the middleware.
+// If a function takes `timers`, pass Broker::timers(). The timers must outlive the middleware.
 //
 // Threading: one middleware object may serve several handlers and several threads at once.
 
@@ -46,8 +46,8 @@ struct DeduplicateOptions {
   Duration busy_delay = absl::Seconds(30);
 };
 /// Returns middleware that acknowledges a message without calling the handler if this process has
-/// already acknowledged a duplicate from the same subscription. Messages with any other outcome are
-/// not remembered.
+/// already acknowledged a duplicate from the same subscription. Only acknowledged messages are
+/// remembered.
 [[nodiscard]] std::shared_ptr<Middleware> Deduplicate(DeduplicateOptions options, Timers& timers);
 
 /// A tracing span that covers the handling of one message. The trace and span ids are hexadecimal,

@@ -46,10 +46,10 @@ struct Outcome {
 [[nodiscard]] inline Outcome Retry(std::string reason = {}) {
   return {.kind = Outcome::Kind::kRetry, .reason = std::move(reason)};
 }
-/// Asks for the message to be redelivered after `delay`. While it waits, the message counts towards
-/// neither HandlerSettings::workers nor `messages_max`, but later messages with the same ordering
-/// key wait for it. If `delay` exceeds HandlerSettings::lease_max, the message is redelivered
-/// immediately.
+/// Asks for the message to be redelivered after `delay`. While it waits, the message counts neither
+/// as a running call (HandlerSettings::workers) nor as a held message (`messages_max`), but later
+/// messages with the same ordering key wait for it. If `delay` exceeds HandlerSettings::lease_max,
+/// the message is redelivered immediately.
 [[nodiscard]] inline Outcome RetryAfter(Duration delay, std::string reason = {}) {
   return {.kind = Outcome::Kind::kRetry, .delay = delay, .reason = std::move(reason)};
 }

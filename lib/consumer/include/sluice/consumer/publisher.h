@@ -6,17 +6,17 @@
 //   Publisher publisher(broker);
 //   publisher.Publish("orders", order, {.key = order.customer}).Get();   // or co_await
 //
-// Before you build any other value within a `co_await` expression, read the note about g++ 12 in
-// task.h.
+// g++ 12 corrupts some temporary values within a `co_await` expression. The options above are safe,
+// but read the note in task.h before you build any other value there.
 //
 // Messages with the same ordering key are sent in order, one request at a time. Transient failures
 // are retried. When a message fails permanently, the messages queued behind it with the same key
 // fail too, since they would otherwise overtake it. Messages that you publish after the failure are
 // sent as usual.
 //
-// Threading: any thread may publish. Publish can block (see PublisherOptions::pending_bytes_max),
-// so do not publish from a callback that runs on the broker's thread, such as one passed to
-// Future::Then.
+// Threading: any thread may publish. Publish blocks while too many bytes are unconfirmed (see
+// PublisherOptions::pending_bytes_max), so do not publish from a callback that runs on the broker's
+// thread, such as one passed to Future::Then.
 // Ownership: the publisher shares ownership of the broker. The destructor does not wait for pending
 // messages, so call Close first.
 // Failure: a message fails immediately with INVALID_ARGUMENT if it is empty or too long, or if its
@@ -47,8 +47,8 @@ class Publisher {
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;
 
-  /// Publishes a value of any type that has a codec (see codec.h). The future receives the id that
-  /// the service gave the message.
+  /// Publishes a value of any type that has a codec, which converts it to message data (see
+  /// codec.h). The future receives the id that the service gave the message.
   template <typename T, std::convertible_to<PublishOptions> Options = PublishOptions>
   Future<StatusOr<MessageId>> Publish(std::string_view topic, const T& value, Options options) {
     pubsub::PubsubMessage message;
@@ -60,9 +60,10 @@ class Publisher {
   Future<StatusOr<MessageId>> Publish(std::string_view topic, const char* text, Options options) {
     return Publish(topic, std::string(text), std::move(options));
   }
-  /// Publishes a ready-made Pub/Sub message, without using a codec. The headers kKeyHeader and
-  /// kAttemptHeader are not sent. The value of kKeyHeader becomes the ordering key, unless
-  /// `options` or the message already has an ordering key.
+  /// Publishes a ready-made Pub/Sub message, without using a codec. A consumer adds the headers
+  /// kKeyHeader and kAttemptHeader to the messages that it receives, and these two are not sent.
+  /// The value of kKeyHeader becomes the ordering key, unless `options` or the message already has
+  /// an ordering key.
   template <std::convertible_to<PublishOptions> Options = PublishOptions>
   Future<StatusOr<MessageId>> Send(std::string_view topic, pubsub::PubsubMessage message,
                                    Options options) {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Creates the broker that connects consumers and publishers to Google Pub/Sub, a Sluice server or
-// an emulator.
+// Creates a broker, the object that connects consumers and publishers to Google Pub/Sub, a Sluice
+// server or an emulator.
 //
 //   PubSub({.project = "demo"})                                              // Google's service
 //   PubSub({.project = "demo", .service = {.host_port = "127.0.0.1:8085"}})  // another server
 //
-// Threading and failure: as described in broker.h. Blocking calls are retried after transient
-// failures.
+// Threading and failure: any thread may call the broker, and calls return the service's status (see
+// broker.h). Blocking calls are retried after transient failures.
 // Ownership: any thread may destroy the broker, even from within a callback.
 
 #include <memory>
@@ -26,7 +26,8 @@ struct PubSubOptions {
   /// that is set.
   std::string project = {};
   /// The address of the service and how to authenticate. If `host_port` is empty, the broker uses
-  /// the emulator that PUBSUB_EMULATOR_HOST names, or Google's service if that variable is not set.
+  /// the emulator at the address in PUBSUB_EMULATOR_HOST, or Google's service if that variable is
+  /// not set.
   gcp::ServiceOptions service = {};
   /// The number of connections over which publish requests are spread. Each connection carries
   /// about 100 calls at a time, and more connections are opened when they are full.

@@ -26,7 +26,8 @@
 namespace sluice::consumer {
 
 /// What the consumer finally does with a message, as reported to HandlerSettings::on_disposition.
-/// It can differ from the handler's outcome: a retry of the last attempt becomes a dead letter.
+/// It can differ from the handler's outcome: if a handler asks for a retry on the last attempt, the
+/// message becomes a dead letter.
 struct Disposition {
   enum class Kind : std::uint8_t { kAcknowledged, kReturned, kDropped, kDeadLettered };
   Kind kind = Kind::kAcknowledged;
@@ -44,9 +45,9 @@ struct HandlerSettings {
   /// handler gets one batch at a time, regardless of `workers`.
   std::optional<bool> is_ordered = std::nullopt;
 
-  /// The dead letter policy to set on the subscription. A message that has been delivered
-  /// `max_attempts` times (5 to 100) moves to the topic `dead_letter`. Set both fields, or set
-  /// neither to leave the subscription's policy unchanged.
+  /// The dead letter policy to set on the subscription. After `max_attempts` deliveries (5 to 100),
+  /// a message moves to the topic `dead_letter`. Set both fields, or set neither to leave the
+  /// subscription's policy unchanged.
   int max_attempts = 0;
   std::string dead_letter = {};
   /// The subscription's topic. If it is set, the consumer creates the subscription when it is
@@ -98,13 +99,15 @@ struct HandlerSettings {
   Duration backoff = absl::ZeroDuration();
   /// Whether to log each failure and each dead letter, along with what happens to the message.
   bool log_failures = false;
-  /// Called for each message that got a worker, just before the consumer acknowledges the message
-  /// or returns it to the service. It may run on any thread, and must neither block nor throw.
+  /// Called for each message whose handling has begun, just before the consumer acknowledges the
+  /// message or returns it to the service. It may run on any thread, and must neither block nor
+  /// throw.
   std::function<void(const Message&, const Disposition&)> on_disposition = nullptr;
   /// If set, the breaker pauses retries when many messages fail in a row, so that an outage does
-  /// not use up their attempts. A timeout and a retry without a delay of its own count as failures.
-  /// During a pause, untried messages start one by one at a limited rate. Retries keep their leases
-  /// while they wait, and do not count towards `messages_max` and `bytes_max`.
+  /// not use up their attempts. A failure is a timeout, or a retry without a delay of its own.
+  /// During a pause, messages that have had no attempt yet start one by one at a limited rate.
+  /// Retries keep their leases while they wait, and do not count towards `messages_max` and
+  /// `bytes_max`.
   std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
   /// Whether a handler is asked to stop when its message's lease expires. With ordering or
   /// exactly-once delivery, it is always asked, because it could otherwise run at the same time as

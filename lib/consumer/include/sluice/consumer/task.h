@@ -2,7 +2,8 @@
 #pragma once
 
 // Task is the return type of a handler that is a coroutine. While such a handler waits, it still
-// counts towards HandlerSettings::workers, but it occupies no thread.
+// counts towards the limit on concurrent calls (HandlerSettings::workers), but it occupies no
+// thread.
 //
 //   consumer.Handle("worker", [&](const Order& order) -> Task<Outcome> {
 //     const auto sent = co_await publisher.Publish("invoices", InvoiceOf(order));

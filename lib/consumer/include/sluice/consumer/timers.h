@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The clock and timers that consumers and publishers use. They come from the broker, so that a test
-// broker can simulate time.
+// The clock and timers that consumers and publishers use. They come from the broker (the connection
+// to the messaging service), so that a test broker can simulate time.
 //
 // Threading: any thread may call the timers. Scheduled functions run one at a time on a thread of
 // the implementation, and must not block.
