@@ -4,8 +4,9 @@
 // Describes how a client secures its connection and proves its identity. For Google's services, you
 // can use a service account key, the metadata server, or application default credentials.
 // Application default credentials are looked up in the variable GOOGLE_APPLICATION_CREDENTIALS,
-// then in gcloud's file, then at the metadata server. For a Sluice server, see ClientIdentity. The
-// design is explained in docs/adr/0010-credentials-are-our-own.md.
+// then in gcloud's file, then at the metadata server. For a Sluice server, you use a token or a
+// client certificate (see ClientIdentity). The design is explained in
+// docs/adr/0010-credentials-are-our-own.md.
 //
 // Threading: any thread may call these functions, and several channels may share a result.
 // Failure: every failure to load a key file has the same message, whatever the cause. Error
@@ -23,8 +24,8 @@ class ChannelCredentials;
 namespace sluice::gcp {
 
 /// The token or certificate with which a client identifies itself to a Sluice server that has
-/// access control. Both are sent over TLS. As an exception, this library's own gRPC channels also
-/// send the token in plaintext, but only to a loopback address.
+/// access control. Both are normally sent only over TLS. As an exception, this library's own gRPC
+/// channels also send the token in plaintext, but only to a loopback address.
 struct ClientIdentity {
   /// The path of a file that holds a bearer token. If the file changes, the new token takes effect
   /// within a minute. The exception is a channel of the gRPC C++ library (see

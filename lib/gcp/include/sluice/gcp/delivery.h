@@ -30,10 +30,11 @@ struct SubscriptionProperties {
 };
 
 /// How many messages a subscriber should hold at present. A message is held from its arrival until
-/// it is acknowledged or returned to the service. See Subscriber::SetFlow.
+/// it is acknowledged or returned to the service. Pass this to Subscriber::SetFlow to change the
+/// limit.
 struct FlowLimit {
-  /// The number of outstanding messages to allow, at most SubscriberSettings::messages_max. The
-  /// limit of an open stream cannot change, so a new value makes the subscriber replace its stream.
+  /// The number of held messages to allow, at most SubscriberSettings::messages_max. The limit of
+  /// an open stream cannot change, so a new value makes the subscriber replace its stream.
   std::int64_t messages = 1;
   /// The number of messages that you need to keep all your workers busy.
   std::int64_t messages_min = 1;
@@ -47,8 +48,9 @@ struct FlowLimit {
   friend bool operator==(const FlowLimit&, const FlowLimit&) = default;
 };
 
-/// What the subscriber does with the later messages of a suspended ordering key when it returns the
-/// key's first message to the service. See Subscriber::SuspendKey.
+/// Subscriber::SuspendKey holds back the later messages of an ordering key, so that they do not
+/// overtake the key's first message. This enum says what happens to them when the first message is
+/// returned to the service.
 enum class LaterMessages : std::uint8_t {
   /// Sends nothing for the later messages, because the service redelivers them after the first.
   kWithdrawn,

@@ -30,10 +30,10 @@
 // could keep new messages from arriving. The subscriber therefore replaces the stream when delayed
 // messages take up half of a limit.
 //
-// Threading: any thread may call the subscriber. A callback runs on the ChannelPool's background
-// thread, inside the call that it was passed to, or inside `Close`. Callbacks must not block, and
-// may call any function except `Close`. No callback that was passed before `Close` runs after
-// `Close` has returned.
+// Threading: any thread may call the subscriber. A callback runs in one of three places: on the
+// ChannelPool's background thread, inside the call that it was passed to, or inside `Close`.
+// Callbacks must not block, and may call any function except `Close`. Once `Close` has returned, no
+// earlier callback runs any more.
 // Ownership: the subscriber shares ownership of the pool.
 // Failure: a permanent error, such as a missing subscription or permission, ends the stream.
 // `status` then reports the error. `Next` hands out the messages that have already arrived, and
@@ -85,13 +85,14 @@ class Subscriber {
   /// as in Acknowledge. It can also receive RESOURCE_EXHAUSTED, which means that `delayed_max`
   /// messages were already delayed, so this message was returned without a delay.
   ///
-  /// A delay normally continues after the subscriber closes. A delay of more than 10 minutes may
-  /// then end early, but it lasts at least 10 minutes.
+  /// The service normally still honours the delay after the subscriber has closed. A delay of more
+  /// than 10 minutes may then end early, but it lasts at least 10 minutes.
   void Return(std::uint64_t lease, Duration delay, Settled settled);
 
   /// Returns whether the message is still yours to process. It is not if you have settled it, if it
-  /// waits behind a suspended message (see SuspendKey), or if its lease has expired. The subscriber
-  /// notices expired leases only if SubscriberSettings::on_expiry is set.
+  /// is held back behind an earlier message of its ordering key (see SuspendKey), or if its lease
+  /// has expired. The subscriber notices expired leases only if SubscriberSettings::on_expiry is
+  /// set.
   [[nodiscard]] bool Holds(std::uint64_t lease);
   /// Keeps the later messages of an ordering key from overtaking the message `lease`. Call it
   /// before you return that message.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The settings of a Subscriber. subscriber.h explains leases and flow control.
+// The settings of a Subscriber. A subscriber has a lease on each message that it holds: the
+// exclusive, expiring right to process the message. subscriber.h explains how it extends leases and
+// limits the number of held messages.
 //
 // Threading: the settings are a plain value. Their callbacks run on the background thread of the
 // subscriber's ChannelPool.
@@ -45,8 +47,8 @@ struct SubscriberSettings {
   /// Called when leases have expired. Use Subscriber::Holds to find the affected messages.
   ///
   /// Setting this callback has two more effects. If a message is redelivered after its lease
-  /// expired, it is handed out again. With exactly-once delivery, a message is handed out only
-  /// after the service has confirmed its lease.
+  /// expired, `Next` or `Take` hands it out again. With exactly-once delivery, a message is handed
+  /// out only after the service has confirmed its lease.
   std::function<void()> on_expiry = {};
 };
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Tells whether a failed Pub/Sub call is worth retrying. The transient status codes are those on
-// which Google's clients retry a publish and reopen a stream. Acknowledgements and lease extensions
-// are idempotent, so they are retried on the same codes.
+// Tells whether a failed Pub/Sub call is worth retrying. A status code counts as transient if
+// Google's clients retry a publish and reopen a stream after it. Acknowledgements and lease
+// extensions are idempotent, so they are retried on the same codes.
 //
 // Threading: this is a pure function, which any thread may call.
 

@@ -58,8 +58,9 @@ class UnaryClient {
   ~UnaryClient();
 
   /// Starts a call and passes its status to `done`. `request` must have the request type of
-  /// `method`, and `resource` must be the value of its field `method.routing_key`. You may destroy
-  /// `request` as soon as this function returns.
+  /// `method`, and `resource` must be the queue or topic that the request is for (the value of the
+  /// request field that is named in `method.routing_key`). You may destroy `request` as soon as
+  /// this function returns.
   ///
   /// `timeout` is measured from now on the monotonic clock, so adjustments of the wall clock do not
   /// affect it. `done` runs exactly once. If the client is closed, `done` runs with UNAVAILABLE
