@@ -14,14 +14,16 @@
 // `With...` functions except `WithBody` modify their object in place. `Build` copies the settings,
 // so later changes do not affect its result.
 //
-// `WithRouting` takes either a fixed routing or a function of the record, and the last call wins. A
-// routing that names no service, version or instance counts as no routing.
+// A routing says which App Engine service, version and instance get a task. `WithRouting` takes
+// either a fixed routing or a function of the record, and the last call wins. If all three are
+// empty, the task has no routing.
 //
-// `Build` returns an error for the first invalid setting. What your functions return is checked for
-// each record, and an invalid result counts as an error of the serializer (see serializer.h).
+// `Build` returns an error for the first invalid setting. The results of your functions are checked
+// for each record. An invalid result makes that record fail, like any error of a serializer (see
+// serializer.h).
 //
 // Threading: these are plain values. Copies share the functions that you pass in, which run on the
-// writer's thread (see host.h).
+// thread that calls the sink's writer.
 
 #include <google/cloud/tasks/v2/target.pb.h>
 #include <google/cloud/tasks/v2/task.pb.h>

@@ -3,14 +3,15 @@
 
 // Makes the gRPC client through which a sink calls Cloud Tasks or Sluice. The client reads its key
 // file and opens its channels only when you open the first writer or committer that needs them, so
-// building a sink has no side effects. host.h describes writers and committers.
+// building a sink has no side effects. A writer accepts records, and with exactly-once delivery a
+// committer creates their tasks later (see host.h).
 //
 //   const SinkClient client = MakeClient(sink.settings());
 //   auto writer = sink.OpenWriter(host, client);
 //
 // If your program has its own connections, fill in a SinkClient yourself instead. MakeClient is in
-// the library sluice_sink_client, which depends on lib/gcp. Code that does not use that library
-// needs no lib/gcp.
+// the library sluice_sink_client, which depends on lib/gcp. If you do not use MakeClient, you need
+// neither library.
 //
 // Threading: do not open two writers or committers from the same client at the same time. Once they
 // are open, the rules in their own headers apply.

@@ -10,8 +10,9 @@
 //   auto writer = sink->OpenWriter(host, MakeClient(sink->settings()));
 //   (*writer)->Write(CloudTasksSink<Order>::Erase(order));
 //
-// Your program is the sink's "host". host.h explains what a host provides, and defines terms such
-// as checkpoint and "fails the job". sink_writer.h explains when to flush a writer.
+// Your program is the sink's "host". An error "fails the job" if the host must restart from its
+// last checkpoint (its saved state) because of it. host.h explains what a host provides, and
+// sink_writer.h explains when to flush a writer.
 //
 // Threading: a sink is a plain value. All writers of a sink and of its copies share the serializer,
 // the resolver and the functions that you pass in, and call them on their own threads. These
@@ -81,8 +82,8 @@ class CloudTasksSink {
   /// checks that the queue keeps task names long enough, unless the options turn this check off or
   /// the service is an emulator.
   /// Requires: `host` does not share its mailbox or its metric group with the writer.
-  /// Errors: FAILED_PRECONDITION if the sink uses at-least-once delivery; see also
-  /// OpenStagedCommitter.
+  /// Errors: FAILED_PRECONDITION if the sink uses at-least-once delivery; any error from checking
+  /// the queue or opening the client (see OpenStagedCommitter).
   [[nodiscard]] StatusOr<std::unique_ptr<SinkCommitter>> OpenCommitter(
       const HostServices& host, const SinkClient& client) const {
     if (settings_.guarantee != DeliveryGuarantee::kExactlyOnce) {

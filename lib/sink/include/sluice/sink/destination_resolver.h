@@ -3,7 +3,7 @@
 
 // Selects the queue of each record.
 //
-// Threading: a resolver is called on the writer's thread (see host.h).
+// Threading: a resolver is called on the thread that calls the sink's writer.
 
 #include "sluice/sink/queue_destination.h"
 #include "sluice/sink/record_mapper.h"
@@ -18,7 +18,8 @@ class DestinationResolver {
  public:
   virtual ~DestinationResolver() = default;
   /// Returns the queue of `record`. The pointer must stay valid until the next call. An error or a
-  /// null pointer fails the job (see host.h), even if the serializer would have skipped the record.
+  /// null pointer makes the writer fail, so that the program must restart from its last checkpoint
+  /// (see host.h). That happens even if the serializer would have skipped the record.
   [[nodiscard]] virtual StatusOr<const QueueDestination*> Resolve(const T& record,
                                                                   const WriteContext& context) = 0;
   /// Returns the queue of all records if this is a FixedDestination, and null otherwise.

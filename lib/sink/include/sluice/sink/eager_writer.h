@@ -5,7 +5,7 @@
 // programs open it with CloudTasksSink::OpenWriter. It stores nothing in checkpoints, because after
 // a flush every task has either been created or failed permanently.
 //
-// Threading: see sink_writer.h.
+// Threading: call the writer from one thread at a time (see sink_writer.h).
 // Ownership: the writer owns the components in EagerWriterParts. Whatever `host` points to must
 // outlive the writer.
 
@@ -23,14 +23,15 @@
 namespace sluice::sink {
 
 /// Optional callbacks with which a host (the program that runs the sink) can change how the writer
-/// handles the results of CreateTask calls. They run on the writer's thread (see host.h).
+/// handles the results of CreateTask calls. They run on the thread that calls the writer.
 struct ResultHooks {
   /// Returns true for a failure that should go to the failed-task handler instead of being retried
-  /// or failing the job. INVALID_ARGUMENT goes to the handler in any case.
+  /// or failing the job (making the host restart from its last checkpoint). INVALID_ARGUMENT goes
+  /// to the handler in any case.
   std::function<bool(const Failure&)> is_refusal = nullptr;
   /// Receives the final result of each task, for a host that confirms each record separately. The
   /// outcome is empty if the task was created or already existed. The pointer is the address of the
-  /// Task object that the mapper filled in, so you can use it to find the record.
+  /// Task object that RecordMapper::Serialize filled in, so you can use it to find the record.
   ///
   /// If you set this callback, you must deal with failed calls yourself: they neither reach the
   /// failed-task handler nor fail the job.

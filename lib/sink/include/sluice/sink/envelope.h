@@ -2,8 +2,9 @@
 #pragma once
 
 // Defines the envelope, the unit of exactly-once delivery. An envelope holds a staged task, which
-// is a task that the writer has built but the committer has not yet created. host.h explains when
-// each of them runs. staged/envelope_codec.h serializes envelopes.
+// is a task that the writer has built but the committer has not yet created. The writer builds
+// tasks as records arrive, and the committer creates them once a checkpoint has saved them (see
+// host.h). staged/envelope_codec.h serializes envelopes.
 //
 // Threading: an Envelope is a plain value.
 
@@ -15,8 +16,8 @@
 namespace sluice::sink {
 
 /// A complete, named task that a committer may create until its deadline. The deadline exists
-/// because the name prevents a duplicate only while the queue remembers it. The host stores
-/// envelopes in its checkpoints.
+/// because the name prevents a duplicate only while the queue remembers it. The host (the program
+/// that runs the sink) stores envelopes in its checkpoints.
 struct Envelope {
   QueueDestination queue;
   /// The time at which the task was staged, in milliseconds since the Unix epoch.

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Handlers that decide what happens to a record that cannot become a task. A handler can fail the
-// job (see host.h), log and drop the record, or send the record to a dead-letter queue. You have
-// this choice only with at-least-once delivery.
+// Handlers that decide what happens to a record that cannot become a task. A handler can log and
+// drop the record, send the record to a dead-letter queue, or fail the job. To fail the job means
+// to return an error to the program that runs the sink, which must then restart from its last
+// checkpoint (see host.h). You have this choice only with at-least-once delivery.
 //
-// Threading: each writer has its own handler, and calls it only on the writer's thread (see
-// host.h).
+// Threading: each writer has its own handler, and calls it only on the thread that calls the
+// writer.
 // Failure: an error from any function of a handler fails the job.
 
 #include <memory>
@@ -32,7 +33,7 @@ struct HandlerContext {
 class FailedTaskHandler {
  public:
   virtual ~FailedTaskHandler() = default;
-  /// Called once, before the client is opened.
+  /// Called once, before the writer opens its client for the service.
   [[nodiscard]] virtual Status Open(const HandlerContext& context);
   /// Deals with one failed record. Return OK to let the job continue without the record.
   [[nodiscard]] virtual Status Handle(const FailedTask& failed) = 0;

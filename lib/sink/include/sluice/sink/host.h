@@ -13,9 +13,10 @@
 // - The writer's thread, also called the task thread, is the thread on which the host calls a
 //   writer. A committer has such a thread too.
 //
-// For exactly-once delivery, a host must keep this order:
-// 1. At a barrier, call SinkWriter::Flush and then PrepareCommit, which returns a batch of
-//    envelopes (see envelope.h).
+// With exactly-once delivery, the writer only builds (stages) the tasks, and the committer creates
+// them after a checkpoint has saved them. A host must keep this order:
+// 1. At a barrier, call SinkWriter::Flush and then PrepareCommit, which returns a batch of staged
+//    tasks, called envelopes (see envelope.h).
 // 2. Make the envelopes and the position in the source durable in a checkpoint.
 // 3. Call SinkCommitter::Commit for every batch up to that checkpoint, oldest first.
 // 4. Only then may the checkpoint be discarded.
@@ -39,8 +40,9 @@ namespace sluice::sink {
 
 /// The services that a host provides. They must outlive the writers and committers that use them.
 struct HostServices {
-  /// The mailbox through which results reach the writer's thread. It is required. Ownership is
-  /// shared because calls that complete after a close still post to the mailbox.
+  /// The queue of callbacks through which the results of calls reach the writer's thread. It is
+  /// required. Ownership is shared because calls that complete after a close still post to the
+  /// mailbox.
   std::shared_ptr<Mailbox> mailbox;
   /// The group in which metrics are registered. It is required, and each writer and committer needs
   /// its own.

@@ -10,12 +10,12 @@
 // schema is immutable: each `With...` function returns a modified copy.
 //
 // The first invalid setting is kept in `status()`, and opening a writer then fails with that error.
-// What your functions return is checked for each record, and an invalid result counts as an error
-// of the serializer (see serializer.h). Headers are sent unchanged, and no header names are
-// reserved.
+// The results of your functions are checked for each record. An invalid result makes that record
+// fail, like any error of a serializer (see serializer.h). Headers are sent unchanged, and no
+// header names are reserved.
 //
 // Threading: these are plain values. Copies share the functions that you pass in, which run on the
-// writer's thread (see host.h).
+// thread that calls the sink's writer.
 
 #include <google/cloud/tasks/v2/target.pb.h>
 #include <google/cloud/tasks/v2/task.pb.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A queue of callbacks that run on the writer's thread (see host.h). The client's threads post the
-// results of their calls here, and the writer runs them one at a time when it chooses to. Writers
-// therefore need no locks.
+// A queue of callbacks that run on the writer's thread, which is the thread that calls the sink's
+// writer. The client's threads post the results of their calls here, and the writer runs them one
+// at a time when it chooses to. Writers therefore need no locks.
 
 #include <deque>
 #include <optional>

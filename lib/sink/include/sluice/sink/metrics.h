@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The counters and gauges of a sink, and the registry from which a host (see host.h) reads them. A
-// metric is identified by its exact name, whose parts are separated by dots (see
-// docs/clients/flink.md). Counters never decrease and are never removed, so a second request for a
-// name returns the same counter.
+// The counters and gauges of a sink, and the registry from which the host (the program that runs
+// the sink) reads them. A metric is identified by its exact name, whose parts are separated by dots
+// (see docs/clients/flink.md). Counters never decrease and are never removed, so a second request
+// for a name returns the same counter.
 //
 // Threading: any thread may use these classes. A gauge function runs on the thread that samples it.
 
@@ -37,7 +37,8 @@ class Counter {
 class MetricGroup {
  public:
   /// A function that returns the current value of a gauge. Gauges stay registered after their
-  /// writer is destroyed, so whatever the function reads must be owned by it or outlive it.
+  /// writer is destroyed, so the function must own the data that it reads, or that data must
+  /// outlive the function.
   using Gauge = absl::AnyInvocable<std::int64_t()>;
 
   virtual ~MetricGroup() = default;

@@ -22,9 +22,10 @@
 namespace sluice::sink {
 
 enum class DeliveryGuarantee { kAtLeastOnce, kExactlyOnce };
-/// What the committer does with a staged task that it has not created before the task's deadline.
-/// StagedOptions explains both terms, and an envelope is the stored form of a staged task. Read
-/// docs/operations/sink-recovery.md before you change the default.
+/// What happens to an expired task with exactly-once delivery. The writer builds (stages) each task
+/// and stores it as an "envelope", and the committer creates it later. The task expires if its
+/// deadline passes first, because its name may then no longer prevent a duplicate (see
+/// StagedOptions). Read docs/operations/sink-recovery.md before you change the default.
 /// - kFail, the default, fails the commit.
 /// - kAssumeCommitted skips the task and reports it as already committed.
 /// - kCreateAnyway creates the task, at the risk of a duplicate.
@@ -38,7 +39,8 @@ enum class ExpiredEnvelopePolicy { kFail, kAssumeCommitted, kCreateAnyway, kDrop
 [[nodiscard]] StatusOr<DeliveryGuarantee> ParseDeliveryGuarantee(std::string_view text);
 [[nodiscard]] StatusOr<ExpiredEnvelopePolicy> ParseExpiredEnvelopePolicy(std::string_view text);
 
-/// The number of refused tasks at which WriterOptions::startup_guard fails the job (see host.h).
+/// The number of refused tasks at which WriterOptions::startup_guard stops holding them back and
+/// makes the writer fail.
 inline constexpr int kHeldTasksMax = 100;
 
 /// The options for concurrency and retries, which apply to both delivery guarantees. The
@@ -69,9 +71,9 @@ class WriterOptions {
   /// default of zero, only the number of attempts counts, so a missing queue is reported quickly.
   [[nodiscard]] Milliseconds queue_wake_time() const { return queue_wake_time_; }
   [[nodiscard]] bool per_destination_metrics() const { return per_destination_metrics_; }
-  /// Whether the startup guard is on. The service returns INVALID_ARGUMENT both for an invalid task
-  /// and for a wrong setting, such as an unknown location, so a wrong setting could send every
-  /// record to the failed-task handler.
+  /// Whether the startup guard is on, which keeps a wrong setting from discarding all records. The
+  /// service returns INVALID_ARGUMENT both for an invalid task and for a wrong setting, such as an
+  /// unknown location, so a wrong setting could send every record to the failed-task handler.
   ///
   /// With the guard, a writer holds refused tasks back until one of its tasks has been created,
   /// which shows that the settings work. Only then does it pass them to the handler. The job fails

@@ -18,16 +18,16 @@
 // of 100, the whole filled message is serialized into the data instead, and `dlq-payload` has the
 // value `message`.
 //
-// `Offer` starts to publish immediately. `Flush` waits for all offered messages, and so does
-// `Offer` when `max_in_flight_messages` have been offered since the last wait. Transient failures
-// are retried only while `Flush` or `Offer` is waiting, with up to eight attempts for each message.
-// `flush_timeout` limits the whole wait.
+// The sink passes each failed record to `Offer`, which starts to publish immediately. `Flush` waits
+// for all offered messages, and so does `Offer` when `max_in_flight_messages` have been offered
+// since the last wait. Transient failures are retried only while `Flush` or `Offer` is waiting,
+// with up to eight attempts for each message. `flush_timeout` limits the whole wait.
 //
 // Records are published at least once. After a failed flush and a restart, they are offered again,
 // while the messages that were already published stay in the topic.
 //
-// Threading: the settings are plain values. The queue is called only on the writer's thread (see
-// host.h).
+// Threading: the settings are plain values. The queue is called only on the thread that calls the
+// sink's writer.
 // Failure: `Build` returns INVALID_ARGUMENT for an invalid value, and FAILED_PRECONDITION for
 // settings that exclude each other. Opening the queue fails if the key file cannot be loaded or the
 // name of the topic is invalid. A failed publish is reported with its own status code, and a

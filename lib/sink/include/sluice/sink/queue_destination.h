@@ -4,9 +4,9 @@
 // Names the queue to which a sink writes, by its project, location and queue id. A sink never
 // creates queues or changes their settings.
 //
-// Threading: a QueueDestination is immutable. Copies share their data and are cheap, so a resolver
-// should cache its destinations instead of building one for each record. Do not use an object after
-// moving from it.
+// Threading: a QueueDestination is immutable. Copies share their data and are cheap, so a
+// DestinationResolver, which chooses the queue of each record, should cache its destinations
+// instead of building one for each record. Do not use an object after moving from it.
 // Failure: error messages name the invalid component.
 
 #include <cstddef>

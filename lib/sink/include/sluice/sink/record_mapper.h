@@ -5,7 +5,7 @@
 // rarely need to implement it: CloudTasksSink builds a mapper from your resolver, serializer and
 // task id extractor.
 //
-// Threading: a mapper is called on the writer's thread (see host.h).
+// Threading: a mapper is called on the thread that calls the sink's writer.
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
@@ -23,7 +23,7 @@ struct HandlerContext;
 
 /// What the host (the program that runs the sink) knows about the record that is being written.
 struct WriteContext {
-  /// The event time of the record, if it has one.
+  /// The time of the event that the record describes, if it has one.
   std::optional<Time> timestamp;
   Time watermark = absl::InfinitePast();
   /// Set this if you will write another record immediately. The writer may then hold this task back

@@ -3,11 +3,11 @@
 
 // The interfaces that turn a record into a task or into the body of a request.
 //
-// Threading: a serializer is called on the writer's thread (see host.h). All writers of a
+// Threading: a serializer is called on the thread that calls the sink's writer. All writers of a
 // CloudTasksSink share its serializer, which must be thread-safe if they run on several threads.
 // Failure: with at-least-once delivery, an error from `Serialize` sends the record to the
-// failed-task handler. With exactly-once delivery, the error fails the job (see host.h). If `Open`
-// returns an error, the writer cannot be opened.
+// failed-task handler. With exactly-once delivery, the program that runs the sink must restart from
+// its last checkpoint (see host.h). If `Open` returns an error, the writer cannot be opened.
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
@@ -32,8 +32,8 @@ class TaskSerializer {
  public:
   virtual ~TaskSerializer() = default;
   [[nodiscard]] virtual Status Open(const HandlerContext& /*context*/) { return {}; }
-  /// Called before `Open` if the service is Google's. Returns an error for fixed settings that only
-  /// Google refuses.
+  /// Called before `Open` if the service is Google's. Returns an error if a setting that all
+  /// records share is valid for Sluice but not for Google.
   [[nodiscard]] virtual Status CheckForGoogle() const { return {}; }
   /// Fills `task`, which is empty. The name must stay unset: the sink assigns names. Returns false
   /// to skip the record without an error.

@@ -52,8 +52,8 @@ struct SinkSettings {
 };
 
 /// CheckPlace and CheckClientSettings return FAILED_PRECONDITION for connection settings that
-/// exclude each other, such as an emulator with a key file. Single values are checked earlier, when
-/// they are set.
+/// exclude each other, such as an emulator with a key file. Each value on its own is checked
+/// earlier, when it is set.
 [[nodiscard]] Status CheckPlace(const std::optional<Endpoint>& emulator_endpoint,
                                 const std::optional<ServiceEndpoint>& endpoint,
                                 const std::optional<std::string>& service_account_key_file);
@@ -67,9 +67,9 @@ struct SinkSettings {
 [[nodiscard]] Status CheckDeadlines(const SinkSettings& settings);
 [[nodiscard]] Status CheckSettings(const SinkSettings& settings, bool has_fixed_queue);
 [[nodiscard]] Status CheckKeyFilePath(std::string_view path);
-/// Checks the name of a fixed queue against the service's rules, because the service would refuse
-/// every task for an invalid name. A null `queue` means that a resolver chooses the queue, and
-/// passes the check.
+/// Checks the name of a fixed queue, to which all records go, against the service's rules, because
+/// the service would refuse every task for an invalid name. A null `queue` means that a resolver
+/// chooses the queue, and passes the check.
 /// Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status CheckFixedQueue(const QueueDestination* queue);
 

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface through which a host writes records, with either delivery guarantee. host.h
-// explains terms such as host, checkpoint and barrier.
+// The interface through which a host (the program that runs the sink) writes records, with
+// at-least-once or exactly-once delivery. A checkpoint is the saved state from which the host
+// resumes after a restart, and a barrier is the point at which the host takes one. host.h explains
+// these terms further.
 //
 // At a barrier, call `Flush(false)` and then `PrepareCommit`, and store the returned envelopes
 // (tasks that are built but not yet created) in the checkpoint. When the checkpoint is complete,
-// pass the committer all envelopes of this and earlier checkpoints that are not yet committed. At
-// the end of the input, do the same with `Flush(true)`. With at-least-once delivery there are no
-// envelopes, so `Flush` is enough.
+// pass all uncommitted envelopes of this and earlier checkpoints to the committer, which creates
+// their tasks. At the end of the input, do the same with `Flush(true)`. With at-least-once delivery
+// there are no envelopes, so `Flush` is enough.
 //
-// Threading: call a writer from one thread at a time. Its functions may run callbacks from the
-// mailbox on that thread.
+// Threading: call a writer from one thread at a time. Its functions may run queued callbacks
+// (mailbox.h) on that thread.
 // Failure: after an error, close the writer and restart from the last completed checkpoint.
 
 #include <vector>
@@ -26,8 +28,9 @@ namespace sluice::sink {
 class SinkWriter {
  public:
   virtual ~SinkWriter() = default;
-  /// Accepts a record, which CloudTasksSink::Erase has wrapped. OK does not mean that the task
-  /// exists yet. The at-least-once writer blocks while `max_in_flight_tasks` is reached.
+  /// Accepts a record. Wrap the record with CloudTasksSink::Erase, which hides its type. OK does
+  /// not mean that the task exists yet. The at-least-once writer blocks while `max_in_flight_tasks`
+  /// is reached.
   [[nodiscard]] virtual Status Write(const AnyRecord& record) = 0;
   /// Processes received responses and sends retries that are due, without blocking. Call it while
   /// there are no records to write.
@@ -36,11 +39,13 @@ class SinkWriter {
   /// dealt with by the failed-task handler. With exactly-once delivery, there is nothing to wait
   /// for.
   [[nodiscard]] virtual Status Flush(bool end_of_input) = 0;
-  /// Waits until no CreateTask call is in flight or waiting for a retry. If you use
-  /// WriterOptions::startup_guard and can postpone a checkpoint, call this first. Then skip both
-  /// `Flush` and the checkpoint if `held()` is not 0, because the flush would fail the job.
+  /// Waits until no CreateTask call is in flight or waiting for a retry. This is for
+  /// WriterOptions::startup_guard, which holds refused tasks back until one task has been created.
+  /// If you can postpone a checkpoint, call Drain before `Flush`. Then skip both `Flush` and the
+  /// checkpoint if `held()` is not 0, because the flush would fail.
   [[nodiscard]] virtual Status Drain() { return {}; }
-  /// Returns the number of refused tasks that WriterOptions::startup_guard is holding back.
+  /// Returns the number of tasks that the service has refused and that WriterOptions::startup_guard
+  /// is holding back.
   [[nodiscard]] virtual int held() const { return 0; }
   /// Returns the tasks that were built (staged) since the last call. The result is always empty
   /// with at-least-once delivery, where `Flush` has already created the tasks.

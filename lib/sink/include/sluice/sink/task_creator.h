@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The interface through which writers and committers (see host.h) create tasks. An implementation
-// neither retries nor classifies errors: it sends each call once and reports one result.
+// The interface through which the sink creates tasks. The writer uses it for at-least-once
+// delivery, and the committer for exactly-once delivery (see host.h). An implementation neither
+// retries nor classifies errors: it sends each call once and reports one result.
 //
 // Threading: `Create`, `Close` and `Cancel` are called on the thread that calls the writer or
 // committer. The callback `done` may run on any thread. It may run before `Create` returns, and

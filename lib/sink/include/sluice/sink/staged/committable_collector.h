@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Keeps envelopes (staged tasks) from the barrier at which the writer hands them over until they
-// are committed. Use it for exactly-once delivery unless your host keeps track of uncommitted
-// envelopes itself, as Flink does. host.h explains the terms. Call the collector as follows:
+// Keeps envelopes, which are tasks that are built but not yet created. The writer hands them over
+// at a barrier, the point at which a checkpoint is taken, and the collector keeps them until they
+// are committed (created). Use it for exactly-once delivery unless your host, the program that runs
+// the sink, keeps track of uncommitted envelopes itself, as Flink does. host.h explains these terms
+// further. Call the collector as follows:
 //
 //   At barrier k:          Add(k, writer.PrepareCommit()), then store Snapshot() in checkpoint k.
 //   When k is complete:    CommitUpTo(k). This also commits the batches of earlier checkpoints
@@ -37,8 +39,8 @@ namespace sluice::sink {
 Status CommitBatch(const std::vector<Envelope>& batch, SinkCommitter& committer);
 
 /// Holds the envelopes that are not yet committed, grouped by checkpoint. Its serialized state
-/// (docs/format/committer-state.md) does not depend on the subtask that wrote it, so `Redistribute`
-/// can assign a state to another subtask.
+/// (docs/format/committer-state.md) does not depend on the subtask (the parallel instance of the
+/// sink) that wrote it, so `Redistribute` can assign a state to another subtask.
 class CommittableCollector {
  public:
   /// Registers pendingCommittables and related metrics in `metrics`, which must outlive this

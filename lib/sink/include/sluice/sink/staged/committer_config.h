@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The configuration of the committer for exactly-once delivery (see staged_committer.h).
+// The configuration of the committer, which creates the tasks of completed checkpoints for
+// exactly-once delivery (see staged_committer.h).
 //
 // Threading: the configuration is a plain value.
 
@@ -12,7 +13,7 @@ namespace sluice::sink {
 
 /// CloudTasksSink::OpenCommitter fills this from the settings of the sink.
 struct StagedCommitterConfig {
-  /// The queue to which every envelope (see envelope.h) must belong.
+  /// The queue in which the tasks are created. Every task to be committed must belong to it.
   QueueDestination queue;
   /// The options that the committer shares with writers: the limit of tasks in flight, the retries
   /// after transient failures and after NOT_FOUND, and the per-destination metrics.

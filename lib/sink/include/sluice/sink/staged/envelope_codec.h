@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Serializes envelopes (see envelope.h) for checkpoints, and computes their deadlines. A serialized
+// Serializes envelopes for checkpoints, and computes their deadlines. An envelope holds a task that
+// is built but not yet created, and the deadline for creating it (see envelope.h). A serialized
 // envelope is called a frame, which is unrelated to the frames of the server's log.
 // docs/format/committer-state.md describes its format (version 1). These functions treat the task
 // as opaque bytes; task_check.h validates it.
@@ -26,8 +27,8 @@ inline constexpr std::size_t kEnvelopeQueueBytesMax = 100'000;
 inline constexpr std::size_t kEnvelopeFrameFixedBytes = 32;
 inline constexpr std::size_t kEnvelopeFrameBytesMax =
     kEnvelopeFrameFixedBytes + kEnvelopeQueueBytesMax + kStagedTaskBytesMax;
-/// The number of bytes that each envelope counts towards StagedOptions::max_staged_bytes in
-/// addition to the size of its task.
+/// Each envelope counts towards StagedOptions::max_staged_bytes with the size of its task plus this
+/// many bytes.
 inline constexpr std::int64_t kEnvelopeOverheadBytes = 256;
 
 /// Returns a description for logs, which contains only sizes and times.

@@ -5,10 +5,10 @@
 // delivery relies on these names to reject duplicates, so the retention must be at least
 // StagedOptions::name_retention.
 //
-// The retention is read once, while the committer (see staged_committer.h) is being opened. It
-// comes from GetQueue of API version v2beta3, since v2 does not report it. The check covers only
-// the current setting, which may have been different before and may change later. The sink never
-// changes a queue.
+// The retention is read once, when the committer is opened. The committer is the part of the sink
+// that creates the tasks (see staged_committer.h). It comes from GetQueue of API version v2beta3,
+// since v2 does not report it. The check covers only the current setting, which may have been
+// different before and may change later. The sink never changes a queue.
 //
 // Failure: a failed read is reported with its status code, but without the service's error message.
 

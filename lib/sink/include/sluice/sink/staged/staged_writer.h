@@ -2,13 +2,15 @@
 #pragma once
 
 // The writer for exactly-once delivery, which most programs open with CloudTasksSink::OpenWriter.
-// It turns each record into an envelope (see envelope.h) and keeps the envelopes in memory until
-// `PrepareCommit` passes them to the host. It never calls the service, and has no state of its own
-// in checkpoints.
+// It turns each record into an envelope, which holds a task that is built but not yet created (see
+// envelope.h). It keeps the envelopes in memory until `PrepareCommit` passes them to the host, the
+// program that runs the sink. It never calls the service, and has no state of its own in
+// checkpoints.
 //
 // Threading: call the writer from one thread at a time. Any thread may sample its gauges.
-// Failure: every error fails the job (see host.h). The error for a record never contains a payload,
-// key, name or header value, or the text of an error from your code.
+// Failure: after any error, the host must restart from its last checkpoint (see host.h). The error
+// for a record never contains a payload, key, name or header value, or the text of an error from
+// your code.
 
 #include <memory>
 

@@ -3,9 +3,9 @@
 
 // Validates the tasks that are staged for exactly-once delivery, which means built by the writer
 // and not yet created (see envelope.h). A task's name must consist of its own queue and an id of
-// the form that this library generates. Its target must be acceptable to the service. The writer
-// checks each task that it stages, and the committer checks restored tasks again, because it does
-// not trust the content of a checkpoint.
+// the form that this library generates. Its target (the method, URL and headers) must be acceptable
+// to the service. The writer checks each task that it stages, and the committer checks a task again
+// if it was restored after a restart, because it does not trust the content of a checkpoint.
 //
 // Threading: these are pure functions, which any thread may call.
 // Failure: error messages never contain a name, URL, header or body.
