@@ -41,9 +41,9 @@ class Claim {
   /// the key's object (ObjectVersion::generation), and Cloud Storage does not promise that these
   /// numbers increase.
   [[nodiscard]] std::int64_t fencing_token() const;
-  /// Returns a token on which a stop is requested when this process loses the key (see
-  /// LeaseStatus). A run that ends within a second of the stop request ends before its lease
-  /// expires.
+  /// Returns a token on which a stop is requested when this process loses the key, because another
+  /// process took it or the lease could not be refreshed. If the run then ends within a second, it
+  /// ends before its lease expires.
   [[nodiscard]] std::stop_token ownership() const;
   /// Returns OK while this process holds the key. Once the key is lost, returns ABORTED if another
   /// process took it, or DEADLINE_EXCEEDED if the lease could not be refreshed in time.

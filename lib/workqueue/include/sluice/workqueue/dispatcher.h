@@ -5,15 +5,17 @@
 // with a limit on how many run at the same time.
 //
 // The dispatcher never needs the whole queue in memory. It keeps only a shortlist of the keys that
-// should run next, and claims keys from that list (see claim.h). To keep the shortlist up to date,
-// it reads the queued keys from the object store, one page after another. Reading all pages once is
-// called a round. For a large queue, the reads of a round are spread over `sweep_round`, but the
-// next page is read immediately when the shortlist runs low. A high-priority key is therefore found
-// within one round, or sooner if its producer left a hint (see QueueOptions::leaves_hints).
+// should run next, and claims keys from that list, which reserves them for this process (see
+// claim.h). To keep the shortlist up to date, it reads the queued keys from the object store, one
+// page after another. Reading all pages once is called a round. For a large queue, the reads of a
+// round are spread over `sweep_round`, but the next page is read immediately when the shortlist
+// runs low. A high-priority key is therefore found within one round, or sooner if its producer left
+// a hint, a note in the store that points to the key (see QueueOptions::leaves_hints).
 //
-// Every `pass_interval`, the dispatcher also makes a pass, which takes three listings whatever the
-// size of the backlog. A pass lists the keys in progress to recover the keys of processes that
-// died, reads the hints, and looks at the dead letters.
+// Every `pass_interval`, the dispatcher also makes a pass, which lists three things in the store,
+// whatever the size of the backlog. It lists the keys in progress, to recover the keys of processes
+// that died. It reads the hints. And it lists the dead letters, to know which keys need theirs
+// removed after a success.
 //
 // If the store charges for requests, the dispatcher slows down while no key is ready, to fewer than
 // one request per `pass_interval`. Each poll then reads one page and makes only one of the three
@@ -22,8 +24,8 @@
 // Threading: call Run from one thread. It starts the threads on which the handler runs.
 // Ownership: the queue must outlive the dispatcher.
 // Failure: errors from the store are reported to `on_error`, and the operation is retried in the
-// next pass. Lost leases are reported too, and so are calls to which the store has not responded
-// for 10 seconds.
+// next pass. Lost leases are reported too, and so is a call that has waited 10 seconds for the
+// store's response.
 
 #include <cstddef>
 #include <cstdint>
@@ -42,8 +44,8 @@ struct DispatcherOptions {
   std::size_t concurrency = 1;
   /// The approximate limit on keys that run at the same time in all processes. 0 means no limit.
   std::size_t total_concurrency = 0;
-  /// The approximate limit on keys that run at the same time in all processes that have the same
-  /// QueueOptions::identity as this one. 0 means no limit.
+  /// The approximate limit on keys that run at the same time under this process's owner name
+  /// (QueueOptions::identity), which several processes can share. 0 means no limit.
   std::size_t owner_concurrency = 0;
   /// The maximum number of runs that start between one pass and the next. 0 means no limit.
   std::size_t batch_size = 0;
@@ -63,13 +65,14 @@ struct DispatcherOptions {
   /// due, is in progress in any process, or is waiting to run again. Dead letters do not count as
   /// work, and neither do keys that were queued for a later time and have never run.
   bool stops_when_empty = false;
-  /// With `stops_when_empty`, this is called from time to time with a key that keeps an idle
-  /// dispatcher from returning. It is called from one thread at a time.
+  /// With `stops_when_empty`, this is called from time to time while the dispatcher is idle but
+  /// cannot return yet. It receives a key that the dispatcher is waiting for. It is called from one
+  /// thread at a time.
   std::function<void(const KeyInfo&)> on_waiting = nullptr;
   /// If set, the breaker receives the results of the runs, and pauses retries when many keys fail
-  /// in a row, so that an outage does not use up their attempts. During a pause, untried keys start
-  /// at a limited rate, whatever their priority. Keys that have failed stay in the queue, except
-  /// for an occasional retry that tests whether the outage is over.
+  /// in a row, so that an outage does not use up their attempts. During a pause, keys that have had
+  /// no attempt yet start at a limited rate, whatever their priority. Keys that have failed stay in
+  /// the queue, except for an occasional retry that tests whether the outage is over.
   std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
 };
 
@@ -88,8 +91,9 @@ class Dispatcher {
   /// stop request through Run::stop. Call it only once.
   void Run(const std::stop_token& stop);
 
-  /// Makes one pass, as described above. Pass, ReadPage and RunNext are the steps of Run, for tests
-  /// and for callers that manage their own threads.
+  /// Makes one pass, which lists the keys in progress, the hints and the dead letters. Pass,
+  /// ReadPage and RunNext are the steps of Run, for tests and for callers that manage their own
+  /// threads.
   /// Errors: the error of the first listing that failed.
   Status Pass();
   /// Reads the next page of the queue into the shortlist.

@@ -21,10 +21,12 @@ struct Run {
   std::string key;
   std::int64_t priority = 0;
   std::int64_t attempt = 1;
-  std::int64_t attempts_max = 0;   // 0 means no limit
-  std::int64_t fencing_token = 0;  // differs in each run; see Claim::fencing_token
-  /// Tells the handler to return early, because this process is stopping or has lost the key (see
-  /// `lost`).
+  std::int64_t attempts_max = 0;  // 0 means no limit
+  /// A number that differs in each run of the key. Compare it only for equality (see
+  /// Claim::fencing_token).
+  std::int64_t fencing_token = 0;
+  /// Tells the handler to return early, because this process is stopping or has lost its lease on
+  /// the key. In the second case, a stop is also requested on `lost`.
   std::stop_token stop = {};
   /// Tells the handler that the key is lost: another process has it, or may have it soon. The
   /// handler must return within a second, and its outcome does not matter.
@@ -85,7 +87,8 @@ struct Outcome {
 
 using Handler = std::function<Outcome(const Run&)>;
 
-/// Describes a failed run, for logs and alerts. See DispatcherOptions::on_failure.
+/// Describes a failed run, for logs and alerts. A dispatcher passes it to
+/// DispatcherOptions::on_failure.
 struct FailureEvent {
   enum class Action : std::uint8_t {
     kRequeued,

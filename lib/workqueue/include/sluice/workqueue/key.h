@@ -30,9 +30,9 @@ inline constexpr std::size_t kKeyBytesMax = 1000;
 [[nodiscard]] Status ValidateKey(std::string_view key);
 
 /// Checks a key that may already be in the store. This is more lenient than ValidateKey, because
-/// the Go work queue accepts any key that gives a valid object name in `state`. A valid name is
-/// UTF-8 of at most 1024 bytes, without CR or LF. A key that passes only this check can still be
-/// read, run, and queued again from its dead letter.
+/// Chainguard's Go work queue accepts any key that gives a valid object name in `state`. A valid
+/// name is UTF-8 of at most 1024 bytes, without CR or LF. If a key passes this check but not
+/// ValidateKey, it can still be read, run, and queued again from its dead letter.
 /// Errors: INVALID_ARGUMENT.
 [[nodiscard]] Status ValidateStoredKey(KeyState state, std::string_view key);
 

@@ -6,7 +6,8 @@
 //
 // Threading: any thread may call the store. One lock protects all objects.
 // Ownership: the clock must outlive the store.
-// Failure: a call fails only if its conditions do not hold (see object_store.h).
+// Failure: a call fails only if its conditions do not hold, for example if the object is missing or
+// has another version (see object_store.h).
 
 #include <map>
 

@@ -4,9 +4,9 @@
 // The interface to the storage in which a work queue keeps its keys. FolderStore, CloudStore and
 // MemoryStore implement it. Objects have no content, and all their state is in their metadata.
 //
-// The operations and their conditions are those of Cloud Storage's JSON API. Every step that only
-// one process may take is a single conditional operation, so processes need no other way to
-// coordinate.
+// The operations and their conditions are those of Cloud Storage's JSON API. Whenever processes
+// compete, for example to claim a key, a single conditional operation decides which one wins. They
+// therefore need no other way to coordinate.
 //
 // An object's version has two parts. The generation changes whenever the object is written, and
 // never repeats for the same name. The metageneration starts at 1, and changes whenever the
@@ -106,8 +106,8 @@ class ObjectStore {
   [[nodiscard]] virtual StatusOr<Object> Create(const std::string& name,
                                                 const Metadata& metadata) = 0;
   /// Creates several objects, and returns a result for each as Create would. The objects are
-  /// created in order, unless the store makes several calls at once (see calls_max). A store may
-  /// also combine them into fewer operations.
+  /// created in order, unless the store makes several calls at once, as it may if calls_max is
+  /// above 1. A store may also combine them into fewer operations.
   [[nodiscard]] virtual std::vector<StatusOr<Object>> CreateAll(std::span<const NewObject> objects);
 
   /// Copies an object to another name, with new metadata.
@@ -145,8 +145,8 @@ class ObjectStore {
 };
 
 /// Returns the RESOURCE_EXHAUSTED error for a store that is out of space, with a message that
-/// begins with `where`. IsStoreFull tells this error from a rate limit, since a retry does not fix
-/// a full disk.
+/// begins with `where`. IsStoreFull distinguishes this error from a rate limit, since a retry does
+/// not fix a full disk.
 [[nodiscard]] Status StoreFull(std::string_view where);
 [[nodiscard]] bool IsStoreFull(const Status& status);
 

@@ -41,8 +41,8 @@ struct RequeueOptions {
 };
 
 /// A warning that a key started to run long after it became due. As in Chainguard's Go work queue,
-/// with which this queue is compatible, the warning leaves out the key so that logs can be
-/// aggregated.
+/// with which this queue is compatible, the warning leaves out the key so that identical log lines
+/// can be grouped.
 struct ScheduledWaitWarning {
   Duration wait;
   Duration threshold;
@@ -65,10 +65,10 @@ struct QueueOptions {
   /// not at all if the key's priority is 0.
   Duration backoff_period = absl::Seconds(30);
   Duration backoff_max = absl::Minutes(10);
-  /// Whether a key that was queued again during its run keeps the larger number of attempts when
-  /// the run puts it back, and its two entries are merged into one. This ensures that a failing key
-  /// reaches its attempt limit even if it is queued often. The Go work queue forgets the attempts
-  /// in this case.
+  /// Whether a key keeps its count of attempts if it is queued again during its run. When the run
+  /// puts the key back, the two entries are merged, and this option keeps the larger count. That
+  /// ensures that a failing key reaches its attempt limit even if it is queued often. The Go work
+  /// queue forgets the attempts in this case.
   bool keeps_attempts = true;
   /// Whether to leave a hint when a key with a positive priority is queued. A hint is a note in the
   /// store that makes dispatchers look at the key right away. Without hints, a key behind a large
@@ -83,7 +83,7 @@ struct QueueOptions {
   /// the key.
   Duration scheduled_wait_warning_threshold = absl::ZeroDuration();
   std::function<void(const ScheduledWaitWarning&)> on_scheduled_wait_warning = {};
-  /// A key with more attempts than this gets its own series in the metric
+  /// Once a key has had more attempts than this, it gets its own series in the metric
   /// workqueue_task_max_attempts.
   std::int64_t task_attempts_threshold = 20;
 };

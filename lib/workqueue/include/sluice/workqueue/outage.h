@@ -12,13 +12,13 @@
 
 namespace sluice::workqueue {
 
-/// Returns a handler that waits until `breaker` admits the run, then calls `handler` and reports
-/// its outcome to `breaker`. A waiting key keeps its lease, and loses no attempt if the dispatcher
-/// stops.
+/// Returns a handler that waits until `breaker` allows the run to start, then calls `handler` and
+/// reports its outcome to `breaker`. A waiting key keeps its lease, and loses no attempt if the
+/// dispatcher stops.
 ///
-/// A waiting key also counts towards the concurrency limit, so retries can block untried keys.
-/// Therefore prefer DispatcherOptions::circuit_breaker, unless the dispatcher is in another
-/// process.
+/// A waiting key also counts towards the concurrency limit, so waiting retries can keep new keys
+/// from starting. Therefore prefer DispatcherOptions::circuit_breaker, unless the dispatcher is in
+/// another process.
 [[nodiscard]] Handler PauseDuringOutages(Handler handler,
                                          std::shared_ptr<env::CircuitBreaker> breaker);
 

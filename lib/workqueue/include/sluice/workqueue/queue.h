@@ -3,7 +3,8 @@
 
 // A priority queue of keys that needs no server: its only database is an object store, such as a
 // folder or a bucket. A key is a string that names something to work on, and has no payload.
-// Producers queue keys, and dispatchers (see dispatcher.h) run a handler for each key.
+// Producers queue keys, and dispatchers take the keys and run a handler for each (see
+// dispatcher.h).
 //
 // A key runs at least once after it was accepted, and may run more than once. Queueing a key that
 // is already waiting does not add a second entry. Queueing a key that is running makes it run once
@@ -12,9 +13,9 @@
 //
 // Threading: any thread may call the queue. Calls block.
 // Ownership: everything that the Environment points to must outlive the queue, and the queue must
-// outlive its claims.
-// Failure: calls return the errors listed in object_store.h, or INVALID_ARGUMENT for invalid keys
-// and options.
+// outlive each Claim that Start returns.
+// Failure: calls return the errors of the store, which object_store.h lists, or INVALID_ARGUMENT
+// for invalid keys and options.
 
 #include <cstdint>
 #include <functional>
@@ -73,13 +74,14 @@ class WorkQueue {
   ~WorkQueue();
 
   [[nodiscard]] Status Enqueue(const std::string& key, const EnqueueOptions& options = {});
-  /// Queues several keys, and returns a result for each. Keys that were not queued yet wait in the
-  /// given order. In a bucket, that order is only approximate.
+  /// Queues several keys, and returns a result for each. The newly queued keys wait in the given
+  /// order. In a bucket, that order is only approximate.
   [[nodiscard]] std::vector<Status> EnqueueAll(std::span<const NewKey> keys);
 
-  /// Works like EnqueueAll, but for the keys in Outcome::next_keys. They may come from a worker
-  /// that was written for Chainguard's Go work queue, which accepts more keys than ValidateKey
-  /// does, so they only need to be non-empty and to pass ValidateStoredKey.
+  /// Works like EnqueueAll, but for the follow-up keys that a handler returns in
+  /// Outcome::next_keys. These keys only need to be non-empty and to pass ValidateStoredKey. The
+  /// check is more lenient because the handler may have been written for Chainguard's Go work
+  /// queue, which accepts more keys than ValidateKey does.
   [[nodiscard]] std::vector<Status> EnqueueNextKeys(std::span<const NewKey> keys);
 
   /// Writes any buffered hints to the store. A hint tells dispatchers about a key with a positive
@@ -102,9 +104,9 @@ class WorkQueue {
   [[nodiscard]] StatusOr<Listing> Enumerate(std::size_t queued_max);
 
   /// Claims a key so that this process can run it. `queued` is the key's object from a listing.
-  /// Errors: if another process was faster (see IsLostClaim), NOT_FOUND means that the key is no
-  /// longer queued, ALREADY_EXISTS that it is running, and FAILED_PRECONDITION that its object has
-  /// changed since the listing.
+  /// Errors: three codes mean that another process was faster, and IsLostClaim tests for them. They
+  /// are NOT_FOUND if the key is no longer queued, ALREADY_EXISTS if it is running, and
+  /// FAILED_PRECONDITION if its object has changed since the listing.
   [[nodiscard]] StatusOr<Claim> Start(const Object& queued);
 
   /// Returns whether the lease of a key in progress has expired, with a margin for differences

@@ -9,7 +9,7 @@
 // An attempt that got no response may still have succeeded, which affects the result of the retry:
 //
 // - If a retried Copy finds that the destination exists, it returns the error of the first attempt,
-//   so that the caller checks who owns the object.
+//   so that the caller checks whether the destination is its own copy or that of another process.
 // - If a retried Delete finds that the requested version of the object no longer exists, it
 //   succeeds.
 // - If a retried Create finds that the object exists, it returns ALREADY_EXISTS.
@@ -20,9 +20,9 @@
 //
 // Threading: any thread may call the store.
 // Ownership: `random` must outlive the store.
-// Failure: a call returns the error of its last attempt, within 25 seconds if all attempts take
-// equally long. Once a call has exhausted its retries, later calls are not retried until one of
-// them gets a response.
+// Failure: a call returns the error of its last attempt. It returns within 25 seconds, provided
+// that all attempts take equally long. Once a call has exhausted its retries, later calls are not
+// retried until one of them gets a response.
 
 #include <atomic>
 #include <functional>

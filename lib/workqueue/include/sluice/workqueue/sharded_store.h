@@ -6,8 +6,9 @@
 // Change the number of stores only while the queue is empty, because a different number assigns
 // nearly every key to a different store.
 //
-// Listings are merged, so each page costs one request to every store. Objects that belong to no
-// key, such as hints (see QueueOptions::leaves_hints), are kept in the first store.
+// Listings are merged, so each page costs one request to every store. The first store also keeps
+// the objects that belong to no key, such as the hints that tell dispatchers about urgent keys (see
+// QueueOptions::leaves_hints).
 //
 // Threading: the store is thread-safe if the underlying stores are.
 // Failure: a listing fails if it fails in any of the stores.
@@ -37,10 +38,10 @@ class ShardedStore : public ObjectStore {
 
   /// Requires: `shards` is not empty.
   explicit ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards);
-  /// Also detects misplaced keys. A program with a different list of stores can put a key into a
-  /// store where this program never looks it up. Listings leave out these misplaced objects and
-  /// report them to `on_misplaced`, so that a dispatcher does not wait for a key that it can never
-  /// claim.
+  /// Works like the constructor above, but also detects misplaced keys. A program with a different
+  /// list of stores can put a key into a store where this program never looks it up. Listings leave
+  /// out these misplaced objects and report them to `on_misplaced`, so that a dispatcher does not
+  /// wait for a key that it can never claim.
   ShardedStore(std::vector<std::unique_ptr<ObjectStore>> shards, OnMisplaced on_misplaced);
 
   StatusOr<ListPage> List(const ListRequest& request) override;

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// A gRPC server that runs a handler for the keys that a dispatcher in another process sends. It
-// implements the method Process of chainguard.workqueue.WorkqueueService, so both `sluice work
-// dispatch` and the dispatchers of Chainguard's Go work queue can call it.
+// A gRPC server that runs a handler for the keys of a work queue. The keys come from a dispatcher
+// in another process. It implements the method Process of chainguard.workqueue.WorkqueueService, so
+// both `sluice work dispatch` and the dispatchers of Chainguard's Go work queue can call it.
 //
 //   const auto worker = Worker::Start(handler, {.listen = {.address = "0.0.0.0:8080"}});
 //   ...                   // until SIGTERM
 //   (*worker)->Drain();
 //
-// If the dispatcher loses the key or times out, or its connection closes, the call is cancelled,
-// and a stop is requested on Run::stop and Run::lost. The handler must then return, because the key
-// may soon run elsewhere. If the handler throws an exception, the run counts as failed.
+// If the dispatcher loses its lease on the key or times out, or its connection closes, the call is
+// cancelled, and a stop is requested on Run::stop and Run::lost. The handler must then return,
+// because the key may soon run elsewhere. If the handler throws an exception, the run counts as
+// failed.
 //
 // The same address also serves gRPC health checks, and `/healthz` over HTTP.
 //
@@ -48,10 +49,10 @@ class Worker {
   /// the system chose.
   [[nodiscard]] const std::string& address() const;
 
-  /// Shuts the worker down without costing any key an attempt. It tells the handlers to stop, and
-  /// returns once every call has a response. A key runs again after 15 to 45 seconds if its handler
-  /// had not started, fails during the shutdown, or is still running after `drain_limit`. Calling
-  /// Drain again is harmless.
+  /// Shuts the worker down. The shutdown does not count against the attempt limit of any key. It
+  /// tells the handlers to stop, and returns once every call has a response. A key runs again after
+  /// 15 to 45 seconds if its handler had not started, fails during the shutdown, or is still
+  /// running after `drain_limit`. Calling Drain again is harmless.
   void Drain();
 
  private:

@@ -2,8 +2,8 @@
 #pragma once
 
 // Lets a dispatcher run its keys on another machine. Call WorkerClient::Process from the
-// dispatcher's handler to send each key to a worker (see worker.h), which may be behind a load
-// balancer.
+// dispatcher's handler to send each key to a worker, a gRPC server that runs the real handler (see
+// worker.h). The worker may be behind a load balancer.
 //
 // Normally, the worker's response is the outcome of the run. These cases have no response:
 //
@@ -11,8 +11,8 @@
 //   `unreachable_max`, the run counts as failed.
 // - If the connection closes during the run, the handler may still be running, so the outcome is
 //   Outcome::Kind::kUnknown.
-// - If the run is told to stop, the call is cancelled after `grace`, or immediately if the key is
-//   lost. The worker then tells its handler to stop.
+// - If the run is told to stop, the call is cancelled after `grace`, or immediately if this process
+//   has lost its lease on the key. The worker then tells its handler to stop.
 //
 // Threading: any thread may call Process, which blocks.
 // Ownership: the client must outlive all calls to Process.
