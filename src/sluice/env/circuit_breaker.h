@@ -8,12 +8,13 @@
 //
 // A pause begins when kFailuresToPause different items have failed with no success in between, and
 // it ends with the first success. Repeated failures of one item count only once, so a few items
-// that always fail cause no pause. An item can count again after a success has ended a pause.
+// that always fail cause no pause. After a success has ended a pause, each item's next failure
+// counts again.
 //
-// A long run of bad items looks like an outage, so a pause holds back only retries. Items that have
-// not been tried yet still start at a limited rate, which costs each of them at most one attempt.
-// If there are no untried items, the breaker lets single retries through at growing intervals. Such
-// a retry is called a probe, because it tests whether the outage is over.
+// A pause holds back only retries, because what looks like an outage may just be a long run of bad
+// items. Items that have not been tried yet still start at a limited rate, which costs each of them
+// at most one attempt. If there are no untried items, the breaker lets single retries through at
+// growing intervals. Such a retry is called a probe, because it tests whether the outage is over.
 //
 // Threading: any thread may call the methods. The breaker reads no clock; callers pass the time.
 
@@ -52,12 +53,13 @@ class CircuitBreaker {
   static constexpr Duration kPollInterval = absl::Milliseconds(250);
   /// The number of untried items that may start per second during a pause.
   static constexpr int kUntriedPerSecond = 25;
-  /// The time from the start of a pause during which no probe uses an item's last attempt. This
-  /// protection applies only to items that are allowed five or more attempts.
+  /// For this long after a pause begins, no probe uses up an item's last attempt. This protection
+  /// applies only to items that are allowed five or more attempts.
   static constexpr Duration kLastAttemptReserve = absl::Minutes(10);
 
-  /// The time from the start of a pause after which MaySkip lets a caller skip an item's
-  /// second-to-last attempt. The value leaves time to reach an untried item within a minute.
+  /// Once a pause has lasted this long, a consumer may set aside an item on its second-to-last
+  /// attempt, and fetch the items behind it (see MaySkip). The value leaves time to reach an
+  /// untried item within a minute.
   static constexpr Duration kSkipDelay = absl::Seconds(40);
 
   /// The attempt that an item is about to make.
@@ -77,7 +79,8 @@ class CircuitBreaker {
     kUntried,
     /// The attempt may start only as a probe, because it is a retry or the item's only attempt.
     kProbe,
-    /// The attempt may not start yet, because it is the item's last; see kLastAttemptReserve.
+    /// The attempt may not start yet, because it is the item's last, and last attempts are saved
+    /// during the first minutes of a pause (see kLastAttemptReserve).
     kReserved,
   };
 
@@ -90,9 +93,10 @@ class CircuitBreaker {
   /// aside loses its attempt if the process stops, so restarts during an outage could use up the
   /// attempts of the whole backlog.
   ///
-  /// Skipping is normally allowed. The exception is a pause before the breaker has seen any
-  /// success. An item's second-to-last attempt may then be skipped only once the pause has lasted
-  /// for kSkipDelay, and its last attempt once the pause has lasted for kLastAttemptReserve.
+  /// Skipping is normally allowed. The exception is during a pause, if no attempt has succeeded
+  /// since the breaker was created. An item's second-to-last attempt may then be skipped only once
+  /// the pause has lasted for kSkipDelay, and its last attempt once the pause has lasted for
+  /// kLastAttemptReserve.
   [[nodiscard]] bool MaySkip(const Attempt& attempt, MonotonicTime now) const;
   /// Returns how long pauses have held back the item `id`. This is the length of the current pause
   /// plus the time spent in earlier pauses since the item first failed.
@@ -100,7 +104,8 @@ class CircuitBreaker {
   /// Returns zero if the attempt may start now, and counts it as started. Otherwise returns the
   /// time after which to ask again, at most kPollInterval.
   [[nodiscard]] Duration Admit(Admission admission, MonotonicTime now);
-  /// Reports that an attempt which Admit allowed did not start, so that another may take its place.
+  /// Call this if Admit allowed an attempt but the attempt did not start. Another attempt may then
+  /// take its place.
   void Refund(Admission admission, MonotonicTime now);
   /// Returns whether the item `id` may start now, and if so counts it as started. This combines
   /// Classify and Admit for callers that do not count the attempts of an item.
@@ -108,8 +113,8 @@ class CircuitBreaker {
 
   void OnSuccess();
   /// Reports that an attempt of the item `id` has failed, which may begin a pause. Returns how long
-  /// the current pause has lasted, or zero if there is none. A caller that delays the retry by that
-  /// time spreads the probes of a long outage over many items.
+  /// the current pause has lasted, or zero if there is none. If the caller delays the retry by that
+  /// time, the probes of a long outage are spread over many items.
   Duration OnFailure(std::string_view id, std::string_view reason, MonotonicTime now);
   /// Begins a pause at once, for a failure that cannot be an item's fault. Returns whether a pause
   /// is now in effect. After a pause has reached `pause_max`, the result is false until an attempt
@@ -119,8 +124,9 @@ class CircuitBreaker {
   /// Reports that the caller is holding back items without calling Admit. Call it every
   /// kPollInterval for as long as that is so.
   void OnHolding(MonotonicTime now);
-  /// Returns the time until which items count as held back. That time lies shortly after Admit last
-  /// refused an attempt or OnHolding was last called.
+  /// Returns the time until which items count as held back. Until then, a caller that is idle must
+  /// not conclude that its backlog is empty. That time lies shortly after Admit last refused an
+  /// attempt or OnHolding was last called.
   [[nodiscard]] MonotonicTime holds_until() const;
   [[nodiscard]] bool IsHoldingWork(MonotonicTime now) const { return now < holds_until(); }
 
