@@ -37,7 +37,8 @@ class PostgresSession {
     bool trusts_storage = false;
     /// The longest time for which the server may be silent during a call.
     Duration timeout;
-    std::function<void(std::string_view)> show_script = {};  // as in PostgresJournalOptions
+    /// Receives SQL that the operator must run, because this node lacks the privilege to do so.
+    std::function<void(std::string_view)> show_script = {};
   };
 
   /// A run of consecutive records. It is empty at the end of the journal.

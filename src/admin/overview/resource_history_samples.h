@@ -73,7 +73,7 @@ class SampleSeries {
 struct SampleMoment {
   SampleTick tick = 0;
   Time real_time;
-  Time engine_time;  // May be virtual time.
+  Time engine_time;  // With --virtual-time, this comes from the clock that tests advance.
 };
 
 struct ResourceChart {

@@ -22,7 +22,7 @@
 // key are withdrawn, which ends their leases without counting a failure. They are redelivered after
 // the failed message, a few at a time (key_window.h).
 //
-// Each ordering key has an owner, which gets the key's messages. When a client replaces an ended
+// The client that gets the messages of an ordering key is its owner. If a client replaces an ended
 // stream, the new stream is a different receiver but the same owner. Messages that were sent on the
 // ended stream may have been lost. The new stream therefore gets further messages of a key only
 // after the client has acknowledged the key's last outstanding message or extended its lease.

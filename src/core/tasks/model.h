@@ -303,8 +303,8 @@ struct QueueCounters {
   // The next counters describe the stored flows, which exclude the first flow.
   std::uint64_t flow_count = 0;
   std::uint64_t flow_task_count = 0;
-  /// The number of flows that may not send until after their first task is due, for example because
-  /// of a rate limit (see FlowRecord::is_delayed).
+  /// The number of flows that are held back beyond the due time of their first task, for example by
+  /// a rate limit (see FlowRecord::is_delayed).
   std::uint64_t delayed_flow_count = 0;
   std::uint64_t last_ticket = 0;  // the last number given to a Turn, to break ties
 

@@ -25,7 +25,8 @@ namespace sluice::engine {
 
 class Replica {
  public:
-  /// Requires: the log was opened with Durability::kOs.
+  /// Requires: the log was opened with Durability::kOs, so that an append does not sync. The
+  /// journal has made each frame durable already, and Sync covers many frames at once.
   Replica(Recovered recovered, store::Store& store)
       : recovered_(std::move(recovered)), store_(store) {}
 

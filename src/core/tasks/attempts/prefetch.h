@@ -16,8 +16,8 @@ namespace sluice::core {
 /// this requests them all from the engine, and the queue waits for that load.
 void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now);
 
-/// Requests the first task of `flow`, which is cold, together with the tasks that are likely to be
-/// sent after it. The queue waits for that load.
+/// Call this when the first task of `flow` is not in memory. It requests that task, together with
+/// the tasks that are likely to be sent after it. The queue waits for that load.
 void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, Time now);
 
 }  // namespace sluice::core

@@ -112,8 +112,8 @@ struct KeyUpdate {
   /// Whether the key has dead letters from an earlier release. Such dead letters do not record
   /// whether they were replayed, so only the history can tell (CopyState::kUnknown).
   bool has_old_dead_letters = false;
-  /// Whether the queue now ignores keys again. This can happen when the update leaves the queue
-  /// without any key that has settings.
+  /// Whether the queue now sends all its tasks in one line, whatever their keys. A queue that used
+  /// keys only because some key had settings does so once the last settings are cleared.
   bool ignores_keys = false;
   // Some tasks and dead letters have no known key. The next two members count them, for the whole
   // queue.

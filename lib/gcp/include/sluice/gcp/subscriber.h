@@ -94,13 +94,13 @@ class Subscriber {
   /// has expired. The subscriber notices expired leases only if SubscriberSettings::on_expiry is
   /// set.
   [[nodiscard]] bool Holds(std::uint64_t lease);
-  /// Keeps the later messages of an ordering key from overtaking the message `lease`. Call it
-  /// before you return that message.
+  /// Call this before you return a failed message, to keep the later messages of its ordering key
+  /// from overtaking it. `lease` identifies the failed message.
   ///
   /// You can then no longer settle the later messages of the key, whether they have been handed out
-  /// or are still to arrive. They stay leased until the message `lease` goes back to the service,
+  /// or are still to arrive. They stay leased until the failed message goes back to the service,
   /// and they do not count towards the flow control limits. `later` says what happens to them when
-  /// the message `lease` goes back.
+  /// the failed message goes back.
   /// Requires: SubscriberSettings::flow is set.
   void SuspendKey(std::uint64_t lease, LaterMessages later);
   /// Sets a message aside and keeps it leased until `Unpark`, regardless of `held_max`. Use it to
