@@ -1,5 +1,5 @@
 sluice_executable(sluice_isolation_sim
-  SOURCES main.cc properties.cc run.cc service.cc world.cc
+  SOURCES main.cc progress.cc properties.cc run.cc service.cc world.cc
   DEPS sluice_core_testing CLI11::CLI11)
 target_include_directories(sluice_isolation_sim PRIVATE "${PROJECT_SOURCE_DIR}")
 if(SLUICE_JEMALLOC_LIBRARY)
@@ -20,7 +20,7 @@ if(SLUICE_SANITIZE)
   return()
 endif()
 foreach(run "ignore-keys;service" "blame-receiver;bad items" "hide-overload;relief" "halve-slots;capacity"
-    "replay-as-create;limits and order" "double-bytes;memory" "hide-failures;health")
+    "replay-as-create;limits and order" "double-bytes;memory" "hide-failures;health" "oversleep;progress")
   list(POP_FRONT run rule property)
   add_test(NAME isolation_simulation_notices_${rule}
     COMMAND sh -c "for seed in $(seq 300); do \"$@\" --seed $seed | grep ': ${property}: ' && break; done" sh

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// sluice_isolation_sim: checks that healthy receivers keep their service beside others. Each seed
-// draws one world of tasks, one of pushes, and one of long outages. Options: those of
-// seed_runner.h.
+// sluice_isolation_sim: checks that healthy receivers keep their service beside others, and that
+// no queue stands still. Each seed draws one world of tasks, one of pushes, and one of long
+// outages. Options: those of seed_runner.h.
 
 #include <algorithm>
 #include <map>
@@ -32,7 +32,8 @@ struct Simulation {
         {"halve-slots", Sabotage::kHalveSlots},
         {"replay-as-create", Sabotage::kReplayAsCreate},
         {"double-bytes", Sabotage::kDoubleBytes},
-        {"hide-failures", Sabotage::kHideFailures}};
+        {"hide-failures", Sabotage::kHideFailures},
+        {"oversleep", Sabotage::kOversleep}};
     return rules;
   }
 
@@ -62,6 +63,7 @@ struct Simulation {
     const Record health = isolation::Run(outages, false, options.sabotage, options.is_verbose);
     report.counts["failing keys"] += health.failing_keys;
     if (!health.wrong_health.empty()) report.failures.push_back("health: " + health.wrong_health);
+    if (!health.standstill.empty()) report.failures.push_back("progress: " + health.standstill);
     return report;
   }
 

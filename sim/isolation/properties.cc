@@ -45,6 +45,8 @@ class Check {
         return CheckService();
       case Role::kAlone:
         return world_.is_push ? CheckWindowIsUsed() : CheckLimitsAreUsed();
+      case Role::kNewcomer:
+        return CheckFirstAttempts();
       case Role::kHasBadItems:
         return CheckGoodItems();
       case Role::kRelieved:
@@ -65,6 +67,12 @@ class Check {
     report_.failures.push_back(fmt::format("{}: {} receiver {} {}", property,
                                            world_.is_push ? "push" : "task", index_,
                                            fmt::format(text, std::forward<Args>(args)...)));
+  }
+
+  /// The sum has no limit. It serves to compare two schedulers over the same seeds.
+  void AddDelay(Duration delay) {
+    if (delay > absl::ZeroDuration())
+      report_.counts["delay in ms"] += static_cast<std::uint64_t>(absl::ToInt64Milliseconds(delay));
   }
 
   /// Whether the operator stops or empties the queue while an item from `created` may wait.
@@ -100,7 +108,10 @@ class Check {
       const Item& item = full_.items[n];
       const Item& twin = quiet_.items[n];
       if (IsInterrupted(item.created) || twin.started == kNever) continue;
-      if (item.promise == Item::Promise::kFirst)
+      AddDelay(std::min(item.started, world_.length) - twin.started);
+      // The new keys of a host share one turn, so a crowd delays them as it delays a single key.
+      const bool shares_turn = receiver_.keys > 1 && IsCrowded(item.created);
+      if (item.promise == Item::Promise::kFirst && !shares_turn)
         first_delay = std::max(first_delay, item.started - twin.started);
       if (item.promise == Item::Promise::kPrompt && !IsCrowded(item.created)) {
         ++prompt;
@@ -121,6 +132,17 @@ class Check {
            "completed {} of {}; {} of {} attempts were late from {} on, and a first one by {}",
            done, done_if_quiet, late, prompt, absl::FormatDuration(late_from),
            absl::FormatDuration(first_delay));
+  }
+
+  void CheckFirstAttempts() {
+    Duration delay;
+    for (const Item& item : full_.items) {
+      if (IsInterrupted(item.created) || item.created >= suspended_at_ - kFirstDelayMax) continue;
+      delay = std::max(delay, std::min(item.started, world_.length) - item.created);
+    }
+    AddDelay(delay);
+    Expect(delay <= kFirstDelayMax, "service", "waited {} for the first attempt of a new key",
+           absl::FormatDuration(delay));
   }
 
   void CheckNotStarved() {
@@ -248,6 +270,7 @@ void CheckProperties(const World& world, const Record& full, const Record& quiet
     Check(world, index, full, quiet, report).Run();
     body_bytes_max = std::max(body_bytes_max, world.receivers[index].body_bytes);
   }
+  if (!full.standstill.empty()) report->failures.push_back("progress: " + full.standstill);
   // The request that reaches the budget may exceed it.
   if (full.bytes_max > world.bytes + body_bytes_max) {
     report->failures.push_back(fmt::format("memory: {} bytes were in flight, but the budget is {}",

@@ -9,12 +9,15 @@
 
 #include "base/split_mix.h"
 #include "sim/event_loop.h"
+#include "sim/isolation/progress.h"
 
 namespace sluice::sim::isolation {
 namespace {
 
 constexpr Duration kRecentSuccess = absl::Minutes(1);
 constexpr int kFailuresInRowMax = 4;  // of a healthy key
+constexpr Duration kDrainSpanMax = absl::Hours(3);
+constexpr Duration kDrainLatencyMax = absl::Seconds(2);
 
 struct KeyState {
   Duration succeeded_at = -kNever;
@@ -56,6 +59,7 @@ class Runner {
         is_quiet_(is_quiet),
         is_verbose_(is_verbose),
         service_(MakeService(world, sabotage)),
+        progress_(world, *service_),
         receivers_(world.receivers.size()),
         queues_(world.queues.size()),
         senders_(world.queues.size()) {
@@ -71,29 +75,43 @@ class Runner {
       At(receiver.backlog_at, [this, index] { AddItems(index, world_.receivers[index].backlog); });
     }
     for (const Operation& each : world_.operations) At(each.at, [this, &each] { Apply(each); });
-    while (now() < world_.length) {
-      loop_.RunOne(absl::UnixEpoch() + std::min(world_.length, service_->NextDeadline()));
-      service_->SkipTo(now());
-      for (const Request& request : service_->Advance()) Serve(request);
-      if (world_.checks_health) CheckHealth();
-    }
-    return std::move(record_);
+    RunUntil(world_.length);
+    if (is_quiet_) return std::move(record_);
+    Record record = record_;
+    const Duration end = world_.length + kDrainSpanMax;
+    while (now() < end && !service_->IsEmpty()) RunUntil(now() + absl::Seconds(5));
+    record.standstill = progress_.failure();
+    if (record.standstill.empty() && !service_->IsEmpty()) record.standstill = "work is left over";
+    return record;
   }
 
  private:
+  void RunUntil(Duration end) {
+    while (now() < end) {
+      if (!loop_.RunOne(absl::UnixEpoch() + std::min(end, service_->NextDeadline()))) MoveTime();
+      for (const Request& request : service_->Advance()) Serve(request);
+      if (world_.checks_health && now() <= world_.length) CheckHealth();
+    }
+  }
+
+  void MoveTime() {
+    if (!is_quiet_) progress_.Check(now());
+    service_->SkipTo(now());
+  }
+
   [[nodiscard]] Duration now() const { return loop_.now() - absl::UnixEpoch(); }
 
   template <typename Action>
   void At(Duration time, Action action) {
     loop_.At(FloorToMicros(absl::UnixEpoch() + time), [this, action] {
-      service_->SkipTo(now());
+      MoveTime();
       action();
     });
   }
 
   void AddBatch(std::size_t index) {
     const Receiver& receiver = world_.receivers[index];
-    if (now() >= receiver.stop) return;
+    if (now() >= std::min(receiver.stop, world_.length)) return;
     AddItems(index, receiver.batch);
     At(now() + receiver.period, [this, index] { AddBatch(index); });
   }
@@ -121,12 +139,14 @@ class Runner {
       if (!is_known && key.unfinished == 0) item.promise = Item::Promise::kFirst;
       ++key.unfinished;
       items_.emplace_back(index, number);
+      progress_.Created(index, item.key);
       service_->Add(index, number, items_.size() - 1);
     }
   }
 
   void Apply(const Operation& operation) {
     service_->Apply(operation);
+    progress_.Applied(operation, now());
     const bool is_restart = operation.kind == Operation::Kind::kRestart;
     for (std::size_t index = 0; index < receivers_.size(); ++index) {
       if (!is_restart && world_.receivers[index].queue != operation.queue) continue;
@@ -148,7 +168,7 @@ class Runner {
         .status = receiver.status,
         .latency = item.is_bad ? absl::Milliseconds(1) : receiver.latency,
         .retry_after = item.is_bad ? absl::ZeroDuration() : receiver.retry_after};
-    if (now() < receiver.fault_from || now() >= receiver.fault_until) return success;
+    if (!receiver.IsFaultyAt(now())) return success;
     switch (receiver.fault) {
       case Fault::kRefuses:
         return failure;
@@ -211,6 +231,9 @@ class Runner {
     record.attempts.push_back(now());
     record.open_max = std::max(record.open_max, ++state.open);
     Response response = MishapOf(index, number).value_or(ResponseTo(receiver, state, item));
+    if (now() > world_.length) response = {.latency = std::min(receiver.latency, kDrainLatencyMax)};
+    if (receiver.response_period > absl::ZeroDuration())
+      response.latency = absl::Ceil(now() + response.latency, receiver.response_period) - now();
     if (response.latency > world_.deadline)
       response = {.status = 0, .is_timeout = true, .latency = world_.deadline};
     if (is_verbose_) {
@@ -225,6 +248,7 @@ class Runner {
                             (now() < succeeded_at + kRecentSuccess ||
                              (!world_.is_push && senders_[receiver.queue] == 1));
     Count(receiver, 1, is_excused);
+    progress_.Started(request.item, now());
     At(now() + response.latency,
        [=, this, index = index, number = number, process = process_, start = now()] {
          if (process != process_) return;
@@ -232,6 +256,7 @@ class Runner {
          --receivers_[index].open;
          if (response.status == 200) Succeeded(index, record_.receivers[index].items[number]);
          if (world_.checks_health) NoteHealth(index, number, response.status == 200, start);
+         progress_.Ended(request.item, response, now());
          service_->Finish(request, response);
        });
   }
@@ -284,6 +309,7 @@ class Runner {
   const bool is_quiet_;
   const bool is_verbose_;
   const std::unique_ptr<Service> service_;
+  ProgressCheck progress_;
   EventLoop loop_{absl::UnixEpoch()};
   Record record_;
   std::vector<ReceiverState> receivers_;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Runs a world once, and records what its receivers see.
+// Runs a world once, and records what its receivers see. After the world's length, its faults and
+// arrivals end, and it runs on until it is empty. Of that time, only a standstill is recorded.
 
 #include <cstddef>
 #include <cstdint>
@@ -52,9 +53,11 @@ struct Record {
   std::uint64_t lost = 0;
   std::uint64_t failing_keys = 0;  // how often a key has begun to fail
   std::string wrong_health;        // the first report that differs from what the receivers saw
+  std::string standstill;          // the first violation of the rule in progress.h
 };
 
 /// `is_quiet` omits the traffic of the receivers that disturb, and the bad items of the others.
+/// Such a run is only for comparison, so it ends with the world's length.
 [[nodiscard]] Record Run(const World& world, bool is_quiet, Sabotage sabotage, bool is_verbose);
 
 }  // namespace sluice::sim::isolation

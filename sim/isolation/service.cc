@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/isolation/service.h"
 
+#include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <string>
 #include <utility>
 
+#include "absl/container/flat_hash_map.h"
 #include "core/messages/testing/message_machine_harness.h"
 #include "core/tasks/testing/flow_requests.h"
 #include "core/tasks/testing/machine_harness.h"
@@ -14,16 +17,27 @@ namespace {
 
 void Require(const Status& status) { SLUICE_CHECK(status.ok(), Message(status)); }
 
+std::size_t ItemOf(const core::Task& task) {
+  const std::string& url = task.body->request.url;
+  return std::strtoul(&url[url.rfind('/') + 1], nullptr, 10);
+}
+
+core::TaskLimits TaskLimitsOf(const World& world, Sabotage sabotage) {
+  core::TaskLimits limits{
+      .in_flight_max = world.slots,
+      .in_flight_bytes_max = world.bytes * (sabotage == Sabotage::kDoubleBytes ? 2 : 1),
+      .history_bytes_max = 0,
+      .throttles = sabotage != Sabotage::kHideOverload};
+  limits.flow_cache_bytes = world.flow_cache_bytes.value_or(limits.flow_cache_bytes);
+  return limits;
+}
+
 class TaskService final : public Service {
  public:
   TaskService(const World& world, Sabotage sabotage)
-      : world_(world),
-        sabotage_(sabotage),
-        harness_({.in_flight_max = world.slots,
-                  .in_flight_bytes_max = world.bytes * (sabotage == Sabotage::kDoubleBytes ? 2 : 1),
-                  .history_bytes_max = 0,
-                  .throttles = sabotage != Sabotage::kHideOverload}) {
+      : world_(world), sabotage_(sabotage), harness_(TaskLimitsOf(world, sabotage)) {
     harness_.DisableLedgerChecks();
+    if (world.flow_cache_bytes) harness_.ledger().MakeReadsCold();
     for (std::size_t n = 0; n < world.queues.size(); ++n) Configure(n, world.queues[n]);
   }
   ~TaskService() override { Require(harness_.machine().Verify()); }
@@ -55,6 +69,7 @@ class TaskService final : public Service {
     if (sabotage_ == Sabotage::kBlameReceiver && response.status != 200)
       outcome = {.http_status = 503, .retry_after = absl::Seconds(1)};
     harness_.machine().AllowKeyRecords(sabotage_ != Sabotage::kHideFailures);
+    in_flight_.erase(request.id);
     harness_.machine().AttemptFinished(request.id, outcome, harness_.now());
   }
 
@@ -77,6 +92,7 @@ class TaskService final : public Service {
     Require(harness_.machine().Verify());
     switch (operation.kind) {
       case Operation::Kind::kRestart:
+        in_flight_.clear();
         return harness_.Restart();
       case Operation::Kind::kPause:
         return Require(harness_.PauseQueue(queue).status());
@@ -100,15 +116,37 @@ class TaskService final : public Service {
     harness_.ended().clear();
     std::vector<Request> requests;
     for (auto& open = harness_.open(); !open.empty(); open.pop_front()) {
-      const std::string& url = open.front().task.body->request.url;
-      requests.push_back({open.front().id, std::strtoul(&url[url.rfind('/') + 1], nullptr, 10)});
+      requests.push_back({open.front().id, ItemOf(open.front().task)});
+      in_flight_[open.front().id] = open.front().task.body->sequence;
     }
     return requests;
   }
 
   Duration NextDeadline() override {
-    return harness_.machine().NextDeadline() - core::testing::TestEpoch();
+    return harness_.machine().NextDeadline() - core::testing::TestEpoch() +
+           absl::Seconds(sabotage_ == Sabotage::kOversleep ? 2 : 0);
   }
+
+  std::vector<NextItem> NextItems(std::size_t queue) override {
+    std::set<core::Sequence> sent;
+    for (const auto& [attempt, sequence] : in_flight_) sent.insert(sequence);
+    const core::Incarnation incarnation =
+        harness_.machine().GetQueue(core::testing::TestQueue(std::to_string(queue)))->incarnation;
+    const auto& records = harness_.ledger().queues().at(incarnation);
+    std::vector<NextItem> items;
+    for (const auto& [key, schedule] : records.schedule_by_flow) {
+      const auto next = std::ranges::find_if(schedule, [&](const core::ScheduleKey& entry) {
+        return entry.sequence > records.queue.purged_through && !sent.contains(entry.sequence);
+      });
+      if (next == schedule.end()) continue;
+      const core::Task& task = records.tasks.at(next->sequence);
+      items.push_back({ItemOf(task), task.progress.schedule_time - core::testing::TestEpoch(),
+                       task.body->is_ordered});
+    }
+    return items;
+  }
+
+  bool IsEmpty() override { return harness_.machine().CountTasks() == 0; }
 
  private:
   void Configure(std::size_t index, const Queue& queue) {
@@ -136,6 +174,7 @@ class TaskService final : public Service {
   core::testing::MachineHarness harness_;
   std::set<std::string> failing_;
   std::optional<core::NewTask> first_task_;
+  absl::flat_hash_map<core::AttemptId, core::Sequence> in_flight_;
 };
 
 class PushService final : public Service {
@@ -157,7 +196,11 @@ class PushService final : public Service {
 
   void Add(std::size_t index, int number, std::size_t item) override {
     const Receiver& receiver = world_.receivers[index];
-    harness_.Publish(std::to_string(receiver.first_host + number % receiver.hosts),
+    const int host = receiver.first_host + number % receiver.hosts;
+    unacknowledged_[host].insert(item);
+    messages_.resize(item + 1);
+    messages_[item] = {host, harness_.now() - epoch_};
+    harness_.Publish(std::to_string(host),
                      {{std::to_string(item) + std::string(receiver.body_bytes + 1, '\0')}});
   }
 
@@ -167,6 +210,7 @@ class PushService final : public Service {
     if (response.is_timeout) outcome.kind = Kind::kTimedOut;
     if (response.status != 0)
       outcome.kind = response.status == 200 ? Kind::kAcknowledged : Kind::kRefused;
+    if (response.status == 200) unacknowledged_[messages_[request.item].host].erase(request.item);
     harness_.machine().PushFinished(request.id, outcome, harness_.now());
     harness_.effects().failed_pushes.clear();
   }
@@ -187,7 +231,26 @@ class PushService final : public Service {
 
   Duration NextDeadline() override { return harness_.machine().NextDeadline() - epoch_; }
 
+  std::vector<NextItem> NextItems(std::size_t /*queue*/) override {
+    std::vector<NextItem> items;
+    for (const auto& [host, waiting] : unacknowledged_) {
+      if (!waiting.empty())
+        items.push_back({*waiting.begin(), messages_[*waiting.begin()].published});
+    }
+    return items;
+  }
+
+  bool IsEmpty() override {
+    return std::ranges::all_of(unacknowledged_,
+                               [](const auto& each) { return each.second.empty(); });
+  }
+
  private:
+  struct Published {
+    int host = 0;
+    Duration published;
+  };
+
   static core::MessageLimits LimitsOf(const World& world) {
     core::MessageLimits limits;
     limits.pushes_max = static_cast<std::size_t>(world.slots);
@@ -198,6 +261,8 @@ class PushService final : public Service {
   const World& world_;
   core::testing::MessageMachineHarness harness_;
   const Time epoch_ = harness_.now();
+  std::vector<Published> messages_;                      // by item
+  std::map<int, std::set<std::size_t>> unacknowledged_;  // by host
 };
 
 }  // namespace

@@ -25,6 +25,7 @@ enum class Sabotage : std::uint8_t {
   kReplayAsCreate,  // a replay is an ordinary create
   kDoubleBytes,     // the byte budget is twice as large
   kHideFailures,    // the server may not store the health of keys
+  kOversleep,       // the machine's timer fires two seconds late
 };
 
 struct Request {
@@ -39,6 +40,13 @@ struct Response {
   Duration retry_after;
 };
 
+/// The item that a key or a subscription sends next.
+struct NextItem {
+  std::size_t item = 0;
+  Duration due;
+  bool is_ordered = false;
+};
+
 class Service {
  public:
   virtual ~Service() = default;
@@ -50,6 +58,10 @@ class Service {
 
   /// The keys that are reported as failing now.
   virtual std::set<std::string> FailingKeys() { return {}; }
+
+  /// Returns the next item of each key of a queue that has one waiting.
+  virtual std::vector<NextItem> NextItems(std::size_t queue) = 0;
+  virtual bool IsEmpty() = 0;
 
   virtual void SkipTo(Duration time) = 0;
   /// Does all that is due, and returns the requests that have started.

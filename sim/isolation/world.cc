@@ -11,8 +11,13 @@ namespace {
 
 using Kind = Operation::Kind;
 constexpr std::size_t kMebibyte = 1u << 20;
-constexpr std::size_t kRequestOverheadBytes = 100;  // the URL and the headers
 constexpr int kKeyForEachItem = 1'000'000;
+
+/// Returns the default, or a cache for about 200 flows, for about 10, or for none.
+std::optional<std::size_t> DrawFlowCache(Random& random) {
+  if (random.OneIn(2)) return std::nullopt;
+  return random.Pick<std::size_t>(300'000, 15'000, 0);
+}
 
 class WorldDrawer {
  public:
@@ -24,7 +29,7 @@ class WorldDrawer {
     world_.slots = is_large_ ? (world_.is_push ? 10'000 : 5000) : random_.Pick(5000, 400, 80);
     if (!is_large_ || !random_.OneIn(8)) world_.bytes = random_.Pick(kMebibyte, 4 * kMebibyte);
     world_.deadline = absl::Seconds(random_.Pick(600, 600, 15));
-    switch (random_.Below(8)) {
+    switch (random_.Below(world_.is_push ? 8 : 9)) {
       case 0:
         DrawLoneReceiver();
         break;
@@ -36,6 +41,9 @@ class WorldDrawer {
         break;
       case 3:
         world_.is_push ? DrawBurst() : DrawChangesOfMode();
+        break;
+      case 8:
+        random_.OneIn(12) ? DrawFailingNeighbours() : DrawManyKeys();
         break;
       default:
         if (!world_.is_push && random_.OneIn(24)) {
@@ -209,6 +217,54 @@ class WorldDrawer {
     hanging.backlog = 50 * 30;
   }
 
+  /// Adds a receiver whose keys are all new, and whose tasks arrive during the whole world.
+  Receiver& AddNewcomers(int hosts) {
+    Receiver& receiver = Add(Role::kNewcomer, kKeyForEachItem, hosts);
+    receiver.batch = 1;
+    return receiver;
+  }
+
+  /// A host has a backlog of thousands of keys, while new keys arrive for other hosts.
+  void DrawManyKeys() {
+    world_ = {.flow_cache_bytes = DrawFlowCache(random_), .length = absl::Seconds(20)};
+    const Queue queue = world_.queues.emplace_back(
+        Queue{.rate = random_.Pick(100, 500), .slots = random_.Pick(50, 100, 1000)});
+    Receiver& crowd = Add(Role::kDisturbs, random_.Pick(kKeyForEachItem, kKeyForEachItem, 1200));
+    crowd.backlog = random_.Pick(1500, 1500, 4000);
+    crowd.latency = absl::Milliseconds(random_.Pick(1, 50, 200, 2000, 3000));
+    crowd.response_period = absl::Milliseconds(random_.Pick(0, 0, 100));
+    crowd.fault = random_.Pick(Fault::kNone, Fault::kNone, Fault::kRefuses, Fault::kOverloaded,
+                               Fault::kHangs);
+    crowd.status = random_.Pick(0, 404, 429, 500, 503);
+    crowd.capacity = queue.rate / 10;
+    // A host that hangs from the start cannot fill the reserve. Others have two short outages.
+    if (crowd.fault == Fault::kRefuses) {
+      crowd.fault_from = absl::Seconds(1);
+      crowd.fault_until = absl::Seconds(3);
+      crowd.fault_period = absl::Seconds(7);
+    } else {
+      crowd.fault_until = world_.length;
+    }
+    AddNewcomers(random_.Pick(1, 20));
+    for (int n = random_.Pick(0, 0, 1, 2); n > 0; --n)
+      world_.operations.push_back({Kind::kRestart, random_.UpTo(world_.length)});
+  }
+
+  /// Up to 1,000 keys keep failing on a host on which new keys work.
+  void DrawFailingNeighbours() {
+    world_ = {.length = absl::Seconds(25)};
+    world_.queues.emplace_back();
+    Receiver& orders = AddNewcomers(1);
+    orders.period = absl::Milliseconds(random_.Pick(20, 200, 2000));
+    const int host = orders.first_host;
+    Receiver& failing = Add(Role::kDisturbs, random_.Pick(30, 300, 1000));
+    failing.first_host = host;
+    failing.fault = Fault::kRefuses;
+    failing.status = random_.Pick(0, 404, 429, 500, 503);
+    failing.backlog = failing.keys * UpTo(3);
+    failing.backlog_at = absl::Seconds(1) + random_.UpTo(absl::Seconds(5));
+  }
+
   void DrawLoneReceiver() {
     const Queue queue = AddQueue();
     Receiver& receiver = Add(Role::kAlone, random_.Pick(0, 0, 1, 7, kKeyForEachItem));
@@ -254,7 +310,8 @@ class WorldDrawer {
     receiver.backlog_at = receiver.fault_from;
     receiver.batch = 1;
     if (world_.is_push || receiver.keys == 0) return;
-    if (receiver.keys <= 10 && queue.rate >= 100 && random_.OneIn(2)) {
+    if ((receiver.keys <= 10 || receiver.keys == kKeyForEachItem) && queue.rate >= 100 &&
+        random_.OneIn(2)) {
       receiver.capacity = queue.rate / 20;
     } else if (receiver.keys == 1 || random_.OneIn(2)) {
       // A customer on the same host, whom neither the failures nor their Retry-After may hold back.
@@ -289,6 +346,7 @@ class WorldDrawer {
   void DrawChangesOfMode() {
     is_large_ = false;
     AddQueue();
+    world_.flow_cache_bytes = DrawFlowCache(random_);
     const bool has_limits = random_.OneIn(2);
     const auto settings = [&] {
       return Queue{random_.Pick(10, 50), random_.Pick(1, 1, 5, 100), 1,
@@ -332,6 +390,7 @@ World DrawWorld(Random& random, bool is_push) { return WorldDrawer(random, is_pu
 
 World DrawOutages(Random& random) {
   World world{.checks_health = true,
+              .flow_cache_bytes = DrawFlowCache(random),
               .deadline = absl::Seconds(random.Pick(15, 600)),
               .length = absl::Minutes(40)};
   world.queues.push_back({.max_attempts = random.Pick(1, 5, 100),
@@ -363,6 +422,8 @@ std::string Describe(const World& world) {
   std::string text =
       fmt::format("{}: {} slots, {} bytes, deadline {} s\n", world.is_push ? "pushes" : "tasks",
                   world.slots, world.bytes, seconds(world.deadline));
+  if (world.flow_cache_bytes)
+    text += fmt::format("flow cache: {} bytes\n", *world.flow_cache_bytes);
   for (const Queue& queue : world.queues) {
     text += fmt::format("queue: rate {}, {} slots, \"{}\"\n", queue.rate, queue.slots,
                         queue.flow_control);

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,7 @@ enum class Fault : std::uint8_t {
 enum class Role : std::uint8_t {
   kDisturbs,  // none; the second run omits its traffic
   kHealthy,
+  kNewcomer,  // each of its keys is new, and gets its first attempt soon
   kAlone,
   kHasBadItems,  // the second run omits these items
   kRelieved,
@@ -35,6 +37,8 @@ enum class Role : std::uint8_t {
   kLimited,  // to kLimitedRate
 };
 inline constexpr int kLimitedRate = 1;
+/// An upper bound for the URL and the headers of a request.
+inline constexpr std::size_t kRequestOverheadBytes = 100;
 
 /// Item n has the key n % keys and the host n % hosts. With pushes, each host is a subscription.
 struct Receiver {
@@ -44,12 +48,14 @@ struct Receiver {
   int hosts = 1;
   int first_host = 0;
   Duration latency = absl::Milliseconds(20);
+  Duration response_period;  // if set, responses arrive together, at multiples of it
   std::size_t body_bytes = 0;
 
   Fault fault = Fault::kNone;
   Duration fault_from;
   Duration fault_until = absl::InfiniteDuration();
-  int status = 500;  // of a failure; zero: the connection fails
+  Duration fault_period = absl::InfiniteDuration();  // after which the fault happens a second time
+  int status = 500;                                  // of a failure; zero: the connection fails
   Duration retry_after;
   int capacity = 0;
 
@@ -65,6 +71,11 @@ struct Receiver {
   int batch = 0;
   Duration backlog_at;
   int backlog = 0;
+
+  [[nodiscard]] bool IsFaultyAt(Duration time) const {
+    if (time >= fault_from + fault_period) time -= fault_period;
+    return time >= fault_from && time < fault_until;
+  }
 };
 
 struct Queue {
@@ -88,6 +99,7 @@ struct World {
   bool has_preset = false;     // the limits of `--preset webhooks`, which rule out a suspension
   int slots = 5000;
   std::size_t bytes = 256u << 20;
+  std::optional<std::size_t> flow_cache_bytes;  // if set, reads are also cold
   Duration deadline = absl::Minutes(10);
   Duration length = absl::Seconds(30);
   std::vector<Queue> queues;
