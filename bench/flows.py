@@ -27,9 +27,9 @@ SLOW = ["-delay=200ms"]
 BAD_RECEIVERS = ((SLOW, 100_000), (["-delay=1h"], 500), (["-refuse"], 500), (["-status=429"], 500), (["-status=503"], 500))
 
 
-def fill(rig: Rig, server: Server, urls: list[str], count: int, *flags: str) -> None:
+def fill(rig: Rig, server: Server, urls: list[str], count: int, *flags: str, keys: int = 2**32) -> None:
     """Creates tasks with `sluice sink`, whose records have the fields `url` and `key`. Keys are in no particular order."""
-    records = "".join(json.dumps({"url": urls[n % len(urls)], "key": f"customer-{n * 2654435761 % 2**32}"}) + "\n"
+    records = "".join(json.dumps({"url": urls[n % len(urls)], "key": f"customer-{n % keys * 2654435761 % 2**32}"}) + "\n"
                       for n in range(count))
     subprocess.run([rig.builds[OURS], "sink", "--from", "-", "--server", server.address, "--queue", QUEUE, "--http.url", "${url}",
                     *flags], input=records, text=True, check=True, capture_output=True)
@@ -59,11 +59,12 @@ def bench_bad_receivers(rig: Rig, judge: Judge) -> None:
     judge("added p99, ms", statistics.median(beside["p99_ms"] - alone["p99_ms"] for alone, beside in pairs), 25, at_most=True)
 
 
-def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str, settings: Mapping[str, object] | None = None) -> Result:
+def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str, settings: Mapping[str, object] | None = None,
+                    keys: int = 2**32) -> Result:
     """Creates a backlog whose tasks have different values of `header`, restarts the server, and delivers it."""
     config = {**CONFIG, **(settings or {})}
     with rig.receivers(Load("one host", 0, 1, ["-timeout=20m"])) as (urls, wait_for), rig.server(binary, config) as server:
-        fill(rig, server, urls, count, f"--http.headers.{header}", "${key}")
+        fill(rig, server, urls, count, f"--http.headers.{header}", "${key}", keys=keys)
         create_cpu, create_mb = rig.cpu_seconds(server.process.pid), peak_mb(server.process.pid)
         server.stop()
         begin = time.monotonic()
@@ -79,10 +80,11 @@ def measure_backlog(rig: Rig, binary: pathlib.Path, count: int, header: str, set
 def bench_one_destination(rig: Rig, judge: Judge) -> None:
     print("flow-one: CPU time to create a task and deliver it over HTTPS; --baseline names the build to compare with")
     count = int(50_000 * rig.b.scale)
-    rounds = rig.compare("one destination", {name: functools.partial(measure_backlog, rig, binary, count, "X-Customer")
-                                             for name, binary in rig.builds.items()})
-    if "baseline" in rig.builds:
-        judge("CPU / baseline", ratio(rounds, "baseline", "one destination", "cpu_us"), 1.03, at_most=True)
+    for title, header in ("one destination", "X-Customer"), ("200 busy keys", "Sluice-Key"):
+        rounds = rig.compare(title, {name: functools.partial(measure_backlog, rig, binary, count, header, keys=200)
+                                     for name, binary in rig.builds.items()})
+        if "baseline" in rig.builds:
+            judge("CPU / baseline", ratio(rounds, "baseline", title, "cpu_us"), 1.03, at_most=True)
 
 
 def bench_many_keys(rig: Rig, judge: Judge) -> None:
@@ -94,6 +96,54 @@ def bench_many_keys(rig: Rig, judge: Judge) -> None:
     judge("CPU / plain", ratio(rounds, "plain", title, "cpu_us"), 2, at_most=True)
     judge("more memory, MiB", median(rounds, OURS, title, "peak_mb") - median(rounds, "plain", title, "peak_mb"), 64, at_most=True)
     judge("restart, s", median(rounds, OURS, title, "restart"), 1, at_most=True)
+
+
+def measure_drain(rig: Rig, binary: pathlib.Path, count: int, delay: str, limits: Mapping[str, int], header: str) -> Result:
+    config = {**CONFIG, "queues": [{"name": QUEUE, "state": "PAUSED", "rate_limits": limits}]}
+    load = Load("one host", 0, 1, [f"-delay={delay}", "-timeout=5m"])
+    with rig.receivers(load) as (urls, wait_for), rig.server(binary, config) as server:
+        fill(rig, server, urls, count, f"--http.headers.{header}", "${key}")
+        with timed(lambda: rig.cpu_seconds(server.process.pid)) as result:
+            call(server, "POST", f"/v2/{QUEUE}:resume", {})
+            result.update(wait_for(count))
+        return result
+
+
+def bench_drain(rig: Rig, judge: Judge) -> None:
+    print("flow-drain: a backlog with a key for each task, beside the same backlog without keys, when the queue is the limit")
+    unlimited = {"max_dispatches_per_second": 1_000_000, "max_concurrent_dispatches": 100}
+    for title, count, delay, limits in (("5,000 tasks of 2 s in a default queue", 5000, "2s", {}),
+                                        ("15,000 tasks of 50 ms, with 100 slots and no rate limit", 15_000, "50ms", unlimited)):
+        measure = functools.partial(measure_drain, rig, rig.builds[OURS], count, delay, limits)
+        rounds = rig.compare(title, {OURS: functools.partial(measure, "Sluice-Key"), "plain": functools.partial(measure, "X-Customer")})
+        judge("duration / plain", 1 / ratio(rounds, "plain", title, "rate"), 1.25, at_most=True)
+
+
+def measure_newcomer(rig: Rig, count: int, is_scheduled: bool) -> float:
+    """Returns how many seconds a new key waits while a backlog at another host has just become due."""
+    config = {"queues": [{"name": QUEUE, "state": "PAUSED"}]}
+    with (rig.receivers(Load("backlog", 0, 1)) as (urls, finish), rig.receivers(Load("new", 0, 1, ["-timeout=10m"])) as (new, wait_for),
+          rig.server(rig.builds[OURS], config) as server):
+        # A key joins its host's line when its task is created, unless that task is scheduled for later.
+        due = time.time() + 5 + count / 3000
+        fill(rig, server, urls, count, "--http.headers.Sluice-Key", "${key}", *(["--schedule-time", str(int(due))] if is_scheduled else []))
+        if is_scheduled:
+            time.sleep(max(0, due - time.time()))
+        begin = time.monotonic()
+        call(server, "POST", f"/v2/{QUEUE}:resume", {})
+        call(server, "POST", f"/v2/{QUEUE}/tasks", {"task": {"httpRequest": {"url": new[0], "headers": {"Sluice-Key": "new"}}}})
+        wait_for(1)
+        seconds = time.monotonic() - begin
+        finish(0)
+        return seconds
+
+
+def bench_newcomer(rig: Rig, judge: Judge) -> None:
+    print("flow-newcomer: the first attempt of a new key, beside a backlog of keys at another host; default settings")
+    judge("wait beside 100,000 keys, s", measure_newcomer(rig, 100_000, False), 5, at_most=True)
+    judge("wait while 100,000 scheduled keys are sorted, s", measure_newcomer(rig, 100_000, True), 5, at_most=True)
+    if (count := int(1_000_000 * rig.b.scale)) > 100_000:
+        print(f"  wait while {count:,} scheduled keys are sorted: {measure_newcomer(rig, count, True):.1f} s")
 
 
 def bench_purge(rig: Rig, judge: Judge) -> None:
@@ -167,6 +217,7 @@ def bench_slow_push(rig: Rig, judge: Judge) -> None:
 
 
 PARTS = {"flow-receivers": bench_bad_receivers, "flow-one": bench_one_destination, "flow-keys": bench_many_keys,
+         "flow-drain": bench_drain, "flow-newcomer": bench_newcomer,
          "flow-purge": bench_purge, "flow-settings": bench_stored_keys, "flow-push": bench_slow_push}
 
 

@@ -82,6 +82,7 @@ sluice_library(sluice_core
     tasks/flows/flow_status.cc
     tasks/flows/flow_turns.cc
     tasks/flows/header_warnings.cc
+    tasks/flows/host_line.cc
     tasks/flows/queue_flows.cc
     tasks/flows/queue_options.cc
     tasks/flows/stored_flow.cc
@@ -130,7 +131,7 @@ sluice_test(core_test
     tasks/machine_activity_test.cc tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
     tasks/machine_dead_letters_test.cc tasks/machine_dispatch_test.cc tasks/machine_expiry_test.cc
     tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_keys_test.cc
-    tasks/machine_purge_test.cc tasks/machine_queues_test.cc
+    tasks/machine_lines_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
     tasks/attempts/retry_test.cc tasks/attempts/throttle_test.cc tasks/attempts/token_bucket_test.cc
     tasks/commands/target_config_test.cc tasks/names/task_id_test.cc tasks/state/minute_counter_test.cc

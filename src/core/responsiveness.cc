@@ -8,9 +8,6 @@ namespace sluice::core {
 namespace {
 
 constexpr Duration kRecentSuccessSpan = absl::Minutes(1);
-// With 30 % errors, one request in 600 begins such a run. A higher number would let receivers that
-// go down together compete with the healthy ones for longer.
-constexpr std::int64_t kSeveralFailures = 5;
 
 // With fewer recent attempts, chance would often take a failure share of 5 % above the maximum.
 constexpr std::int64_t kFirstAttemptsBeforeDecay = 128;

@@ -21,6 +21,11 @@
 
 namespace sluice::core {
 
+/// A receiver that has succeeded "keeps failing" after this many failures in a row. With 30 %
+/// errors, one request in 600 begins such a run. A higher number would let receivers that go down
+/// together compete with the healthy ones for longer.
+inline constexpr std::int64_t kSeveralFailures = 5;
+
 /// The number and the size of requests in flight, or a limit on them.
 struct Load {
   std::int64_t slots = 0;

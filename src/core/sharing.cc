@@ -62,11 +62,10 @@ std::optional<ReserveClass> Capacities::ReserveClassOf(const Responsiveness& rec
   // With a key for each user, only the destination has a record of successes.
   if (destination != nullptr && destination->HasRecentSuccess(now) && allow(*destination))
     return ReserveClass::kOrdinary;
-  if (!AllowProbe()) return std::nullopt;
-  if (destination == nullptr || destination->unanswered().slots == 0) return ReserveClass::kProbe;
-  if (server.AllowsSecondProbe() && (queue == nullptr || queue->AllowsSecondProbe()))
-    return ReserveClass::kSecondProbe;
-  return std::nullopt;
+  const bool is_second = destination != nullptr && (destination->unanswered().slots > 0 ||
+                                                    destination->HasRecentSuccess(now));
+  if (!(is_second ? AllowSecondProbe() : AllowProbe())) return std::nullopt;
+  return is_second ? ReserveClass::kSecondProbe : ReserveClass::kProbe;
 }
 
 }  // namespace sluice::core

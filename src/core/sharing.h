@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <limits>
 #include <optional>
+#include <utility>
 
 #include "core/responsiveness.h"
 #include "sluice/time.h"
@@ -32,8 +33,9 @@ enum class ReserveClass : std::uint8_t {
   /// known to respond and does not owe a response. All probes together may take a seventh of the
   /// limit.
   kProbe,
-  /// A probe to a host that still has an unanswered probe from another key. These probes together
-  /// may take a fortieth of the limit, so that a host cannot fill the reserve through its many
+  /// A probe to a host that still has an unanswered probe from another key, or that works but has
+  /// used up what kOrdinary allows. These probes together may take a fortieth of the limit, so that
+  /// a host cannot fill the reserve through its many
   /// keys.
   kSecondProbe,
 };
@@ -71,6 +73,10 @@ class Capacity {
   [[nodiscard]] bool AllowsProbe() const;
   [[nodiscard]] bool AllowsSecondProbe() const;
 
+  /// Whether probes and second probes are allowed. Those who were refused one wait for a change.
+  using Openings = std::pair<bool, bool>;
+  [[nodiscard]] Openings openings() const { return {AllowsProbe(), AllowsSecondProbe()}; }
+
  private:
   using Unit = std::int64_t Load::*;
   [[nodiscard]] bool IsInReserve(Unit unit) const {
@@ -99,6 +105,10 @@ struct Capacities {
   }
   [[nodiscard]] bool AllowProbe() const {
     return is_idle || (server.AllowsProbe() && (queue == nullptr || queue->AllowsProbe()));
+  }
+  [[nodiscard]] bool AllowSecondProbe() const {
+    return AllowProbe() && server.AllowsSecondProbe() &&
+           (queue == nullptr || queue->AllowsSecondProbe());
   }
 
   /// Returns the class of the receiver's next request, or nothing if the request must wait.

@@ -211,8 +211,8 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
     case Reason::kKeyThrottled:
       if (!wait.until) {
         return fmt::format(
-            "the key {} waits because requests to the same host have failed for several keys; "
-            "Sluice throttles all requests to that host until one succeeds",
+            "the key {} waits because its host is overloaded or failing; Sluice slows down the "
+            "keys of that host that have had no recent success",
             key.key);
       }
       return fmt::format(

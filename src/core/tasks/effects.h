@@ -71,6 +71,9 @@ struct LoadTurns {
   /// Identifies the background scan (TurnRescan) that recomputes these turns, or is zero for an
   /// ordinary load. For a rescan, the engine also reads the flows of the turns into memory.
   std::uint64_t rescan = 0;
+  /// Identifies a load for the line of a host, or is zero. Such a load asks only for the turns that
+  /// have the same time as `after`.
+  std::uint64_t line = 0;
 };
 
 /// Asks the engine to read these tasks and flows into memory, with the records of their keys.

@@ -364,7 +364,7 @@ TEST(Flows, AChangedUriOverrideEndsEveryBackoff) {
   ASSERT_TRUE(h.CreateQueue("q").ok());
   for (const char* key : {"a", "b"}) {
     Add(h, key);
-    h.Settle();
+    h.RunFor(absl::Seconds(1));
     h.Finish(OpenOf(h, key).at(0), {.http_status = 429, .retry_after = absl::Hours(1)});
     Add(h, key);
   }

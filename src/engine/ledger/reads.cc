@@ -26,7 +26,8 @@ store::KeyRange RangeOf(const core::LoadWindow& r) {
 }
 store::KeyRange RangeOf(const core::LoadTurns& r) {
   return {store::KeyAfter(TurnKeyOf(r.queue, r.after)),
-          store::IncarnationRange(store::Family::kTurn, r.queue).to};
+          r.line != 0 ? store::TurnKey(r.queue, ToMicros(r.after.time) + 1, 0)
+                      : store::IncarnationRange(store::Family::kTurn, r.queue).to};
 }
 store::KeyRange RangeOf(const ListRead& r) {
   return store::BodyRange(r.listing.queue, std::max(r.listing.first, r.after + 1));

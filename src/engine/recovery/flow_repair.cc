@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/tasks/flows/turn_place.h"
 #include "engine/ledger/scan_family.h"
 #include "engine/records/key_records.h"
 #include "engine/records/task_records.h"
@@ -113,7 +114,8 @@ class FlowRepair {
       flow.backoff.reset();
       flow.turn = {absl::UnixEpoch(), ++counters_.last_ticket};
     }
-    counters_.last_ticket = std::max(counters_.last_ticket, flow.turn.sequence);
+    counters_.last_ticket =
+        std::max({counters_.last_ticket, flow.turn.sequence, core::LineNumberOf(flow.turn.time)});
     if (flow.is_delayed) ++counters_.delayed_flow_count;
     ++counters_.flow_count;
     counters_.flow_task_count += task_count;

@@ -10,6 +10,7 @@
 #include "core/tasks/commands/operation_commands.h"
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/host_line.h"
 #include "core/tasks/lifecycle/dead_letters.h"
 #include "core/tasks/lifecycle/expiry.h"
 #include "core/tasks/lifecycle/lifecycle.h"
@@ -24,7 +25,6 @@ constexpr int kDispatchesPerAdvance = 512;
 
 void MaintainQueue(MachineState& state, QueueRuntime& queue, Time now) {
   queue.flows.Prefetch(state);
-  ReleaseWaitingFlows(queue, now);
   if (NextTaskExpiry(state, queue) <= now) StartExpiryCheck(state, queue, now);
 }
 
@@ -68,7 +68,7 @@ bool DispatchFront(MachineState& state, QueueRuntime& queue, Flow& flow, Time no
   if (!admission) return false;
   const bool has_token = queue.bucket.TryTake(now);
   SLUICE_CHECK(has_token, "dispatch before the token is due");
-  if (queue.takes_turns()) UseTurn(queue, flow, now);
+  if (queue.takes_turns()) UseTurn(queue, flow, task.progress.schedule_time, now);
   BeginAttempt(state, queue, task, std::move(admission), now);
   return true;
 }
@@ -79,8 +79,13 @@ void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
     DispatchFront(state, queue, queue.flows.first(), now);
     return;
   }
-  Flow* const flow = FindNextTurn(state, queue).flow;
-  if (flow == nullptr) return PrefetchFlows(state, queue, now);
+  const auto [time, flow, line] = FindNextTurn(state, queue);
+  if (flow == nullptr) {
+    const TurnWindow& stored = line != nullptr ? line->stored : queue.turns.stored;
+    if (!stored.empty()) PrefetchFlows(state, queue, stored, now);
+    if (line != nullptr) PrefetchLine(state, queue, *line);
+    return;
+  }
   // A turn that is too early is only rescheduled.
   if (NextSendTime(queue, *flow, now) <= now) {
     if (!flow->window.empty() && !DispatchFront(state, queue, *flow, now)) return;
@@ -110,11 +115,11 @@ void DispatchReadyQueues(MachineState& state, Time now) {
 
 }  // namespace
 
-void UnblockQueues(MachineState& state, bool allowed_probes) {
+void UnblockQueues(MachineState& state, Capacity::Openings before) {
   state.scheduler.Unblock(
       [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
   const Capacity& server = state.attempts.capacity();
-  if (server.is_reserve_reached() && (allowed_probes || !server.AllowsProbe())) return;
+  if (server.is_reserve_reached() && server.openings() == before) return;
   for (const Incarnation id : std::exchange(state.queues_with_held_flows, {})) {
     if (const QueueRuntime* queue = state.catalogue.Find(id)) Reconsider(state, *queue);
   }

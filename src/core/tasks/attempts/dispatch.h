@@ -18,9 +18,8 @@
 namespace sluice::core {
 
 /// Wakes the queues that were waiting for server capacity and can now send. Call it after each
-/// attempt ends. `allowed_probes` is what the server's Capacity::AllowsProbe returned before the
-/// attempt ended.
-void UnblockQueues(MachineState& state, bool allowed_probes);
+/// attempt ends. `before` is what the server's capacity allowed before the attempt ended.
+void UnblockQueues(MachineState& state, Capacity::Openings before);
 
 /// Evicts flows from memory until the rest fit into their cache (see TaskMachine::EvictFlows).
 void EvictFlows(MachineState& state);

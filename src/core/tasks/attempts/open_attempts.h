@@ -20,6 +20,8 @@
 
 namespace sluice::core {
 
+struct Flow;
+
 /// Says against which shared limits an attempt counts. Admission control (flows/admission.h)
 /// decides this when it lets the attempt start.
 struct Admission {

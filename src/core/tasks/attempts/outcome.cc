@@ -9,9 +9,9 @@
 #include "core/tasks/attempts/past_attempts.h"
 #include "core/tasks/attempts/retry.h"
 #include "core/tasks/attempts/throttle.h"
-#include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/host_line.h"
 #include "core/tasks/keys/key_records.h"
 #include "core/tasks/keys/key_request.h"
 #include "core/tasks/lifecycle/dead_letters.h"
@@ -198,6 +198,34 @@ void RaiseRate(Throttle& throttle, Destination* destination, Time now) {
     destination->key_raised_at = now;
 }
 
+/// Counts an outcome, and returns whether it shows that the receiver needs a lower rate.
+bool DetectsOverload(Throttle& throttle, const AttemptOutcome& outcome, bool is_app_engine,
+                     bool is_requested, Time now) {
+  return throttle.CountAndDetectOverload(IsOverloaded(outcome, is_app_engine), now) ||
+         is_requested ||
+         (!is_app_engine && throttle.SampleAndDetectFailure(IsSuccess(outcome), now));
+}
+
+/// `key` is the record of the attempt's key, which already includes the outcome.
+void UpdateThrottleOfHost(Destination& host, const Responsiveness& key,
+                          const AttemptOutcome& outcome, bool is_app_engine, double queue_rate,
+                          Time now) {
+  if (!IsSuccess(outcome)) {
+    // A status such as 404 concerns one customer, and shows that the host works.
+    const bool is_error =
+        outcome.kind != AttemptOutcome::Kind::kResponse || outcome.http_status >= 500;
+    if (!IsOverloaded(outcome, is_app_engine) && (!is_error || is_app_engine)) return;
+    // A key that fails again while its host works has a problem of its own.
+    if (key.failures_in_row() > 1 && host.probes.HasRecentSuccess(now)) return;
+    host.failed_at = now;
+  }
+  if (DetectsOverload(host.throttle, outcome, is_app_engine, /*is_requested=*/false, now)) {
+    host.throttle.Overloaded(queue_rate, absl::ZeroDuration(), now);
+  } else if (IsSuccess(outcome) && host.throttle.is_slow()) {
+    host.throttle.Succeeded(now);
+  }
+}
+
 /// Adapts the throttles of the destination, and of the flow or the queue, to the outcome.
 void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAttempt& attempt,
                     const AttemptOutcome& outcome, bool is_app_engine, Time now) {
@@ -206,29 +234,24 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAt
   const bool is_by_key = queue.throttles_keys();
   Throttle& throttle = is_by_key ? attempt.flow->throttle : queue.throttle;
   const bool is_success = IsSuccess(outcome);
-  const bool is_overloaded = IsOverloaded(outcome, is_app_engine);
   const Duration retry_after = RetryAfterOf(outcome, is_app_engine);
   const bool is_bad_task = !is_success && attempt.flow->attempts.has_few_failures();
   if (is_bad_task && attempt.request.is_retry && retry_after == absl::ZeroDuration()) return;
 
-  Destination* const destination = is_by_key ? attempt.admission.destination.get() : nullptr;
-  // A status such as 404 concerns one customer, and shows that the host works.
-  const bool is_fault_of_host =
-      outcome.kind != AttemptOutcome::Kind::kResponse || outcome.http_status >= 500;
-  if (destination != nullptr && (is_overloaded || (is_fault_of_host && !is_app_engine))) {
-    destination->throttle.Failed(attempt.flow->record.key, is_overloaded,
-                                 queue.queue.config.rate.max_dispatches_per_second, now);
+  const double queue_rate = queue.queue.config.rate.max_dispatches_per_second;
+  Destination* const host = is_by_key ? attempt.admission.destination.get() : nullptr;
+  if (host != nullptr) {
+    host->ExpireThrottle(queue.turns.backoff_generation, now);
+    UpdateThrottleOfHost(*host, attempt.flow->attempts, outcome, is_app_engine, queue_rate, now);
   }
   if (is_by_key && is_success && attempt.is_forced) {
     throttle = {};
-  } else if (throttle.CountAndDetectOverload(is_overloaded, now) ||
-             retry_after > absl::ZeroDuration() ||
-             (!is_app_engine && throttle.SampleAndDetectFailure(is_success, now))) {
-    throttle.Overloaded(is_by_key ? LimitsOf(queue, *attempt.flow).rate
-                                  : queue.queue.config.rate.max_dispatches_per_second,
-                        retry_after, now);
+  } else if (DetectsOverload(throttle, outcome, is_app_engine, retry_after > absl::ZeroDuration(),
+                             now)) {
+    throttle.Overloaded(is_by_key ? LimitsOf(queue, *attempt.flow).rate : queue_rate, retry_after,
+                        now);
   } else if (is_success && throttle.is_slow()) {
-    RaiseRate(throttle, destination, now);
+    RaiseRate(throttle, host, now);
   } else {
     return;
   }
@@ -256,8 +279,6 @@ void CountEnd(QueueRuntime& queue, const OpenAttempt& attempt, RequestEnd end, T
   } else {
     destination->probes.Observed(attempt.request, end, now);
   }
-  if (end == RequestEnd::kSuccess) destination->throttle = {};
-  WakeDestination(queue, destination, now);
 }
 
 }  // namespace
@@ -290,16 +311,16 @@ AttemptStatus StatusOf(const AttemptOutcome& outcome) {
 }
 
 void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now) {
-  const bool allowed_probes = state.attempts.capacity().AllowsProbe();
+  const Capacity::Openings openings = state.attempts.capacity().openings();
   const std::optional<OpenAttempt> finished = state.attempts.Close(id);
   if (!finished.has_value()) return;
   const QueueRuntime* found = state.catalogue.Find(finished->queue);
-  if (found == nullptr) return UnblockQueues(state, allowed_probes);
+  if (found == nullptr) return UnblockQueues(state, openings);
   const QueueChange queue(state, *found);
   const bool has_response = outcome.kind == AttemptOutcome::Kind::kResponse;
   CountEnd(*queue, *finished, RequestEndOf(outcome), now);
   queue->waits_for_next_owner = false;  // its receiver may be quick again
-  UnblockQueues(state, allowed_probes);
+  UnblockQueues(state, openings);
   if (has_response) queue->executed.Add(now);
 
   // Otherwise the task ended while the attempt was open.
@@ -323,8 +344,8 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
     }
   }
   if (queue->takes_turns()) UpdateFlow(state, *queue, *finished->flow);
-  if (finished->admission.destination && IsSuccess(outcome))
-    RecallDeferredFlows(state, *queue, *finished->admission.destination);
+  if (finished->admission.destination)
+    UpdateLineOf(state, *queue, *finished->admission.destination);
 }
 
 }  // namespace sluice::core

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/tasks/flows/host_line.h"
+
 namespace sluice::core {
 namespace {
 
@@ -18,9 +20,9 @@ std::size_t PrefetchRows(const MachineState& state) {
 
 }  // namespace
 
-void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now) {
+void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored, Time now) {
   std::vector<std::string> keys;
-  for (const Turn& turn : queue.turns.stored.entries()) {
+  for (const Turn& turn : stored.entries()) {
     if (keys.size() == PrefetchRows(state) || turn.time > now + kPrefetchAhead) break;
     keys.push_back(turn.key);
   }
@@ -42,10 +44,22 @@ void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, T
   const bool is_second_try = queue.loaded_front == flow.window.front().sequence;
   const std::size_t rows_max = is_second_try ? 1 : PrefetchRows(state);
   std::vector<const Flow*> flows = {&flow};
+  const auto add = [&](const Flow* other) {
+    if (flows.size() < rows_max && other != nullptr && other != &flow) flows.push_back(other);
+    return flows.size() < rows_max;
+  };
+  if (flow.line != nullptr) {
+    for (const auto& [place, other] : flow.line->flows) {
+      if (!add(other)) break;
+    }
+  }
   for (const QueueTurns::ClassTurns& priority : queue.turns.classes) {
-    for (const auto& [turn, other] : priority.ready_queue) {
-      if (flows.size() == rows_max || turn.due_time() > now + kPrefetchAhead) break;
-      if (other != &flow) flows.push_back(other);
+    std::size_t left = rows_max;  // bounds the search among lines whose flows are on disk
+    for (const auto& [turn, owner] : priority.ready_queue) {
+      if (left-- == 0 || turn.due_time() > now + kPrefetchAhead) break;
+      if (owner.line == nullptr) add(owner.flow);
+      if (owner.line != nullptr && owner.line != flow.line)
+        add(NextInLine(*owner.line).value_or(nullptr));
     }
   }
   LoadTasks load{.queue = queue.incarnation()};

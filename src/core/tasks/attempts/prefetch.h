@@ -4,7 +4,8 @@
 // Asks the engine to load the flows and tasks that a queue needs for its next attempts. Each
 // request covers several attempts, so that a backlog on disk does not cost a round trip to the
 // reader threads for every attempt. A flow is the tasks of one key, and its turn is its place in
-// line (flows/flow.h). A record is "cold" if it must first be read from disk.
+// a ready queue or in the line of its host (flows/flow.h). A record is "cold" if it must first be
+// read from disk.
 //
 // Threading: one thread.
 
@@ -12,9 +13,9 @@
 
 namespace sluice::core {
 
-/// Loads the flows that are next in line but not in memory. If the first of these flows is cold,
-/// this requests them all from the engine, and the queue waits for that load.
-void PrefetchFlows(MachineState& state, QueueRuntime& queue, Time now);
+/// Loads the flows at the front of `stored`, which must not be empty. If the first of these flows
+/// is cold, this requests them all from the engine, and the queue waits for that load.
+void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored, Time now);
 
 /// Call this when the first task of `flow` is not in memory. It requests that task, together with
 /// the tasks that are likely to be sent after it. The queue waits for that load.

@@ -45,8 +45,7 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
                                                ? std::optional(flow.NextTaskTime())
                                                : std::nullopt});
     }
-  } else if (flow.admission_wait == AdmissionWait::kNone && flow.turn &&
-             flow.turn->due_time() <= now && queue.counters.flow_count > 0) {
+  } else if (flow.turn && flow.turn->due_time() <= now && queue.counters.flow_count > 0) {
     waits->push_back({Reason::kTurn, std::nullopt});
   }
   // A queue whose keys take turns sends nothing while it reads whose turn is next.

@@ -2,11 +2,10 @@
 #pragma once
 
 // Admission control: decides whether a flow (the tasks of one key; see flow.h) may send when its
-// turn has come. The decision depends on whether the flow may use the last free slots, which are
-// mostly reserved for receivers that respond (core/sharing.h). It also depends on the health of the
-// task's destination, the host that it goes to. If a flow may not send, it moves to a wait list of
-// its destination, to another priority class, or to a later turn. It is not examined again until
-// the decision can have changed.
+// turn has come. A flow without a recent success first has to pass through the line of its host
+// (host_line.h). Any flow must also be allowed to use the free slots, the last of which are mostly
+// reserved for receivers that respond (core/sharing.h). If it is not, the flow or its line moves to
+// a priority class that is skipped until the decision can have changed.
 //
 // Threading: one thread.
 
@@ -34,13 +33,9 @@ namespace sluice::core {
 [[nodiscard]] std::optional<Admission> Admit(MachineState& state, QueueRuntime& queue, Flow& flow,
                                              const Task& task);
 
-/// Schedules the destination's next "release". At a release, one flow leaves the destination's wait
-/// lists and gets another chance to send. The release happens at `earliest`, or later if the
-/// destination's throttle requires it.
-void WakeDestination(QueueRuntime& queue, const std::shared_ptr<Destination>& destination,
-                     Time earliest);
-
-/// For each destination whose release is due, moves one waiting flow back to a ready queue.
-void ReleaseWaitingFlows(QueueRuntime& queue, Time now);
+/// Puts a flow that has just got its only task into the line of the task's host, if it would have
+/// to go there at its turn. The flow's first stored turn is then already in the line, so a large
+/// backlog need not be read and written again to sort it. UpdateFlow must follow.
+void JoinLineEarly(MachineState& state, QueueRuntime& queue, Flow& flow, const TaskBody& task);
 
 }  // namespace sluice::core

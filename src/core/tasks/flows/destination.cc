@@ -3,32 +3,25 @@
 
 #include <algorithm>
 
-#include "core/tasks/attempts/throttle.h"
-
 namespace sluice::core {
 namespace {
 
-constexpr std::size_t kFailedKeysToThrottle = 3;
-constexpr Duration kDestinationGapMax = absl::Seconds(1);
+constexpr double kDestinationRateMin = 1;
 
 }  // namespace
 
-void DestinationThrottle::Failed(std::string_view key, bool is_overloaded, double queue_rate,
-                                 Time now) {
-  Expire(now);
-  failed_at_ = now;
-  if (failed_keys_.size() < kFailedKeysToThrottle && std::ranges::count(failed_keys_, key) == 0)
-    failed_keys_.emplace_back(key);
-  if (++failures_ < kSampleAttempts && !is_overloaded) return;
-  if (failed_keys_.size() < kFailedKeysToThrottle || halved_at_ + kHalvingInterval > now) return;
-  halved_at_ = now;
-  failures_ = 0;
-  const Duration doubled = 2 * std::max(gap_, absl::Seconds(1 / queue_rate));
-  gap_ = absl::Ceil(std::min(doubled, kDestinationGapMax), absl::Microseconds(1));
+void Destination::ExpireThrottle(std::uint64_t generation, Time now) {
+  const bool is_reset = std::exchange(backoff_generation, generation) != generation;
+  if (is_reset || (throttle.is_slow() && failed_at + kSampleSpan <= now)) throttle = {};
 }
 
-void DestinationThrottle::Expire(Time now) {
-  if (failed_at_ != absl::InfinitePast() && failed_at_ + kSampleSpan <= now) *this = {};
+double Destination::ThrottledRate(double queue_rate) const {
+  return std::max(throttle.RateFor(queue_rate), kDestinationRateMin);
+}
+
+Time Destination::NextSendTime(double queue_rate) const {
+  if (!throttle.is_slow()) return sent_at;
+  return sent_at + absl::Ceil(absl::Seconds(1 / ThrottledRate(queue_rate)), absl::Microseconds(1));
 }
 
 std::shared_ptr<Destination> Destinations::Find(Incarnation queue, std::string name) {

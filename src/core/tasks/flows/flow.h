@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Defines the scheduler's state in memory. A flow is the tasks of one key. Flows line up to send in
-// "ready queues". A turn is a flow's place in line: its entry in a ready queue, with the time at
-// which it may send. A ticket is a number from a counter that orders turns with the same time.
-// docs/internals/scheduler.md explains how they work together.
+// Defines the scheduler's state in memory. A flow is the tasks of one key. A flow that has
+// something to send is either in a "ready queue", or in the line of its host, which in turn is in a
+// ready queue. A turn is an entry in a ready queue, with the time at which it may send. A ticket is
+// a number from a counter that orders turns with the same time. docs/internals/scheduler.md
+// explains how they work together.
 //
-// These are plain records. queue_flows.h and flow_turns.h keep them consistent with the ledger.
+// These are plain records. queue_flows.h, flow_turns.h and host_line.h keep them consistent with
+// the ledger.
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -24,45 +27,23 @@
 #include "core/tasks/attempts/throttle.h"
 #include "core/tasks/flows/destination.h"
 #include "core/tasks/flows/key_record.h"
+#include "core/tasks/flows/priority.h"
 #include "core/tasks/flows/turn_place.h"
 #include "core/tasks/state/window.h"
 #include "core/tasks/types.h"
+#include "sluice/status.h"
 
 namespace sluice::core {
 
-/// Groups the flows by how well their receivers respond, so that failing keys cannot crowd out
-/// healthy keys. A flow is "responding" if it has a recent success and no overdue requests. It
-/// "owes a response" if its requests have gone unanswered (core/responsiveness.h). Each class has a
-/// ready queue, whose flows are served round robin. The classes share the rate of the queue by
-/// weight.
-enum class PriorityClass : std::uint8_t {
-  /// The flow is responding, and sends its tasks soon after they become due.
-  kPrompt,
-  /// The flow's next request will test whether its receiver works (a probe), or the flow keeps
-  /// failing despite a recent success. Flows whose turn was postponed (QueueTurns::Defer) and flows
-  /// on disk are also in this class.
-  kUntried,
-  /// The flow is responding, but its tasks are late or it has many unanswered requests.
-  kBacklog,
-  /// The flow may not use the last free slots, which are reserved for responding receivers
-  /// (core/sharing.h). Usually the reason is that it owes a response.
-  kHeld,
-  /// The flow keeps failing, and has no recent success.
-  kFailing,
-};
-inline constexpr std::size_t kPriorityClassCount = 5;
+struct Flow;
+struct HostLine;
 
-/// Why a flow has to wait although it has a due task. Admission control (admission.h) decides this.
-enum class AdmissionWait : std::uint8_t {
-  kNone,
-  kThrottled,  // its destination is throttled
-  kNoSlot,     // its destination has too many unanswered probes, or other flows wait for it
-  kBehind,     // the queue's first flow (queue_flows.h) may have an earlier task of the same key
+/// Whose turn an entry of a ready queue is. Exactly one of the two is set.
+struct TurnOwner {
+  Flow* flow = nullptr;
+  HostLine* line = nullptr;
 };
-
-/// If too many flows already wait for a destination host (destination.h), a further flow's turn is
-/// postponed by at least this long.
-inline constexpr Duration kDeferral = absl::Seconds(30);
+using ReadyQueue = absl::btree_map<TurnPlace, TurnOwner>;
 
 struct Flow {
   Flow(Incarnation of_queue, Window empty_window)
@@ -74,10 +55,9 @@ struct Flow {
   /// erased.
   bool is_stored = false;
   bool is_changed = false;  // the record must be written again
-  AdmissionWait admission_wait = AdmissionWait::kNone;
-  /// Whether the flow has just left a wait list of its destination, so that it goes before the
-  /// flows that still wait.
-  bool is_released = false;
+  /// Whether the turn is deferred because the queue's first flow (queue_flows.h) may have an
+  /// earlier task of the same key.
+  bool is_behind = false;
   /// The settings and health of the key, or null if it has no record.
   std::unique_ptr<KeyRecord> key_record;
   std::uint32_t redirections = 0;  // counts the changes of its key's URL and secret
@@ -101,10 +81,12 @@ struct Flow {
   /// The oldest task of an ordered flow, while that task has failed and blocks the later tasks.
   std::unique_ptr<const KeyBlock> block;
 
-  /// The flow's entry in `turn_queue`, which is a ready queue or a wait list of a destination. It
-  /// is unset while the flow can only wait for a new task or for the end of an attempt.
+  /// The flow's place in `ready_queue` or in `line`. All three are unset while the flow can only
+  /// wait for a new task or for the end of an attempt.
   std::optional<TurnPlace> turn;
-  TurnQueue* turn_queue = nullptr;
+  ReadyQueue* ready_queue = nullptr;
+  HostLine* line = nullptr;
+  std::int64_t failures_in_line = 0;  // its failures in a row when it joined the line
 
   /// The flow's position in the FlowCache.
   std::list<Flow>::iterator position;
@@ -132,6 +114,61 @@ struct Flow {
   }
 };
 
+/// The flows that wait for one host (host_line.h). A flow counts as "untried" unless its last
+/// attempt failed. A flow forgets its failures when it is evicted, so all flows on disk are
+/// untried.
+struct HostLine {
+  HostLine(std::uint64_t line_number, std::shared_ptr<Destination> of_host, TurnWindow window)
+      : number(line_number), host(std::move(of_host)), stored(std::move(window)) {}
+
+  std::uint64_t number;  // see TimeOfLine
+  std::shared_ptr<Destination> host;
+  /// The flows in memory, by their failures in a row and then by their tickets.
+  absl::btree_map<std::pair<std::int64_t, std::uint64_t>, Flow*> flows;
+  /// The earliest turns of the flows on disk.
+  TurnWindow stored;
+  std::uint64_t load = 0;  // the last value of LoadTurns::line that was issued for `stored`
+  /// About the time since which the task of the oldest untried flow has been due.
+  Time due_since = absl::InfiniteFuture();
+  std::uint32_t turns_used = 0;
+
+  std::optional<TurnPlace> turn;
+  ReadyQueue* ready_queue = nullptr;
+
+  [[nodiscard]] bool may_have_stored() const { return !stored.empty() || stored.bound(); }
+  [[nodiscard]] bool empty() const { return flows.empty() && !may_have_stored(); }
+  [[nodiscard]] bool has_untried_in_memory() const {
+    return !flows.empty() && flows.begin()->first.first == 0;
+  }
+  [[nodiscard]] bool has_untried() const { return has_untried_in_memory() || may_have_stored(); }
+  [[nodiscard]] bool has_failed() const {
+    return !flows.empty() && flows.rbegin()->first.first > 0;
+  }
+
+  /// Requires: the flow has no turn.
+  void Add(Flow& flow, std::uint64_t ticket) {
+    flow.turn = TurnPlace::At(TimeOfLine(number), ticket);
+    flow.line = this;
+    flow.failures_in_line = flow.attempts.failures_in_row();
+    flows.emplace(std::pair(flow.failures_in_line, ticket), &flow);
+  }
+};
+
+/// Where the first of some turns is, which are partly in memory and partly on disk.
+enum class Source : std::uint8_t {
+  kMemory,
+  kWindow,   // it is the front of the window over the stored turns
+  kUnknown,  // the window has to be loaded first
+};
+/// `in_memory` is the first turn in memory, or null. Without any turns, the result is kMemory.
+[[nodiscard]] inline Source SourceOfFirst(const TurnPlace* in_memory, const TurnWindow& stored) {
+  const auto precedes = [&](const Turn& turn) {
+    return in_memory == nullptr || turn < in_memory->ToStored();
+  };
+  if (!stored.empty()) return precedes(stored.front()) ? Source::kWindow : Source::kMemory;
+  return stored.bound() && precedes(*stored.bound()) ? Source::kUnknown : Source::kMemory;
+}
+
 /// A background scan that recomputes a queue's stored turns, after a change that may allow their
 /// flows to send earlier.
 struct TurnRescan {
@@ -146,25 +183,23 @@ struct QueueTurns {
   explicit QueueTurns(TurnWindow empty_window) : stored(std::move(empty_window)) {}
 
   struct ClassTurns {
-    TurnQueue ready_queue;
+    ReadyQueue ready_queue;
     /// The virtual time at which the next attempt of this class starts (its start tag). Each
     /// attempt advances it by the cost of the class, and among the classes with a due flow, the
     /// lowest value goes first.
     std::uint64_t next_start = 0;
+    /// The flows that have moved from this class to a line since the class was last charged for it.
+    std::uint32_t joins = 0;
   };
   std::array<ClassTurns, kPriorityClassCount> classes;
   /// The start tag of the latest attempt, which is the clock of start-time fair queueing.
   std::uint64_t virtual_time = 0;
-  /// No flow of the class kUntried may send before this time, because a destination's wait lists
-  /// are full. We pause the whole class because postponing each flow would change their order.
-  Time untried_paused_until = absl::InfinitePast();
-  /// The destinations that have waiting flows, by the time at which each releases its next flow.
-  absl::btree_map<ScheduleKey, std::shared_ptr<Destination>> releases;
-  std::uint64_t last_release = 0;
-  Time deferred_recalled_at = absl::InfinitePast();
+  /// The lines of the hosts that have waiting flows, by their numbers.
+  std::map<std::uint64_t, HostLine> lines;
+  std::uint64_t last_line_load = 0;
   Time last_deferred = absl::InfinitePast();
 
-  /// The earliest turns of the flows that are not in memory.
+  /// The earliest turns of the flows that are neither in memory nor in a line.
   TurnWindow stored;
   bool is_loading_records = false;
 
@@ -174,46 +209,83 @@ struct QueueTurns {
   /// number under which their backoff began, so a change ends these backoffs without visiting them.
   std::uint64_t backoff_generation = 0;
 
-  TurnQueue& ready_queue(PriorityClass priority) {
+  ReadyQueue& ready_queue(PriorityClass priority) {
     return classes[static_cast<std::size_t>(priority)].ready_queue;
   }
-  [[nodiscard]] const TurnQueue& ready_queue(PriorityClass priority) const {
+  [[nodiscard]] const ReadyQueue& ready_queue(PriorityClass priority) const {
     return classes[static_cast<std::size_t>(priority)].ready_queue;
   }
-  /// Returns the flow's class, or nothing if the flow has no turn or waits for its destination.
+  /// Returns the class in which the flow or its line has a turn, if it has one.
   [[nodiscard]] std::optional<PriorityClass> ClassOf(const Flow& flow) const {
+    const ReadyQueue* const own = flow.line != nullptr ? flow.line->ready_queue : flow.ready_queue;
     for (std::size_t priority = 0; priority < kPriorityClassCount; ++priority) {
-      if (flow.turn_queue == &classes[priority].ready_queue)
-        return static_cast<PriorityClass>(priority);
+      if (own == &classes[priority].ready_queue) return static_cast<PriorityClass>(priority);
     }
     return std::nullopt;
   }
-  [[nodiscard]] Time NextRelease() const {
-    return releases.empty() ? absl::InfiniteFuture() : releases.begin()->first.time;
+
+  /// Counts an attempt against the share of a class.
+  void Charge(PriorityClass priority) {
+    std::uint64_t& next_start = classes[static_cast<std::size_t>(priority)].next_start;
+    virtual_time = std::max(virtual_time, next_start);
+    next_start = virtual_time + kClassCosts[static_cast<std::size_t>(priority)];
   }
 
-  /// Replaces the flow's turn in memory, and ends its AdmissionWait.
-  static void Set(Flow& flow, std::optional<TurnPlace> turn, TurnQueue& turn_queue) {
-    flow.admission_wait = AdmissionWait::kNone;
-    if (turn == flow.turn && &turn_queue == flow.turn_queue) return;
-    if (flow.turn) flow.turn_queue->erase(*flow.turn);
-    flow.turn = turn;
-    flow.turn_queue = turn ? &turn_queue : nullptr;
-    if (turn) turn_queue.emplace(*turn, &flow);
+  /// Returns null if there is no such line.
+  [[nodiscard]] HostLine* FindLine(std::uint64_t number) {
+    const auto found = lines.find(number);
+    return found == lines.end() ? nullptr : &found->second;
   }
-  void Remove(Flow& flow) { Set(flow, std::nullopt, ready_queue(PriorityClass::kUntried)); }
+  /// Returns the window that covers a stored turn.
+  [[nodiscard]] TurnWindow& WindowOf(const ScheduleKey& turn) {
+    HostLine* const line = FindLine(LineNumberOf(turn.time));
+    return line != nullptr ? line->stored : stored;
+  }
 
-  /// Postpones (defers) the turn of a flow. The new turns are spaced out at the queue's rate, which
-  /// bounds the cost of looking at these flows again. The flow keeps its ticket, because a new
-  /// ticket would change a stored counter and so cause a write.
+  /// Removes the flow from its ready queue or its line. The line keeps its turn.
+  static void Remove(Flow& flow) {
+    flow.is_behind = false;
+    if (flow.line != nullptr) flow.line->flows.erase({flow.failures_in_line, flow.turn->ticket()});
+    if (flow.ready_queue != nullptr) flow.ready_queue->erase(*flow.turn);
+    flow.turn.reset();
+    flow.ready_queue = nullptr;
+    flow.line = nullptr;
+  }
+  static void Remove(HostLine& line) {
+    if (line.turn) line.ready_queue->erase(*line.turn);
+    line.turn.reset();
+    line.ready_queue = nullptr;
+  }
+
+  /// Replaces the turn in memory.
+  static void Set(Flow& flow, TurnPlace turn, ReadyQueue& ready_queue) {
+    flow.is_behind = false;
+    Move(flow, {.flow = &flow}, turn, ready_queue);
+  }
+  static void Set(HostLine& line, TurnPlace turn, ReadyQueue& ready_queue) {
+    Move(line, {.line = &line}, turn, ready_queue);
+  }
+
+  /// Postpones (defers) the turn of a flow that is in no line. The new turns are spaced out at the
+  /// queue's rate, which bounds the cost of looking at these flows again. The flow keeps its
+  /// ticket, because a new ticket would change a stored counter and so cause a write.
   void Defer(Flow& flow, Time earliest, const RateLimits& rate, Time now) {
-    const AdmissionWait admission_wait = flow.admission_wait;
     last_deferred =
         FloorToMicros(std::clamp(last_deferred + absl::Seconds(1 / rate.max_dispatches_per_second),
                                  earliest, now + kRetryAfterMax));
     Set(flow, TurnPlace::At(last_deferred, flow.turn->ticket()),
         ready_queue(PriorityClass::kUntried));
-    flow.admission_wait = admission_wait;
+  }
+
+ private:
+  template <typename Owner>
+  static void Move(Owner& owner, TurnOwner entry, TurnPlace turn, ReadyQueue& ready_queue) {
+    if (turn == owner.turn && &ready_queue == owner.ready_queue) return;
+    Remove(owner);
+    owner.turn = turn;
+    owner.ready_queue = &ready_queue;
+    const bool is_new = ready_queue.emplace(turn, entry).second;
+    SLUICE_CHECK(is_new, "two turns have the same place");
   }
 };
 

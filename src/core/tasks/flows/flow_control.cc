@@ -9,6 +9,7 @@
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/flows/header_warnings.h"
+#include "core/tasks/flows/host_line.h"
 
 namespace sluice::core {
 namespace {
@@ -154,7 +155,10 @@ void ReplaceSettings(MachineState& state, QueueRuntime& queue, Queue changed) {
   queue.capacity.SetSlots(queue.queue.config.rate.max_concurrent_dispatches);
   state.ledger.PutQueue(queue.queue);
 
-  if (is_redirected) queue.throttle = {};
+  if (is_redirected) {
+    queue.throttle = {};
+    DissolveLines(queue);
+  }
   if (queue.throttles_keys()) {
     // Until a queue takes turns, its throttle is that of its only key.
     if (!took_turns) queue.flows.first().throttle = queue.throttle;

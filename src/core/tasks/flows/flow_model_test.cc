@@ -55,7 +55,7 @@ class History {
     if (Pick(2) == 0) h_.ledger().MakeReadsCold();
     concurrency_ = OneOf<int>({2, 5, 10});
     may_turn_off_ = Pick(5) == 0;
-    shares_host_ = Pick(5) == 0;
+    shares_host_ = Pick(3) == 0;
     Configure();
   }
 

@@ -62,9 +62,9 @@ struct FlowRecord {
   /// The flow's first schedule entry if `is_head_exact`, and otherwise a position before it.
   ScheduleKey head;
   bool is_head_exact = false;
-  /// The stored turn (see TurnPlace::ToStored). It may be earlier than necessary. It is too late
-  /// only if the turn was postponed on purpose (QueueTurns::Defer), or if the queue has changed and
-  /// the background scan (TurnRescan) has yet to correct it.
+  /// The stored turn (see TurnPlace::ToStored and TimeOfLine). It may be earlier than necessary. It
+  /// is too late only if the turn was postponed on purpose (QueueTurns::Defer), or if the queue has
+  /// changed and the background scan (TurnRescan) has yet to correct it.
   ScheduleKey turn;
   /// Whether `turn` is later than the time at which the flow's first task is due. The cause is the
   /// flow's rate limit, its backoff, or a postponement (QueueTurns::Defer).

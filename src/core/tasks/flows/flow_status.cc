@@ -15,19 +15,27 @@
 namespace sluice::core {
 namespace {
 
+bool WaitsForThrottledHost(const Flow& flow) {
+  return flow.line != nullptr && flow.line->host->throttle.is_slow();
+}
+
+double RateOfHost(const QueueRuntime& queue, const HostLine& line) {
+  return line.host->ThrottledRate(queue.queue.config.rate.max_dispatches_per_second);
+}
+
 double CurrentRate(const QueueRuntime& queue, const Flow& flow, Time now) {
   const Throttle& throttle = queue.throttles_keys() ? flow.throttle : queue.throttle;
-  if (throttle.paused_until() > now || flow.admission_wait == AdmissionWait::kThrottled) return 0;
-  if (flow.settings().is_paused) return 0;
+  if (throttle.paused_until() > now || flow.settings().is_paused) return 0;
   const double limit = LimitsOf(queue, flow).rate;
+  if (WaitsForThrottledHost(flow))
+    return std::min(throttle.RateFor(limit), RateOfHost(queue, *flow.line));
   if (queue.throttles_keys()) return throttle.RateFor(limit);
   return std::min(limit, throttle.RateFor(queue.queue.config.rate.max_dispatches_per_second));
 }
 
 bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& flow) {
   const std::optional<PriorityClass> priority = queue.turns.ClassOf(flow);
-  return flow.admission_wait == AdmissionWait::kNoSlot ||
-         (priority && !IsClassOpen(CapacitiesOf(state, queue), *priority));
+  return priority && !IsClassOpen(CapacitiesOf(state, queue), *priority);
 }
 
 bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {
@@ -39,12 +47,16 @@ bool WaitsForOldest(const QueueRuntime& queue, const Flow& flow, Time now) {
   return IsBlocked(queue, flow) || (flow.NextTaskTime() > now && flow.earliest_waiting <= now);
 }
 
-/// A lower bound of the schedule times in the flows that are not in memory.
+/// A lower bound of the schedule times in the flows that are neither in memory nor in a line.
 Time NextStoredTaskTime(const QueueRuntime& queue, Time now) {
   const TurnWindow& turns = queue.turns.stored;
   const Time next = !turns.empty()  ? turns.front().time
                     : turns.bound() ? now
                                     : absl::InfiniteFuture();
+  // The turns in the line of an earlier process do not say since when they have been due.
+  if (LineNumberOf(next) != 0 && queue.counters.flow_task_count > 0)
+    return queue.expiry.create_time_min == absl::InfinitePast() ? now
+                                                                : queue.expiry.create_time_min;
   if (queue.counters.delayed_flow_count > 0) return std::min(next, now);
   const bool are_all_paused = !turns.empty() && TurnPlace::FromStored(turns.front()).is_paused();
   // Keys without tasks have turns too.
@@ -86,9 +98,9 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
     waits->push_back(
         {flow.throttle.IsActive(now) ? Wait::Reason::kKeyThrottled : Wait::Reason::kKeyRate,
          permitted});
-  } else if (flow.admission_wait == AdmissionWait::kThrottled) {
+  } else if (WaitsForThrottledHost(flow)) {
     waits->push_back({Wait::Reason::kKeyThrottled, std::nullopt});
-  } else if (flow.admission_wait == AdmissionWait::kBehind) {
+  } else if (flow.is_behind) {
     waits->push_back({Wait::Reason::kBehind, std::nullopt});
   }
   if (IsAtConcurrencyLimit(queue, flow)) {
@@ -197,10 +209,16 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   Time next_task = NextStoredTaskTime(queue, now);
   bool has_unthrottled_key = next_task <= now;
   double throttled_rate = 0;
+  for (const auto& [number, line] : queue.turns.lines) {
+    const bool is_throttled = line.host->throttle.is_slow();
+    if (is_throttled) throttled_rate += RateOfHost(queue, line);
+    if (!line.may_have_stored()) continue;
+    next_task = std::min({next_task, line.due_since, now});
+    has_unthrottled_key = has_unthrottled_key || !is_throttled;
+  }
   std::vector<const Flow*> limited;
   const auto add = [&](const Flow& flow) {
-    const bool is_throttled =
-        flow.throttle.IsActive(now) || flow.admission_wait == AdmissionWait::kThrottled;
+    const bool is_throttled = flow.throttle.IsActive(now) || WaitsForThrottledHost(flow);
     // A healthy key seldom has a task that waits, so its success has to speak for it.
     if (!is_throttled && (flow.attempts.last_success() || flow.attempts.open() > 0))
       has_unthrottled_key = true;
@@ -220,14 +238,15 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
     const bool is_held = IsHeld(state, queue, flow);
     if (is_held) ++keys.held;
     const bool lacks_slot = is_held || IsAtConcurrencyLimit(queue, flow);
-    if (lacks_slot && flow.attempts.IsStalled(now)) ++keys.stalled;
+    const Responsiveness& receiver = flow.line != nullptr ? flow.line->host->probes : flow.attempts;
+    if (lacks_slot && receiver.IsStalled(now)) ++keys.stalled;
     if (is_throttled) {
       ++keys.throttled;
-      throttled_rate += CurrentRate(queue, flow, now);
+      if (!WaitsForThrottledHost(flow)) throttled_rate += CurrentRate(queue, flow, now);
     } else {
       has_unthrottled_key = true;
     }
-    const bool must_wait = lacks_slot || flow.admission_wait != AdmissionWait::kNone ||
+    const bool must_wait = lacks_slot || flow.is_behind || WaitsForThrottledHost(flow) ||
                            NextPermittedTime(queue, flow, now) > now;
     if (must_wait && !waits_for_oldest) limited.push_back(&flow);
   };

@@ -2,7 +2,6 @@
 #include "core/tasks/flows/flow_turns.h"
 
 #include <algorithm>
-#include <array>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -10,6 +9,7 @@
 
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_limits.h"
+#include "core/tasks/flows/host_line.h"
 #include "core/tasks/keys/key_records.h"
 
 namespace sluice::core {
@@ -19,24 +19,13 @@ namespace {
 constexpr Duration kTurnDelayMax = absl::Minutes(61);
 static_assert(kTurnDelayMax > kRetryAfterMax);
 
-// What an attempt of each class costs in virtual time. Classes that all have due tasks share the
-// rate as 40 : 16 : 12 : 3 : 1, so that the prompt class gets more than half.
-constexpr std::array<std::uint64_t, kPriorityClassCount> kClassCosts = {6, 15, 20, 80, 240};
-/// A flow has a backlog if its next task has been due for this long.
-constexpr Duration kBacklogDelay = absl::Seconds(2);
 /// A key's last dead letter may go while its flow is on disk. A turn then erases its health.
 constexpr Duration kDeadLetterCheckInterval = absl::Hours(1);
 
 PriorityClass ClassFor(const QueueRuntime& queue, const Flow& flow, Time now) {
   if (!queue.uses_flow_control()) return PriorityClass::kPrompt;
-  const Responsiveness& attempts = flow.attempts;
-  if (attempts.IsFailing(now)) return PriorityClass::kFailing;
-  if (!attempts.IsResponding(now))
-    return attempts.owes_response() ? PriorityClass::kHeld : PriorityClass::kUntried;
-  if (attempts.keeps_failing()) return PriorityClass::kUntried;
   const bool is_late = !flow.record.is_ordered && flow.NextTaskTime() + kBacklogDelay < now;
-  return is_late || !queue.capacity.HasFewUnanswered(attempts) ? PriorityClass::kBacklog
-                                                               : PriorityClass::kPrompt;
+  return ClassOfReceiver(flow.attempts, is_late, queue.capacity, now);
 }
 
 /// Returns whether the flow has a task to send, and is below its concurrency limit.
@@ -44,34 +33,33 @@ bool HasTaskAndSlot(const QueueRuntime& queue, const Flow& flow) {
   return queue.flows.WaitingTasks(flow) > 0 && !IsAtConcurrencyLimit(queue, flow);
 }
 
-/// Returns the place of a flow that can send at `due`. A flow that can still send keeps its place,
-/// and a task from the past does not give it an earlier one.
-TurnPlace PlaceFor(QueueRuntime& queue, const Flow& flow, Time due, Time now) {
-  if (flow.admission_wait != AdmissionWait::kNone && due <= now)
-    return TurnPlace::Front(0, flow.turn->ticket());
-  const bool keeps_turn = flow.turn && !flow.turn->is_paused() &&
-                          std::max(flow.turn->due_time(), now) == std::max(due, now);
-  return keeps_turn ? *flow.turn : queue.NewTurn(std::max(due, now));
+/// Requires: the flow is in a line, and can send at `due`.
+bool StaysInLine(const Flow& flow, Time due, Time now) {
+  return due <= now && !flow.attempts.HasRecentSuccess(now) &&
+         flow.failures_in_line == flow.attempts.failures_in_row();
 }
 
 /// Returns nothing if the class has no turn, or waits for a load.
 std::optional<NextTurn> FirstTurnOf(const QueueTurns& turns, PriorityClass priority) {
-  const TurnQueue& turn_queue = turns.ready_queue(priority);
-  Flow* const flow = turn_queue.empty() ? nullptr : turn_queue.begin()->second;
-  Time earliest = absl::InfinitePast();
-  if (priority == PriorityClass::kUntried) {
-    if (turns.is_loading_records) return std::nullopt;
-    earliest = turns.untried_paused_until;
-    const TurnWindow& stored = turns.stored;
-    if (!stored.empty()) {
-      if (flow == nullptr || stored.front() < flow->turn->ToStored())
-        return NextTurn{std::max(earliest, TurnPlace::FromStored(stored.front()).due_time())};
-    } else if (stored.bound() && (flow == nullptr || *stored.bound() < flow->turn->ToStored())) {
-      return std::nullopt;  // an earlier turn may be on disk
-    }
+  const ReadyQueue& ready = turns.ready_queue(priority);
+  const TurnPlace* const first = ready.empty() ? nullptr : &ready.begin()->first;
+  const Source source =
+      priority == PriorityClass::kUntried ? SourceOfFirst(first, turns.stored) : Source::kMemory;
+  NextTurn next;
+  if (source == Source::kWindow) {
+    next.time = TurnPlace::FromStored(turns.stored.front()).due_time();
+  } else if (source == Source::kMemory && first != nullptr) {
+    const TurnOwner& owner = ready.begin()->second;
+    const std::optional<Flow*> flow = owner.line != nullptr ? NextInLine(*owner.line) : owner.flow;
+    if (!flow) return std::nullopt;
+    next = {first->due_time(), *flow, owner.line};
+  } else {
+    return std::nullopt;
   }
-  if (flow == nullptr || (flow->window.empty() && flow->window.is_loading())) return std::nullopt;
-  return NextTurn{std::max(earliest, flow->turn->due_time()), flow};
+  const bool is_loading = next.flow == nullptr
+                              ? turns.is_loading_records
+                              : next.flow->window.empty() && next.flow->window.is_loading();
+  return is_loading ? std::nullopt : std::optional(next);
 }
 
 void RequestRescan(MachineState& state, QueueRuntime& queue) {
@@ -121,6 +109,8 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
   if (!queue.takes_turns()) return queue.flows.Save(state, flow);
   const Time now = state.now;
   Time due = NextSendTime(queue, flow, now);
+  if (flow.line != nullptr && StaysInLine(flow, due, now)) return queue.flows.Save(state, flow);
+  LeaveLine(state, queue, flow);
   const bool must_have_turn = queue.flows.IsEvictable(flow);
   if (must_have_turn && flow.record.task_count == 0) {
     // The last turn of an empty flow erases it.
@@ -134,20 +124,18 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
     QueueTurns::Set(flow, was_paused ? *flow.turn : TurnPlace::Paused(queue.NewTicket()),
                     queue.turns.ready_queue(ClassFor(queue, flow, now)));
   } else if (due == absl::InfiniteFuture() && !must_have_turn) {
-    queue.turns.Remove(flow);
+    QueueTurns::Remove(flow);
   } else {
-    QueueTurns::Set(flow, PlaceFor(queue, flow, due, now),
+    QueueTurns::Set(flow, queue.TurnAt(flow.turn, due, now),
                     queue.turns.ready_queue(ClassFor(queue, flow, now)));
   }
   queue.flows.Save(state, flow);
 }
 
-void UseTurn(QueueRuntime& queue, Flow& flow, Time now) {
-  QueueTurns& turns = queue.turns;
-  const auto priority = static_cast<std::size_t>(*turns.ClassOf(flow));
-  turns.virtual_time = std::max(turns.virtual_time, turns.classes[priority].next_start);
-  turns.classes[priority].next_start = turns.virtual_time + kClassCosts[priority];
-  turns.Remove(flow);
+void UseTurn(QueueRuntime& queue, Flow& flow, Time due, Time now) {
+  queue.turns.Charge(*queue.turns.ClassOf(flow));
+  if (flow.line != nullptr) UseTurnOfLine(flow, due);
+  QueueTurns::Remove(flow);
   std::optional<TokenBucket> bucket = BucketOf(queue, flow, now);
   if (!bucket) return;
   const bool has_token = bucket->TryTake(now);
@@ -182,12 +170,6 @@ void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& 
   if (flow.earliest_waiting == absl::InfiniteFuture()) flow.earliest_waiting = before;
 }
 
-bool IsClassOpen(const Capacities& capacities, PriorityClass priority) {
-  if (priority == PriorityClass::kHeld) return !capacities.is_reserve_reached();
-  return priority == PriorityClass::kPrompt || priority == PriorityClass::kBacklog ||
-         capacities.AllowProbe();
-}
-
 NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
   if (queue.loading_front) return {};
   const QueueTurns& turns = queue.turns;
@@ -208,19 +190,11 @@ NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
 }
 
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue) {
+  if (!queue.uses_flow_control()) DissolveLines(queue);
+  UpdateAllLines(state, queue);
   queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
   if (queue.counters.delayed_flow_count > 0)
     BeginRescan(state, queue, state.now, state.now + kTurnDelayMax);
-}
-
-void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination) {
-  // This visits all flows, so a host that keeps failing again must not cause it each time.
-  QueueTurns& turns = queue.turns;
-  if (!destination.has_deferred || state.now < turns.deferred_recalled_at + kDeferral) return;
-  destination.has_deferred = false;
-  turns.deferred_recalled_at = state.now;
-  turns.last_deferred = absl::InfinitePast();
-  UpdateAllFlows(state, queue);
 }
 
 void ResetBackoffs(MachineState& state, QueueRuntime& queue) {
@@ -231,6 +205,7 @@ void ResetBackoffs(MachineState& state, QueueRuntime& queue) {
 }
 
 void PurgeFlows(MachineState& state, QueueRuntime& queue) {
+  DissolveLines(queue);
   queue.flows.TasksPurged();
   queue.flows.ForEach([&](Flow& flow) { UpdateFlow(state, queue, flow); });
   if (queue.counters.flow_count == 0) return;
@@ -240,15 +215,27 @@ void PurgeFlows(MachineState& state, QueueRuntime& queue) {
 }
 
 void ResumePurgeOfFlows(MachineState& state, QueueRuntime& queue) {
-  if (queue.queue.purge_time && queue.counters.flow_count > 0)
-    BeginRescan(state, queue, absl::InfinitePast(), *queue.queue.purge_time);
+  if (!queue.cleanup.is_running || queue.counters.flow_count == 0) return;
+  // The rescan also finds the flows that have joined a line since the purge.
+  const Time purge_time = *queue.queue.purge_time;
+  queue.turns.stored.StartAt(Turn{{purge_time, 0}});
+  BeginRescan(state, queue, absl::InfinitePast(), purge_time);
 }
 
 void TurnsLoaded(MachineState& state, QueueRuntime& queue, const LoadTurns& request,
                  std::span<const Turn> turns, bool is_complete) {
+  const auto is_in_memory = [&queue](const Turn& turn) {
+    return queue.flows.Find(turn.key) != nullptr;
+  };
+  if (request.line != 0) {
+    HostLine* const line = queue.turns.FindLine(LineNumberOf(request.after.time));
+    if (line == nullptr || line->load != request.line) return;  // the line was dissolved
+    line->stored.Loaded(request.after, turns, is_complete, is_in_memory);
+    return PrefetchLine(state, queue, *line);
+  }
   if (request.rescan == 0) {
-    return queue.turns.stored.Loaded(request.after, turns, is_complete, [&queue](const Turn& turn) {
-      return queue.flows.Find(turn.key) != nullptr;
+    return queue.turns.stored.Loaded(request.after, turns, is_complete, [&](const Turn& turn) {
+      return is_in_memory(turn) || queue.turns.lines.contains(LineNumberOf(turn.time));
     });
   }
   queue.turns.is_rescan_load_open = false;

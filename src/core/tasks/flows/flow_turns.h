@@ -2,13 +2,14 @@
 #pragma once
 
 // Chooses which flow of a queue sends next (docs/internals/scheduler.md). A flow is the tasks of
-// one key, and flow.h defines the priority classes into which flows are sorted.
+// one key, and priority.h defines the classes into which flows are sorted.
 //
-// A flow's turn, which is its place in line, is at the latest of four times: now, the time of its
-// next task, the time at which its rate limit allows another attempt, and the end of its backoff.
-// Within a priority class, the earliest turn goes first. A flow gets a new turn after each attempt,
-// so the flows of a class are served round robin. The classes share the queue's rate by start-time
-// fair queueing, so a class with little traffic does not wait behind a busy one.
+// A flow's turn, which is its place in a ready queue, is at the latest of four times: now, the time
+// of its next task, the time at which its rate limit allows another attempt, and the end of its
+// backoff. Within a priority class, the earliest turn goes first. A flow gets a new turn after each
+// attempt, so the flows of a class are served round robin. The classes share the queue's rate by
+// start-time fair queueing, so a class with little traffic does not wait behind a busy one. Flows
+// without a recent success share one turn for each host (host_line.h).
 //
 // Threading: one thread.
 
@@ -27,8 +28,8 @@ namespace sluice::core {
 void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow);
 
 /// Takes a token from the flow's bucket, counts the attempt against the share of its priority
-/// class, and removes its turn. Call it before an attempt starts.
-void UseTurn(QueueRuntime& queue, Flow& flow, Time now);
+/// class, and removes its turn. Call it before the attempt of a task that has been due since `due`.
+void UseTurn(QueueRuntime& queue, Flow& flow, Time due, Time now);
 
 /// Records in Flow::block that the task holds up its key, so that operators can see this. That is
 /// the case if the flow sends its tasks in order, and this task is its oldest and has already had
@@ -43,17 +44,14 @@ void LookForDueTask(MachineState& state, Flow& flow);
 /// Recomputes `earliest_waiting` after a task of an ordered flow has stopped waiting.
 void RenewEarliestWaiting(MachineState& state, const QueueRuntime& queue, Flow& flow);
 
-/// Returns whether the flows of a class may use the slots that are still free (core/sharing.h). If
-/// they may not, the scheduler skips the class without visiting its flows.
-[[nodiscard]] bool IsClassOpen(const Capacities& capacities, PriorityClass priority);
-
 struct NextTurn {
   /// The time of the turn. It is infinite if there is no turn, if only paused flows have one, or if
   /// the queue waits for a load.
   Time time = absl::InfiniteFuture();
   /// The flow whose turn it is. If this is null and `time` is finite, the flow is still on disk,
-  /// and its turn is the first of QueueTurns::stored.
+  /// and its turn is the first of HostLine::stored or, without a line, of QueueTurns::stored.
   Flow* flow = nullptr;
+  HostLine* line = nullptr;  // set if the turn is that of a line
 };
 /// Returns the turn that the queue takes next. Requires: QueueRuntime::takes_turns().
 [[nodiscard]] NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue);
@@ -62,10 +60,6 @@ struct NextTurn {
 /// once. A flow on disk is updated later by a background scan (TurnRescan), if its rate or backoff
 /// has delayed its turn.
 void UpdateAllFlows(MachineState& state, QueueRuntime& queue);
-
-/// When too many flows wait for one destination host, further flows have their turns postponed.
-/// This function ends those postponements. Call it after a success of that host.
-void RecallDeferredFlows(MachineState& state, QueueRuntime& queue, Destination& destination);
 
 /// Ends the backoff of every flow.
 void ResetBackoffs(MachineState& state, QueueRuntime& queue);

@@ -24,10 +24,9 @@ void QueueFlows::Restore(const FlowRecord& record) {
   first_.record = record;
   first_.is_changed = true;  // an earlier release has not stored it
   if (TaskCount(first_) > 0) first_.window.StartAt({queue_.counters.schedule_floor, 0});
-  if (queue_.counters.flow_count > 0) {
-    const Time purge_time = queue_.queue.purge_time.value_or(absl::InfinitePast());
-    queue_.turns.stored.StartAt(Turn{{purge_time, 0}});  // a rescan finds the earlier turns
-  }
+  // This covers the lines of earlier processes, but none of those that are yet to begin.
+  if (queue_.counters.flow_count > 0)
+    queue_.turns.stored.StartAt(Turn{{TimeOfLine(queue_.counters.last_ticket), 0}});
 }
 
 Flow& QueueFlows::Cache(MachineState& state, FlowRecord record) {
@@ -56,9 +55,14 @@ bool QueueFlows::Load(MachineState& state, std::string_view flow_key) {
   }
   if (of_flow == Lookup::kAbsent) return true;
   flow.is_stored = true;
-  queue_.turns.stored.Erase(Turn{flow.record.turn});
-  QueueTurns::Set(flow, TurnPlace::FromStored(flow.record.turn),
-                  queue_.turns.ready_queue(PriorityClass::kUntried));
+  const ScheduleKey turn = flow.record.turn;
+  queue_.turns.WindowOf(turn).Erase(Turn{turn});
+  if (HostLine* line = queue_.turns.FindLine(LineNumberOf(turn.time))) {
+    line->Add(flow, turn.sequence);
+  } else {
+    QueueTurns::Set(flow, TurnPlace::FromStored(turn),
+                    queue_.turns.ready_queue(PriorityClass::kUntried));
+  }
   return true;
 }
 
@@ -228,17 +232,14 @@ void QueueFlows::Save(MachineState& state, Flow& flow) {
 }
 
 void QueueFlows::Erase(MachineState& state, Flow& flow) {
-  queue_.turns.Remove(flow);
+  QueueTurns::Remove(flow);
   state.flow_cache.Touch(flow);
   EraseStoredFlow(state, queue_, flow);
 }
 
 void QueueFlows::Evict(MachineState& state, Flow& flow) {
-  // With its turn in the past, a flow that waits for its destination would be loaded again at once.
-  if (flow.turn && !queue_.turns.ClassOf(flow))
-    queue_.turns.Defer(flow, state.now + kDeferral, queue_.queue.config.rate, state.now);
   if (flow.is_stored) StoreForEviction(state, queue_, flow);
-  queue_.turns.Remove(flow);
+  QueueTurns::Remove(flow);
   cached_.erase(flow.record.key);
   state.flow_cache.Remove(flow);
 }
@@ -319,6 +320,7 @@ void QueueFlows::ForEachListed(const MachineState& state, const KeySelection& se
     }
     Flow flow =
         FlowFromRecord(state, queue_, stored.flow.value_or(FlowRecord{.key = stored.key()}));
+    flow.line = queue_.turns.FindLine(LineNumberOf(flow.record.turn.time));
     if (stored.record) flow.key_record = std::make_unique<KeyRecord>(*std::move(stored.record));
     visit(flow);
   }

@@ -28,7 +28,7 @@ void UpdateHead(Flow& flow) {
 void EraseStoredTurn(MachineState& state, QueueRuntime& queue, Flow& flow) {
   state.ledger.EraseTurn(flow.queue, flow.record.turn);
   // The window has no turn of a flow in memory, but an open load may return this one.
-  queue.turns.stored.Erase(Turn{flow.record.turn});
+  queue.turns.WindowOf(flow.record.turn).Erase(Turn{flow.record.turn});
   if (std::exchange(flow.record.is_delayed, false)) --queue.counters.delayed_flow_count;
 }
 
@@ -74,7 +74,11 @@ void StoreFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
   UpdateHead(flow);
   const Time latest =
       flow.record.task_count > 0 ? std::max(state.now, flow.record.head.time) : state.now;
-  if (!flow.is_stored || flow.record.turn.time > latest || flow.record.is_delayed) {
+  const Time stored = flow.record.turn.time;
+  // After a restart, the flow must not find itself in a line that it has left.
+  const bool has_left_line =
+      LineNumberOf(stored) != 0 && flow.turn && flow.turn->due_time() != stored;
+  if (!flow.is_stored || stored > latest || flow.record.is_delayed || has_left_line) {
     const bool is_exact = flow.turn && flow.turn->due_time() <= latest;
     StoreTurn(state, queue, flow, is_exact ? *flow.turn : queue.NewTurn(latest));
   }
@@ -97,7 +101,7 @@ void StoreForEviction(MachineState& state, QueueRuntime& queue, Flow& flow) {
   }
   if (std::exchange(record.backoff, backoff) != backoff) flow.is_changed = true;
   WriteIfChanged(state, flow);
-  queue.turns.stored.Insert(Turn{record.turn, record.key});
+  queue.turns.WindowOf(record.turn).Insert(Turn{record.turn, record.key});
 }
 
 void EraseStoredFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {

@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The sort key of a flow's turn, which decides where the flow stands in a ready queue or in the
-// wait list of a host (flow.h, destination.h). Most turns are due at a time. There are two
-// exceptions. If a flow is in a wait list or has just left one, it is at the "front", before all
-// timed turns. A paused flow goes after all timed turns. A ticket, which is a number from a
-// counter, orders turns that are otherwise equal.
+// The sort key of a turn, which decides where a flow or a host's line stands in a ready queue
+// (flow.h). A turn is due at a time, and a ticket, which is a number from a counter, orders turns
+// with the same time. The turn of a paused flow goes after all others.
 //
 // Plain values; any thread.
 
-#include <algorithm>
 #include <cstdint>
-#include <limits>
+#include <tuple>
 
 #include "core/tasks/model.h"
 #include "sluice/time.h"
@@ -20,61 +17,48 @@ namespace sluice::core {
 
 class TurnPlace {
  public:
-  /// Returns a place that is due at once. Among the places that are due at once, the flow with the
-  /// fewest failures in a row goes first.
-  static TurnPlace Front(std::int64_t failures, std::uint64_t ticket) {
-    return {Kind::kFront, static_cast<std::uint32_t>(std::min(failures, kFailuresMax)),
-            absl::InfinitePast(), ticket};
-  }
-  static TurnPlace At(Time time, std::uint64_t ticket) { return {Kind::kTimed, 0, time, ticket}; }
+  static TurnPlace At(Time time, std::uint64_t ticket) { return {time, ticket}; }
   /// Returns a place that is never due. A paused flow still needs a turn, because every flow that
   /// is evicted to disk must have one.
-  static TurnPlace Paused(std::uint64_t ticket) {
-    return {Kind::kPaused, 0, absl::InfiniteFuture(), ticket};
-  }
+  static TurnPlace Paused(std::uint64_t ticket) { return {absl::InfiniteFuture(), ticket}; }
 
-  // The stored format has only a time and a ticket. The other kinds of place are therefore stored
-  // as times that sort the same way. A place at the front with N failures becomes N microseconds
-  // after the Unix epoch, and a pause becomes a time in the year 8307.
+  // The stored format has only finite times, so a pause is stored as a time in the year 8307.
   static TurnPlace FromStored(const ScheduleKey& stored) {
-    if (stored.time == kStoredPause) return Paused(stored.sequence);
-    const bool is_front =
-        stored.time >= absl::UnixEpoch() && stored.time <= FromMicros(kFailuresMax);
-    return is_front ? Front(ToMicros(stored.time), stored.sequence)
-                    : At(stored.time, stored.sequence);
+    return stored.time == kStoredPause ? Paused(stored.sequence) : At(stored.time, stored.sequence);
   }
   [[nodiscard]] ScheduleKey ToStored() const {
-    if (kind_ == Kind::kFront) return {FromMicros(failures_), ticket_};
     return {is_paused() ? kStoredPause : due_time_, ticket_};
   }
 
-  /// Returns InfinitePast for a place at the front, and InfiniteFuture for a paused one.
+  /// Returns InfiniteFuture for a paused place.
   [[nodiscard]] Time due_time() const { return due_time_; }
   [[nodiscard]] std::uint64_t ticket() const { return ticket_; }
-  /// Returns zero unless the place is at the front.
-  [[nodiscard]] std::int64_t failures() const { return failures_; }
-  [[nodiscard]] bool is_paused() const { return kind_ == Kind::kPaused; }
+  [[nodiscard]] bool is_paused() const { return due_time_ == absl::InfiniteFuture(); }
 
   friend bool operator==(const TurnPlace&, const TurnPlace&) = default;
   friend bool operator<(const TurnPlace& a, const TurnPlace& b) {
-    if (a.kind_ != b.kind_) return a.kind_ < b.kind_;
-    if (a.failures_ != b.failures_) return a.failures_ < b.failures_;
-    if (a.due_time_ != b.due_time_) return a.due_time_ < b.due_time_;
-    return a.ticket_ < b.ticket_;
+    return std::tie(a.due_time_, a.ticket_) < std::tie(b.due_time_, b.ticket_);
   }
 
  private:
-  enum class Kind : std::uint8_t { kFront, kTimed, kPaused };
-  static constexpr std::int64_t kFailuresMax = std::numeric_limits<std::uint32_t>::max();
   static constexpr Time kStoredPause = absl::FromUnixSeconds(200'000'000'000);
 
-  TurnPlace(Kind kind, std::uint32_t failures, Time due_time, std::uint64_t ticket)
-      : kind_(kind), failures_(failures), due_time_(due_time), ticket_(ticket) {}
+  TurnPlace(Time due_time, std::uint64_t ticket) : due_time_(due_time), ticket_(ticket) {}
 
-  Kind kind_;
-  std::uint32_t failures_;
   Time due_time_;
   std::uint64_t ticket_;
 };
+
+// Each line of a host has a number, which is a ticket. The turns of the flows in line N have the
+// time N microseconds before 1970. On disk, a line is thus one range of the stored turns, in the
+// order of their tickets, and a newer line sorts before everything that is older. To a process that
+// does not know the line, these turns are simply due.
+[[nodiscard]] inline Time TimeOfLine(std::uint64_t number) {
+  return FromMicros(-static_cast<std::int64_t>(number));
+}
+/// Returns zero if the time is not that of a line.
+[[nodiscard]] inline std::uint64_t LineNumberOf(Time turn_time) {
+  return turn_time < absl::UnixEpoch() ? static_cast<std::uint64_t>(-ToMicros(turn_time)) : 0;
+}
 
 }  // namespace sluice::core

@@ -9,6 +9,7 @@
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_status.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/host_line.h"
 #include "core/tasks/keys/key_records.h"
 #include "core/tasks/lifecycle/lifecycle.h"
 #include "core/tasks/names/task_lookup.h"
@@ -126,7 +127,10 @@ StatusOr<KeyUpdate> UpdateKey(MachineState& state, const KeyName& name, const Ke
       record->health.last_success =
           std::max(record->health.last_success, flow->attempts.last_success());
     }
-    if (after.url != before.url) flow->ForgetReceiver();
+    if (after.url != before.url) {
+      flow->ForgetReceiver();
+      LeaveLine(state, *queue, *flow);
+    }
     ReplaceKeyRecord(state, *queue, *flow, std::move(record));
   }
   result.key = flow != nullptr ? StatusOfFlow(state, *queue, *flow, state.now)

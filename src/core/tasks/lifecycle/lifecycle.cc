@@ -9,6 +9,7 @@
 #include "core/tasks/flows/admission.h"
 #include "core/tasks/flows/flow_control.h"
 #include "core/tasks/flows/flow_turns.h"
+#include "core/tasks/flows/host_line.h"
 #include "core/tasks/keys/key_request.h"
 
 namespace sluice::core {
@@ -53,8 +54,9 @@ void AddTask(MachineState& state, QueueRuntime& queue, const TaskKey& key,
   queue.flows.TaskAdded(flow);
   queue.activity.Created();
   NoteCopyState(state, queue.incarnation(), body->task_id, body->sequence, CopyState::kWaiting);
-  state.ledger.PutTask(queue.incarnation(), std::move(body));
   flow.window.Insert(entry);
+  JoinLineEarly(state, queue, flow, *body);
+  state.ledger.PutTask(queue.incarnation(), std::move(body));
   UpdateFlow(state, queue, flow);
 }
 
@@ -74,6 +76,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   flow.attempts.Started(request);
   if (admission->destination && admission->is_probe_of_key)
     admission->destination->probes.Started(request);
+  if (admission->destination) UpdateLineOf(state, queue, *admission->destination);
   flow.oldest_due.reset();
   const ScheduleKey key_before = KeyOf(task);
   TaskProgress progress = task.progress;
@@ -175,7 +178,8 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
   RemoveInFlight(queue, flow, KeyOf(ended));
   flow.window.Erase(KeyOf(ended));
   if (flow.block && flow.block->task_id == ended.body->task_id) flow.block.reset();
-  flow.oldest_due.reset();  // the next turn finds it again
+  flow.oldest_due.reset();        // the next turn finds it again
+  LeaveLine(state, queue, flow);  // its next task may go to another host
   queue.flows.TaskRemoved(flow);
   RenewEarliestWaiting(state, queue, flow);
   ++queue.expiry.ends_since_query;

@@ -21,7 +21,7 @@ Time NextWork(const MachineState& state, const QueueRuntime& queue) {
 /// When the queue needs something other than a dispatch.
 Time NextMaintenance(const MachineState& state, const QueueRuntime& queue) {
   if (queue.flows.WantsPrefetch()) return absl::InfinitePast();
-  return std::min(NextTaskExpiry(state, queue), queue.turns.NextRelease());
+  return NextTaskExpiry(state, queue);
 }
 
 }  // namespace

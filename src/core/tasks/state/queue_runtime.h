@@ -144,6 +144,13 @@ struct QueueRuntime {
 
   std::uint64_t NewTicket() { return ++counters.last_ticket; }
   TurnPlace NewTurn(Time time) { return TurnPlace::At(time, NewTicket()); }
+  /// Returns the turn for a flow or line that can send at `due`. If it could send before and still
+  /// can, it keeps its `present` turn, so a task from the past does not give it an earlier one.
+  TurnPlace TurnAt(const std::optional<TurnPlace>& present, Time due, Time now) {
+    const bool keeps_turn = present && !present->is_paused() &&
+                            std::max(present->due_time(), now) == std::max(due, now);
+    return keeps_turn ? *present : NewTurn(std::max(due, now));
+  }
 
   /// Sets the rate of the token bucket from the queue's settings and its throttle. Call it after
   /// either of them changes.

@@ -29,15 +29,18 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
   }
   all.Require(flow.is_stored ? !flow.is_changed : flow.record.task_count == 0,
               "a flow with tasks is stored");
-  if (flow.turn) {
-    const TurnQueue& turns = *flow.turn_queue;
-    const auto turn = turns.find(*flow.turn);
-    all.Require(turn != turns.end() && turn->second == &flow, "a flow's turn is in its queue");
+  if (flow.line != nullptr) {
+    const auto entry = flow.line->flows.find({flow.failures_in_line, flow.turn->ticket()});
+    all.Require(entry != flow.line->flows.end() && entry->second == &flow, "a flow is in its line");
+  } else if (flow.turn) {
+    const auto turn = flow.ready_queue->find(*flow.turn);
+    all.Require(turn != flow.ready_queue->end() && turn->second.flow == &flow,
+                "a flow's turn is in its queue");
   }
   // A flow that was loaded again may know less about its next task than its stored turn does. A
   // rescan replaces the stored turns that a change of the queue has made late.
   const bool knows_next_task = !flow.window.empty() && (!flow.record.is_ordered || flow.oldest_due);
-  const bool is_deferred = flow.admission_wait != AdmissionWait::kNone || flow.record.is_delayed;
+  const bool is_deferred = flow.is_behind || state.is_winding_down || flow.record.is_delayed;
   if (queue.takes_turns() &&
       (!flow.turn || (knows_next_task && !is_deferred && !queue.turns.rescan))) {
     const Time turn = flow.turn ? flow.turn->due_time() : absl::InfiniteFuture();
@@ -76,10 +79,14 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
   std::size_t queued_turns = 0;
   for (const QueueTurns::ClassTurns& priority : queue.turns.classes)
     queued_turns += priority.ready_queue.size();
-  for (const auto& [release, destination] : queue.turns.releases)
-    queued_turns += destination->waiting();
-  all.Require(turns == queued_turns,
-              "each turn is in a ready queue, or waits for a destination that will release it");
+  for (const auto& [number, line] : queue.turns.lines) {
+    all.Require(!line.empty() && line.host->line_number == number, "a line has flows and a host");
+    all.Require(line.turn && line.turn->due_time() <= state.now + absl::Seconds(1),
+                "a line has a turn, which its host's throttle delays by at most a second");
+    queued_turns += line.flows.size();
+  }
+  all.Require(turns + queue.turns.lines.size() == queued_turns,
+              "each turn is in a ready queue, or in a line that is in one");
   all.Require(in_flight == queue.in_flight_tasks.size() && attempts == queue.attempts.open(),
               "what a queue has in flight is the sum of its flows");
   std::int32_t attempts_of_live_tasks = 0;

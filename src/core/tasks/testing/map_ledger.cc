@@ -269,11 +269,14 @@ MapLedger::Turns MapLedger::ReadTurns(const LoadTurns& request) {
   const std::set<Turn>& turns = Records(request.queue).turns;
   Turns found;
   auto it = turns.upper_bound(request.after);
-  for (; it != turns.end() && found.turns.size() < request.rows_max; ++it) {
+  const auto end = request.line == 0
+                       ? turns.end()
+                       : turns.lower_bound(Turn{{request.after.time + absl::Microseconds(1), 0}});
+  for (; it != end && found.turns.size() < request.rows_max; ++it) {
     found.turns.push_back(*it);
     if (request.rescan != 0) warm_flows_.insert({request.queue, it->key});
   }
-  found.is_complete = it == turns.end();
+  found.is_complete = it == end;
   return found;
 }
 
