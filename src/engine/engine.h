@@ -21,6 +21,7 @@
 #include "engine/commands.h"
 #include "engine/lane/lane_stats.h"
 #include "engine/ledger/message_reads.h"
+#include "engine/records/erasure_records.h"
 #include "engine/space_use.h"
 #include "log/log.h"
 #include "sluice/status.h"
@@ -140,6 +141,7 @@ struct EngineMetrics {
   std::int32_t in_flight = 0;
   std::uint64_t history_bytes = 0;
   std::optional<Time> history_kept_since;
+  Erasures erasures;  // of all time, including every erasure that has been acknowledged
   bool is_space_low = false;
   /// How far the wall clock is ahead of the engine's time. It is negative if the clock is behind.
   Duration clock_ahead;

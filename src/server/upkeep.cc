@@ -20,6 +20,14 @@ std::string BackupMarkPath(const Context& context) {
   return env::JoinPath(context.data->path(), "last-backup");
 }
 
+/// The store gets an erasure a moment after it was acknowledged, so the engine is asked too.
+std::optional<Time> PendingErasure(const Context& context) {
+  const bool has_engine = context.router == nullptr || context.router->is_serving();
+  const engine::Erasures latest =
+      has_engine ? context.engine->Metrics().erasures : engine::Erasures();
+  return engine::ReadPendingErasure(*context.store, latest).value_or(std::nullopt);
+}
+
 }  // namespace
 
 void RecordBackup(const Context& context) {
@@ -72,8 +80,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
     stats.has_started_empty = context.backup_schedule->has_started_empty();
   }
   if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
-  if (context.store != nullptr)
-    stats.erasure_pending_since = engine::ReadPendingErasure(*context.store).value_or(std::nullopt);
+  if (context.store != nullptr) stats.erasure_pending_since = PendingErasure(context);
   stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {
     stats.certificate_expiry["server"] = *tls->expiry();

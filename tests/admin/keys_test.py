@@ -75,6 +75,14 @@ class Erasure(KeysCase):
         self.addCleanup(customer.server.kill)
         customer.check_other_work()
 
+    def test_an_erasure_is_pending_from_the_moment_of_its_response(self):
+        self.serve("--virtual-time")
+        self.paused_queue("hooks")
+        self.call("POST", "/admin/v1/keys:erase", {"queue": HOOKS, "key": "first"})
+        await_sweeps(self.server, 1)  # so the next sweep is six hours away
+        self.call("POST", "/admin/v1/keys:erase", {"queue": HOOKS, "key": "second"})
+        self.assertGreater(metric(self.server, "sluice_erasure_pending_timestamp_seconds"), 0)
+
     def test_an_erasure_also_removes_the_copies_that_a_replay_makes_meanwhile(self):
         self.begin()
         self.sluice("queues", "pause", "hooks")

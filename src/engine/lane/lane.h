@@ -163,6 +163,7 @@ class Lane {
   /// Returns the number of commands handled since the process started.
   [[nodiscard]] std::uint64_t command_count() const { return command_count_; }
   [[nodiscard]] const TaskStats& task_stats() const { return tasks_.stats(); }
+  [[nodiscard]] const Erasures& erasures() const { return tasks_.erasures(); }
   [[nodiscard]] const MessageStats& message_stats() const { return messages_.stats(); }
   [[nodiscard]] std::size_t overlay_keys() const { return overlay_.key_count(); }
   [[nodiscard]] std::int32_t in_flight() const {

@@ -48,8 +48,7 @@ TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const La
 
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
-  SLUICE_ASSIGN_OR_RETURN(const Erasures erasures, ReadErasures(store));
-  erasure_count_ = erasures.count;
+  SLUICE_ASSIGN_OR_RETURN(erasures_, ReadErasures(store));
   ObserveFormat();
   machine_.Start(now());
   return history_.Recover(store);
@@ -253,7 +252,8 @@ void TaskLane::DropCopiesOfErased(AddTasks& add) {
 
 void TaskLane::CountErasure() {
   if (context_.host.format() < kFormatWithErasures) return;
-  context_.overlay.Put(std::string(store::kErasuresKey), EncodeErasures({++erasure_count_, now()}));
+  erasures_ = {erasures_.count + 1, now()};
+  context_.overlay.Put(std::string(store::kErasuresKey), EncodeErasures(erasures_));
 }
 
 void TaskLane::BeginList(const ListTasks& list, Done done) {

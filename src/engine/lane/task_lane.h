@@ -16,6 +16,7 @@
 #include "engine/lane/lane_stats.h"
 #include "engine/ledger/store_ledger.h"
 #include "engine/ledger/task_history.h"
+#include "engine/records/erasure_records.h"
 #include "engine/records/frame.h"
 
 namespace sluice::engine {
@@ -64,6 +65,7 @@ class TaskLane {
   [[nodiscard]] const core::TaskMachine& machine() const { return machine_; }
   [[nodiscard]] TaskHistory& history() { return history_; }
   [[nodiscard]] const TaskStats& stats() const { return stats_; }
+  [[nodiscard]] const Erasures& erasures() const { return erasures_; }
 
  private:
   class CommandRunner;
@@ -112,7 +114,7 @@ class TaskLane {
   core::Effects effects_;
   core::TaskMachine machine_;
   TaskHistory history_;
-  std::uint64_t erasure_count_ = 0;
+  Erasures erasures_;
   bool is_dispatching_ = true;
   bool is_stopping_ = false;
   TaskStats stats_;

@@ -38,8 +38,10 @@ StatusOr<ErasureProgress> ReadErasureProgress(const store::Store& store) {
       });
 }
 
-StatusOr<std::optional<Time>> ReadPendingErasure(const store::Store& store) {
-  SLUICE_ASSIGN_OR_RETURN(const Erasures erasures, ReadErasures(store));
+StatusOr<std::optional<Time>> ReadPendingErasure(const store::Store& store,
+                                                 const Erasures& latest) {
+  SLUICE_ASSIGN_OR_RETURN(const Erasures stored, ReadErasures(store));
+  const Erasures& erasures = latest.count > stored.count ? latest : stored;
   SLUICE_ASSIGN_OR_RETURN(const ErasureProgress progress, ReadErasureProgress(store));
   if (progress.swept_count >= erasures.count) return std::optional<Time>();
   return std::optional(progress.pending_since.value_or(erasures.last_time));

@@ -41,6 +41,8 @@ StatusOr<Erasures> ReadErasures(const store::Store& store);
 StatusOr<ErasureProgress> ReadErasureProgress(const store::Store& store);
 
 /// Returns the time of the oldest erasure whose bytes may still be on this node's disk, if any.
-StatusOr<std::optional<Time>> ReadPendingErasure(const store::Store& store);
+/// `latest` is the lane's record, which the store may not have yet.
+StatusOr<std::optional<Time>> ReadPendingErasure(const store::Store& store,
+                                                 const Erasures& latest = {});
 
 }  // namespace sluice::engine

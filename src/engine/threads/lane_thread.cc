@@ -196,6 +196,7 @@ void LaneThread::PublishMetrics() {
   metrics_.in_flight = lane_.in_flight();
   metrics_.history_bytes = lane_.history().bytes();
   metrics_.history_kept_since = lane_.history().KeptSince(lane_.now());
+  metrics_.erasures = lane_.erasures();
   metrics_.is_space_low = is_space_low_;
   metrics_.clock_ahead = lane_.time().clock_ahead();
 }
