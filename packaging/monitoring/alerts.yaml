@@ -106,6 +106,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} started empty beside backups of other data; if it has lost its disk, stop it and run sluice restore"
 
+      - alert: SluiceWorkMayBeMissing
+        expr: sluice_work_missing_timestamp_seconds > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} may lack work that a previous server accepted; see work_may_be_missing in its log"
+
       # This is for a daily `sluice backup` without backup.to. It ignores a node that has never written one.
       - alert: SluiceBackupOverdue
         expr: time() - (sluice_last_backup_timestamp_seconds > 0) > 26 * 3600 unless sluice_backup_failed

@@ -28,6 +28,7 @@
 #include "admin/whoami.h"
 #include "base/bucket_url.h"
 #include "base/text.h"
+#include "base/value_text.h"
 #include "front/access/entry_guard.h"
 #include "sluice/env/system.h"
 #include "telemetry/history.h"
@@ -407,6 +408,8 @@ void GetNodes(Context& api, const Request& /*request*/, const Respond& respond) 
           absl::ToDoubleSeconds(env::SystemClock().Now() - stats.upkeep.last_backup);
     }
     if (stats.upkeep.has_started_empty) group.started_empty = true;
+    if (const auto& since = stats.upkeep.work_missing_since)
+      group.work_missing_since = TimeText(*since);
     respond(OkResponse(responses::Nodes{.groups = {std::move(group)}}));
   });
 }

@@ -167,7 +167,11 @@ struct NodeGroup {
   std::string version;
   std::optional<double> backup_age_seconds;
   std::optional<bool> started_empty;
-  SLUICE_RESPONSE_FIELDS(shard, cluster, version, backup_age_seconds, started_empty);
+  /// The time from which the work of a previous server may be missing. It is present for a day
+  /// after a server with `backup.restore_if_empty` has found that.
+  std::optional<std::string> work_missing_since;
+  SLUICE_RESPONSE_FIELDS(shard, cluster, version, backup_age_seconds, started_empty,
+                         work_missing_since);
 };
 
 /// `nodes`

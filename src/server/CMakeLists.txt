@@ -10,8 +10,9 @@ sluice_library(sluice_server
     access_sources.cc
     applied_declarations.cc
     backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_pruner.cc backup/bucket_target.cc
-      backup/choice.cc backup/empty_start.cc backup/folder_target.cc backup/gcs_bucket.cc backup/generation.cc backup/manifest.cc
-      backup/restore.cc backup/outdated_data.cc backup/restore_at_start.cc backup/s3_bucket.cc backup/schedule.cc backup/verify.cc
+      backup/choice.cc backup/empty_start.cc backup/folder_target.cc backup/gcs_bucket.cc backup/generation.cc backup/held_engine.cc
+      backup/manifest.cc backup/restore.cc backup/outdated_data.cc backup/restore_at_start.cc backup/s3_bucket.cc backup/schedule.cc
+      backup/takeover.cc backup/verify.cc
     cluster_mark.cc
     copy_fetcher.cc
     data_directory.cc

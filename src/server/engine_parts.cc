@@ -26,8 +26,10 @@
 #include "front/tasks/service.h"
 #include "server/applied_declarations.h"
 #include "server/backup/empty_start.h"
+#include "server/backup/held_engine.h"
 #include "server/backup/restore_at_start.h"
 #include "server/backup/schedule.h"
+#include "server/backup/takeover.h"
 #include "server/cluster_mark.h"
 #include "server/declarations.h"
 #include "server/memory_engine.h"
@@ -84,16 +86,20 @@ StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
 
 /// A single server with backups restores them if its disk is empty, or notes that it has not. A
 /// cluster has its own rules for both.
-std::optional<Failure> CompareWithBackups(const Context& context) {
+std::optional<Failure> CompareWithBackups(Context& context) {
   const config::ServerOptions& options = context.options;
   env::FileSystem& files = *context.host.files;
   if (options.backup.to.empty() || options.cluster.is_on()) return std::nullopt;
+  // The file would be out of date by the time that the setting is used again.
+  if (!options.backup.restore_if_empty && !options.hold_deliveries)
+    IgnoreError(Takeover::Forget(files, options.data_dir), "at worst, it causes a false alert");
   if (context.data->HasData(files)) {
     // A copy that holds its deliveries writes no backups, so it may be as old as it likes.
     const bool must_be_newest = options.backup.restore_if_empty && !options.hold_deliveries;
     return must_be_newest ? RefuseOutdatedData(context) : std::nullopt;
   }
-  if (options.backup.restore_if_empty) return RestoreAtStart(context);
+  context.has_restored = options.backup.restore_if_empty;
+  if (context.has_restored) return RestoreAtStart(context);
   const Status status = EmptyStart::Record(files, options.data_dir, context.start_time);
   if (!status.ok()) return DataFailure(options.data_dir, status);
   return std::nullopt;
@@ -417,6 +423,19 @@ std::optional<Failure> JoinCluster(Context& context, PartObjects& objects) {
   context.router = membership->router();
   context.cluster_api = &membership->api();
   context.membership = objects.Own(std::move(membership));
+  return std::nullopt;
+}
+
+std::optional<Failure> BeginTakeover(Context& context, PartObjects& objects) {
+  context.client_engine = context.engine;
+  if (!context.options.backup.restore_if_empty) return std::nullopt;
+  WarnOfDefaultInterval(context.options.backup, *context.host.log);
+  BackupSchedule& schedule = *context.backup_schedule;
+  if (!context.options.hold_deliveries) return TakeOverAtStart(context, *schedule.takeover());
+  if (context.has_restored) {
+    context.client_engine = context.held_engine = objects.Make<HeldEngine>(
+        context.engine, [&schedule] { return schedule.TakeOverAndStart(); });
+  }
   return std::nullopt;
 }
 

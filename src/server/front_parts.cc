@@ -90,7 +90,7 @@ struct ApiServices {
 ApiServices MakeServices(const Context& context, PartObjects& objects) {
   const config::ServerOptions& options = context.options;
   front::CallAccess* const access = context.access == nullptr ? nullptr : context.access->calls();
-  const front::TasksDependencies tasks{context.engine,
+  const front::TasksDependencies tasks{context.client_engine,
                                        context.clock,
                                        context.faults,
                                        context.audit_log,
@@ -112,8 +112,8 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
   services.locations = objects.Make<front::LocationsService>(tasks, options.locations);
   services.operations = objects.Make<front::OperationsService>(tasks);
   services.pubsub = objects.Make<front::PubsubServices>(front::PubsubDependencies{
-      context.engine, context.clock, context.schema_worker, context.faults, context.audit_log,
-      ack_ids, pubsub, access, options.tokens_service_accounts});
+      context.client_engine, context.clock, context.schema_worker, context.faults,
+      context.audit_log, ack_ids, pubsub, access, options.tokens_service_accounts});
   services.jobs = objects.Make<front::JobsService>(tasks, context.schema_worker);
   services.projects = objects.Make<front::ProjectsService>(access);
   services.firebase =
@@ -162,7 +162,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
       objects.Make<admin::ResourceHistory>(admin::ResourceHistory::Dependencies{
           context.engine, context.worker, context.host.clock, context.clock});
   admin::HttpApi::Dependencies api;
-  api.engine = context.engine;
+  api.engine = context.client_engine;
   api.clock = context.clock;
   api.virtual_clock = context.virtual_clock;
   api.faults = context.faults;

@@ -52,6 +52,7 @@
 namespace sluice::server {
 
 class BackupSchedule;
+class HeldEngine;
 class Scrubber;
 
 /// What the process provides to a server.
@@ -93,6 +94,9 @@ struct Context {
   std::atomic<bool> has_tls_reload_failed = false;
 
   DataDirectory* data = nullptr;  // null with in_memory
+  /// Whether this process found the data directory empty, and filled it from the bucket. That is
+  /// also true if the bucket had no backup.
+  bool has_restored = false;
   /// The engine's dependencies, which the earlier parts fill in before the engine opens.
   engine::Engine::Dependencies* engine_dependencies = nullptr;
   /// The id of the cluster to which the data directory belongs, according to its marker file
@@ -135,6 +139,9 @@ struct Context {
   Scrubber* scrubber = nullptr;               // null without `store`
 
   engine::Engine* engine = nullptr;
+  /// What the APIs use. It is `held_engine` if that is set, and `engine` otherwise.
+  engine::Engine* client_engine = nullptr;
+  HeldEngine* held_engine = nullptr;      // null unless a held server has restored itself
   MemoryEngine* memory_engine = nullptr;  // the engine with in_memory, otherwise null
   env::VirtualClock::Registration clock_registration;
   Membership* membership = nullptr;  // these three are null without a cluster
@@ -155,6 +162,7 @@ struct Context {
   // only on a cluster's owner, which finishes its open client calls in the background.
   Duration attempts_grace = options.shutdown_grace;
   std::future<void> background_drain;
+  std::optional<Failure> stop_failure;
 };
 
 /// Applies the declared resources. In a cluster, a resource is left alone if the cluster has
@@ -173,6 +181,7 @@ std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects);
 std::optional<Failure> MakeWorkers(Context& context, PartObjects& objects);
 std::optional<Failure> OpenEngine(Context& context, PartObjects& objects);
 std::optional<Failure> JoinCluster(Context& context, PartObjects& objects);
+std::optional<Failure> BeginTakeover(Context& context, PartObjects& objects);
 
 // --- shard_parts.cc ---
 std::optional<Failure> JoinShards(Context& context, PartObjects& objects);

@@ -8,11 +8,13 @@
 #include <chrono>
 #include <future>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "config/messaging_rules.h"
 #include "server/applied_declarations.h"
+#include "server/backup/held_engine.h"
 #include "server/backup/schedule.h"
 #include "server/declarations.h"
 #include "server/parts.h"
@@ -53,15 +55,25 @@ std::optional<Failure> ApplyInitialDeclarations(Context& context, PartObjects& /
   return std::nullopt;
 }
 
+/// A restored copy that is being inspected must not replace the backups of the original.
+void WarnOfHeldBackups(const Context& context) {
+  std::string_view effect = "no backups are written";
+  if (context.has_restored) {
+    effect = "backups begin once a client changes something";
+  } else if (context.options.backup.restore_if_empty) {
+    effect = "changes exist only on this disk, until the server runs on it without hold_deliveries";
+  }
+  context.host.log->Warn("backups_held",
+                         {{"reason", "hold_deliveries is set"}, {"effect", effect}});
+}
+
 /// Starts what needs both the engine and the port.
 void BeginWork(Context& context) {
   context.history->Start();
   context.resource_history->Start();
   if (context.options.hold_deliveries) {
     context.host.log->Warn("deliveries_held", {{"effect", "no tasks or pushes are sent"}});
-    // A restored copy that is being inspected must not replace the backups of the original.
-    if (context.backup_schedule != nullptr)
-      context.host.log->Warn("backups_held", {{"reason", "hold_deliveries is set"}});
+    if (context.backup_schedule != nullptr) WarnOfHeldBackups(context);
     return;
   }
   context.engine->StartDispatch();
@@ -146,6 +158,7 @@ void StopEngine(Context& context) {
 }
 
 void StopWorkers(Context& context) {
+  if (context.held_engine != nullptr) context.held_engine->FinishReplies();
   if (context.backup_schedule != nullptr) context.backup_schedule->Stop();
   context.backup_worker->Stop();  // stopping the engine has aborted its backup
   context.schema_worker->Stop();  // passes its responses to the next one
@@ -172,7 +185,12 @@ void StopDispatchers(Context& context) {
 }
 
 void WriteLastBackup(Context& context) {
-  if (context.backup_schedule != nullptr) context.backup_schedule->WriteLast();
+  if (context.backup_schedule == nullptr) return;
+  const config::ServerOptions& options = context.options;
+  if (options.hold_deliveries && options.backup.restore_if_empty && !context.has_restored)
+    WarnOfHeldBackups(context);
+  if (const Status status = context.backup_schedule->WriteLast(); !status.ok())
+    context.stop_failure = {Failure::Kind::kOther, std::string(Message(status))};
 }
 
 void FlushEventLog(Context& context) {
@@ -213,6 +231,8 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       {.start = JoinShards},
       // Before the port opens, so that the first request finds the declared resources.
       {.start = ApplyInitialDeclarations},
+      // A disposable disk accepts no work before the bucket knows that this server has taken over.
+      {.start = BeginTakeover},
       {.start = MakeAdminApi},
       // Calls to the owner complete in the admin API, so the router is destroyed before it.
       {.is_enabled = is_node,

@@ -53,13 +53,17 @@ class Server {
   /// Stops the server. It accepts no new calls, and gives the calls and attempts in flight
   /// `shutdown_grace` to finish. Attempts that started during that time get up to one more second.
   /// Then everything is made durable, and a server outside a cluster writes a final backup if
-  /// backup.to is a bucket.
+  /// backup.to is a bucket. Returns a failure if work is left on a disposable disk because that
+  /// backup has failed.
   ///
   /// The owner of a cluster waits for its attempts first, and forwards its last calls to the next
   /// owner.
   ///
   /// Stop may be called again, but no other method may be called after it.
-  void Stop() { parts_.Stop(); }
+  std::optional<Failure> Stop() {
+    parts_.Stop();
+    return context_.stop_failure;
+  }
 
   [[nodiscard]] const std::vector<std::string>& addresses() const {
     return context_.port->addresses();

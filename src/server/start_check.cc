@@ -168,6 +168,7 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
   LogNotes(settings.config, compatibility, log);
   WarnOfUnlistedAccounts(settings.config, options, log);
   WarnOfBackupFolder(options.backup.to, files, log);
+  WarnOfDefaultInterval(options.backup, log);
 
   std::vector<Failure> failures;
   if (!options.in_memory) {

@@ -78,6 +78,8 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
     stats.backup_failed = context.backup_schedule->has_failed();
     stats.backup_removal_failed = context.backup_schedule->has_removal_failed();
     stats.has_started_empty = context.backup_schedule->has_started_empty();
+    if (const Takeover* takeover = context.backup_schedule->takeover())
+      stats.work_missing_since = takeover->ReportedLoss(context.clock->Now());
   }
   if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
   if (context.store != nullptr) stats.erasure_pending_since = PendingErasure(context);

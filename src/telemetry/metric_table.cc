@@ -63,6 +63,9 @@ const std::vector<MetricDescription>& MetricTable() {
        "1 if old backups could not be removed; absent without backup.to."},
       {"sluice_started_empty", kGauge, "0 or 1", "",
        "1 for a day after the server began without data beside other backups."},
+      {"sluice_work_missing_timestamp_seconds", kGauge, "seconds", "",
+       "Time from which a previous server's work may be missing, for a day after that was found; "
+       "otherwise 0."},
       {"sluice_data_damaged", kGauge, "0 or 1", "",
        "1 if data that this node still needs is damaged or missing on its disk."},
       {"sluice_erasure_pending_timestamp_seconds", kGauge, "seconds", "",

@@ -261,6 +261,8 @@ void AddUpkeep(const UpkeepStats& upkeep, Page* page) {
   if (upkeep.backup_removal_failed)
     page->Set("sluice_backup_removal_failed", *upkeep.backup_removal_failed ? 1 : 0);
   page->Set("sluice_started_empty", upkeep.has_started_empty ? 1 : 0);
+  page->Set("sluice_work_missing_timestamp_seconds",
+            Seconds(upkeep.work_missing_since.value_or(absl::UnixEpoch())));
   page->Set("sluice_data_damaged", upkeep.is_data_damaged ? 1 : 0);
   if (upkeep.erasure_pending_since)
     page->Set("sluice_erasure_pending_timestamp_seconds", Seconds(*upkeep.erasure_pending_since));

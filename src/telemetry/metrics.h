@@ -61,6 +61,7 @@ struct UpkeepStats {
   std::optional<bool> backup_failed;               // unset without scheduled backups
   std::optional<bool> backup_removal_failed = {};  // likewise
   bool has_started_empty = false;
+  std::optional<Time> work_missing_since = {};  // unset unless the restored data may lack work
   Time last_backup = absl::UnixEpoch();
   bool is_data_damaged = false;
   std::optional<Time> erasure_pending_since = {};  // unset if no erased data is left on the disk

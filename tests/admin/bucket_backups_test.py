@@ -11,6 +11,7 @@ import random
 import re
 import shutil
 import signal
+import statistics
 import threading
 import time
 import urllib.error
@@ -23,6 +24,8 @@ from pubsub import SOON, http_call, metric
 from server import Server, Target, wait_until
 
 ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
+RESTORE = "--backup-restore-if-empty"
+MISSING = "sluice_work_missing_timestamp_seconds"
 
 
 class BucketCase(CommandTest):
@@ -63,6 +66,16 @@ class BucketCase(CommandTest):
     def restore(self, name, *flags, code=0):
         return self.sluice("restore", self.store.url, name, *flags, code=code)
 
+    def forward(self, request):
+        """Passes a request on to the store, for a proxy."""
+        headers = {name: value for name, value in dict(request.headers).items() if name != "Expect"}
+        try:
+            response = OPENER.open(urllib.request.Request(self.store.origin + request.path, request.body or None, headers, method=request.method))
+        except urllib.error.HTTPError as error:
+            response = error
+        with response:
+            return response.status, {}, response.read()
+
     def manifests(self):
         return sorted(name for name in self.store.objects() if "/backups/" in name)
 
@@ -89,7 +102,9 @@ class BothStores:
         self.add_task("before the stop")
         self.server.stop()
         self.start("second", *flags)
-        self.assertEqual(self.bodies("q"), ["before the stop"])
+        self.assertEqual((self.bodies("q"), metric(self.server, MISSING)), (["before the stop"], 0))
+        self.server.kill()
+        self.assertGreater(metric(self.start("third", *flags), MISSING), 0)
 
     def test_a_restore_has_what_was_acknowledged_before_the_last_backup_began(self):
         seed = random.randrange(10**6)
@@ -172,6 +187,140 @@ class ObjectLock(BucketCase):
         self.restore("restored")
         self.start("restored")
         self.assertEqual(self.bodies("q"), list("01234"))
+
+    def test_moves_continue_a_locked_generation_and_a_crash_is_reported(self):
+        flags = "--backup-to", self.store.url, RESTORE
+        self.start("first", *flags)
+        self.paused_queue("q")
+        for number, (end, is_reported, generations) in enumerate([(Server.stop, False, 1), (Server.stop, False, 1), (Server.kill, True, 2), (Server.stop, False, 2)]):
+            self.add_task(str(number))
+            self.sluice("backup", self.store.url)
+            end(self.server)
+            self.assertNotIn("failed", self.server.whole_output())
+            self.start(f"disk-{number}", *flags)
+            self.sluice("backup", self.store.url)
+            self.assertEqual((metric(self.server, MISSING) > 0, len({name.split("/")[0] for name in self.manifests()})), (is_reported, generations))
+        self.assertEqual(self.bodies("q"), list("0123"))
+
+
+class Moves(BucketCase):
+    """A server moves from one empty disk to the next. A proxy makes the bucket fail."""
+
+    def setUp(self):
+        super().setUp()
+        self.is_down = lambda _request: False
+        self.proxy = self.enterContext(Target(lambda request: 503 if self.is_down(request) else self.forward(request))).url
+        self.disks = (f"disk-{number}" for number in itertools.count())
+        self.acknowledged = {}  # when each task was acknowledged, by its body
+        self.generation = None  # of the latest backup of a server that was meant to run
+
+    def start_on_empty_disk(self, *flags):
+        disk = next(self.disks)
+        arguments = disk, "--backup-to", self.store.url, RESTORE, "--backup-interval", "1h", *flags
+        try:
+            self.start(*arguments, AWS_ENDPOINT_URL=self.proxy, AWS_REGION="eu-north-1")
+        except AssertionError as refusal:
+            self.assertRegex(str(refusal), "(?s)ended with 2.*overlap in time")
+            self.restore(disk, "--from", self.generation)
+            self.start(*arguments[:6], AWS_ENDPOINT_URL=self.proxy, AWS_REGION="eu-north-1")
+
+    def write_tasks(self, server=None):
+        for _ in range(2):
+            body = os.urandom(8).hex()
+            self.assertEqual(self.add_task(body, server), 200)
+            self.acknowledged[body] = time.time()
+
+    def write_backup(self):
+        self.generation = self.call("POST", "/admin/v1/backup", {"dir": self.store.url})["dir"].split("/")[-3]
+
+    def stop_during_an_outage(self):
+        self.is_down = lambda _request: True
+        self.server.process.terminate()
+        wait_until(lambda: "last_backup_slow" in self.server.output(), SOON, self.server.output)
+
+    def move(self, kind, chance):
+        """Ends the server in this way, and starts its successor. Returns whether the server has stopped cleanly."""
+        if chance.random() < 0.5 or kind == "overlap":
+            self.write_backup()
+        self.write_tasks()
+        old = self.server
+        if kind == "overlap":
+            self.start_on_empty_disk()
+            self.write_tasks(old)
+            self.write_backup()
+            chance.choice([old.stop, old.kill])()
+            return False
+        if "outage" in kind:
+            self.stop_during_an_outage()
+        if kind in ("kill", "long outage"):
+            old.kill()
+        self.is_down = lambda _request: False
+        if kind == "short outage":
+            self.assertEqual(old.process.wait(SOON), 0)
+        elif kind not in ("kill", "long outage"):
+            old.stop()
+        self.generation = self.written()[-1].split("/")[0] if self.written() else self.generation
+        if "early kill" in kind:
+            self.is_down = lambda request: request.method == "PUT" and "/backups/0" in request.path.partition("/sluice-")[2]
+        if "early kill" in kind or "held" in kind:
+            self.start_on_empty_disk(*["--hold-deliveries"] * ("held" in kind))
+            self.check_loss()
+            self.write_tasks()
+            (self.server.kill if "early kill" in kind else self.server.stop)()
+            self.is_down = lambda _request: False
+            self.generation = self.written()[-1].split("/")[0] if self.written() else self.generation
+        self.start_on_empty_disk()
+        return kind in ("stop", "short outage", "held")
+
+    def check_loss(self):
+        """Returns whether a loss is reported. It must cover each missing task."""
+        since = metric(self.server, MISSING)
+        for body in set(self.acknowledged) - set(self.bodies("q")):
+            self.assertTrue(0 < since <= self.acknowledged.pop(body), self.server.output())
+        return since > 0
+
+    def test_each_acknowledged_task_survives_30_moves_or_its_loss_is_reported(self):
+        seed = int(os.environ.get("SLUICE_SEED", random.randrange(10**6)))
+        print(f"SLUICE_SEED={seed}")
+        chance = random.Random(seed)
+        kinds = ["stop"] * 3 + ["kill", "early kill", "short outage", "long outage", "overlap", "held", "held, early kill"]
+        self.start_on_empty_disk()
+        self.paused_queue("q")
+        self.write_backup()
+        for kind in chance.sample(kinds * 3, 30):
+            is_clean = self.move(kind, chance)
+            self.assertEqual(self.check_loss(), not is_clean, f"{kind}: {self.server.output()}")
+        self.assertGreater(len(self.acknowledged), 30)
+
+    def test_30_clean_moves_leave_no_more_in_the_bucket_than_a_server_that_stays(self):
+        def size(prefix):
+            return sum(size for name, size in self.store.objects().items() if name.startswith(prefix))
+        sizes, uploads = {}, []
+        for name in "stays", "moves":
+            url = f"{self.store.url}/{name}"
+            flags = "--virtual-time", "--backup-to", url, RESTORE, "--backup-interval", "1h"
+            self.start(name, *flags)
+            self.paused_queue("q")
+            for _ in range(20):
+                self.add_task(os.urandom(45_000).hex())
+            for number in range(30):
+                self.add_task(str(number))
+                if name == "moves":
+                    before = size(name)
+                    self.server.stop()
+                    self.start(f"disk-{number}", *flags)
+                    uploads.append(size(name) - before)
+            for by in ["24h"] * 8 + ["2h"]:
+                self.call("POST", "/admin/v1/time:advance", {"by": by})
+                self.call("POST", "/admin/v1/backup", {"dir": url})
+            self.assertEqual(len(self.tasks("q")), 50)
+            sizes[name] = size(name)
+            self.server.kill()
+        self.assertEqual(len({name.split("/")[1] for name in self.manifests() if name.startswith("moves")}), 1)
+        full_copy = sum(file["bytes"] for file in json.loads(self.store.call("GET", self.manifests()[-1]))["files"])
+        print("bytes", sizes, "full copy", full_copy, "uploads", uploads)
+        self.assertLessEqual(sizes["moves"], sizes["stays"] + full_copy)
+        self.assertLess(statistics.median(uploads), full_copy / 2)
 
 
 class S3(BothStores, BucketCase):
@@ -346,13 +495,7 @@ class S3(BothStores, BucketCase):
             with lock:
                 if status := next(failures):
                     return status, {}, b"<Error><Code>SlowDown</Code></Error>"
-            headers = {name: value for name, value in dict(request.headers).items() if name != "Expect"}
-            try:
-                response = OPENER.open(urllib.request.Request(self.store.origin + request.path, request.body or None, headers, method=request.method))
-            except urllib.error.HTTPError as error:
-                response = error
-            with response:
-                return response.status, {}, response.read()
+            return self.forward(request)
         proxy = self.enterContext(Target(forward)).url
         self.back_up(AWS_ENDPOINT_URL=proxy, AWS_REGION="eu-north-1")
         self.assertNotIn("backup_failed", self.server.whole_output())

@@ -4,6 +4,8 @@
 import base64
 import collections
 import concurrent.futures
+import datetime
+import hashlib
 import http.client
 import itertools
 import json
@@ -21,6 +23,8 @@ from pubsub import SOON, http_call, metric
 from server import Server, Target, wait_until
 
 RESTORE = "--backup-restore-if-empty"
+HOLD = "--hold-deliveries"
+MISSING = "sluice_work_missing_timestamp_seconds"
 DEBIAN_SERVICE = pathlib.Path(__file__).resolve().parents[2] / "packaging/debian/sluice.service"
 
 
@@ -54,6 +58,30 @@ class MockBucketCase(CommandTest):
         if after:
             self.call("POST", "/admin/v1/time:advance", {"by": after})
         return self.sluice("backup", self.bucket.url).stdout.split(self.bucket.url + "/")[1].strip()
+
+    def generations(self):
+        return {name.split("/")[0] for name in self.bucket.names("backups")}
+
+    def newest_manifest(self):
+        return json.loads(self.bucket.stored[self.bucket.names("backups")[-1]].content)
+
+    def replace_newest_manifest(self, manifest):
+        name = self.bucket.names("backups")[-1]
+        stored = self.bucket.stored.pop(name)
+        stored.content = json.dumps(manifest).encode()
+        self.bucket.stored[f"{name.rpartition('-')[0]}-{hashlib.sha256(stored.content).hexdigest()[:16]}.json"] = stored
+
+    def is_reported(self, server=None):
+        """Whether the server says that work may be missing. Its log, its metric and its API must agree."""
+        server = server or self.server
+        group = http_call(server, "GET", "/admin/v1/nodes")[1]["groups"][0]
+        is_reported = metric(server, MISSING) > 0
+        self.assertEqual(("work_missing_since" in group, "WARN work_may_be_missing" in server.whole_output()), (is_reported, is_reported))
+        return is_reported
+
+    def refuse_backups(self):
+        """Until `refuse` is replaced, a server can take over, but cannot complete a backup."""
+        self.bucket.refuse = lambda method, name: (403, "AccessDenied") if method == "PUT" and "/backups/" in name else None
 
     def restoring(self, name, *flags):
         """The words of a command that serves with the setting."""
@@ -119,7 +147,7 @@ class LastBackup(MockBucketCase):
             self.start("data")
 
     def test_a_stop_gives_up_in_time_on_a_bucket_that_does_not_respond(self):
-        servers = [self.start_with_task("s3", "--shutdown-grace", "0s", RESTORE)]
+        servers = [self.start_with_task("s3", "--shutdown-grace", "0s")]
         newest = re.search(r"-(\d{8}T\d{6})Z", self.back_up())[1]
         self.hold(lambda _method, _name: True)
         self.bucket.url = "gs://backups/sluice"
@@ -136,24 +164,210 @@ class LastBackup(MockBucketCase):
         grace = int(re.search(r"--shutdown-grace.*?default:? (\d+)s", self.sluice("serve", "--help").stdout, re.DOTALL | re.IGNORECASE)[1])
         self.assertGreater(int(re.search(r"TimeoutStopSec=(\d+)", DEBIAN_SERVICE.read_text())[1]), 2 * grace + 10)
 
-    def test_it_outlasts_errors_and_on_a_disposable_disk_a_slow_upload(self):
+    def test_on_a_disposable_disk_it_outlasts_an_outage_beyond_the_time_limit(self):
         self.start_with_task("first", "--shutdown-grace", "0s", RESTORE)
-        self.back_up()
-        self.add_task("late")
-        delays, errors = [3, 3], [(503, "SlowDown")] * 2
-        self.bucket.refuse = lambda method, _name: errors.pop() if errors else time.sleep(delays.pop()) if method == "PUT" and delays else None
+        back_at = time.monotonic() + 6
+        self.bucket.refuse = lambda _method, _name: (503, "SlowDown") if time.monotonic() < back_at else None
         self.server.stop()
-        self.assertIn("last_backup_slow", self.server.output())
+        self.assertRegex(self.server.output(), "WARN last_backup_slow .*SlowDown.*keeps trying until.*second signal")
         self.start("second", RESTORE)
-        self.assertEqual(self.bodies("q"), ["first", "late"])
+        self.assertEqual((self.bodies("q"), self.is_reported()), (["first"], False))
 
-    def test_a_copy_that_holds_its_deliveries_writes_none(self):
-        self.start_with_task("original").stop()
+    def test_on_a_disposable_disk_a_second_signal_or_a_refusal_ends_it_with_an_error(self):
+        self.start_with_task("data", RESTORE)
+        self.hold(lambda _method, _name: True)
+        self.server.process.terminate()
+        wait_until(lambda: "last_backup_slow" in self.server.output(), SOON, self.server.output)
+        self.server.process.terminate()
+        self.assertEqual(self.server.process.wait(SOON), 1)
+        self.refuse_backups()
+        for flags, code in ([RESTORE], 1), ([], 0):
+            self.start("data", *flags).process.terminate()
+            self.assertEqual(self.server.process.wait(SOON), code)
+        self.assertEqual(self.server.whole_output().count("ERROR last_backup_failed"), 2)
+        self.assertRegex(self.server.whole_output(), "sluice: the last backup failed, .* is only in .*AccessDenied")
+
+
+class HeldServer(MockBucketCase):
+    def setUp(self):
+        super().setUp()
+        self.start_with_task("original", RESTORE, "--topics", "orders:billing")
+        self.sluice("publish", "orders", "hello")
+        self.server.stop()
+
+    def test_a_copy_that_is_only_read_leaves_no_trace(self):
         before = dict(self.bucket.stored)
-        self.start("copy", RESTORE, "--hold-deliveries")
+        self.start("copy", RESTORE, HOLD, "--queues", "declared")
         self.assertEqual(self.bodies("q"), ["original"])
+        for words in ("queues", "list"), ("keys", "list", "q"), ("explain", "queues/q"), ("tasks", "export", "q"), ("subscriptions", "list"), ("jobs", "list"):
+            self.sluice(*words)
+        self.assertTrue(self.call("POST", "/v1/projects/local/subscriptions/billing:pull", {"maxMessages": 1})["receivedMessages"])
+        self.assertEqual(http_call(self.server, "POST", f"/v2/{QUEUES}", {"name": f"{QUEUES}/q"})[0], 409)
+        self.assertIn("nothing has changed", self.sluice("backup", self.bucket.url, code=1).stderr)
+        self.assertFalse(self.is_reported())
         self.server.stop()
         self.assertEqual(self.bucket.stored, before)
+
+    def test_each_kind_of_change_survives_the_restart_that_ends_the_hold(self):
+        def acknowledge():
+            [message] = self.call("POST", "/v1/projects/local/subscriptions/billing:pull", {"maxMessages": 1})["receivedMessages"]
+            self.call("POST", "/v1/projects/local/subscriptions/billing:acknowledge", {"ackIds": [message["ackId"]]})
+        for number, change in enumerate([
+                lambda: self.sluice("tasks", "create", "q", NOWHERE, "--header", "Sluice-Key: acme"), lambda: self.add_task("held"),
+                lambda: self.sluice("keys", "erase", "q", "acme", "--yes"), acknowledge]):
+            self.start(f"held-{number}", RESTORE, HOLD)
+            change()
+            self.back_up()
+            self.server.stop()
+        self.start("next", RESTORE)
+        self.assertEqual((self.bodies("q"), self.backlog("billing")), (["held", "original"], 0))
+        self.assertEqual((self.is_reported(), len(self.generations())), (False, 1))
+
+    def test_a_change_is_acknowledged_only_once_a_successor_would_miss_it(self):
+        self.start("held", RESTORE, HOLD)
+        self.bucket.refuse = lambda method, _name: (403, "AccessDenied") if method == "PUT" else None
+        task = {"task": {"name": f"{QUEUES}/q/tasks/a", "httpRequest": {"url": NOWHERE}}}
+        for _ in range(2):
+            status, response = http_call(self.server, "POST", f"/v2/{QUEUES}/q/tasks", task)
+            self.assertEqual(status, 503)
+            self.assertRegex(response["error"]["message"], "cannot record .* takes over.*AccessDenied")
+        self.refuse_backups()
+        self.assertEqual(self.add_task("held"), 200)
+        self.server.kill()
+        self.start("next", RESTORE)
+        self.assertTrue(self.is_reported())
+
+    def test_any_other_held_server_writes_nothing_and_warns_at_its_start_and_stop(self):
+        self.sluice("restore", self.bucket.url, "by-hand")
+        before = dict(self.bucket.stored)
+        for name in "by-hand", "original":
+            self.start(name, RESTORE, HOLD)
+            self.assertEqual(self.add_task("held"), 200)
+            self.server.stop()
+            self.assertRegex(self.server.output(), "(?s)backups_held .*only on this disk.* stopping .*backups_held .*only on this disk")
+        self.assertEqual(self.bucket.stored, before)
+
+
+class Succession(MockBucketCase):
+    def test_a_crash_is_reported_for_a_day_with_the_time_of_the_backup(self):
+        self.start_with_task("first", RESTORE)
+        backup_time = json.loads(self.bucket.stored[self.back_up()].content)["time"]
+        self.server.kill()
+        [old] = self.generations()
+        for _ in range(2):  # a restart on the same disk does not end the report
+            self.start("second", RESTORE, "--virtual-time")
+            self.assertTrue(self.is_reported())
+            self.back_up()
+            self.server.stop()
+        self.assertEqual(re.findall(r"work_may_be_missing since=(\S*)", self.server.whole_output()), [backup_time])
+        self.assertRegex(self.server.whole_output(), f"other_generations_kept .*generations={old} ")
+        self.assertEqual(len(self.generations()), 2)
+        self.start("second", RESTORE, "--virtual-time")
+        for by, expected in ("23h", datetime.datetime.fromisoformat(backup_time).timestamp()), ("1h", 0):
+            self.call("POST", "/admin/v1/time:advance", {"by": by})
+            self.assertAlmostEqual(metric(self.server, MISSING), expected, delta=1)
+
+    def test_a_server_that_is_killed_before_its_first_backup_is_reported(self):
+        def crash_early(name, successor):
+            self.refuse_backups()
+            self.start(name, RESTORE).kill()
+            self.bucket.refuse = lambda _method, _name: None
+            self.assertTrue(self.is_reported(self.start(successor, RESTORE)), successor)
+            self.server.stop()
+        crash_early("without-backups", "a")
+        crash_early("restored", "b")
+        crash_early("b", "c")
+        self.start("d", RESTORE).stop()
+        crash_early("replacement", "d")
+        self.assertFalse(self.is_reported(self.start("e", RESTORE)))
+
+    def test_a_restore_by_hand_reports_a_crash_unless_an_earlier_backup_was_chosen(self):
+        self.start_with_task("first", RESTORE, "--virtual-time")
+        earlier = self.back_up()
+        self.back_up("1m")
+        self.server.kill()
+        self.refuse_backups()
+        for name, source, expected in ("earlier", f"{self.bucket.url}/{earlier}", False), ("newest", self.bucket.url, True):
+            self.sluice("restore", source, name)
+            self.assertEqual(self.is_reported(self.start(name, RESTORE)), expected)
+
+    def test_a_server_without_the_setting_shows_whether_it_has_stopped(self):
+        self.start_with_task("first", RESTORE).stop()
+        self.start("first").stop()
+        self.assertFalse(self.is_reported(self.start("second", RESTORE)))
+        self.server.stop()
+        count = self.server.whole_output().count("backup_written")
+        self.start("second")
+        wait_until(lambda: self.server.whole_output().count("backup_written") > count, SOON, self.server.output)
+        self.server.kill()
+        self.assertTrue(self.is_reported(self.start("third", RESTORE)))
+
+    def test_a_backup_of_an_earlier_release_raises_no_alert_but_its_successor_does(self):
+        self.start_with_task("first", RESTORE).stop()
+        self.replace_newest_manifest({key: value for key, value in self.newest_manifest().items() if key not in ("last", "takeover")})
+        self.refuse_backups()
+        for name, expected in ("second", False), ("third", True):
+            self.assertEqual(self.is_reported(self.start(name, RESTORE)), expected)
+            self.server.kill()
+
+    def test_two_servers_that_start_at_the_same_moment_never_share_a_generation(self):
+        self.start_with_task("first", RESTORE).stop()
+        [original], before = self.generations(), set(self.bucket.names("backups"))
+        both = threading.Barrier(2, timeout=SOON)
+
+        def add_records_together(method, name):
+            if method == "PUT" and name.startswith("takeovers/"):
+                both.wait()
+        self.bucket.refuse = add_records_together
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            servers = list(pool.map(lambda name: self.start(name, RESTORE), "ab"))
+        self.assertTrue(any(map(self.is_reported, servers)))
+        generations = {}
+        for name, self.server in zip("ab", servers, strict=True):
+            self.add_task(name)
+            generations[name] = self.call("POST", "/admin/v1/backup", {"dir": self.bucket.url})["dir"].split("/")[-3]
+            self.assertEqual(generations[name] != original, self.is_reported())
+        self.assertLessEqual(before, set(self.bucket.stored))
+        for name, generation in generations.items():
+            self.sluice("restore", self.bucket.url, f"from-{name}", "--from", generation)
+            self.start(f"from-{name}", HOLD)
+            self.assertEqual(self.bodies("q"), [name, "first"])
+
+    def test_an_empty_disk_accepts_no_work_before_the_record_but_a_disk_with_data_starts(self):
+        self.start_with_task("first", RESTORE).stop()
+        self.bucket.refuse = lambda method, _name: (403, "AccessDenied") if method == "PUT" else None
+        self.assertRegex(self.sluice(*self.restoring("second"), code=1).stderr, "cannot record .* takes over.*AccessDenied")
+        self.assertIn("WARN takeover_not_recorded", self.start("first", RESTORE).output())
+        self.bucket.refuse = lambda _method, _name: None
+        self.server.stop()
+        self.bucket.refuse = lambda method, _name: (503, "SlowDown") if method == "PUT" else None
+        process = self.spawn(*self.restoring("third"))
+        self.wait_for("restore_waiting")
+        process.terminate()
+        self.assertEqual(process.wait(SOON), 0)
+        self.assertNotIn(" ready ", self.read("out"))
+
+    def test_a_start_that_fails_raises_no_alert(self):
+        self.start_with_task("first", RESTORE).stop()
+        self.sluice("serve", "--listen", self.bucket.target.url.removeprefix("http://"), *self.restoring("second")[3:], code=1)
+        self.assertFalse(self.is_reported(self.start("third", RESTORE)))
+
+    def test_moves_need_no_object_to_be_deleted_or_replaced(self):
+        self.bucket.refuse = lambda method, name: (403, "AccessDenied") if method != "GET" and name in self.bucket.stored else None
+        self.start_with_task("first", RESTORE)
+        for number, (end, expected) in enumerate([(Server.stop, False), (Server.stop, False), (Server.kill, True), (Server.stop, False)]):
+            self.back_up()
+            end(self.server)
+            self.assertEqual(self.is_reported(self.start(f"disk-{number}", RESTORE)), expected)
+        self.bucket.refuse = lambda _method, _name: None
+        self.back_up()
+        self.assertEqual((len(self.generations()), sum(name.startswith("takeovers/") for name in self.bucket.stored)), (2, 1))
+
+    def test_the_default_interval_is_warned_of(self):
+        for name, flags, expected in ("a", [RESTORE], True), ("b", [RESTORE, "--backup-interval", "24h"], False), ("c", [], False):
+            self.assertEqual("backup_interval_unset" in self.sluice("serve", "--check", "--backup-to", self.bucket.url, *flags).stderr, expected)
+            self.assertEqual("backup_interval_unset" in self.start(name, *flags).output(), expected)
+            self.server.stop()
 
 
 class RestoreIfEmpty(MockBucketCase):
@@ -242,7 +456,8 @@ class RestoreIfEmpty(MockBucketCase):
     def test_it_refuses_to_choose_between_copies_that_ran_at_once(self):
         original = self.start_with_task("original")
         generation = self.back_up().split("/")[0]
-        self.start("copy", RESTORE).stop()
+        self.assertTrue(self.is_reported(self.start("copy", RESTORE)))
+        self.server.stop()
         original.stop()
         self.assertRegex(self.sluice(*self.restoring("next"), code=2).stderr, f"overlap.*sluice restore --from.*{generation}")
         self.sluice("restore", self.bucket.url, "next", code=2)
@@ -292,6 +507,26 @@ class History(MockBucketCase):
             firsts.setdefault(name.rpartition("/")[2][11:22], name)
         self.assertLessEqual(set(list(firsts.values())[-25:]), set(self.bucket.names("backups")))
         self.assertLessEqual(len(hours), 25 + 2 + 1, "with two daily backups and the newest one")
+
+    def test_a_server_that_moves_more_than_once_an_hour_still_deletes_pieces(self):
+        flags = RESTORE, "--virtual-time", "--backup-keep", "1"
+        self.start_with_task("first", *flags)
+        for _ in range(3):
+            self.add_task("x")
+            self.back_up()
+        self.back_up()
+        self.server.stop()
+        unneeded = self.newest_manifest()["unneeded"]
+        earlier = datetime.datetime.now(datetime.UTC) - datetime.timedelta(minutes=40)
+        self.replace_newest_manifest({**self.newest_manifest(), "unneeded": dict.fromkeys(unneeded, earlier.isoformat())})
+        self.start("second", *flags)
+
+        def left_after_a_backup():
+            self.back_up()
+            return set(unneeded) & {name.rpartition("/")[2] for name in self.bucket.names("pieces")}
+        self.assertEqual(left_after_a_backup(), set(unneeded))
+        self.call("POST", "/admin/v1/time:advance", {"by": "30m"})
+        wait_until(lambda: not left_after_a_backup(), SOON, self.server.output)
 
     def test_a_retention_policy_delays_removals_without_failing_a_backup(self):
         self.start_with_task("data", "--virtual-time", "--backup-keep", "1")

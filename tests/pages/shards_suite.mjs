@@ -62,13 +62,14 @@ test('the page of the nodes shows roles, lag and the age of the backup', async (
   await tab.checkAccessibility();
 });
 
-test('a banner names a shard that started empty beside other backups', async () => {
+test('banners name a shard that started empty, or may be missing work', async () => {
   const tab = await open('#/queues');
-  await tab.page.route('**/admin/v1/nodes', (route) => route.fulfill({json: {groups: [{shard: 'shop', version: '1.0', started_empty: true}]}}));
+  await tab.page.route('**/admin/v1/nodes', (route) => route.fulfill({json: {groups: [{shard: 'shop', version: '1.0', started_empty: true, work_missing_since: '2027-01-04T02:00:00Z'}]}}));
   await tab.page.route('**/admin/v1/shards', (route) => route.fulfill({json: {shards: []}}));
   for (const hash of ['#/', '#/nodes']) {
     await tab.go(hash);
     await tab.says('The shard shop started without any data');
+    await tab.says('The shard shop may be missing work');
     assert.ok(!(await tab.text()).includes(HEALTHY), hash);
   }
   await tab.checkAccessibility();

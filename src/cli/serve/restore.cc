@@ -219,8 +219,10 @@ CommandResult RestoreCommand::Run() const {
     return ExitCode::kDataDamaged;
   }
   SLUICE_RETURN_IF_ERROR(status);
-  if (!dir_.empty() && BucketUrl::IsMeant(source_))
-    SLUICE_RETURN_IF_ERROR(server::RecordRestore(files, dir_, backup, listed));
+  if (!dir_.empty() && BucketUrl::IsMeant(source_)) {
+    SLUICE_ASSIGN_OR_RETURN(const server::Manifest manifest, archive->ManifestOf(backup));
+    SLUICE_RETURN_IF_ERROR(server::RecordRestore(files, dir_, backup, manifest, listed));
+  }
   if (only_verifies_) {
     PrintLine("verified {}", name);
   } else {

@@ -275,7 +275,7 @@ ExitCode Serve(const FlagValues& flags) {
     PrintReady(options, server);
   }
   log.Info("stopping", {{"grace", absl::FormatDuration(options.shutdown_grace)}});
-  server.Stop();
+  if (const auto failure = server.Stop()) return FailServer(*failure);
   log.Info("stopped");
   return event == Event::kRestart ? process.ReturnAsStandby(process.restart_reason())
                                   : ExitCode::kOk;

@@ -5,7 +5,7 @@ import {get, notLoaded, optional, rows} from './api.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
-import {capitalised, counted, span} from './text.js';
+import {capitalised, counted, date, span} from './text.js';
 import {badge, card, heading, table} from './widgets.js';
 
 /** @type {Record<string, Parameters<typeof badge>>} */
@@ -29,22 +29,30 @@ function backupState({cluster, backup_age_seconds}) {
   );
 }
 
-/** @param {Admin.NodeGroup} group */
-export const startedEmptyBanner = ({shard, started_empty}) =>
-  started_empty &&
-  h(
-    'p',
-    {class: 'banner warn'},
-    icon('alert'),
-    h(
-      'span',
-      {},
-      `${shard ? `The shard ${shard}` : 'This server'} started without any data within the last day, although backups of earlier data exist. `,
+/**
+ * The warnings that a server's data may be incomplete.
+ * @param {Admin.NodeGroup} group
+ */
+export function lossBanners({shard, started_empty, work_missing_since}) {
+  const server = shard ? `The shard ${shard}` : 'This server';
+  const texts = [];
+  if (started_empty) {
+    texts.push([
+      `${server} started without any data within the last day, although backups of earlier data exist. `,
       'If it has lost its disk, stop it and run ',
       h('code', {}, 'sluice restore'),
       '.',
-    ),
-  );
+    ]);
+  }
+  if (work_missing_since) {
+    texts.push([
+      `${server} may be missing work that was accepted since ${date(work_missing_since)}. `,
+      'The previous server crashed, could not reach the bucket, or is still running. ',
+      'Stop it if it is, and send that work again.',
+    ]);
+  }
+  return texts.map((text) => h('p', {class: 'banner warn'}, icon('alert'), h('span', {}, text)));
+}
 
 /** @param {Admin.ClusterNode} node */
 const nodeRow = ({address, state, behind, version, activity, differences}) => ({
@@ -68,7 +76,7 @@ function groupCard(group, shard) {
   const single = {key: '', cells: [shard?.nodes[0]?.address ?? location.host, badge('Single server', 'good'), '–', version]};
   const refusal = shard?.nodes.find((node) => node.version !== undefined)?.problem;
   return [
-    startedEmptyBanner(group),
+    lossBanners(group),
     [cluster?.problem, refusal ?? shard?.problem].map((text) => text && errorView(`${title}: ${text}.`)),
     card(
       title,

@@ -9,7 +9,7 @@ import {icon} from './icons.js';
 import {listTopics} from './lists.js';
 import {address, cache} from './live.js';
 import {lossesCard, withoutRedriven} from './losses.js';
-import {startedEmptyBanner} from './nodes.js';
+import {lossBanners} from './nodes.js';
 import {may} from './permissions.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
@@ -99,13 +99,13 @@ class Overview {
   isEmpty = false;
   isPartial = false;
   /** @type {Admin.NodeGroup[]} */
-  startedEmpty = [];
+  groups = [];
   /** @type {ReturnType<typeof cache<Admin.Nodes>>} */
   cachedNodes = cache(NODES_MS);
 
   async loadNodes() {
     const {groups} = await this.cachedNodes('', () => optional(get('/admin/v1/nodes')));
-    this.startedEmpty = rows(groups).filter((group) => group.started_empty);
+    this.groups = rows(groups);
   }
 
   async load() {
@@ -135,7 +135,7 @@ class Overview {
   }
 
   view() {
-    const banners = this.startedEmpty.map(startedEmptyBanner);
+    const banners = this.groups.flatMap(lossBanners);
     if (this.isEmpty) return [banners, welcome()];
     const {queues, subscriptions, attention} = this;
     const losses = withoutRedriven([queues.losses, subscriptions.losses].flatMap(rows));

@@ -169,7 +169,7 @@ StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup, AcceptDam
     SLUICE_RETURN_IF_ERROR(source.status());
     return OpenedBackup{*std::move(source), ReadClusterMark(files_, backup.place)};
   }
-  SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(*bucket_, backup.manifest));
+  SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ManifestOf(backup));
   const ClusterMark mark = manifest.mark;
   return OpenedBackup{
       std::make_unique<BucketCopy>(*bucket_, backup.series, std::move(manifest), std::move(accept)),
@@ -178,13 +178,13 @@ StatusOr<OpenedBackup> BackupArchive::Read(const StoredBackup& backup, AcceptDam
 
 std::optional<Time> BackupArchive::ExactTimeOf(const StoredBackup& backup) const {
   if (backup.manifest.empty()) return std::nullopt;
-  const StatusOr<Manifest> manifest = ReadManifest(*bucket_, backup.manifest);
+  const StatusOr<Manifest> manifest = ManifestOf(backup);
   return manifest.ok() ? std::optional(manifest->time) : std::nullopt;
 }
 
 StatusOr<std::string> BackupArchive::ClusterNameOf(const StoredBackup& backup) const {
   if (!backup.manifest.empty()) {
-    SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ReadManifest(*bucket_, backup.manifest));
+    SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ManifestOf(backup));
     return std::move(manifest.cluster_name);
   }
   if (ReadClusterMark(files_, backup.place).cluster_id == 0) return "";

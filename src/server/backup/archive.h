@@ -32,6 +32,11 @@ struct StoredBackup {
   std::string manifest;
   /// The time at which the bucket got the manifest, by the bucket's clock. The epoch if unknown.
   Time written_at = {};
+
+  /// Returns nullopt for a backup in a plain folder.
+  [[nodiscard]] std::optional<ManifestName> manifest_name() const {
+    return ManifestName::Parse(std::string_view(manifest).substr(manifest.rfind('/') + 1));
+  }
 };
 
 struct OpenedBackup {
@@ -68,6 +73,10 @@ class BackupArchive {
   [[nodiscard]] StatusOr<std::vector<StoredBackup>> List(std::uint64_t cluster_id = 0) const;
   [[nodiscard]] StatusOr<OpenedBackup> Read(const StoredBackup& backup,
                                             AcceptDamage accept = nullptr) const;
+  /// Requires: the backup has a manifest.
+  [[nodiscard]] StatusOr<Manifest> ManifestOf(const StoredBackup& backup) const {
+    return ReadManifest(*bucket_, backup.manifest);
+  }
   /// Returns the backup's time from its manifest, including the fraction of a second that the name
   /// lacks. Returns nullopt if there is no manifest or it cannot be read.
   [[nodiscard]] std::optional<Time> ExactTimeOf(const StoredBackup& backup) const;

@@ -4,6 +4,7 @@
 #include <absl/time/civil_time.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/status.h"
 #include "server/backup/archive.h"
@@ -15,6 +16,8 @@ namespace {
 constexpr Duration kPieceGrace = absl::Hours(1);
 constexpr Duration kHourlyBackupSpan = absl::Hours(24);
 constexpr Duration kDailyBackupSpan = absl::Hours(7 * 24);
+/// Keeps the last manifest small. Further pieces begin their grace period again.
+constexpr std::ptrdiff_t kUnneededPassedOnMax = 5000;
 
 // These limit the requests of one round, so that it does not delay the next backup.
 constexpr std::size_t kDeletionsPerRound = 2000;
@@ -90,6 +93,11 @@ void BucketPruner::Note(const ManifestName& name, const Manifest& manifest) {
       unneeded_since_.erase(digest);
     }
   }
+}
+
+std::map<std::string, Time> BucketPruner::UnneededPieces() const {
+  const auto count = std::min(std::ssize(unneeded_since_), kUnneededPassedOnMax);
+  return {unneeded_since_.begin(), std::next(unneeded_since_.begin(), count)};
 }
 
 Status BucketPruner::Prune(const std::vector<ManifestName>& manifests,

@@ -34,6 +34,11 @@ class BucketPruner {
   /// Records which pieces a backup needs, so that Prune does not have to download its manifest.
   void Note(const ManifestName& name, const Manifest& manifest);
 
+  /// These two pass the grace periods of unneeded pieces on to the next process, through the last
+  /// backup. Otherwise a server that restarts every half hour would never delete a piece.
+  [[nodiscard]] std::map<std::string, Time> UnneededPieces() const;
+  void ContinueGrace(const Manifest& last) { unneeded_since_ = last.unneeded; }
+
   /// Runs one round of deletions, and returns the first error. `manifests` (oldest first) and
   /// `pieces` list what the bucket currently has.
   Status Prune(const std::vector<ManifestName>& manifests,
@@ -65,8 +70,8 @@ class BucketPruner {
   std::set<std::string> noted_;              // the names of the manifests that `usage_` covers
   std::map<std::string, UsageRange> usage_;  // by piece
   /// For each unused piece, the time at which it was first found to be unused. The piece is deleted
-  /// only after a grace period, because a restore may still be downloading it. These times are not
-  /// stored, so a restart begins the grace period again.
+  /// only after a grace period, because a restore may still be downloading it. A crash begins the
+  /// grace period again.
   std::map<std::string, Time> unneeded_since_;
 };
 

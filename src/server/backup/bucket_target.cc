@@ -3,6 +3,8 @@
 // Scheduled backups in a bucket. A backup is staged as hard links and verified. Then the pieces
 // that the bucket lacks are uploaded, and its manifest last.
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -30,10 +32,9 @@ class BucketTarget final : public BackupTarget {
 
   StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) override {
     if (bucket_ == nullptr) {
-      const auto is_cancelled = [this] { return !CheckMayContinue().ok(); };
-      const auto keeps_trying = [this](Duration) { return parts_.is_last(); };
-      SLUICE_ASSIGN_OR_RETURN(
-          bucket_, OpenBucket(url_, {.is_cancelled = is_cancelled, .keeps_trying = keeps_trying}));
+      BucketOptions options = parts_.retries;
+      options.is_cancelled = [this] { return !CheckMayContinue().ok(); };
+      SLUICE_ASSIGN_OR_RETURN(bucket_, OpenBucket(url_, std::move(options)));
       generation_ = mark.cluster_id == 0
                         ? Generation::Load(files_, data_dir_, series_, now)
                         : Generation{series_ + GenerationSuffixOf(mark.cluster_id)};
@@ -67,6 +68,11 @@ class BucketTarget final : public BackupTarget {
     const auto is_stored = [this](const Manifest::File& file) {
       return IsStored(file, file.pieces.size());
     };
+    // While the last backup of a stop is the newest, a restore takes it for all the work there is.
+    if (newest->is_last.value_or(false)) {
+      pruner_->ContinueGrace(*newest);
+      return std::nullopt;
+    }
     if (newest->mark != mark || !std::ranges::all_of(newest->files, is_stored)) return std::nullopt;
     return manifests_.back().time;
   }
@@ -76,7 +82,13 @@ class BucketTarget final : public BackupTarget {
     if (mark.cluster_id == 0 && !generation_.last)
       SLUICE_RETURN_IF_ERROR(generation_.Save(files_, data_dir_));
     Manifest manifest{now, mark, {}};
-    if (mark.cluster_id != 0) manifest.cluster_name = parts_.context.options.cluster.name;
+    if (mark.cluster_id != 0) {
+      manifest.cluster_name = parts_.context.options.cluster.name;
+    } else {
+      manifest.is_last = parts_.is_last();
+    }
+    if (parts_.is_last()) manifest.unneeded = pruner_->UnneededPieces();
+    if (parts_.takeover != nullptr) manifest.takeover = parts_.takeover->name();
     const Status uploaded = UploadFiles(&manifest);
     const Status allowed = CheckMayContinue();
     held_.clear();
@@ -96,9 +108,30 @@ class BucketTarget final : public BackupTarget {
     return env::JoinPath(url_, path);
   }
 
-  Status Prune() override { return pruner_->Prune(manifests_, stored_); }
+  Status Prune() override {
+    if (logged_beside_ != generation_.name && LogOtherGenerations().ok())
+      logged_beside_ = generation_.name;
+    return pruner_->Prune(manifests_, stored_);
+  }
 
  private:
+  /// No server deletes another generation, because it may hold the only copy of some work.
+  Status LogOtherGenerations() {
+    const BackupWriter own = BackupWriter::Of(generation_.name);
+    if (own.is_cluster) return {};
+    SLUICE_ASSIGN_OR_RETURN(Bucket::Listing top, bucket_->List(""));
+    std::erase_if(top.folders, [&](const std::string& name) {
+      const BackupWriter other = BackupWriter::Of(name);
+      return name == generation_.name || other.data != own.data || other.shard != own.shard;
+    });
+    if (top.folders.empty()) return {};
+    log_.Info("other_generations_kept",
+              {{"dir", url_},
+               {"generations", fmt::format("{}", fmt::join(top.folders, ","))},
+               {"advice", "delete these folders once you no longer need their backups"}});
+    return {};
+  }
+
   static std::vector<std::string> PiecesOf(const Manifest& manifest) {
     std::vector<std::string> pieces;
     for (const Manifest::File& file : manifest.files)
@@ -148,10 +181,7 @@ class BucketTarget final : public BackupTarget {
         unchanged.insert(file.name);
       }
     }
-    const auto pace = [this](std::uint64_t) {
-      parts_.on_progress();
-      return parts_.check_running();
-    };
+    const auto pace = [this](std::uint64_t) { return parts_.check_running(); };
     SLUICE_RETURN_IF_ERROR(VerifyBackup(files_, staging_, pace, unchanged));
     for (const engine::BackupFile& each : files) {
       Manifest::File file{each.name, each.bytes};
@@ -193,7 +223,6 @@ class BucketTarget final : public BackupTarget {
             PutOnce(generation_.name + kPiecesFolder + digest, digest, std::move(piece)));
         stored_[digest] = {bytes, absl::UnixEpoch()};
       }
-      parts_.on_progress();
     }
     return {};
   }
@@ -218,6 +247,7 @@ class BucketTarget final : public BackupTarget {
   std::unique_ptr<Bucket> bucket_;
   Generation generation_;
   std::optional<BucketPruner> pruner_;
+  std::string logged_beside_;  // the generation for which the other ones were logged
 
   std::vector<ManifestName> manifests_;           // in the bucket, oldest first
   std::map<std::string, Bucket::Object> stored_;  // the pieces in the bucket

@@ -75,6 +75,13 @@ Status Generation::Forget(env::FileSystem& files, const std::string& dir) {
   return absl::IsNotFound(status) ? Status() : status;
 }
 
+Status Generation::Leave(env::FileSystem& files, const std::string& dir, Time now) {
+  std::optional<Generation> stored = ReadStored(files, dir);
+  if (!stored) return {};
+  stored->name = Begin(std::string(SeriesOfGeneration(stored->name)), now).name;
+  return stored->Save(files, dir);
+}
+
 Status Generation::Save(env::FileSystem& files, const std::string& dir) const {
   return env::WriteFileAtomically(files, env::JoinPath(dir, kGenerationFileName),
                                   fmt::format("{}\n{}\n{}\n{}\n", kBucketFormat, name, InodeOf(dir),

@@ -7,7 +7,8 @@
 // The generation's name is kept in the data directory but not in backups, so a restored server
 // begins a new generation, and cannot overwrite or remove the backups of the original server. A
 // server also begins a new generation if it runs on a copy of the directory, or if it finds another
-// server's backup in its generation.
+// server's backup in its generation. The exception is a server that restores itself after a clean
+// stop of its predecessor: nobody else writes to that generation any more, so it is continued.
 //
 // Threading: use it from one thread. Calls block.
 
@@ -40,8 +41,11 @@ struct Generation {
   /// such a copy must not write to that generation.
   static std::optional<Generation> ReadStored(env::FileSystem& files, const std::string& dir);
   static Generation Begin(const std::string& series, Time now);
-  /// Makes the server in `dir` begin a new generation.
+  /// Removes the stored generation, for a `dir` that gets other data.
   static Status Forget(env::FileSystem& files, const std::string& dir);
+  /// Makes the server in `dir` begin a new generation. It still knows its last backup, so the
+  /// backups that it leaves do not make it seem outdated.
+  static Status Leave(env::FileSystem& files, const std::string& dir, Time now);
   Status Save(env::FileSystem& files, const std::string& dir) const;
 
   /// Whether another server has written a backup to this generation. `found` lists the generation's

@@ -44,6 +44,12 @@ StatusOr<Manifest> ReadManifest(const nlohmann::json& json) {
   const auto cluster = ParseNumber<std::uint64_t>(json.at("cluster_id").get<std::string>());
   if (!time.ok() || !cluster) return DataLoss("its time or its cluster is invalid");
   Manifest manifest{*time, {*cluster, json.at("recoveries")}, {}, json.value("cluster_name", "")};
+  if (json.contains("last")) manifest.is_last = json.at("last").get<bool>();
+  manifest.takeover = json.value("takeover", "");
+  for (const auto& [digest, text] : json.value("unneeded", std::map<std::string, std::string>())) {
+    if (const StatusOr<Time> since = ParseTime(text); since.ok())
+      manifest.unneeded[digest] = *since;
+  }
   std::set<std::string> names;
   for (const nlohmann::json& each : json.at("files")) {
     Manifest::File file{each.at("name"), each.at("bytes"), each.at("pieces")};
@@ -83,6 +89,9 @@ std::string Manifest::Encode() const {
                                  {"cluster_id", std::to_string(mark.cluster_id)},
                                  {"recoveries", mark.recoveries}};
   if (!cluster_name.empty()) json["cluster_name"] = cluster_name;
+  if (is_last) json["last"] = *is_last;
+  if (!takeover.empty()) json["takeover"] = takeover;
+  for (const auto& [digest, since] : unneeded) json["unneeded"][digest] = TimeText(since);
   for (const File& file : files)
     json["files"].push_back({{"name", file.name}, {"bytes", file.bytes}, {"pieces", file.pieces}});
   return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";

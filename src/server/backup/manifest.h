@@ -8,6 +8,7 @@
 // Threading: these are pure functions, which any thread may call.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -48,6 +49,12 @@ struct Manifest {
   ClusterMark mark;
   std::vector<File> files;
   std::string cluster_name = {};
+  /// Whether this is the last backup of a stop, which has all the work of its server. Unset in the
+  /// backups of a cluster and of earlier releases.
+  std::optional<bool> is_last = {};
+  std::string takeover = {};  // the name of its server's record (takeover.h), if it has one
+  /// In a last backup, the pieces that no backup needs any more, and since when (bucket_pruner.h).
+  std::map<std::string, Time> unneeded = {};
 };
 
 struct ManifestName {

@@ -7,8 +7,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/status.h"
 #include "base/value_text.h"
 #include "server/backup/generation.h"
+#include "server/backup/takeover.h"
 
 namespace sluice::server {
 namespace {
@@ -28,11 +30,12 @@ bool IsOfSameServer(const StoredBackup& backup, const std::string& series) {
 // The record has the time of a backup instead of the present time, so that a machine whose clock is
 // behind does not take the backup that it has restored for a newer one.
 Status RecordRestore(env::FileSystem& files, const std::string& dir, const StoredBackup& source,
-                     std::span<const StoredBackup> listed) {
+                     const Manifest& manifest, std::span<const StoredBackup> listed) {
   Time latest = source.time;
   for (const StoredBackup& each : listed) {
     if (IsOfSameServer(each, source.series)) latest = std::max(latest, each.time);
   }
+  if (latest == source.time) SLUICE_RETURN_IF_ERROR(Takeover::NoteOrigin(files, dir, manifest));
   return env::WriteFileAtomically(files, env::JoinPath(dir, kRestoreRecordName),
                                   fmt::format("{}\n{}\n", source.series, TimeText(latest)));
 }
@@ -54,9 +57,13 @@ std::optional<StoredBackup> FindNewerBackup(env::FileSystem& files, const std::s
 
   std::optional<StoredBackup> newer;
   for (const StoredBackup& each : backups) {
-    // In its own generation, a later time only means that the clock was set back.
-    if ((own && each.series == own->name) || !IsOfSameServer(each, series)) continue;
-    if (each.time > (newer ? newer->time : known_until)) newer = each;
+    if (!IsOfSameServer(each, series)) continue;
+    // A successor may have continued the directory's own generation. There the numbers decide,
+    // because a later time can also mean that the clock was set back.
+    const std::optional<ManifestName> name = each.manifest_name();
+    const bool is_newer =
+        own && each.series == own->name ? name && own->IsShared({*name}) : each.time > known_until;
+    if (is_newer && (!newer || each.time >= newer->time)) newer = each;
   }
   return newer;
 }

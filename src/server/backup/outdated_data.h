@@ -18,11 +18,11 @@
 
 namespace sluice::server {
 
-/// Records in `dir` that it was restored from `source`. `listed` has the backups that were in the
-/// bucket at that time. None of these backups makes `dir` outdated, because an operator may restore
-/// an earlier backup on purpose.
+/// Records in `dir` that it was restored from `source`, whose manifest is `manifest`. `listed` has
+/// the backups that were in the bucket at that time. None of these backups makes `dir` outdated or
+/// raises an alert (takeover.h), because an operator may restore an earlier backup on purpose.
 Status RecordRestore(env::FileSystem& files, const std::string& dir, const StoredBackup& source,
-                     std::span<const StoredBackup> listed);
+                     const Manifest& manifest, std::span<const StoredBackup> listed);
 
 /// Returns the latest of the backups that make `dir` outdated, if there are any.
 [[nodiscard]] std::optional<StoredBackup> FindNewerBackup(env::FileSystem& files,

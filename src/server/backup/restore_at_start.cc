@@ -15,14 +15,14 @@
 #include "server/backup/generation.h"
 #include "server/backup/outdated_data.h"
 #include "server/backup/restore.h"
+#include "server/backup/takeover.h"
 #include "server/data_replacement.h"
 
 namespace sluice::server {
 namespace {
 
 constexpr std::chrono::seconds kRestoreLogInterval{5};
-/// A server that has its data must be able to start while the bucket is down.
-constexpr Duration kOutdatedCheckLimit = absl::Seconds(5);
+constexpr Duration kBriefTryLimit = absl::Seconds(5);
 constexpr Duration kClockWaitMax = absl::Seconds(10);
 
 std::string ServerOrShard(const std::string& shard) {
@@ -65,23 +65,27 @@ Status DownloadBesideData(const Context& context, const BackupArchive& archive,
   return files.Remove(env::JoinPath(copy, engine::kBackupManifestName));
 }
 
-Status InstallDownload(const Context& context, const StoredBackup& backup) {
-  env::FileSystem& files = *context.host.files;
-  const std::string& dir = context.data->path();
-  // These two describe data that was deleted from this directory.
-  SLUICE_RETURN_IF_ERROR(Generation::Forget(files, dir));
-  SLUICE_RETURN_IF_ERROR(EmptyStart::Forget(files, dir));
-  SLUICE_RETURN_IF_ERROR(CommitReplacement(files, dir, /*aside=*/""));
-  SLUICE_RETURN_IF_ERROR(context.data->InstallCopy(files));
-  return RecordRestore(files, dir, backup, {});
-}
-
 /// If the clock of the previous machine was a little ahead, the first backup of this one would seem
 /// to overlap its generation, and the next restore would ask for a choice.
 void WaitForClockToPass(const Context& context, Time backup_time) {
   const Duration ahead = backup_time - context.host.clock->Now();
   if (ahead > absl::ZeroDuration() && ahead <= kClockWaitMax)
     env::SleepFor(ahead, context.host.stop);
+}
+
+/// The files that describe the data come first, so that no crash leaves the data without them.
+Status InstallDownload(const Context& context, const StoredBackup& backup,
+                       const Manifest& manifest) {
+  env::FileSystem& files = *context.host.files;
+  const std::string& dir = context.data->path();
+  // The takeover leaves this generation again if another server has got there first.
+  const Generation continued{backup.series, backup.manifest_name()};
+  SLUICE_RETURN_IF_ERROR(manifest.is_last.value_or(false) ? continued.Save(files, dir)
+                                                          : Generation::Forget(files, dir));
+  SLUICE_RETURN_IF_ERROR(EmptyStart::Forget(files, dir));
+  SLUICE_RETURN_IF_ERROR(RecordRestore(files, dir, backup, manifest, {}));
+  SLUICE_RETURN_IF_ERROR(CommitReplacement(files, dir, /*aside=*/""));
+  return context.data->InstallCopy(files);
 }
 
 Failure DownloadFailure(const StoredBackup& backup, const Status& status) {
@@ -104,12 +108,15 @@ std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive
     if (!newest->has_value()) {
       log.Warn("no_backup_to_restore",
                {{"dir", context.options.backup.to}, {"effect", "the server starts empty"}});
-      return std::nullopt;
+      const Status status = Takeover::NoteOrigin(*context.host.files, context.data->path(), {});
+      return status.ok() ? std::nullopt : std::optional(DataFailure(status));
     }
     const StoredBackup& backup = **newest;
     if (backup.place == downloaded) {
-      WaitForClockToPass(context, archive.ExactTimeOf(backup).value_or(backup.time));
-      if (const Status status = InstallDownload(context, backup); !status.ok())
+      const StatusOr<Manifest> manifest = archive.ManifestOf(backup);
+      if (!manifest.ok()) return DownloadFailure(backup, manifest.status());
+      WaitForClockToPass(context, manifest->time);
+      if (const Status status = InstallDownload(context, backup, *manifest); !status.ok())
         return DataFailure(status);
       log.Info("backup_restored",
                {{"from", backup.place}, {"time_of_backup", TimeText(backup.time)}});
@@ -127,37 +134,61 @@ std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive
   }
 }
 
+/// For a server that has no data without the bucket.
+BucketOptions WaitForBucket(const Context& context) {
+  const auto log_wait = [&context](const Status& error) {
+    context.host.log->Warn("restore_waiting",
+                           {{"dir", context.options.backup.to}, {"reason", Message(error)}});
+  };
+  return {.is_cancelled = [&context] { return context.host.stop.stop_requested(); },
+          .on_retry = log_wait,
+          .keeps_trying = [](Duration) { return true; }};
+}
+
+/// For a server that has its data, and must be able to start while the bucket is down.
+BucketOptions TryBucketBriefly(const Context& context) {
+  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), kBriefTryLimit);
+  return {.is_cancelled = [&context, end] {
+    return context.host.stop.stop_requested() || std::chrono::steady_clock::now() >= end;
+  }};
+}
+
+Failure StoppedBeforeReady() { return {Failure::Kind::kStopped, "stopped before it was ready"}; }
+
 }  // namespace
 
 std::optional<Failure> RestoreAtStart(const Context& context) {
   const std::string& url = context.options.backup.to;
-  const auto log_wait = [&](const Status& error) {
-    context.host.log->Warn("restore_waiting", {{"dir", url}, {"reason", Message(error)}});
-  };
-  const StatusOr<BackupArchive> archive = BackupArchive::Open(
-      *context.host.files, url,
-      {.is_cancelled = [&context] { return context.host.stop.stop_requested(); },
-       .on_retry = log_wait,
-       .keeps_trying = [](Duration) { return true; }});
+  const StatusOr<BackupArchive> archive =
+      BackupArchive::Open(*context.host.files, url, WaitForBucket(context));
   std::optional<Failure> failure =
       archive.ok() ? RestoreNewest(context, *archive) : SettingsFailure(archive.status());
   IgnoreError(AbandonReplacement(*context.host.files, context.data->path()),
               "the next start removes it");
-  if (context.host.stop.stop_requested())
-    return Failure{Failure::Kind::kStopped, "stopped before it was ready"};
+  if (context.host.stop.stop_requested()) return StoppedBeforeReady();
   if (failure) failure->message = fmt::format("cannot restore from {}: {}", url, failure->message);
   return failure;
+}
+
+std::optional<Failure> TakeOverAtStart(const Context& context, Takeover& takeover) {
+  const Status status =
+      takeover.Record(context.has_restored ? WaitForBucket(context) : TryBucketBriefly(context));
+  if (status.ok()) return std::nullopt;
+  if (context.host.stop.stop_requested()) return StoppedBeforeReady();
+  if (context.has_restored) return SettingsFailure(status);
+  context.host.log->Warn(
+      "takeover_not_recorded",
+      {{"reason", Message(status)},
+       {"effect",
+        "until the first backup, new work exists only on this disk, and a replacement would not "
+        "know that it is missing"}});
+  return std::nullopt;
 }
 
 std::optional<Failure> RefuseOutdatedData(const Context& context) {
   const config::ServerOptions& options = context.options;
   env::FileSystem& files = *context.host.files;
-  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), kOutdatedCheckLimit);
-  const auto is_cancelled = [&context, end] {
-    return context.host.stop.stop_requested() || std::chrono::steady_clock::now() >= end;
-  };
-  const auto archive =
-      BackupArchive::Open(files, options.backup.to, {.is_cancelled = is_cancelled});
+  const auto archive = BackupArchive::Open(files, options.backup.to, TryBucketBriefly(context));
   if (!archive.ok()) return std::nullopt;
   const auto newer = FindNewerBackup(files, options.data_dir,
                                      archive->List().value_or(std::vector<StoredBackup>()));

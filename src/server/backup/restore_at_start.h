@@ -7,10 +7,11 @@
 // next start therefore begins the restore again.
 //
 // Threading: call these functions on the thread that starts and stops the server. RestoreAtStart
-// blocks for as long as the bucket is unreachable.
+// and TakeOverAtStart may block for as long as the bucket is unreachable.
 
 #include <optional>
 
+#include "server/backup/takeover.h"
 #include "server/failure.h"
 #include "server/parts.h"
 
@@ -20,6 +21,11 @@ namespace sluice::server {
 /// no backups.
 /// Requires: the directory is locked and has no data.
 std::optional<Failure> RestoreAtStart(const Context& context);
+
+/// Records in the bucket that this server takes over. A server that has just restored itself waits
+/// for that. A server that had its data tries for five seconds, and otherwise starts with a
+/// warning. BackupSchedule then adds the record later.
+std::optional<Failure> TakeOverAtStart(const Context& context, Takeover& takeover);
 
 /// Fails if the directory is outdated, which means that another copy of this server has written a
 /// newer backup (outdated_data.h). If the bucket does not respond within five seconds, the server

@@ -23,8 +23,10 @@ constexpr Duration kDefaultBackupInterval = absl::Hours(24);
 constexpr Duration kBackupPollInterval = absl::Seconds(1);
 constexpr Duration kBackupRetryMax = absl::Minutes(5);
 constexpr Duration kBackupStuckMin = absl::Hours(1);
-/// The last backup gets `shutdown_grace`, but at least this long.
+/// On a disk that remains, the last backup gets `shutdown_grace`, but at least this long.
 constexpr Duration kLastBackupLimitMin = absl::Seconds(5);
+/// It is well below the ten seconds after which Docker kills a container.
+constexpr Duration kLastBackupSlowAfter = absl::Seconds(3);
 
 }  // namespace
 
@@ -48,6 +50,18 @@ void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
     warn("its parent does not exist, so backups will fail");
   }
 }
+
+void WarnOfDefaultInterval(const config::BackupOptions& options, telemetry::Logger& log) {
+  if (!options.restore_if_empty || options.interval) return;
+  log.Warn("backup_interval_unset",
+           {{"effect", "with backup.restore_if_empty, a crash can lose up to 24 hours of work"},
+            {"advice", "set backup.interval, for example to 1m"}});
+}
+
+BackupSchedule::BackupSchedule(const Context& context, std::function<void()> on_written)
+    : context_(context),
+      on_written_(std::move(on_written)),
+      takeover_(options_.restore_if_empty ? std::make_unique<Takeover>(context) : nullptr) {}
 
 ClusterMark BackupSchedule::CurrentMark() const {
   if (context_.membership == nullptr) return {};
@@ -75,8 +89,8 @@ void BackupSchedule::Start() {
   const std::string id = Hmac().Of(std::to_string(context_.engine->identity_key()), {"backups"});
   const auto make = BucketUrl::IsMeant(options_.to) ? MakeBucketTarget : MakeFolderTarget;
   series_ = "sluice-" + absl::BytesToHexString(id.substr(0, 4));
-  target_ = make({context_, series_, [this] { return CheckRunning(); }, [this] { OnProgress(); },
-                  [this] { return last_.has_value(); }});
+  target_ = make({context_, series_, [this] { return CheckRunning(); }, RequestOptions(),
+                  [this] { return last_began_.has_value(); }, takeover_.get()});
   thread_.Post([this] {
     env::LowerThreadPriority();
     WarnOfBackupFolder(options_.to, *context_.host.files, *context_.host.log);
@@ -85,14 +99,19 @@ void BackupSchedule::Start() {
   is_started_ = true;
 }
 
+Status BackupSchedule::TakeOverAndStart() {
+  SLUICE_RETURN_IF_ERROR(takeover_->Record(RequestOptions()));
+  context_.host.log->Info("backups_started", {{"reason", "a client has changed the data"}});
+  Start();
+  return {};
+}
+
 Status BackupSchedule::LookForOtherData() {
   const config::ServerOptions& server = context_.options;
   const bool is_new_data = empty_start_.is_undecided();
   if (server.cluster.is_on()) return {};  // a cluster has checks of its own
-  SLUICE_ASSIGN_OR_RETURN(
-      const BackupArchive archive,
-      BackupArchive::Open(*context_.host.files, options_.to,
-                          {.is_cancelled = [this] { return is_stopping_.load(); }}));
+  SLUICE_ASSIGN_OR_RETURN(const BackupArchive archive,
+                          BackupArchive::Open(*context_.host.files, options_.to, RequestOptions()));
   SLUICE_ASSIGN_OR_RETURN(std::vector<StoredBackup> others, archive.List());
   if (const auto newer = FindNewerBackup(*context_.host.files, server.data_dir, others)) {
     context_.host.log->Warn(
@@ -120,9 +139,11 @@ Status BackupSchedule::LookForOtherData() {
 }
 
 StatusOr<std::string> BackupSchedule::WriteNow() {
-  if (!is_started_)
-    return FailedPrecondition(
-        "backups are held, because hold_deliveries is set; restart without it to make backups");
+  if (!is_started_) {
+    return FailedPrecondition("backups are held, because hold_deliveries is set; {}",
+                              context_.has_restored ? "nothing has changed since the restore"
+                                                    : "restart without it to make backups");
+  }
   StatusOr<std::string> place = Unavailable("the server is stopping");
   std::promise<void> end;  // broken when the job is destroyed, whether or not it has run
   const std::future<void> ended = end.get_future();
@@ -172,6 +193,7 @@ StatusOr<std::string> BackupSchedule::RunRound(bool is_requested) {
 }
 
 StatusOr<std::string> BackupSchedule::WriteIfDue(Time now, bool is_requested) {
+  if (takeover_ != nullptr) SLUICE_RETURN_IF_ERROR(takeover_->Record(RequestOptions()));
   const ClusterMark mark = CurrentMark();
   const StatusOr<std::optional<Time>> found = target_->FindNewest(mark, now);
   std::optional<Time> newest = found.value_or(std::nullopt);
@@ -199,7 +221,8 @@ StatusOr<std::string> BackupSchedule::Write(const ClusterMark& mark, Time now) {
 }
 
 void BackupSchedule::RemoveOld() {
-  const Status status = target_->Prune();
+  Status status = target_->Prune();
+  if (takeover_ != nullptr) status.Update(takeover_->RemoveEarlier(RequestOptions()));
   if (is_stopping_) return;
   // Under a retention policy every round fails, so only the first is logged.
   if (has_removal_failed_.exchange(!status.ok()) || status.ok()) return;
@@ -210,48 +233,66 @@ void BackupSchedule::RemoveOld() {
        {"effect", "new backups are written, and old ones stay until they can be removed"}});
 }
 
-void BackupSchedule::WriteLast() {
-  if (!is_started_ || !BucketUrl::IsMeant(options_.to)) return;
-  const Duration limit = std::max(context_.options.shutdown_grace, kLastBackupLimitMin);
-  const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), limit);
-  last_ = LastBackup{limit, end, end};
-  const Status status = TryLast();
-  if (status.ok()) return;
+Status BackupSchedule::WriteLast() {
+  last_began_ = std::chrono::steady_clock::now();
+  const bool is_disposable = is_started_ && options_.restore_if_empty;
+  if (!is_disposable) last_limit_ = std::max(context_.options.shutdown_grace, kLastBackupLimitMin);
+  if (!is_started_ && takeover_ != nullptr)
+    IgnoreError(takeover_->Withdraw(RequestOptions()), "at worst, it causes a false alert");
+  if (!is_started_ || !BucketUrl::IsMeant(options_.to)) return {};
+  Status status = TryLast();
+  if (status.ok()) return status;
   const std::string reason =
       CheckRunning().ok() ? std::string(Message(status))
                           : fmt::format("the bucket has not accepted the backup within {} ({})",
-                                        DurationText(limit), Message(status));
+                                        DurationText(last_limit_), Message(status));
   context_.host.log->Error(
       "last_backup_failed",
       {{"dir", options_.to},
        {"reason", reason},
        {"effect", WhatIsNotBackedUp()},
        {"advice", "keep the data directory, and start the server on it before any replacement"}});
+  if (!is_disposable) return {};
+  return {status.code(),
+          fmt::format("the last backup failed, so {}: {}", WhatIsNotBackedUp(), reason)};
 }
 
 // It removes nothing, since that could only delay the stop.
 Status BackupSchedule::TryLast() {
+  if (takeover_ != nullptr) SLUICE_RETURN_IF_ERROR(takeover_->Record(RequestOptions()));
   const Time now = context_.clock->Now();
   SLUICE_ASSIGN_OR_RETURN(const std::optional<Time> newest, target_->FindNewest({}, now));
   if (newest) backed_up_until_ = newest;
   return Write({}, now).status();
 }
 
-Status BackupSchedule::CheckRunning() const {
-  const bool may_run = last_ ? std::chrono::steady_clock::now() < last_->give_up_at : !is_stopping_;
+Status BackupSchedule::CheckRunning() {
+  bool may_run = !is_stopping_;
+  if (last_began_) {
+    const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - *last_began_);
+    if (spent > kLastBackupSlowAfter) WarnOfSlowLast("the upload has not finished yet");
+    may_run = spent < last_limit_;
+  }
   return may_run ? Status() : Unavailable("the server is stopping");
 }
 
-// A disposable disk ends with the process, so its last backup goes on for as long as it advances.
-void BackupSchedule::OnProgress() {
-  if (!last_ || !options_.restore_if_empty) return;
-  const env::MonotonicTime now = std::chrono::steady_clock::now();
-  last_->give_up_at = env::After(now, last_->limit);
-  if (now < last_->warn_at) return;
-  // A supervisor may kill the process before it can log a failure.
-  last_->warn_at = env::MonotonicTime::max();
-  context_.host.log->Warn("last_backup_slow",
-                          {{"dir", options_.to}, {"until_it_ends", WhatIsNotBackedUp()}});
+// No later backup can make up for the last one, so its requests are retried until it is cancelled.
+BucketOptions BackupSchedule::RequestOptions() {
+  return {.is_cancelled = [this] { return !CheckRunning().ok(); },
+          .on_retry = [this](const Status& error) { WarnOfSlowLast(Message(error)); },
+          .keeps_trying = [this](Duration) { return last_began_.has_value(); }};
+}
+
+// Without a time limit, a service manager may kill the process before it can log a failure.
+void BackupSchedule::WarnOfSlowLast(std::string_view reason) {
+  if (!last_began_ || last_limit_ != absl::InfiniteDuration()) return;
+  if (std::exchange(has_warned_of_slow_last_, true)) return;
+  context_.host.log->Warn(
+      "last_backup_slow",
+      {{"dir", options_.to},
+       {"reason", reason},
+       {"effect", "the server keeps trying until its service manager or a second signal ends it"},
+       {"until_it_ends", WhatIsNotBackedUp()}});
 }
 
 std::string BackupSchedule::WhatIsNotBackedUp() const {

@@ -4,9 +4,10 @@
 // Writes a backup to `backup.to` at each interval, and then removes this server's oldest backups. A
 // server outside a cluster also writes a final backup when it stops, if `backup.to` is a bucket.
 //
-// The schedule reads the time of the newest backup from the folder or bucket itself. A restart or a
+// The schedule reads the time of the newest backup from the folder or bucket itself. A crash or a
 // failover therefore neither repeats nor postpones a backup, and a backup that has vanished is
-// replaced.
+// replaced. The final backup of a stop is followed by another one at the next start, which shows
+// that the server runs again.
 //
 // Threading: the schedule runs on its own thread, so that no API call waits for a bucket.
 // Failure: a failed backup is logged and retried. It never stops the server.
@@ -16,8 +17,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "server/backup/empty_start.h"
+#include "server/backup/takeover.h"
 #include "server/backup/target.h"
 #include "server/parts.h"
 
@@ -30,13 +33,20 @@ void WarnNotRestorable(telemetry::Logger& log, std::string_view reason);
 void WarnOfBackupFolder(const std::string& to, const env::FileSystem& files,
                         telemetry::Logger& log);
 
+/// Warns if a disposable disk relies on the default interval.
+void WarnOfDefaultInterval(const config::BackupOptions& options, telemetry::Logger& log);
+
 class BackupSchedule {
  public:
-  BackupSchedule(const Context& context, std::function<void()> on_written)
-      : context_(context), on_written_(std::move(on_written)) {}
+  BackupSchedule(const Context& context, std::function<void()> on_written);
+
+  /// Null without backup.restore_if_empty. Once the schedule has started, only it may change this.
+  [[nodiscard]] Takeover* takeover() const { return takeover_.get(); }
 
   /// Requires: the engine is open. In a cluster, only the owner has an open engine.
   void Start();
+  /// Records the takeover of a held server, and starts the schedule if that succeeds. Blocks.
+  Status TakeOverAndStart();
   /// Abandons a running backup. Requires: the engine still exists.
   void Stop();
   /// Announces that the server is stopping, so that it does not count as a failure if the engine
@@ -44,9 +54,11 @@ class BackupSchedule {
   void BeginStop() { is_stopping_ = true; }
 
   /// Writes the final backup of a stopping server to the bucket. If that fails, logs which work is
-  /// not backed up. Does nothing if backup.to is a folder, or if the schedule was never started.
+  /// not backed up. Writes nothing if backup.to is a folder, or if the schedule was never started.
+  /// With backup.restore_if_empty, it waits for the bucket without a time limit, and returns an
+  /// error if the backup fails. Without that setting the disk remains, so it always returns OK.
   /// Requires: the engine and this schedule have stopped.
-  void WriteLast();
+  Status WriteLast();
 
   /// Writes a backup now, and returns its location. Any thread may call it. Blocks.
   StatusOr<std::string> WriteNow();
@@ -84,8 +96,9 @@ class BackupSchedule {
   StatusOr<std::string> Write(const ClusterMark& mark, Time now);
   void RemoveOld();
   Status TryLast();
-  [[nodiscard]] Status CheckRunning() const;
-  void OnProgress();
+  Status CheckRunning();
+  [[nodiscard]] BucketOptions RequestOptions();
+  void WarnOfSlowLast(std::string_view reason);
   [[nodiscard]] std::string WhatIsNotBackedUp() const;
 
   const Context& context_;
@@ -107,13 +120,11 @@ class BackupSchedule {
   std::atomic<env::MonotonicTime> stuck_at_ = env::MonotonicTime::max();
   EmptyStart empty_start_{*context_.host.files, context_.options.data_dir};
   bool has_looked_for_other_data_ = false;
+  const std::unique_ptr<Takeover> takeover_;
 
-  struct LastBackup {
-    Duration limit;
-    env::MonotonicTime give_up_at;
-    env::MonotonicTime warn_at;
-  };
-  std::optional<LastBackup> last_;  // set only after the thread has ended
+  std::optional<env::MonotonicTime> last_began_;  // set only after the thread has ended
+  Duration last_limit_ = absl::InfiniteDuration();
+  bool has_warned_of_slow_last_ = false;
   env::ThreadPool thread_{{.name = "backups"}};
 };
 

@@ -12,6 +12,8 @@
 #include <optional>
 #include <string>
 
+#include "server/backup/bucket.h"
+#include "server/backup/takeover.h"
 #include "server/cluster_mark.h"
 #include "server/parts.h"
 
@@ -24,19 +26,19 @@ class BackupTarget {
     std::string series;  // "sluice-" and an id of the data
     /// Returns an error once the target must abandon its work.
     std::function<Status()> check_running;
-    /// Called each time an upload has verified or stored more data.
-    std::function<void()> on_progress;
-    /// Returns true while a stopping server writes its final backup. No later backup can make up
-    /// for a failure of that backup.
+    /// Says how requests to a bucket are retried. `check_running` cancels them.
+    BucketOptions retries;
+    /// Returns true while a stopping server writes its final backup.
     std::function<bool()> is_last;
+    const Takeover* takeover;  // null without backup.restore_if_empty
   };
 
   virtual ~BackupTarget() = default;
 
   /// Lists the backups that actually exist. Returns the time of the newest backup if that backup is
-  /// usable: it is complete, it is not dated in the future, and its cluster id and count of
-  /// recoveries equal those in `mark` (cluster_mark.h). Otherwise returns nullopt. Write and Prune
-  /// rely on the listing from this call.
+  /// usable: it is complete, it is not dated in the future, it does not say that the server has
+  /// stopped, and its cluster id and count of recoveries equal those in `mark` (cluster_mark.h).
+  /// Otherwise returns nullopt. Write and Prune rely on the listing from this call.
   virtual StatusOr<std::optional<Time>> FindNewest(const ClusterMark& mark, Time now) = 0;
   /// Writes and verifies a backup, and returns its location.
   /// Errors: DATA_LOSS if the backup is damaged.
