@@ -235,6 +235,7 @@ sluice_pytest(work_queue_kill_rounds_cloud workqueue/kill_test.py -k cloud
   LABELS soak-only TIMEOUT 1800 PROGRAMS workqueue_cloud_server)
 
 sluice_pytest(consume consumer/consume_test.py LABELS server)
+sluice_pytest(client_endings consumer/endings_test.py LABELS server TIMEOUT 600)
 sluice_pytest(consumer_outage consumer/outage_test.py LABELS server TIMEOUT 600)
 
 # The consumer framework with real services.

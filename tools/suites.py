@@ -111,6 +111,7 @@ RULES = [
 
     Rule("sink_.*|conformance_google_sink_here", SINK),
     Rule("consume", CONSUMER),
+    Rule("client_endings", f"{SINK} {CONSUMER} {WORK}"),
     Rule("consumer_outage", f"{CONSUMER} {WORK}"),
     Rule("(released_)?work_queue.*", WORK),
     Rule("released_command_lines|wrong_server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),

@@ -129,7 +129,10 @@ Status Host::ReadAll() {
       can_finish_ = stats_.records > 0;
       return outcome.status();
     }
-    if (*outcome == RecordSource::Outcome::kEnd) return {};
+    if (*outcome == RecordSource::Outcome::kEnd) {
+      stats_.has_reached_end = !is_draining;
+      return {};
+    }
     is_idle = *outcome == RecordSource::Outcome::kNotYet;
     if (is_idle) {
       iteration = kRecordsPerPoll - 1;  // checks everything in the next iteration

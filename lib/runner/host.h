@@ -73,6 +73,8 @@ struct HostStats {
   std::atomic<std::uint64_t> commits{0};
   std::atomic<std::uint64_t> early_checkpoints{0};
   std::atomic<std::uint64_t> waits_for_commit{0};
+  /// The run has read its input to the end, and was not cut short by a stop.
+  std::atomic<bool> has_reached_end{false};
   /// When this run wrote its last checkpoint; the epoch before the first.
   std::atomic<SteadyTime> last_checkpoint{SteadyTime()};
 };

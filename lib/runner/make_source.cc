@@ -1,16 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/make_source.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "runner/file_source.h"
 #include "runner/kafka_source.h"
 #include "runner/subscription_source.h"
+#include "runner/text_input.h"
 
 namespace sluice::runner {
 
+bool HasEnd(const RunnerOptions& options) {
+  if (!options.kafka.topic.empty()) return options.kafka.stops_at_end;
+  if (!options.subscription.empty() || !options.postgres.table.empty())
+    return options.stops_when_empty;
+  return std::ranges::all_of(options.from, IsRegularFile);
+}
+
 StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
-                                                   std::function<void(std::string_view)> warn) {
+                                                   std::function<void(std::string_view)> warn,
+                                                   std::function<bool()> expects_more) {
   if (!options.kafka.topic.empty()) {
     SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<RecordSource> topic,
                             KafkaSource::Make(options.kafka, warn));
@@ -40,6 +50,7 @@ StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
           .wants_exactly_once = options.sink_options.is_exactly_once(),
           .stops_when_empty = options.stops_when_empty,
           .holds_failures = options.has_startup_guard && options.failure_policy != "fail",
+          .expects_more = std::move(expects_more),
       }));
   return subscription;
 }

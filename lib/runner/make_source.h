@@ -15,8 +15,13 @@
 
 namespace sluice::runner {
 
-/// Does not read yet. `warn` receives warnings, on any thread.
+/// Whether the run ends by itself. Any other run goes on until it is stopped or its pipe is closed.
+[[nodiscard]] bool HasEnd(const RunnerOptions& options);
+
+/// Does not read yet. `warn` receives warnings, on any thread. `expects_more` is for a
+/// subscription; see SubscriptionSourceOptions.
 StatusOr<std::unique_ptr<RecordSource>> MakeSource(const RunnerOptions& options,
-                                                   std::function<void(std::string_view)> warn);
+                                                   std::function<void(std::string_view)> warn,
+                                                   std::function<bool()> expects_more);
 
 }  // namespace sluice::runner

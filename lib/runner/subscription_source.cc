@@ -162,9 +162,18 @@ bool SubscriptionSource::is_quiet() const {
          client_->MonotonicNow() >= env::After(active_at_, quiet_time_);
 }
 
-/// A stream is also silent while the service is unreachable, so a pull has to confirm it.
 bool SubscriptionSource::IsEmpty() {
   if (!open_.empty() || !is_quiet()) return false;
+  // A probe could catch one of the expected messages, which would cost that message an attempt.
+  const bool is_probed = !expects_more_;
+  if (is_probed && !ProbeFindsNothing()) return false;
+  expects_more_ = options_.expects_more && options_.expects_more();
+  if (expects_more_) active_at_ = client_->MonotonicNow();
+  return is_probed && !expects_more_;
+}
+
+/// A stream is also silent while the service is unreachable, so a pull has to confirm it.
+bool SubscriptionSource::ProbeFindsNothing() {
   // If there is a message, the stream is about to be reopened, and will deliver it.
   const StatusOr<bool> has_message = client_->Probe();
   if (has_message.ok() && !*has_message) return true;

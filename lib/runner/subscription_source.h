@@ -36,6 +36,9 @@ struct SubscriptionSourceOptions {
   bool stops_when_empty = false;
   /// Whether the startup guard may hold messages while it waits for one that becomes a task.
   bool holds_failures = false;
+  /// Optional, for `stops_when_empty`. It is called whenever the service has nothing to deliver,
+  /// and keeps the source from ending by returning true.
+  std::function<bool()> expects_more = nullptr;
 };
 
 /// The source for `--from pubsub:SUBSCRIPTION`.
@@ -82,6 +85,7 @@ class SubscriptionSource final : public RecordSource {
   void ProcessAckResults();
   [[nodiscard]] bool is_quiet() const;  // with `stops_when_empty`: no message arrived for a while
   bool IsEmpty();
+  bool ProbeFindsNothing();
   void End(Duration timeout);
 
   const SubscriptionSourceOptions options_;
@@ -99,6 +103,7 @@ class SubscriptionSource final : public RecordSource {
   std::optional<std::int64_t> ration_;  // how many messages may be leased, until a task exists
   bool counts_attempts_ = false;  // the subscription has a dead letter policy, or may have one
   bool is_draining_ = false;
+  bool expects_more_ = false;  // the last answer of the option
   Status error_;
 };
 

@@ -24,6 +24,12 @@ Status ReadError(std::string_view name, int error) {
                             std::system_category().message(error));
 }
 
+bool IsRegularFile(const std::string& name) {
+  struct stat facts{};
+  const int result = name == "-" ? fstat(STDIN_FILENO, &facts) : stat(name.c_str(), &facts);
+  return result == 0 && S_ISREG(facts.st_mode);
+}
+
 StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& name) {
   if (name == "-") {
     return std::unique_ptr<TextInput>(new TextInput("standard input", STDIN_FILENO));

@@ -23,6 +23,10 @@ namespace sluice::runner {
 /// The error for a source that cannot be opened or read; `error` is an `errno`.
 [[nodiscard]] Status ReadError(std::string_view name, int error);
 
+/// Whether the source is a regular file, unlike a pipe or a terminal, whose input may never end.
+/// `name` is a path, or "-" for standard input.
+[[nodiscard]] bool IsRegularFile(const std::string& name);
+
 /// An open source.
 class TextInput {
  public:

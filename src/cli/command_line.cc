@@ -23,6 +23,7 @@
 #include "cli/common/help_text.h"
 #include "cli/common/output.h"
 #include "cli/common/registry.h"
+#include "cli/common/signals.h"
 #include "cli/consume/consume.h"
 #include "cli/remote/commands.h"
 #include "cli/serve/commands.h"
@@ -177,6 +178,7 @@ int RunAndPrintError(const Registry& registry) {
 
 int RunCommandLine(int argc, char** argv) {
   OpenStandardStreams();
+  PrepareInterruptedExit();
   // Debian builds abseil with deadlock detection, which is slow: gRPC locks a dozen of its mutexes
   // for each call, in clients and servers.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);

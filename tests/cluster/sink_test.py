@@ -8,6 +8,7 @@ import json
 import os
 import pathlib
 import random
+import signal
 import time
 
 from confluent_kafka import Producer
@@ -100,6 +101,18 @@ class KafkaSinkTest(sink.SinkTestCase):
         wait_until(lambda: len(sink.bodies(self.api, self.queue)) >= len(lines), 60, lambda: self.kill(run))
         run.terminate()
         self.assertEqual(run.wait(60), 0)
+        self.assert_each_once(lines)
+
+    def test_a_run_that_is_stopped_before_the_end_of_the_topic_dies_of_the_signal(self):
+        lines = sink.records(1000)
+        self.spread(lines)
+        self.guarantee = "at-least-once"
+        sink.add_fault(self.server, method="CreateTask", when="before_commit", action="delay", duration="20ms")
+        run = self.start_until_checkpoint("--kafka.stop-at-end", "--sink.in-flight.max-tasks", "2", "--checkpoint-interval", "50ms")
+        run.terminate()
+        self.assertEqual(run.wait(60), -signal.SIGTERM)
+        sink.clear_faults(self.server)
+        self.run_to_end()
         self.assert_each_once(lines)
 
     def test_a_wrong_option_loses_no_record(self):

@@ -4,12 +4,11 @@
 import json
 import shutil
 
-from commands import CommandTest
+from commands import NOWHERE, CommandTest
 from pubsub import SOON
 from server import wait_until
 
 COUNT = 40
-JOBS = "/v1/projects/local/subscriptions/jobs"
 UNTIL_EMPTY = "consume", "jobs", "--until-empty", "--idle", "1s"
 
 
@@ -141,37 +140,14 @@ class RunningConsumer(CommandTest):
         self.wait_for("moved to")
         self.assertIn("cannot check", self.read("out"))
 
-    def lease_the_head_of_a_key(self):
-        """Leaves three messages as a crashed consumer would, and returns the request that ends their lease."""
-        self.subscription([], "--enable-message-ordering")
-        self.sluice("publish", "jobs", "--ordering-key", "key", "a", "b", "c")
-        [head] = self.call("POST", f"{JOBS}:pull", {"maxMessages": 1})["receivedMessages"]
-        self.call("POST", f"{JOBS}:modifyAckDeadline", {"ackIds": [head["ackId"]], "ackDeadlineSeconds": 600})
-        return {"ackIds": [head["ackId"]], "ackDeadlineSeconds": 0}
-
-    def test_until_empty_waits_for_the_leases_of_a_predecessor(self):
-        self.serve()
-        expiry = self.lease_the_head_of_a_key()
-        process = self.spawn(*UNTIL_EMPTY, "--", "true")
-        self.wait_for("waiting up to 1m for 3 messages")
-        self.call("POST", f"{JOBS}:modifyAckDeadline", expiry)
-        self.assertEqual(process.wait(SOON), 0)
-        self.assertRegex(self.read("out"), ": 3 done\n$")
-
-    def test_until_empty_reports_what_it_leaves_to_another_consumer(self):
-        self.serve()
-        self.subscription(["slow"])
-        self.spawn("consume", "jobs", "--", "sh", "-c", "echo begun; exec sleep 600")
-        self.wait_for("begun")
-        errors = self.sluice(*UNTIL_EMPTY, "--", "true").stderr
-        self.assertNotIn("waiting", errors)
-        self.assertRegex(errors, ": 0 done; 1 message left\n$")
-
     def test_until_empty_relies_on_silence_if_it_may_not_ask_for_the_backlog(self):
         self.serve_with_tokens("roles/pubsub.subscriber")
-        self.subscription(["a"])
+        self.subscription(["failed", "a"], "--min-retry-delay", "600s")
+        self.sluice("pull", "jobs", "--limit", 1)
         self.environment["SLUICE_TOKEN_FILE"] = "worker"
         self.assertRegex(self.sluice(*UNTIL_EMPTY, "--", "true").stderr, ": 1 done\n$")
+        sink = self.sluice("sink", "--from", "pubsub:jobs", "--until-empty", "--queue", "orders", "--http.url", NOWHERE)
+        self.assertNotRegex(sink.stderr, "waiting|left")
 
     def test_it_notices_more_attempts(self):
         self.serve()

@@ -64,6 +64,14 @@ class ServiceTest(OutboxTestCase):
         run.terminate()
         self.assertEqual(run.wait(READY_SECONDS), 0, self.log())
 
+    def test_a_run_that_is_stopped_before_the_table_is_empty_dies_of_the_signal(self):
+        self.sql("INSERT INTO @ (body) SELECT n FROM generate_series(1, 1000) n")
+        sink.add_fault(self.server, method="CreateTask", when="before_commit", action="delay", duration="20ms")
+        run = self.start({"until-empty": "true", "sink.in-flight.max-tasks": 2})
+        self.await_log("sending")
+        run.terminate()
+        self.assertEqual(run.wait(READY_SECONDS), -signal.SIGTERM, self.log())
+
     def test_a_corrected_row_is_read_again(self):
         self.sql("INSERT INTO @ (body) VALUES (NULL)")
         self.start(self.dead_letters)

@@ -9,6 +9,7 @@ import pathlib
 import re
 import shutil
 import signal
+import ssl
 import subprocess
 import tempfile
 import time
@@ -17,6 +18,7 @@ import unittest
 from google.cloud import tasks_v2
 
 import sink
+from calls import send_request
 from certificates import Authority
 from server import Server, Target, scratch, wait_until
 from tokens import claims_of
@@ -505,6 +507,24 @@ class TlsTest(unittest.TestCase):
                                      "--tls-root-file", str(self.authority.certificate))
         self.assertEqual(code, 0, output)
         self.assertEqual(sink.bodies(self.api, queue), {line: 1 for line in self.lines})
+
+    def test_until_empty_asks_for_the_backlog_with_the_same_certificates(self):
+        trust = ssl.create_default_context(cafile=self.authority.certificate)
+        topic, subscription = "projects/p/topics/jobs", "projects/p/subscriptions/jobs"
+
+        def call(method, name, body):
+            return json.loads(send_request(self.server.address, method, f"/v1/{name}", body, tls=trust).text)
+
+        call("PUT", topic, {})
+        call("PUT", subscription, {"topic": topic, "retryPolicy": {"minimumBackoff": "600s"}})
+        call("POST", f"{topic}:publish", {"messages": [{"data": "e30="}]})
+        [failed] = call("POST", f"{subscription}:pull", {"maxMessages": 1})["receivedMessages"]
+        call("POST", f"{subscription}:modifyAckDeadline", {"ackIds": [failed["ackId"]], "ackDeadlineSeconds": 0})
+        code, output = sink.run_sink(
+            sink.BINARY, "--from", f"pubsub:{subscription}", "--until-empty", "--endpoint", self.server.address, "--tls",
+            "--tls-root-file", str(self.authority.certificate), "--queue", sink.paused_queue(self.api, "backlog"), "--http.url", "http://h/")
+        self.assertEqual(code, 0, output)
+        self.assertIn("; 1 message left", output)
 
     def test_a_certificate_of_another_authority_is_not_trusted(self):
         queue = sink.paused_queue(self.api, "strangers")

@@ -110,7 +110,10 @@ Status OutboxRelay::Loop(const std::function<bool()>& is_stopped) {
     gauges_->creating = known_.count(State::kOpen);
     gauges_->held = held_since_ ? known_.count(State::kHeld) + known_.count(State::kDue) : 0;
     gauges_->is_down = reader_->is_down() ? 1 : 0;
-    if (!began_ && is_over()) return {};
+    if (!began_ && is_over()) {
+      stats_.has_reached_end = !is_ending_;
+      return {};
+    }
     SLUICE_ASSIGN_OR_RETURN(const bool has_worked,
                             began_ ? ContinueTransaction() : BeginTransaction());
     if (has_worked) continue;

@@ -113,6 +113,7 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   fetch.may_use_proxy = false;
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
   fetch.verifies_host_name = !is_loopback;
+  fetch.ca_file = request.ca_file;
   fetch.certificate_file = identity.certificate_file;
   fetch.certificate_key_file = identity.certificate_key_file;
   StatusOr<RawResponse> response = server::Fetch(fetch);

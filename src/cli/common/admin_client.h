@@ -30,6 +30,7 @@ struct AdminRequest {
   bool has_timeout = true;                      // false: wait for the response without a limit
   Duration server_wait = absl::ZeroDuration();  // requested of the server; prolongs the timeout
   std::stop_token stop = {};                    // ends the request within a second
+  std::string ca_file = {};                     // if empty, the system's certificates are trusted
 };
 
 /// The body of a request. Arguments may have bytes that are not UTF-8; they become replacement

@@ -16,6 +16,9 @@ enum class ExitCode : int {
   kDataDamaged = 4  // the data cannot be used
 };
 
+/// Shells report a death by a signal as this number plus the signal's number.
+inline constexpr int kSignalExitBase = 128;
+
 /// The exit code of a command that has reported its outcome, or an error for the caller to print.
 using CommandResult = StatusOr<ExitCode>;
 

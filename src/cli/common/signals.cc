@@ -4,6 +4,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include <atomic>
+#include <cstdio>
 #include <cstdlib>
 #include <string_view>
 #include <utility>
@@ -12,6 +14,20 @@
 
 namespace sluice::cli {
 namespace {
+
+std::atomic<int> g_interrupting_signal = 0;
+
+void DieIfInterrupted() {
+  const int signal = g_interrupting_signal;
+  if (signal == 0) return;
+  std::fflush(nullptr);
+  ::signal(signal, SIG_DFL);
+  sigset_t set;
+  ::sigemptyset(&set);
+  ::sigaddset(&set, signal);
+  ::pthread_sigmask(SIG_UNBLOCK, &set, nullptr);
+  ::raise(signal);
+}
 
 void ExitImmediately(int /*signal*/) {
   constexpr std::string_view kText = "sluice: received a second signal; exiting immediately\n";
@@ -30,6 +46,14 @@ env::SignalHandler HandleSignals(std::function<void()> on_hangup) {
                              .blocks_signals = true,
                              .restores_actions = false});
 }
+
+ExitCode Interrupted(const env::SignalHandler& signals) {
+  SLUICE_CHECK(signals.stop_requested(), "only a signal interrupts a run");
+  g_interrupting_signal = signals.stop_signal();
+  return static_cast<ExitCode>(kSignalExitBase + signals.stop_signal());
+}
+
+void PrepareInterruptedExit() { std::atexit(&DieIfInterrupted); }
 
 Signals::Signals()
     : handler_(HandleSignals([this] { Post(Event::kReload); })),

@@ -11,6 +11,7 @@
 #include <set>
 #include <stop_token>
 
+#include "cli/common/exit_code.h"
 #include "env/posix/signal_handler.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
@@ -22,6 +23,16 @@ inline constexpr Duration kDuplicateSignalWindow = absl::Milliseconds(500);
 
 /// SIGTERM and SIGINT request a stop. So does SIGHUP, unless there is an `on_hangup`.
 [[nodiscard]] env::SignalHandler HandleSignals(std::function<void()> on_hangup = nullptr);
+
+/// The result of a run that has an end, but was stopped by a signal before it got there. The
+/// process dies of that signal when it exits, because only then does a shell abort its script after
+/// Ctrl-C. Process 1 survives its own signal, and exits with the returned code: 128 plus the
+/// signal's number. Requires: `signals` has received a stop signal.
+[[nodiscard]] ExitCode Interrupted(const env::SignalHandler& signals);
+
+/// Lets Interrupted take effect. Call it at the start of the program, so that the static objects
+/// which are created later are destroyed before the process dies.
+void PrepareInterruptedExit();
 
 /// The events of the server's main thread. SIGHUP requests a reload, and SIGPIPE is ignored.
 class Signals {

@@ -64,6 +64,7 @@ struct ConsumeJob {
   Program program;
   Duration later;
   Duration idle;  // infinite without --until-empty
+  BacklogWait* backlog;
   consumer::HandlerSettings settings;
 };
 
@@ -99,9 +100,9 @@ void CountDisposition(const consumer::Disposition& disposition, RunReport* repor
 }
 
 /// Runs until a signal, an error, or the end of the messages. No command runs when it returns.
-/// `left` gets the result of WaitUntilEmpty.
+/// Sets `is_empty` if the messages have ended.
 Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* report,
-                   std::optional<std::uint64_t>* left) {
+                   bool* is_empty) {
   std::stop_source running;
   PendingMessages pending;
   const consumer::Timers& clock = job.broker->timers();
@@ -138,7 +139,6 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
     CountResult(outcome, report);
     return outcome;
   };
-  const Duration lease = job.settings.lease;
   consumer::Consumer consumer(job.broker, std::move(options));
   consumer.Handle(job.subscription, handle, std::move(job.settings));
   SLUICE_RETURN_IF_ERROR(consumer.Start());
@@ -152,14 +152,14 @@ Status RunConsumer(ConsumeJob job, const std::stop_token& signal, RunReport* rep
     watcher = std::jthread([&](const std::stop_token& stop) {
       const EmptyWatch watch{.consumer = &consumer,
                              .broker = job.broker.get(),
-                             .server = job.server,
                              .subscription = job.subscription,
                              .pending = &pending,
                              .idle = job.idle,
-                             .lease = lease,
+                             .backlog = job.backlog,
                              .breaker = job.program.breaker.get()};
-      *left = WaitUntilEmpty(watch, stop);
-      if (left->has_value()) consumer.Stop();
+      // After a signal, the silence may be that of our own shutdown.
+      *is_empty = WaitUntilEmpty(watch, stop) && !signal.stop_requested();
+      if (*is_empty) consumer.Stop();
     });
   }
   return consumer.Wait();
@@ -193,14 +193,18 @@ MessageOutcome RunForMessage(const Program& program, Duration later,
                                               .input = message.data(),
                                               .stop = stop,
                                               .lost = message.stop()});
+  // A retry without any delay would count as a failure, which has a backoff and hints at an outage.
+  constexpr Duration kShortestDelay = absl::Nanoseconds(1);
   switch (result.kind) {
     case ProgramResult::Kind::kDone:
       return consumer::Ack();
-    case ProgramResult::Kind::kLater:  // without any delay, it would count as a failure
-      return consumer::RetryAfter(std::max(later, absl::Nanoseconds(1)), std::move(result.reason));
+    case ProgramResult::Kind::kLater:
+      return consumer::RetryAfter(std::max(later, kShortestDelay), std::move(result.reason));
     case ProgramResult::Kind::kDeadLetter:
       return consumer::DeadLetter(std::move(result.reason));
     case ProgramResult::Kind::kInterrupted:
+      if (result.is_stop_of_all)
+        return consumer::RetryAfter(kShortestDelay, std::move(result.reason));
       if (stop.stop_requested()) result.reason.insert(0, "not finished within --grace: ");
       break;
     case ProgramResult::Kind::kFailed:
@@ -333,26 +337,29 @@ CommandResult ConsumeCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
   SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));
   SLUICE_RETURN_IF_ERROR(CheckClientToken(service));
+  const std::string subscription = names_.Subscription(subscription_);
+  BacklogWait backlog(service, subscription, settings.lease);
   const env::SignalHandler signals = HandleSignals();
   std::shared_ptr<consumer::Broker> broker = consumer::PubSub({.service = std::move(service)});
   SLUICE_ASSIGN_OR_RETURN(const Duration idle, IdleTime(broker->is_google()));
   RunReport report;
-  std::optional<std::uint64_t> left;
+  bool is_empty = false;
   const Status status = RunConsumer({.broker = std::move(broker),
                                      .server = url,
-                                     .subscription = names_.Subscription(subscription_),
+                                     .subscription = subscription,
                                      .program = std::move(program),
                                      .later = later,
                                      .idle = idle,
+                                     .backlog = &backlog,
                                      .settings = std::move(settings)},
-                                    signals.stop_token(), &report, &left);
+                                    signals.stop_token(), &report, &is_empty);
   report.Finish(!status.ok()               ? "failed"
                 : signals.stop_requested() ? "stopped"
                                            : "finished",
-                left.value_or(0) > 0 ? Counted(*left, "message") + " left" : "");
+                is_empty ? backlog.LeftText() : "");
   SLUICE_RETURN_IF_ERROR(status);
   SLUICE_RETURN_IF_ERROR(failures_.CheckDeadLetters(report.count(RunReport::kDeadLetter)));
-  return ExitCode::kOk;
+  return stops_when_empty_ && !is_empty ? Interrupted(signals) : ExitCode::kOk;
 }
 
 }  // namespace

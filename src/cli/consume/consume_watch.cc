@@ -3,12 +3,8 @@
 
 #include <algorithm>
 
-#include "base/counted.h"
-#include "base/text.h"
-#include "cli/common/admin_client.h"
 #include "cli/common/terminal.h"
 #include "env/sleep.h"
-#include "responses/messages.h"
 
 namespace sluice::cli {
 namespace {
@@ -32,18 +28,6 @@ StatusOr<Duration> ReadServiceBackoff(const EmptyWatch& watch) {
   if (!found->retry_policy().has_maximum_backoff()) return kServiceBackoffMax;
   const auto& backoff = found->retry_policy().maximum_backoff();
   return absl::Seconds(backoff.seconds()) + absl::Nanoseconds(backoff.nanos());
-}
-
-/// Returns an empty backlog if the server cannot be asked.
-Backlog ReadBacklog(const EmptyWatch& watch, const std::stop_token& stop) {
-  if (watch.broker->is_google()) return {};
-  AdminRequest request{
-      .server = watch.server, .path = "/admin/v1/explain/", .json_body = {}, .stop = stop};
-  AppendPercentEncoded(watch.subscription, "-_.~/", &request.path);
-  const auto found = CallAdmin<responses::Subscription>(request);
-  if (!found.ok()) return {};
-  // One of the receivers is our own stream.
-  return {.messages = found->backlog, .has_other_consumers = found->receiver_count > 1};
 }
 
 bool LooksEmpty(const EmptyWatch& watch, Duration service_backoff) {
@@ -107,34 +91,22 @@ std::optional<PendingMessages::When> PendingMessages::IdleSince(Duration service
   return std::max(last_activity_, env::After(std::max(*latest, held_until), service_backoff));
 }
 
-bool LeaseWait::ShouldWait(const Backlog& backlog, env::MonotonicTime now) {
-  if (backlog.messages == 0 || backlog.has_other_consumers) return false;
-  if (!end_) {
-    end_ = env::After(now, lease_);
-    PrintError(
-        "not empty yet: waiting up to {} for {} that an earlier consumer has left unacknowledged",
-        absl::FormatDuration(lease_), Counted(backlog.messages, "message"));
-  }
-  return now < *end_;
-}
-
-std::optional<std::uint64_t> WaitUntilEmpty(const EmptyWatch& watch, const std::stop_token& stop) {
+bool WaitUntilEmpty(const EmptyWatch& watch, const std::stop_token& stop) {
   Duration service_backoff = absl::ZeroDuration();
   bool has_explained = false;
-  LeaseWait lease_wait(watch.lease);
   while (env::SleepFor(kWatchInterval, stop)) {
     has_explained = has_explained || ExplainWait(watch, service_backoff);
     if (!LooksEmpty(watch, service_backoff)) continue;
     // A connection that has died silently delivers nothing, either.
     const StatusOr<Duration> response = ReadServiceBackoff(watch);
     service_backoff = response.value_or(service_backoff);
-    const Backlog backlog = response.ok() ? ReadBacklog(watch, stop) : Backlog{};
+    if (!LooksEmpty(watch, service_backoff)) continue;  // a retry of our own takes longer
+    if (response.ok() && watch.backlog->ShouldWait(stop)) continue;
     // If the connection has only just recovered, its messages may follow the response.
     if (!env::SleepFor(response.ok() ? kWatchInterval : kProbeRetryInterval, stop)) break;
-    if (!response.ok() || !LooksEmpty(watch, service_backoff)) continue;
-    if (!lease_wait.ShouldWait(backlog, watch.broker->timers().Now())) return backlog.messages;
+    if (response.ok() && LooksEmpty(watch, service_backoff)) return true;
   }
-  return std::nullopt;
+  return false;
 }
 
 }  // namespace sluice::cli

@@ -5,10 +5,8 @@
 // so a subscription counts as empty when this process has nothing in progress, awaits none of its
 // own retries, and an open stream has delivered nothing for a while although the service responds.
 //
-// That rule cannot see leased messages, such as those of a predecessor that crashed, or the
-// messages behind them in an ordering key. On Sluice, we therefore also ask the admin API for the
-// backlog. If that fails, because the caller lacks the permission or the server is not Sluice, the
-// first rule decides alone.
+// That rule cannot see messages that others have leased or returned. For those, backlog_wait.h has
+// the last word.
 //
 // Threading: any thread.
 
@@ -21,6 +19,7 @@
 #include <string>
 #include <string_view>
 
+#include "cli/common/backlog_wait.h"
 #include "sluice/consumer/broker.h"
 #include "sluice/consumer/consumer.h"
 #include "sluice/consumer/settings.h"
@@ -60,40 +59,17 @@ class PendingMessages {
   std::optional<When> overflow_ ABSL_GUARDED_BY(mutex_);  // the latest of those without an entry
 };
 
-/// What Sluice reports about a subscription.
-struct Backlog {
-  std::uint64_t messages = 0;
-  bool has_other_consumers = false;
-};
-
-/// Decides whether to wait for a backlog that the server does not deliver. Used by one thread.
-class LeaseWait {
- public:
-  explicit LeaseWait(Duration lease) : lease_(lease) {}
-
-  /// Without another consumer, the leases belong to a predecessor and will expire. A run waits for
-  /// them only once, for the length of a lease, so that it ends whatever holds the messages back.
-  [[nodiscard]] bool ShouldWait(const Backlog& backlog, env::MonotonicTime now);
-
- private:
-  const Duration lease_;
-  std::optional<env::MonotonicTime> end_;
-};
-
 struct EmptyWatch {
   const consumer::Consumer* consumer;
   consumer::Broker* broker;
-  std::string server;
   std::string subscription;
   const PendingMessages* pending;
   Duration idle;  // without a message
-  Duration lease;
+  BacklogWait* backlog;
   const env::CircuitBreaker* breaker = nullptr;
 };
 
-/// Blocks until the subscription counts as empty, and returns the number of messages that are known
-/// to be left. Returns nothing if a stop is requested first.
-[[nodiscard]] std::optional<std::uint64_t> WaitUntilEmpty(const EmptyWatch& watch,
-                                                          const std::stop_token& stop);
+/// Blocks until the subscription counts as empty. Returns false if a stop is requested first.
+[[nodiscard]] bool WaitUntilEmpty(const EmptyWatch& watch, const std::stop_token& stop);
 
 }  // namespace sluice::cli

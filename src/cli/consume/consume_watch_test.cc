@@ -65,20 +65,5 @@ TEST(PendingMessages, MessageBeyondTheLimitIsAwaitedForItsWholeDelay) {
   EXPECT_EQ(pending.IdleSince({}), At(12));
 }
 
-TEST(LeaseWait, WaitsOnlyForABacklogThatNoOtherConsumerIsWorkingOn) {
-  LeaseWait wait(absl::Seconds(60));
-  EXPECT_FALSE(wait.ShouldWait({.messages = 0}, At(0)));
-  EXPECT_FALSE(wait.ShouldWait({.messages = 5, .has_other_consumers = true}, At(0)));
-  EXPECT_TRUE(wait.ShouldWait({.messages = 5}, At(100)));
-  EXPECT_FALSE(wait.ShouldWait({.messages = 0}, At(101)));
-}
-
-TEST(LeaseWait, EndsAfterOneLeaseEvenIfTheBacklogChanges) {
-  LeaseWait wait(absl::Seconds(60));
-  EXPECT_TRUE(wait.ShouldWait({.messages = 5}, At(10)));
-  EXPECT_TRUE(wait.ShouldWait({.messages = 4}, At(69)));
-  EXPECT_FALSE(wait.ShouldWait({.messages = 3}, At(70)));
-}
-
 }  // namespace
 }  // namespace sluice::cli::consume_watch_test

@@ -13,10 +13,12 @@
 #include <array>
 #include <bit>
 #include <cerrno>
+#include <charconv>
 #include <cstddef>
 #include <fstream>
 #include <limits>
 #include <span>
+#include <string>
 #include <string_view>
 #include <system_error>
 #include <utility>
@@ -73,6 +75,23 @@ std::span<char> CommandLineMemory() {
   ::_exit(0);
 }
 
+/// The signals that were sent to a process and are still pending, with signal N in bit N - 1.
+std::uint64_t PendingSignalsOf(pid_t process) {
+  const std::string path = fmt::format("/proc/{}/status", process);
+  const net::UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  std::string text;
+  std::array<char, 4096> buffer{};
+  for (ssize_t count = 0; (count = ::read(file.get(), buffer.data(), buffer.size())) > 0;) {
+    text.append(buffer.data(), static_cast<std::size_t>(count));
+  }
+  constexpr std::string_view kField = "\nShdPnd:\t";
+  std::uint64_t signals = 0;
+  if (const std::size_t at = text.find(kField); at != std::string::npos) {
+    std::from_chars(text.data() + at + kField.size(), text.data() + text.size(), signals, 16);
+  }
+  return signals;
+}
+
 Status WatchdogError() {
   return Unavailable("cannot start the watchdog process: {}",
                      std::system_category().message(errno));
@@ -112,6 +131,13 @@ Status GroupWatchdog::EnsureRunning() {
   ::setpgid(watchdog_, watchdog_);
   lifeline_ = std::move(write_end);
   return absl::OkStatus();
+}
+
+bool GroupWatchdog::HasStopSignal() {
+  constexpr std::uint64_t kStopSignals =
+      1U << (SIGTERM - 1) | 1U << (SIGINT - 1) | 1U << (SIGHUP - 1);
+  const env::MutexLock lock(mutex_);  // also keeps many workers from needing a descriptor each
+  return watchdog_ > 0 && (PendingSignalsOf(watchdog_) & kStopSignals) != 0;
 }
 
 void GroupWatchdog::Add(pid_t group) {

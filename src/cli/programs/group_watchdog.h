@@ -39,6 +39,10 @@ class GroupWatchdog {
   /// Call it before the group's leader is reaped; afterwards its id may be reused.
   void Remove(pid_t group);
 
+  /// Whether SIGTERM, SIGINT or SIGHUP has ever been sent to the watchdog. It blocks all signals,
+  /// so the answer changes as soon as one is sent. Without /proc, the answer is always false.
+  [[nodiscard]] bool HasStopSignal();
+
  private:
   // One bit per process id. Set once by EnsureRunning, and never unmapped.
   std::atomic<std::uint64_t>* groups_ = nullptr;

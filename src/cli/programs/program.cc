@@ -15,6 +15,8 @@
 
 #include "cli/common/status_line.h"
 #include "cli/programs/group_watchdog.h"
+#include "cli/programs/stop_of_all.h"
+#include "env/posix/signal_handler.h"
 #include "env/sleep.h"
 #include "env/thread_pool.h"
 #include "sluice/env/system.h"
@@ -31,6 +33,12 @@ GroupWatchdog& ProcessWatchdog() {
   [[maybe_unused]] static const auto inherited = ::signal(SIGCHLD, SIG_DFL);
   static GroupWatchdog watchdog;
   return watchdog;
+}
+
+StopOfAll& ProcessStop() {
+  static StopOfAll stop(&env::SignalHandler::WasStopSignalSent,
+                        [] { return ProcessWatchdog().HasStopSignal(); });
+  return stop;
 }
 
 ProgramResult ResultOfExit(env::ExitStatus status, bool was_interrupted) {
@@ -99,6 +107,7 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
                             .searches_path = true,
                             .before_exec = prepare_child};
   options.words.insert(options.words.end(), run.arguments.begin(), run.arguments.end());
+  const env::MonotonicTime began = env::SteadyClock().Now();
   env::ChildProcess child;
   Status started = watchdog.EnsureRunning();
   if (started.ok()) started = child.Start(std::move(options));
@@ -118,6 +127,12 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
   watchdog.Remove(group);
   const env::ExitStatus status = child.Reap();
   ReapOrphans(group);
+  if (!was_interrupted && ProcessStop().HasReached(began)) {
+    return {.kind = ProgramResult::Kind::kInterrupted,
+            .reason = status.ToString() + " after a signal to all processes",
+            .exit = status,
+            .is_stop_of_all = true};
+  }
   return ResultOfExit(status, was_interrupted);
 }
 

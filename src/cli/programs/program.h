@@ -7,7 +7,8 @@
 // A program that we have interrupted has not succeeded, whatever its exit code and whether the
 // cause was a timeout, a shutdown or a lost lease. Many programs exit with 0 on SIGTERM and leave
 // their work unfinished, so the code no longer says anything about the work. A program that exits
-// before our signal keeps its result.
+// before our signal keeps its result. A stop that signals every process interrupts programs too
+// (stop_of_all.h).
 //
 // The program runs in its own process group, which gets SIGTERM when the run must end and SIGKILL
 // after the grace period. So that nothing overlaps with the next run of the same work, the group is
@@ -51,8 +52,9 @@ struct ProgramRun {
 struct ProgramResult {
   enum class Kind : std::uint8_t { kDone, kLater, kDeadLetter, kFailed, kInterrupted };
   Kind kind = Kind::kDone;
-  std::string reason = {};    // such as "exit code 3"; empty for kDone
-  env::ExitStatus exit = {};  // zeros if the program was not started
+  std::string reason = {};      // such as "exit code 3"; empty for kDone
+  env::ExitStatus exit = {};    // zeros if the program was not started
+  bool is_stop_of_all = false;  // for kInterrupted: the signal was not ours
 };
 
 /// Errors: INVALID_ARGUMENT if the program, or the interpreter of a script, cannot be executed.

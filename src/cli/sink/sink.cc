@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "base/http_headers.h"
+#include "cli/common/backlog_wait.h"
 #include "cli/common/client_token.h"
 #include "cli/common/signals.h"
 #include "cli/common/status_line.h"
@@ -211,8 +212,8 @@ void PrintFirstLine(const runner::RunnerOptions& options) {
 
 void WarnOfSink(std::string_view line) { PrintError("{}", line); }
 
-/// Runs until its work ends or its argument returns true.
-using SinkLoop = std::function<Status(const std::function<bool()>& is_stopped)>;
+/// Runs until its work ends or a signal requests a stop.
+using SinkLoop = std::function<Status(const env::SignalHandler& signals)>;
 
 /// Reports from other threads, because the run may block for a long time on a commit.
 Status RunWithProgress(const std::function<Status()>& run, const runner::HostStats& stats,
@@ -227,9 +228,10 @@ Status RunWithProgress(const std::function<Status()>& run, const runner::HostSta
   return run();
 }
 
-/// The part of a run that is the same for all sources.
+/// The part of a run that is the same for all sources. `backlog` is null for a table.
 ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry& metrics,
-                      const runner::HostStats& stats, const SinkLoop& loop) {
+                      const runner::HostStats& stats, const BacklogWait* backlog,
+                      const SinkLoop& loop) {
   std::unique_ptr<SinkStatusServer> status_server;
   if (!options.listen.empty()) {
     auto started = SinkStatusServer::Start(options, &metrics, &stats);
@@ -240,6 +242,7 @@ ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry
     return FailSink(ExitCode::kFailure, kept);
   }
   runner::WarnOfOptions(options, WarnOfSink);
+  const bool has_end = runner::HasEnd(options);
 
   // Only now, so that a signal kills a start that hangs. After a second signal, the next run reads
   // the records since the last checkpoint again.
@@ -251,17 +254,19 @@ ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry
   const env::SteadyClock clock;
   const runner::SteadyTime began = clock.Now();
   runner::Progress progress(stderr, &metrics);
-  Status status = RunWithProgress(
-      [&] { return loop([&signals] { return signals.stop_requested(); }); }, stats, progress);
+  Status status = RunWithProgress([&] { return loop(signals); }, stats, progress);
   if (status.ok()) {
     const std::int64_t failed = metrics.Sample("writer.numRecordsSendErrors").value_or(0);
     status = CheckNotAllFailed(options, stats.records, static_cast<std::uint64_t>(failed));
   }
   const std::string_view ending = signals.stop_requested() ? "stopped" : "finished";
-  PrintSummary(status.ok() ? ending : "failed", absl::FromChrono(clock.Now() - began),
-               progress.Line(stats, clock.Now(), /*is_last=*/true));
+  const std::string left = backlog != nullptr && stats.has_reached_end ? backlog->LeftText() : "";
+  PrintSummary(
+      status.ok() ? ending : "failed", absl::FromChrono(clock.Now() - began),
+      progress.Line(stats, clock.Now(), /*is_last=*/true) + (left.empty() ? "" : "; " + left));
   WriteErrorLines(runner::QueuesText(metrics));
-  return status.ok() ? ExitCode::kOk : FailSink(ExitCodeOfRun(status), status);
+  if (!status.ok()) return FailSink(ExitCodeOfRun(status), status);
+  return has_end && !stats.has_reached_end ? Interrupted(signals) : ExitCode::kOk;
 }
 
 ExitCode RunOnTable(const runner::RunnerOptions& options) {
@@ -274,7 +279,9 @@ ExitCode RunOnTable(const runner::RunnerOptions& options) {
   const auto relay = runner::OutboxRelay::Open(options, &metrics, WarnOfSink, check_topic);
   if (!relay.ok()) return FailSink(ExitCodeOfOpen(relay.status()), relay.status());
   return RunAndReport(options, metrics, (*relay)->stats(),
-                      [&](const auto& is_stopped) { return (*relay)->Run(is_stopped); });
+                      /*backlog=*/nullptr, [&](const env::SignalHandler& signals) {
+                        return (*relay)->Run([&] { return signals.stop_requested(); });
+                      });
 }
 
 ExitCode RunOnSource(const runner::RunnerOptions& options) {
@@ -285,7 +292,11 @@ ExitCode RunOnSource(const runner::RunnerOptions& options) {
 
   env::PosixFileSystem files;
   const env::SteadyClock clock;
-  auto source = runner::MakeSource(options, WarnOfSink);
+  BacklogWait backlog(ServiceOptionsOf(options.messages_at), options.subscription,
+                      options.ack_deadline);
+  const env::SignalHandler* signals = nullptr;  // while the host runs
+  auto source = runner::MakeSource(options, WarnOfSink,
+                                   [&] { return backlog.ShouldWait(signals->stop_token()); });
   if (!source.ok()) return FailSink(ExitCodeOfOpen(source.status()), source.status());
 
   std::optional<runner::CheckpointStore> checkpoints;
@@ -308,7 +319,6 @@ ExitCode RunOnSource(const runner::RunnerOptions& options) {
   const auto interval = runner::CheckpointInterval(options);
   if (!interval.ok()) return FailSink(ExitCode::kUsage, interval.status());
 
-  std::function<void()> check_stop;
   runner::Host host(
       {.source = source->get(),
        .sink = sink->get(),
@@ -316,13 +326,15 @@ ExitCode RunOnSource(const runner::RunnerOptions& options) {
        .job = fmt::format("{} from {}", options.queue, fmt::join(options.from, ", ")),
        .interval = absl::ToChronoMilliseconds(checkpoints ? *interval : kAcknowledgeInterval),
        .now = [&clock] { return clock.Now(); },
-       .on_poll = [&check_stop] { check_stop(); }});
-  return RunAndReport(options, metrics, host.stats(), [&](const auto& is_stopped) {
-    check_stop = [&] {
-      if (is_stopped()) host.Stop();
-    };
-    return host.Run();
-  });
+       .on_poll =
+           [&] {
+             if (signals->stop_requested()) host.Stop();
+           }});
+  return RunAndReport(options, metrics, host.stats(), &backlog,
+                      [&](const env::SignalHandler& handler) {
+                        signals = &handler;
+                        return host.Run();
+                      });
 }
 
 ExitCode RunWith(const runner::RunnerOptions& options) {

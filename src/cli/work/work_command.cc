@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <stop_token>
 
+#include "cli/common/exit_code.h"
 #include "env/thread_pool.h"
 
 namespace sluice::cli {
@@ -19,11 +20,10 @@ enum class StopCause : std::uint8_t { kNone, kShutdown, kTimeout };
 
 /// Service managers may send SIGTERM to the commands at the same time as to this process.
 bool WasTerminated(const env::ExitStatus& status) {
-  constexpr int kShellSignalBase = 128;
-  return status.signal == SIGTERM || status.code == kShellSignalBase + SIGTERM;
+  return status.signal == SIGTERM || status.code == kSignalExitBase + SIGTERM;
 }
 
-/// `cause` is kNone if the lease was lost.
+/// `cause` is kNone if the lease was lost, or if the signal came from another process.
 Outcome OutcomeOfInterruption(const WorkCommand& command, const ProgramResult& result,
                               StopCause cause) {
   if (cause == StopCause::kNone) return Outcome::Failed(result.reason);

@@ -128,6 +128,13 @@ StatusOr<DispatchSettings> SettingsOf(const WorkDispatcherFlags& flags) {
   return settings;
 }
 
+/// Whether the run has ended without a result of its own, because it was asked to stop.
+bool WasCutShort(const workqueue::Run& run, const workqueue::Outcome& outcome) {
+  using Kind = workqueue::Outcome::Kind;
+  return run.stop.stop_requested() && outcome.kind != Kind::kDone && outcome.kind != Kind::kLater &&
+         !outcome.is_unrelated_to_stop;
+}
+
 void WriteMetrics(const std::string& file, const workqueue::Metrics& metrics) {
   if (file.empty()) return;
   env::PosixFileSystem files;
@@ -198,7 +205,7 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
   SLUICE_ASSIGN_OR_RETURN(const auto open,
                           OpenQueue::Open(stores, missing, settings.queue,
                                           std::bind_front(&MisplacedKeys::Report, &misplaced)));
-  SLUICE_ASSIGN_OR_RETURN(workqueue::Handler handler, make_handler(open->store()));
+  SLUICE_ASSIGN_OR_RETURN(const workqueue::Handler handler, make_handler(open->store()));
   SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
   WorkReport report(open.get(), stores, flags.concurrency);
   settings.dispatcher.on_waiting = [&report](const workqueue::KeyInfo& key) {
@@ -210,8 +217,13 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
   };
   StoreErrorLog errors;
   settings.dispatcher.on_error = [&errors](const Status& error) { errors.Report(error); };
-  workqueue::Dispatcher dispatcher(&open->queue(), report.Counting(std::move(handler)),
-                                   settings.dispatcher);
+  std::atomic<std::uint64_t> whole_runs = 0;
+  const auto run_key = [&](const workqueue::Run& run) {
+    workqueue::Outcome outcome = handler(run);
+    if (!WasCutShort(run, outcome)) ++whole_runs;
+    return outcome;
+  };
+  workqueue::Dispatcher dispatcher(&open->queue(), report.Counting(run_key), settings.dispatcher);
   const auto write_metrics = [&] { WriteMetrics(flags.metrics_file, open->metrics()); };
   std::stop_source running;
   Status folders;
@@ -235,7 +247,10 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
     SLUICE_RETURN_IF_ERROR(misplaced.Check());
   }
   SLUICE_RETURN_IF_ERROR(flags.failures.CheckDeadLetters(report.dead_letters()));
-  return ExitCode::kOk;
+  const bool has_end = flags.stops_when_empty || flags.runs_max > 0;
+  const bool has_reached_end =
+      !running.stop_requested() || (flags.runs_max > 0 && whole_runs == flags.runs_max);
+  return has_end && !has_reached_end ? Interrupted(signals) : ExitCode::kOk;
 }
 
 }  // namespace sluice::cli

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "env/posix/signal_handler.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -10,7 +11,7 @@ namespace sluice::env {
 namespace {
 
 std::atomic<SignalHandler*> g_signal_handler = nullptr;
-std::atomic<int> g_signals_in_flight = 0;  // calls of OnSignal that may use g_signal_handler
+std::atomic<int> g_signals_in_flight = 0;  // calls that may use g_signal_handler
 
 void SetSignalAction(int signal, void (*function)(int), struct sigaction* previous) {
   struct sigaction action = {};
@@ -52,12 +53,30 @@ void SignalHandler::Release() {
   });
 }
 
+bool SignalHandler::WasStopSignalSent() {
+  sigset_t pending;
+  ::sigpending(&pending);  // first, because a signal is pending before it is delivered
+  const auto is_pending = [&pending](const Watched& each) {
+    return each.is_stop && ::sigismember(&pending, each.signal) == 1;
+  };
+  ++g_signals_in_flight;
+  const SignalHandler* const self = g_signal_handler;
+  const bool was_sent = self != nullptr &&
+                        (self->stop_requested() || std::ranges::any_of(self->watched_, is_pending));
+  --g_signals_in_flight;
+  return was_sent;
+}
+
 void SignalHandler::OnSignal(int signal) {
   const int saved_errno = errno;
   ++g_signals_in_flight;
   if (SignalHandler* const self = g_signal_handler; self != nullptr) {
-    const bool is_stop = signal != SIGHUP || self->options_.stops_on_hangup;
-    (is_stop ? self->has_stop_ : self->has_hangup_) = true;
+    if (signal != SIGHUP || self->options_.stops_on_hangup) {
+      int none = 0;
+      self->stop_signal_.compare_exchange_strong(none, signal);
+    } else {
+      self->has_hangup_ = true;
+    }
     ::sem_post(&self->wakeup_);
   }
   --g_signals_in_flight;
@@ -69,7 +88,7 @@ void SignalHandler::Run(const std::stop_token& released) {
   while (!released.stop_requested()) {
     ::sem_wait(&wakeup_);  // EINTR is only a spurious wakeup
     if (has_hangup_.exchange(false) && options_.on_hangup) options_.on_hangup();
-    const bool is_first_stop = has_stop_ && stop_.request_stop();
+    const bool is_first_stop = stop_requested() && stop_.request_stop();
     if (!is_first_stop || !SleepFor(options_.duplicate_window, released)) continue;
     for (const Watched& each : watched_) {
       if (each.is_stop) SetSignalAction(each.signal, options_.on_second_stop, nullptr);

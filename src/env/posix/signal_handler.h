@@ -48,7 +48,13 @@ class SignalHandler {
 
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
   /// True as soon as a stop signal was delivered, slightly before the token reports it.
-  [[nodiscard]] bool stop_requested() const { return has_stop_; }
+  [[nodiscard]] bool stop_requested() const { return stop_signal_ != 0; }
+  /// The number of the first stop signal, or 0 if there was none.
+  [[nodiscard]] int stop_signal() const { return stop_signal_; }
+
+  /// Whether the newest handler has received a stop signal. If the calling thread blocks signals,
+  /// this includes one that has been sent but not delivered yet.
+  [[nodiscard]] static bool WasStopSignalSent();
 
   /// Stops handling signals and waits for running callbacks. Idempotent.
   void Release();
@@ -67,7 +73,7 @@ class SignalHandler {
   const SignalOptions options_;
   std::vector<Watched> watched_;
   sem_t wakeup_{};  // unlike a condition variable, async-signal-safe
-  std::atomic<bool> has_stop_ = false;
+  std::atomic<int> stop_signal_ = 0;
   std::atomic<bool> has_hangup_ = false;
   std::stop_source stop_;
   std::once_flag is_released_;

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "cli/common/backlog_wait.h"
+
+#include "base/counted.h"
+#include "base/text.h"
+#include "base/value_text.h"
+#include "cli/common/terminal.h"
+#include "sluice/env/system.h"
+
+namespace sluice::cli {
+
+Backlog BacklogOf(const responses::Subscription& subscription) {
+  Backlog backlog{.messages = subscription.backlog,
+                  .has_leased = subscription.leased > 0,
+                  .has_other_consumers = subscription.receiver_count > 1};
+  for (const responses::Reason& wait : subscription.waits) {
+    if (wait.reason != "ALL_RETRIED") continue;
+    // Both times are the server's, whose clock may differ from ours.
+    const StatusOr<Time> due = ParseTime(wait.until.value_or(""));
+    const StatusOr<Time> now = ParseTime(subscription.now);
+    if (due.ok() && now.ok()) backlog.due_in = *due - *now;
+  }
+  return backlog;
+}
+
+BacklogWait::BacklogWait(const gcp::ServiceOptions& service, std::string_view subscription,
+                         Duration lease)
+    : lease_(lease) {
+  using Kind = gcp::Credentials::Kind;
+  const gcp::ServiceAddress address = gcp::AddressOf(service, gcp::kPubSubTarget);
+  const Kind kind = address.credentials.kind;
+  if (kind != Kind::kPlaintext && kind != Kind::kTls) return;  // it takes Google's credentials
+  request_ = AdminRequest{
+      .server = fmt::format("{}://{}", kind == Kind::kTls ? "https" : "http", address.target),
+      .path = "/admin/v1/explain/",
+      .json_body = {},
+      .ca_file = service.tls_root_file};
+  AppendPercentEncoded(subscription, "-_.~/", &request_->path);
+}
+
+bool BacklogWait::ShouldWait(const std::stop_token& stop) {
+  if (request_) {
+    request_->stop = stop;
+    const auto found = CallAdmin<responses::Subscription>(*request_);
+    if (found.ok()) backlog_ = BacklogOf(*found);
+  }
+  return stop.stop_requested() || ShouldWaitFor(backlog_, env::SteadyClock().Now());
+}
+
+bool BacklogWait::ShouldWaitFor(const Backlog& backlog, env::MonotonicTime now) {
+  if (backlog.messages == 0 || backlog.has_other_consumers) return false;
+  const Duration left = end_ ? absl::FromChrono(*end_ - now) : lease_;
+  if (left <= absl::ZeroDuration() || (!backlog.has_leased && backlog.due_in > left)) return false;
+  if (!end_) {
+    end_ = env::After(now, lease_);
+    PrintError("not empty yet: waiting up to {} for {}", absl::FormatDuration(lease_),
+               backlog.has_leased ? Counted(backlog.messages, "message") +
+                                        " that an earlier consumer has left unacknowledged"
+                                  : "a message that is due soon");
+  }
+  return true;
+}
+
+std::string BacklogWait::LeftText() const {
+  return backlog_.messages > 0 ? Counted(backlog_.messages, "message") + " left" : "";
+}
+
+}  // namespace sluice::cli

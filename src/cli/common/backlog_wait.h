@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The last step of --until-empty, for `consume` and for the sink. A subscription that delivers
+// nothing may still have messages: those that are leased to a run that has crashed, those that wait
+// for a retry, and those behind them in an ordering key. Pub/Sub's API has no call for the size of
+// a backlog, so we ask Sluice's admin API.
+//
+// Threading: one thread. Failure: if the server never answers, because the caller lacks the
+// permission or the server is not Sluice, the subscription counts as empty.
+
+#include <cstdint>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <string_view>
+
+#include "cli/common/admin_client.h"
+#include "responses/messages.h"
+#include "sluice/env/monotonic_clock.h"
+#include "sluice/gcp/service_address.h"
+#include "sluice/time.h"
+
+namespace sluice::cli {
+
+/// What Sluice reports about a subscription.
+struct Backlog {
+  std::uint64_t messages = 0;
+  bool has_leased = false;
+  /// The time until the first message that is not leased can be delivered.
+  Duration due_in = absl::ZeroDuration();
+  bool has_other_consumers = false;
+};
+
+/// Requires: the caller has a stream open on the subscription.
+[[nodiscard]] Backlog BacklogOf(const responses::Subscription& subscription);
+
+/// Decides whether a run waits for a backlog that the server does not deliver.
+class BacklogWait {
+ public:
+  /// `lease` is the length of the run's own leases.
+  BacklogWait(const gcp::ServiceOptions& service, std::string_view subscription, Duration lease);
+
+  /// Asks the server. If that fails, its previous answer still applies. After a stop request, the
+  /// result is true, because the subscription is then not known to be empty.
+  [[nodiscard]] bool ShouldWait(const std::stop_token& stop);
+
+  /// Without another consumer, the leases belong to a predecessor and will expire. A run waits for
+  /// leases and retries only once, for the length of a lease, so that it ends whatever holds the
+  /// messages back. It does not wait for a retry that is due later than that.
+  [[nodiscard]] bool ShouldWaitFor(const Backlog& backlog, env::MonotonicTime now);
+
+  /// For the summary of a run: "5 messages left", or an empty string if none are known.
+  [[nodiscard]] std::string LeftText() const;
+
+ private:
+  const Duration lease_;
+  std::optional<AdminRequest> request_;  // unset at Google
+  Backlog backlog_;
+  std::optional<env::MonotonicTime> end_;
+};
+
+}  // namespace sluice::cli

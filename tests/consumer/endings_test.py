@@ -1,0 +1,244 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How runs of `sink`, `consume` and `work` end: by a signal, by a stop of all processes, or with --until-empty."""
+
+import contextlib
+import os
+import pathlib
+import signal
+import subprocess
+
+from commands import NOWHERE, CommandTest
+from pubsub import SOON
+from server import wait_until
+
+JOBS = "/v1/projects/local/subscriptions/jobs"
+SINK = "sink", "--queue", "orders", "--http.url", NOWHERE
+WORK = "work", "run", "--store", "queue"
+UNTIL_GO = "sh", "-c", "echo begun; until [ -e go ]; do sleep 0.02; done"
+AS_PROCESS_ONE = "unshare", "--user", "--map-root-user", "--pid", "--kill-child"
+
+
+def records(count):
+    return [f'{{"n":{n}}}' for n in range(count)]
+
+
+def children(pid):
+    return [int(each) for task in pathlib.Path(f"/proc/{pid}/task").iterdir() for each in (task / "children").read_text().split()]
+
+
+class EndingTest(CommandTest):
+    def assert_ends(self, process, code):
+        self.assertEqual(process.wait(SOON), code, self.read("out"))
+
+    def lease(self, count=1):
+        """Leases messages as a consumer that then crashes, and returns the request that ends their leases."""
+        ids = [each["ackId"] for each in self.call("POST", f"{JOBS}:pull", {"maxMessages": count})["receivedMessages"]]
+        self.call("POST", f"{JOBS}:modifyAckDeadline", {"ackIds": ids, "ackDeadlineSeconds": 600})
+        return {"ackIds": ids, "ackDeadlineSeconds": 0}
+
+
+class InterruptedSink(EndingTest):
+    COUNT = 1000
+
+    def setUp(self):
+        super().setUp()
+        self.serve("--enable-fault-injection")
+        self.paused_queue("orders")
+        self.input = self.write("input", "".join(f"{each}\n" for each in records(self.COUNT)))
+
+    def delay_creates(self, duration):
+        self.call("POST", "/admin/v1/faults", {"method": "CreateTask", "when": "after_commit", "action": "delay", "duration": duration})
+
+    def start(self, *words, stdin=None, launcher=()):
+        """Returns once the sink has created a task."""
+        before = len(self.tasks("orders"))
+        with open(self.folder / "out", "wb") as out:
+            process = subprocess.Popen([*launcher, self.binary, *SINK, "--sink.in-flight.max-tasks", "2", *words],
+                                       cwd=self.folder, env=self.environment, stdin=stdin, stderr=out)
+        self.enterContext(process)
+        self.addCleanup(process.kill)
+        wait_until(lambda: len(self.tasks("orders")) > before, SOON, lambda: self.read("out"))
+        return process
+
+    def test_it_dies_of_the_signal_after_a_checkpoint_from_which_the_next_run_continues(self):
+        self.delay_creates("20ms")
+        resumable = "--from", "input", "--checkpoint-dir", "checkpoints"
+        for number in (signal.SIGINT, signal.SIGTERM):
+            process = self.start(*resumable)
+            process.send_signal(number)
+            self.assert_ends(process, -number)
+            self.assertIn("stopped after", self.read("out"))
+        self.call("DELETE", "/admin/v1/faults")
+        self.sluice(*SINK, *resumable)
+        self.assertEqual(self.bodies("orders"), sorted(records(self.COUNT)))
+
+    def test_standard_input_has_an_end_only_if_it_is_a_file(self):
+        self.delay_creates("20ms")
+        process = self.start("--from", "-", stdin=self.enterContext(self.input.open()))
+        process.terminate()
+        self.assert_ends(process, -signal.SIGTERM)
+        for source in ("-", "/dev/stdin"):
+            reader, writer = os.pipe()
+            self.addCleanup(os.close, reader)
+            self.addCleanup(os.close, writer)
+            os.write(writer, b'{"n":0}\n')
+            process = self.start("--from", source, stdin=reader)
+            process.terminate()
+            self.assert_ends(process, 0)
+
+    def test_a_signal_after_the_last_record_interrupts_nothing(self):
+        self.delay_creates("1s")
+        process = self.start("--from", self.write("one", '{"n":0}\n'))
+        process.terminate()
+        self.assert_ends(process, 0)
+
+    def test_process_one_exits_with_the_code_that_a_shell_would_report(self):
+        if subprocess.call([*AS_PROCESS_ONE, "true"]) != 0:
+            self.skipTest("this user may not create namespaces")
+        self.delay_creates("20ms")
+        launcher = self.start("--from", "input", launcher=AS_PROCESS_ONE)
+        os.kill(children(launcher.pid)[0], signal.SIGTERM)
+        self.assert_ends(launcher, 128 + signal.SIGTERM)
+
+
+class InterruptedWork(EndingTest):
+    def interrupt(self, *flags, number=signal.SIGTERM):
+        """Sends the signal while the first of two keys runs, and then lets that key finish."""
+        (self.folder / "go").unlink(missing_ok=True)
+        self.sluice("work", "enqueue", "--store", "queue", "a", "b")
+        process = self.spawn(*WORK, "--grace", "1m", *flags, "--", *UNTIL_GO)
+        self.wait_for("begun")
+        process.send_signal(number)
+        self.wait_for("shutting down")
+        self.write("go", "")
+        return process
+
+    def test_it_dies_of_the_signal_after_its_command_has_finished(self):
+        for flag, number in (("--until-empty", signal.SIGINT), ("--max=2", signal.SIGTERM), ("--max=2", signal.SIGHUP)):
+            self.assert_ends(self.interrupt(flag, number=number), -number)
+            self.assertEqual(len(self.rows("work", "ls", "--store", "queue")), 1)
+
+    def test_it_has_reached_its_end_only_if_the_last_run_finishes(self):
+        self.assert_ends(self.interrupt("--max=1"), 0)
+        process = self.spawn(*WORK, "--max=1", "--grace", "10ms", "--", "sh", "-c", "echo begun; exec sleep 600")
+        self.wait_for("begun")
+        process.terminate()
+        self.assert_ends(process, -signal.SIGTERM)
+
+    def test_dead_letters_keep_their_exit_code(self):
+        self.sluice("work", "enqueue", "--store", "queue", "bad")
+        process = self.spawn(*WORK, "--max=2", "--fail-on-dead-letters", "--", "sh", "-c", "exit 65")
+        self.wait_for("dead-lettered")
+        process.terminate()
+        self.assert_ends(process, 1)
+
+    def test_a_dispatcher_with_a_limit_dies_of_the_signal(self):
+        process = self.spawn("work", "dispatch", "--store", "queue", "--max=1", "--target", f"http://{self.environment['SLUICE_SERVER']}")
+        self.wait_for("working on")
+        process.terminate()
+        self.assert_ends(process, -signal.SIGTERM)
+
+
+class StopOfAllProcesses(EndingTest):
+    """Each item is the exit code with which its command responds to the stop."""
+
+    ITEMS = ["0", "1", "65", "75"] * 2  # eight failures would look like an outage
+    COMMAND = "sh", "-c", 'item=${1:-$(cat)}; trap "exit ${item%-*}" TERM INT; sleep 600 & echo >>begun; wait', "sh"
+
+    def stop_all(self, *runner, number):
+        """Signals the main process first, as systemd does, and the watchdog last, which is the hardest order."""
+        process = self.spawn(*runner, "--grace", "10m", "--", *self.COMMAND)
+        self.wait_for("\n" * len(self.ITEMS), "begun")
+        others = sorted(children(process.pid), key=lambda pid: "watchdog" in pathlib.Path(f"/proc/{pid}/comm").read_text())
+        for pid in (process.pid, *others):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, number)
+        self.assert_ends(process, 0)
+        self.assertEqual(self.read("out").count("KillMode=mixed"), 1)
+        self.assertNotIn("outage", self.read("out"))
+
+    def test_consume_returns_the_messages_without_a_backoff(self):
+        self.serve()
+        self.subscription(self.ITEMS)
+        self.stop_all("consume", "jobs", "--workers", len(self.ITEMS), "--backoff", "10m", "--later", "10m", number=signal.SIGTERM)
+        self.assertEqual(len(self.lease(100)["ackIds"]), len(self.ITEMS))
+
+    def test_work_run_queues_the_keys_again_and_uses_no_attempt(self):
+        keys = [f"{code}-{n}" for n, code in enumerate(self.ITEMS)]
+        self.sluice("work", "enqueue", "--store", "queue", *keys)
+        self.stop_all(*WORK, "--concurrency", len(keys), "--max-attempts", 1, number=signal.SIGINT)
+        self.assertEqual({row["key"]: (row["state"], row["attempts"]) for row in self.rows("work", "ls", "--store", "queue")},
+                         dict.fromkeys(keys, ("queued", 0)))
+
+
+class UntilEmpty:
+    """Subclasses provide `batch_job`, which returns the command line of a run with the given lease."""
+
+    def setUp(self):
+        super().setUp()
+        self.serve()
+        self.paused_queue("orders")
+
+    def fail_once(self, retry_delay):
+        self.subscription(records(1), "--min-retry-delay", retry_delay, "--max-retry-delay", retry_delay)
+        self.call("POST", f"{JOBS}:modifyAckDeadline", self.lease())
+
+    def test_it_waits_for_the_leases_of_a_predecessor_and_the_messages_behind_them(self):
+        self.subscription([], "--enable-message-ordering")
+        self.sluice("publish", "jobs", "--ordering-key", "key", *records(3))
+        expiry = self.lease()
+        process = self.spawn(*self.batch_job("60s"))
+        self.wait_for("waiting up to 1m for 3 messages")
+        self.call("POST", f"{JOBS}:modifyAckDeadline", expiry)
+        self.assert_ends(process, 0)
+        self.assertEqual(self.backlog("jobs"), 0)
+        self.assertNotIn("left\n", self.read("out"))
+
+    def test_it_waits_for_one_lease_at_most(self):
+        self.subscription(records(2))
+        self.lease(2)
+        self.assertRegex(self.sluice(*self.batch_job("10s")).stderr, "(?s)waiting up to 10s .*; 2 messages left\n$")
+
+    def test_it_waits_for_a_retry_that_is_due_within_a_lease(self):
+        self.fail_once("4s")
+        self.sluice(*self.batch_job("60s"))
+        self.assertEqual(self.backlog("jobs"), 0)
+
+    def test_it_reports_a_later_retry_without_waiting(self):
+        self.fail_once("600s")
+        errors = self.sluice(*self.batch_job("300s")).stderr
+        self.assertNotIn("waiting", errors)
+        self.assertRegex(errors, "; 1 message left\n$")
+
+    def test_it_does_not_wait_for_the_messages_behind_a_later_retry(self):
+        self.subscription([], "--enable-message-ordering", "--min-retry-delay", "600s")
+        self.sluice("publish", "jobs", "--ordering-key", "key", *records(3))
+        self.call("POST", f"{JOBS}:modifyAckDeadline", self.lease())
+        self.assertRegex(self.sluice(*self.batch_job("300s")).stderr, "; 3 messages left\n$")
+
+    def test_it_reports_what_it_leaves_to_another_consumer(self):
+        self.subscription(records(1))
+        self.spawn("consume", "jobs", "--", *UNTIL_GO)
+        self.wait_for("begun")
+        errors = self.sluice(*self.batch_job("300s")).stderr
+        self.assertNotIn("waiting", errors)
+        self.assertRegex(errors, "; 1 message left\n$")
+
+    def test_it_dies_of_a_signal_that_ends_its_wait(self):
+        self.subscription(records(1))
+        self.lease()
+        process = self.spawn(*self.batch_job("300s"))
+        self.wait_for("not empty yet")
+        process.terminate()
+        self.assert_ends(process, -signal.SIGTERM)
+        self.assertIn("stopped after", self.read("out"))
+
+
+class ConsumeUntilEmpty(UntilEmpty, EndingTest):
+    def batch_job(self, lease):
+        return "consume", "jobs", "--until-empty", "--idle", "1s", "--lease", lease, "--", "true"
+
+
+class SinkUntilEmpty(UntilEmpty, EndingTest):
+    def batch_job(self, lease):
+        return *SINK, "--from", "pubsub:jobs", "--until-empty", "--pubsub.ack-deadline", lease
