@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The attributes by which dead letters name their origin, as Google's service writes them.
+// The attributes by which dead letters name their origin and the cause of their failure.
 //
 // Pure functions; any thread.
 
@@ -25,8 +25,14 @@ inline constexpr std::string_view kDeadLetterSubscriptionAttribute =
     "CloudPubSubDeadLetterSourceSubscription";
 inline constexpr std::string_view kDeadLetterProjectAttribute =
     "CloudPubSubDeadLetterSourceSubscriptionProject";
+/// The id that the message had in the subscription's topic. Google's service does not write it.
+inline constexpr std::string_view kDeadLetterMessageIdAttribute =
+    "CloudPubSubDeadLetterSourceMessageId";
+/// The last failure, such as `HTTP 500`. Google's service writes it only for failed exports.
+inline constexpr std::string_view kDeadLetterCauseAttribute =
+    "CloudPubSubDeadLetterSourceDeliveryErrorMessage";
 
-/// Names and values.
+/// Returns the names and values of the attributes that Google's service adds to every dead letter.
 [[nodiscard]] inline std::array<std::pair<std::string_view, std::string>, 4> DeadLetterAttributes(
     const SubscriptionName& source, Time publish_time, std::int32_t attempts) {
   return {{{"CloudPubSubDeadLetterSourceDeliveryCount", fmt::format("{}", attempts)},

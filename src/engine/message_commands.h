@@ -161,7 +161,7 @@ struct CloseStream {
   core::ReceiverId stream = 0;
 };
 
-// --- Removal from a backlog ---
+// --- Single messages of a backlog ---
 /// Returns RemovalReport, or SchemaCheckNeeded as Publish does.
 struct RedriveMessages {
   SubscriptionName name;
@@ -173,11 +173,24 @@ struct DeleteMessages {
   core::Incarnation incarnation = 0;
   std::vector<core::MessageSequence> messages;
 };
+/// Returns RemovalReport.
+struct SetAsideMessages {
+  SubscriptionName name;
+  core::Incarnation incarnation = 0;
+  std::vector<core::BatchedMessage> messages;
+};
+/// Returns RetryReport.
+struct RetryMessages {
+  SubscriptionName name;
+  core::Incarnation incarnation = 0;
+  std::vector<core::MessageSequence> messages;
+};
 
 // --- Seek and snapshots ---
 struct Seek {
   SubscriptionName name;
-  std::variant<Time, SnapshotName> target;
+  core::SeekTarget target;
+  bool is_preview = false;  // if true, the command changes nothing and returns SeekCounts
 };
 struct CreateSnapshot {
   SnapshotName name;
@@ -269,17 +282,16 @@ struct ExplainTopic {
 /// Lists the names of all messaging resources. See core::MessageMachine::ResourceNames.
 struct ListResourceNames {};
 
-using AnyMessageCommand =
-    std::variant<CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic,
-                 ListTopicSubscriptions, ListTopicSnapshots, Publish, CreateSubscription,
-                 UpdateSubscription, GetSubscription, ListSubscriptions, DeleteSubscription,
-                 DetachSubscription, Pull, Acknowledge, ModifyAckDeadlines, ReturnMessages,
-                 OpenStream, SetStreamLease, StreamWritten, CloseStream, Seek, CreateSnapshot,
-                 UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
-                 GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision,
-                 DeleteSchema, GetMessagePolicy, SetMessagePolicy, CollectMessageStats,
-                 PeekMessages, ExplainSubscription, ExplainTopic, TailMessages, RedriveMessages,
-                 DeleteMessages, ListResourceNames, ExemptFromExpiration>;
+using AnyMessageCommand = std::variant<
+    CreateTopic, UpdateTopic, GetTopic, ListTopics, DeleteTopic, ListTopicSubscriptions,
+    ListTopicSnapshots, Publish, CreateSubscription, UpdateSubscription, GetSubscription,
+    ListSubscriptions, DeleteSubscription, DetachSubscription, Pull, Acknowledge,
+    ModifyAckDeadlines, ReturnMessages, OpenStream, SetStreamLease, StreamWritten, CloseStream,
+    Seek, CreateSnapshot, UpdateSnapshot, GetSnapshot, ListSnapshots, DeleteSnapshot, CreateSchema,
+    GetSchema, ListSchemas, CommitSchema, RollbackSchema, DeleteSchemaRevision, DeleteSchema,
+    GetMessagePolicy, SetMessagePolicy, CollectMessageStats, PeekMessages, ExplainSubscription,
+    ExplainTopic, TailMessages, RedriveMessages, DeleteMessages, SetAsideMessages, RetryMessages,
+    ListResourceNames, ExemptFromExpiration>;
 struct MessageCommand : AnyMessageCommand {
   using AnyMessageCommand::AnyMessageCommand;
   MessageCommand(const MessageCommand&);
@@ -292,13 +304,15 @@ struct MessageCommand : AnyMessageCommand {
 /// resource that it acts on, and a listing returns a vector. ListTopicSubscriptions and
 /// ListTopicSnapshots return a vector of names. Commands that delete a whole resource return
 /// nothing, and so do DetachSubscription, Seek, SetStreamLease, StreamWritten and CloseStream.
-using AnyMessageResult = std::variant<
-    std::monostate, core::Topic, std::vector<core::Topic>, core::Published, core::SchemaCheckNeeded,
-    core::Subscription, std::vector<core::Subscription>, std::vector<std::string>,
-    core::PulledMessages, core::AckReport, core::StreamOpened, core::Snapshot,
-    std::vector<core::Snapshot>, core::Schema, std::vector<core::Schema>, core::MessagePolicy,
-    std::vector<core::SubscriptionStats>, core::MessagePage, core::SubscriptionExplanation,
-    core::TopicExplanation, core::TailPage, core::RemovalReport>;
+using AnyMessageResult =
+    std::variant<std::monostate, core::Topic, std::vector<core::Topic>, core::Published,
+                 core::SchemaCheckNeeded, core::Subscription, std::vector<core::Subscription>,
+                 std::vector<std::string>, core::PulledMessages, core::AckReport,
+                 core::StreamOpened, core::Snapshot, std::vector<core::Snapshot>, core::Schema,
+                 std::vector<core::Schema>, core::MessagePolicy,
+                 std::vector<core::SubscriptionStats>, core::MessagePage,
+                 core::SubscriptionExplanation, core::TopicExplanation, core::TailPage,
+                 core::RemovalReport, core::RetryReport, core::SeekCounts>;
 struct MessageResult : AnyMessageResult {
   using AnyMessageResult::AnyMessageResult;
   MessageResult(const MessageResult&);

@@ -134,6 +134,12 @@ struct Subscription {
   std::optional<std::vector<FailedPush>> push_failures;
   std::optional<Message> message;
   std::optional<FailingMessage> failing_message;
+  /// The failed message that the warning KEY_BLOCKED is about.
+  std::optional<FailingMessage> blocking_message;
+  /// How many messages of an ordering key a subscriber can hold. It is absent without ordering.
+  /// - ONE_AT_A_TIME: a key's next message is delivered when the previous one is done.
+  /// - SEVERAL_AT_A_TIME: a subscriber gets a key's messages in order, but without waiting.
+  std::optional<std::string> ordering;
   std::optional<std::vector<std::string>> dead_letters_of;
   // The remaining fields are used as in Queue.
   std::optional<std::uint64_t> rank;
@@ -142,7 +148,8 @@ struct Subscription {
   SLUICE_RESPONSE_FIELDS(name, topic, now, summary, waits, warnings, backlog, leased, waiting,
                          retention, receiver_count, status, since_start, receivers,
                          oldest_unacked_time, push, dead_letters, push_failures, message,
-                         failing_message, dead_letters_of, rank, position, shard);
+                         failing_message, blocking_message, ordering, dead_letters_of, rank,
+                         position, shard);
 };
 
 /// `messages:peek`
@@ -199,7 +206,33 @@ struct MessagesRedriven {
 struct MessagesDeleted {
   std::uint64_t deleted = 0;
   std::vector<std::string> not_found;
-  SLUICE_RESPONSE_FIELDS(deleted, not_found);
+  /// How many of the deleted messages a subscriber held, if any. Their handlers may still run.
+  std::optional<std::uint64_t> leased;
+  SLUICE_RESPONSE_FIELDS(deleted, not_found, leased);
+};
+
+/// `messages:set-aside` and `messages:retry`
+struct MessagesChanged {
+  /// The number of messages that were set aside, or that are now ready for delivery.
+  std::uint64_t changed = 0;
+  std::vector<std::string> not_found;
+  std::uint64_t refused_count = 0;
+  /// The first 1,000 messages that were left as they are, each with the reason.
+  std::vector<RefusedMessage> refused;
+  /// How many of the changed messages a subscriber held, if any. Their handlers may still run.
+  std::optional<std::uint64_t> leased;
+  SLUICE_RESPONSE_FIELDS(changed, not_found, refused_count, refused, leased);
+};
+
+/// `messages:preview-seek`
+struct SeekPreview {
+  /// The number of messages that the seek would take out of the backlog without delivering them.
+  std::uint64_t discarded = 0;
+  /// The number of messages that the seek would return to the backlog.
+  std::uint64_t replayed = 0;
+  /// True if the subscription has a filter. The numbers then include messages that do not match it.
+  bool is_upper_limit = false;
+  SLUICE_RESPONSE_FIELDS(discarded, replayed, is_upper_limit);
 };
 
 }  // namespace sluice::responses

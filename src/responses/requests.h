@@ -335,7 +335,7 @@ struct GroupMessages {
   SLUICE_RESPONSE_FIELDS(subscription, filter);
 };
 
-/// `messages:redrive` and `messages:delete`
+/// `messages:redrive`, `messages:delete`, `messages:set-aside` and `messages:retry`
 struct ChangeMessages {
   SubscriptionField subscription;
   /// Selects the messages with these ids.
@@ -346,6 +346,17 @@ struct ChangeMessages {
   /// Selects the whole backlog.
   std::optional<bool> all;
   SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, all);
+};
+
+/// `messages:preview-seek`
+struct PreviewSeek {
+  SubscriptionField subscription;
+  /// The time to seek to. Set either this or snapshot.
+  /// @schema "format": "date-time"
+  std::optional<std::string> time;
+  /// The full name of the snapshot to seek to: projects/P/snapshots/S.
+  std::optional<std::string> snapshot;
+  SLUICE_RESPONSE_FIELDS(subscription, time, snapshot);
 };
 
 // Recurring jobs.

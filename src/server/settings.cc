@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/settings.h"
 
+#include "api/pubsub/subscription_codec.h"
 #include "config/messaging_rules.h"
 #include "config/option_table.h"
 #include "config/shard_rules.h"
@@ -50,7 +51,9 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
   std::size_t& in_flight_bytes = defaults.limits.in_flight_bytes_max;
   in_flight_bytes = std::min<std::size_t>(in_flight_bytes, listener::MemoryLimitBytes() / 8);
   options = Overridden(std::move(defaults), file, read_variable, flags);
-  if (options.ok()) options->message_limits.push_bytes_max = options->limits.in_flight_bytes_max;
+  if (!options.ok()) return options;
+  options->message_limits.push_bytes_max = options->limits.in_flight_bytes_max;
+  options->message_limits.is_one_at_a_time = &api::IsOneAtATime;
   return options;
 }
 

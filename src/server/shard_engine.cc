@@ -34,9 +34,10 @@ concept NeedsNoGuard = kIsAnyOf<
     engine::RollbackSchema, engine::DeleteSchemaRevision, engine::DeleteSchema,
     engine::GetMessagePolicy, engine::SetMessagePolicy, engine::CollectMessageStats,
     engine::PeekMessages, engine::ExplainSubscription, engine::ExplainTopic, engine::TailMessages,
-    engine::RedriveMessages, engine::DeleteMessages, engine::ListResourceNames,
-    engine::ExemptFromExpiration, engine::GetJob, engine::ListJobs, engine::DeleteJob,
-    engine::SetJobPaused, engine::RunJob, engine::SetDeclaredJobs>;
+    engine::RedriveMessages, engine::DeleteMessages, engine::SetAsideMessages,
+    engine::RetryMessages, engine::ListResourceNames, engine::ExemptFromExpiration, engine::GetJob,
+    engine::ListJobs, engine::DeleteJob, engine::SetJobPaused, engine::RunJob,
+    engine::SetDeclaredJobs>;
 
 /// Checks the references of a command. Returns the name that it may create, or an empty one.
 class CommandInspector {

@@ -74,6 +74,16 @@ class Audit(CommandTest):
         self.assertEqual(self.events(), [("CreateTopic", "orders", 0, 0), ("CreateSubscription", "billing", 0, 0), ("Seek", "billing", 2, 0),
                                          ("messages:delete", "billing", 2, 0), ("DeleteSubscription", "billing", 2, 0)])
 
+    def test_changes_of_single_messages(self):
+        self.sluice("topics", "create", "orders", "failed", "--message-retention-duration", "1h")
+        self.sluice("subscriptions", "create", "billing", "--topic", "orders", "--dead-letter-topic", "failed", "--min-retry-delay", "10m")
+        self.sluice("publish", "orders", "a")
+        self.sluice("pull", "billing")
+        self.sluice("subscriptions", "seek", "billing", "--time", "1h", "--dry-run")
+        for action in "retry", "set-aside":
+            self.send("admin", f"/admin/v1/messages:{action}", {"subscription": "projects/local/subscriptions/billing", "all": True})
+        self.assertEqual(self.events()[3:], [("messages:retry", "billing", 0, 1), ("messages:set-aside", "billing", 1, 0)])
+
     def test_roles_limit_the_search_and_the_bulk_actions(self):
         self.sluice("queues", "create", "hooks", "other")
         for queue in "hooks", "other":

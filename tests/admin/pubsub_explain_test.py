@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Explanations for undelivered messages, reading a backlog, and its metrics, with the command line and over
-HTTP. Also tests how soon a message is redelivered after its lease.
+HTTP. Also tests the commands that unblock a key or preview a seek, and how soon a message is redelivered after its lease.
 """
 
 import json
@@ -171,3 +171,123 @@ class Explain(PubsubTest):
             [got] = self.subscriber.pull(subscription=self.subscription, max_messages=1, timeout=30).received_messages
             self.assertGreater(time.monotonic(), earliest - 0.01)
             late.append(time.monotonic() - latest)
+
+
+class Operate(PubsubTest):
+    def sluice(self, *arguments, code=0, server=None):
+        return run_program(self.BINARY, *arguments, "--server", server or self.server.address, code=code)
+
+    def change(self, verb, *ids, code=0):
+        return self.sluice("subscriptions", "messages", verb, self.subscription, *ids, code=code)
+
+    def explain(self, *message):
+        return self.sluice("explain", self.subscription, *message).stdout
+
+    def labels(self):
+        return dict(self.subscriber.get_subscription(subscription=self.subscription).labels)
+
+    def block_a_key(self, *flags):
+        """Returns the ids of a message that waits for ten minutes, and of two messages behind it."""
+        self.new_topic()
+        self.sluice("subscriptions", "create", self.subscription, "--topic", self.topic, "--enable-message-ordering",
+                    "--one-at-a-time", "--min-retry-delay", "10m", "--ack-deadline", "10m", *flags)
+        ids = self.publish("opened", "paid", "closed", ordering_key="ann")
+        [held] = self.pull()
+        self.assertRegex(self.explain(), r"(?s)HEALTHY\n  KEYS_TAKEN [^\n]*\n  backlog 3.*one message of a key at a time")
+        self.nack([held.ack_id])
+        return ids
+
+    def keep_dead_letters(self):
+        self.new_topic(self.topic + "-dead")
+        self.new_subscription(self.subscription + "-dead", topic=self.topic + "-dead")
+        return "--dead-letter-topic", self.topic + "-dead"
+
+    def test_the_flag_keeps_other_labels_and_the_label_survives_a_kill(self):
+        self.new_pair(enable_message_ordering=True, labels={"team": "shop"})
+        self.sluice("subscriptions", "update", self.subscription, "--one-at-a-time")
+        self.assertEqual(self.labels(), {"team": "shop", "sluice-ordering": "one-at-a-time"})
+        self.publish("a", "b", "c", ordering_key="ann")
+        self.kill_and_start()
+        [first] = self.pull_until(1)
+        self.subscriber.acknowledge(subscription=self.subscription, ack_ids=[first.ack_id])
+        self.sluice("subscriptions", "update", self.subscription, "--no-one-at-a-time")
+        self.assertEqual(self.labels(), {"team": "shop"})
+        self.assertEqual(texts(self.pull()), ["b", "c"])
+        self.assertIn("several messages of a key at a time", self.explain())
+        refused = self.sluice("subscriptions", "create", self.subscription + "-2", "--topic", self.topic, "--one-at-a-time", code=2)
+        self.assertIn("requires enable_message_ordering", refused.stderr)
+
+    def test_a_retry_ends_the_backoff_of_the_first_message_only(self):
+        opened, paid, _ = self.block_a_key()
+        self.assertRegex(self.explain(), f"(?s)HEALTHY.*KEY_BLOCKED +message {opened} has failed, and blocks at least 2 messages")
+        ended = self.change("retry", paid, "77", opened, code=1)
+        self.assertEqual(ended.stdout, f"{self.subscription}: message {opened} retried\n")
+        self.assertIn("has no message 77", ended.stderr)
+        self.assertIn(f"message {paid} not retried: an earlier message of its ordering key", ended.stderr)
+        self.assertEqual(texts(self.pull()), ["opened"])
+        self.assertIn("being delivered", self.change("retry", opened, code=1).stderr)
+        self.change("retry", "x", code=2)
+
+    def test_a_deleted_message_frees_its_key_and_none_is_set_aside_to_be_lost(self):
+        opened, paid, _ = self.block_a_key()
+        self.assertIn("has no dead letter topic", self.change("set-aside", opened, code=1).stderr)
+        ended = self.change("delete", opened, "77", "--json", code=1)
+        self.assertEqual(json.loads(ended.stdout), {"deleted": 1, "not_found": ["77"]})
+        self.assertEqual(texts(self.pull()), ["paid"])
+        self.assertIn("its handler may still be running", self.change("delete", paid).stderr)
+        self.assertEqual(texts(self.pull()), ["closed"])
+
+    def test_a_message_that_was_set_aside_is_found_by_its_id_after_a_kill(self):
+        opened, *_ = self.block_a_key(*self.keep_dead_letters())
+        self.change("set-aside", opened)
+        self.assertRegex(self.explain(opened), r"(?s)DEAD_LETTERED.*dead letters go to .*; 1 since the server started")
+        self.kill_and_start()
+        self.assertEqual(texts(self.pull_until(1)), ["paid"])
+        search = re.search(r"may have become a dead letter, which `sluice (.*?)` would find", self.explain(opened))[1]
+        letter = json.loads(self.sluice(*search.split(), "--json").stdout)["message_id"]
+        shown = self.sluice("subscriptions", "dead-letters", "show", self.subscription, letter).stdout
+        self.assertIn(f"published as message {opened}\n  cause: set aside by an operator\n", shown)
+        self.sluice("subscriptions", "dead-letters", "redrive", self.subscription, "--search", opened)
+        *_, redriven = self.sluice("subscriptions", "peek", self.subscription, "--json").stdout.splitlines()
+        self.assertNotIn("attributes", json.loads(redriven))
+
+    def test_a_seek_says_what_it_discards_and_replays(self):
+        self.new_pair(retain_acked_messages=True)
+        self.publish("a", "b", "c")
+        snapshot = f"projects/p/snapshots/{self.id}"
+        self.subscriber.create_snapshot(name=snapshot, subscription=self.subscription)
+        self.subscriber.acknowledge(subscription=self.subscription, ack_ids=[self.pull(1)[0].ack_id])
+        seek = "subscriptions", "seek", self.subscription
+        for target, counts in ((("--time", "1h"), [0, 1]), (("--snapshot", snapshot), [0, 1]), (("--time", "2999-01-01"), [2, 0])):
+            shown = json.loads(self.sluice(*seek, *target, "--dry-run", "--json").stdout)
+            self.assertEqual([shown["discarded"], shown["replayed"]], counts)
+        ended = self.sluice(*seek, "--time", "2999-01-01T00:00:00Z")
+        self.assertEqual(ended.stderr, f"sluice: {self.subscription}: the seek discards 2 messages and replays 0\n")
+        self.assertRegex(ended.stdout, f"^{self.subscription}: moved to 2999[^ ]*$")
+        self.new_subscription(self.subscription + "-picky", filter="attributes:a")
+        self.assertIn("at most", self.sluice("subscriptions", "seek", self.subscription + "-picky", "--time", "1h", "--dry-run").stderr)
+
+    def test_without_a_preview_a_seek_goes_ahead_but_a_dry_run_fails(self):
+        missing = 404, {}, b'{"error": {"code": 404, "status": "NOT_FOUND", "message": "no such path"}}'
+        with Target(lambda request: missing if request.path.startswith("/admin/") else (200, {}, b"{}")) as older:
+            seek = "subscriptions", "seek", self.subscription, "--time", "1h"
+            address = older.url.removeprefix("http://")
+            self.assertIn("cannot preview", self.sluice(*seek, "--dry-run", server=address, code=1).stderr)
+            self.assertNotIn(f"/v1/{self.subscription}:seek", [each.path for each in older.requests])
+            self.assertIn("moved to", self.sluice(*seek, server=address).stdout)
+            self.assertIn(f"/v1/{self.subscription}:seek", [each.path for each in older.requests])
+
+    def test_consume_and_sink_empty_a_subscription_that_delivers_one_at_a_time(self):
+        self.new_pair(enable_message_ordering=True, labels={"sluice-ordering": "one-at-a-time"})
+        numbers = [str(n) for n in range(5)]
+        self.publish(*numbers, ordering_key="ann")
+        ended = run_program(self.BINARY, "consume", self.subscription, "--server", self.server.address, "--until-empty", "--idle", "1s",
+                            "--", "cat")
+        self.assertEqual(ended.stdout, "".join(numbers))
+        self.publish(*(json.dumps({"n": n}) for n in numbers), ordering_key="ann")
+        self.sluice("queues", "create", "copies")
+        self.sluice("queues", "pause", "copies")
+        ended = run_program(self.BINARY, "sink", "--from", f"pubsub:{self.subscription}", "--until-empty", "--endpoint", self.server.address,
+                            "--queue", "copies", "--http.url", "http://127.0.0.1:9/")
+        self.assertIn("5 records, 5 tasks created", ended.stderr)
+        self.assertIn("backlog 0", self.explain())

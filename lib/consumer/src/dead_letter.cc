@@ -39,6 +39,12 @@ google::pubsub::v1::PubsubMessage DeadLetterCopy(const Message& message, std::st
     attributes[std::string(name)] = std::move(value);
   }
   attributes[std::string(kReasonHeader)] = AttributeText(reason);
+  // A message that was a dead letter before must not keep the id and the cause from that time.
+  attributes.erase(std::string(kDeadLetterCauseAttribute));
+  attributes.erase(std::string(kDeadLetterMessageIdAttribute));
+  if (attributes.size() < kAttributesMax) {
+    attributes[std::string(kDeadLetterMessageIdAttribute)] = message.id();
+  }
   return copy;
 }
 

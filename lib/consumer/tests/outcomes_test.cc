@@ -170,7 +170,20 @@ TEST_F(OutcomesTest, DeadLetterMovesAtOnceWithItsReason) {
   EXPECT_EQ(dead[0].attributes().at("own"), "kept");
   EXPECT_EQ(dead[0].attributes().at("dead-letter-reason"), "caf\xC3\xA9 ?");
   EXPECT_EQ(dead[0].attributes().at("CloudPubSubDeadLetterSourceSubscription"), "worker");
+  EXPECT_EQ(dead[0].attributes().at("CloudPubSubDeadLetterSourceMessageId"), "1");
   ExpectMetric(Messages("dead_lettered"), 1);
+}
+
+TEST_F(OutcomesTest, ADeadLetterWithoutRoomForTheOriginalIdGoesWithoutIt) {
+  StartWith(DeadLetter("odd"), WithDeadLetters(5));
+  std::map<std::string, std::string> headers;
+  for (int i = 0; i < 95; ++i) headers[std::to_string(i)] = "x";
+  Publish("a", "", headers);
+  Settle();
+  const std::vector<pubsub::PubsubMessage> dead = broker_->Messages("dead");
+  ASSERT_THAT(dead, SizeIs(1));
+  EXPECT_THAT(dead[0].attributes(), SizeIs(100));
+  EXPECT_FALSE(dead[0].attributes().contains("CloudPubSubDeadLetterSourceMessageId"));
 }
 
 TEST_F(OutcomesTest, WithoutADeadLetterTopicTheMessageStays) {

@@ -52,23 +52,34 @@ std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
   return fmt::format("it becomes a dead letter after {} attempts", policy->delivery_attempts_max);
 }
 
+responses::FailingMessage FailingMessageResponse(const core::FailingMessage& failing,
+                                                 bool may_peek) {
+  responses::FailingMessage result{
+      .id = fmt::to_string(failing.id), .failures = failing.failures, .blocked = failing.blocked};
+  if (may_peek && !failing.ordering_key.empty()) result.ordering_key = failing.ordering_key;
+  return result;
+}
+
 void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek,
                        responses::Subscription* explanation) {
   const core::FailingMessage& failing = *e.failing;
-  explanation->failing_message = {
-      .id = fmt::to_string(failing.id), .failures = failing.failures, .blocked = failing.blocked};
-  const bool shows_key = may_peek && !failing.ordering_key.empty();
-  if (shows_key) explanation->failing_message->ordering_key = failing.ordering_key;
+  explanation->failing_message = FailingMessageResponse(failing, may_peek);
   AddCauseWarning("MESSAGE_FAILING",
                   fmt::format("message {} has failed {}; {}", failing.id,
                               Counted(failing.failures, "time"), FateOfFailingMessage(e)),
                   explanation);
-  if (failing.blocked == 0) return;
+}
+
+/// One failure is enough for this warning, because a key can then wait for minutes.
+void AddBlockingMessage(const core::FailingMessage& blocking, bool may_peek,
+                        responses::Subscription* explanation) {
+  explanation->blocking_message = FailingMessageResponse(blocking, may_peek);
   AddCauseWarning("KEY_BLOCKED",
-                  fmt::format("message {} blocks at least {} of {} until it is acknowledged",
-                              failing.id, Counted(failing.blocked, "message"),
-                              shows_key ? fmt::format("ordering key \"{}\"", failing.ordering_key)
-                                        : "its ordering key"),
+                  fmt::format("message {} has failed, and blocks at least {} of {} until it is "
+                              "acknowledged, set aside or deleted",
+                              blocking.id, Counted(blocking.blocked, "message"),
+                              may_peek ? fmt::format("ordering key \"{}\"", blocking.ordering_key)
+                                       : "its ordering key"),
                   explanation);
 }
 
@@ -98,6 +109,7 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
                     explanation);
   }
   if (HasFailingMessage(e)) AddFailingMessage(e, access.may_peek, explanation);
+  if (e.blocking) AddBlockingMessage(*e.blocking, access.may_peek, explanation);
   if (e.filter.drops_all()) {
     AddCauseWarning("FILTER_DROPS_ALL", DescribeDroppingFilter(e, access.may_peek), explanation);
   }

@@ -15,7 +15,8 @@
 namespace sluice::admin {
 
 /// Diagnoses problems such as failing pushes or a filter that drops every message. In
-/// `explanation`, it sets `status` and `failing_message`, and appends to `warnings`.
+/// `explanation`, it sets `status`, `failing_message` and `blocking_message`, and appends to
+/// `warnings`.
 void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
                            responses::Subscription* explanation);
 

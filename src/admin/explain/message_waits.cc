@@ -86,9 +86,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "every subscriber holds as many messages as its client's flow control settings allow; "
              "it gets more when it acknowledges some";
     case MessageReason::kKeysTaken:
-      return "the remaining messages have ordering keys whose earlier messages are not "
-             "acknowledged "
-             "yet";
+      return "subscribers are working on earlier messages of the same ordering keys; the remaining "
+             "messages follow when those are acknowledged";
     case MessageReason::kPushPaused:
       return fmt::format("the push endpoint failed; the next request is due at {}",
                          TimeAndDelay(wait.until, now));
@@ -100,17 +99,16 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kReading:
       return "it is being read from disk";
     case MessageReason::kDone:
-      return "it was acknowledged, skipped with `sluice subscriptions seek`, or published before "
-             "the subscription was created";
+      return "it was acknowledged, deleted, skipped with `sluice subscriptions seek`, or published "
+             "before the subscription was created";
     case MessageReason::kFiltered:
       return "the subscription's filter excludes it";
     case MessageReason::kDeadLettered:
-      return fmt::format(
-          "its delivery attempts are exhausted; it is now message {} of the dead letter topic",
-          wait.other);
+      return fmt::format("it became a dead letter, and is now message {} of the dead letter topic",
+                         wait.other);
     case MessageReason::kNotStored:
-      return "it is no longer stored: it was acknowledged, filtered out or published before the "
-             "subscription was created, or it expired";
+      return "it was acknowledged, deleted, filtered out or published before the subscription was "
+             "created, or it expired; it is no longer stored";
     case MessageReason::kExpired:
       return "it is older than the subscription's retention period and is about to be deleted";
     case MessageReason::kLeased:

@@ -82,6 +82,19 @@ std::vector<responses::Reason> WarningsOf(const core::SubscriptionExplanation& e
   return warnings;
 }
 
+/// The server remembers only its latest dead letters, so any other message that has left the
+/// backlog may have become one too.
+void MentionDeadLetter(const core::SubscriptionExplanation& e, responses::Message* message) {
+  if (!e.resource.config.dead_letters || !message->waits || message->waits->empty()) return;
+  responses::Reason& wait = message->waits->front();
+  if (wait.reason != "DONE" && wait.reason != "NOT_STORED") return;
+  wait.text = fmt::format(
+      "it may have become a dead letter, which `sluice subscriptions dead-letters list {} --search "
+      "{}` would find; if not, {}",
+      e.resource.name.ToString(), message->message_id, wait.text);
+  message->summary = wait.text;
+}
+
 responses::Topic TopicResponse(const core::TopicExplanation& e, Time now) {
   responses::Topic result;
   result.name = e.resource.name.ToString();
@@ -174,7 +187,12 @@ responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation
   if (!e.push_failures.empty()) {
     result.push_failures = FailedPushesOf(e.push_failures, access.responses);
   }
-  if (e.message) result.message = MessageResponse(*e.message, now, access);
+  if (e.resource.config.is_ordered) {
+    result.ordering = e.is_one_at_a_time ? "ONE_AT_A_TIME" : "SEVERAL_AT_A_TIME";
+  }
+  if (e.message) {
+    MentionDeadLetter(e, &result.message.emplace(MessageResponse(*e.message, now, access)));
+  }
   AddSubscriptionCauses(e, access, &result);
   return result;
 }

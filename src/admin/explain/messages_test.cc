@@ -198,5 +198,22 @@ TEST_F(ExplainMessages, LargeMessagesAreSpreadOverPages) {
   EXPECT_EQ(first["next_after"], "1");
 }
 
+TEST_F(ExplainMessages, AKeyIsBlockedFromItsFirstFailureEvenIfAnotherMessageFailsMore) {
+  world().MakeTopic("top");
+  world().MakeSubscription("sub", "top", {.is_ordered = true});
+  world().PublishData("top", {"alone"});
+  for (int i = 0; i < 3; ++i) world().Nack("sub", world().Pull("sub"));
+  world().PublishData("top", {"opened", "closed"}, "ann");
+  std::vector<core::DeliveredMessage> held = world().Pull("sub");
+  EXPECT_EQ(Warning(Explain("projects/p/subscriptions/sub"), "KEY_BLOCKED"), "");
+  std::erase_if(held, [](const auto& each) { return each.view().data() != "opened"; });
+  world().Nack("sub", held);
+  const Json all = Explain("projects/p/subscriptions/sub", kMayReadAll);
+  EXPECT_THAT(Warning(all, "KEY_BLOCKED"), HasSubstr("message 2 has failed"));
+  EXPECT_EQ(all["blocking_message"],
+            Json({{"id", "2"}, {"failures", 1}, {"blocked", 1}, {"ordering_key", "ann"}}));
+  EXPECT_EQ(all["failing_message"]["id"], "1");
+}
+
 }  // namespace
 }  // namespace sluice::admin

@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "admin/json_response.h"
 #include "admin/submit_all.h"
 #include "base/dead_letter_attributes.h"
@@ -47,12 +48,24 @@ static bool MatchesMessageId(const TextFilter& filter, const core::BatchedMessag
   return message.id == message.sequence ? filter.Matches(id) : filter.text() == id;
 }
 
+// Every dead letter has an original id and a cause. If a part of them were enough, a search for a
+// short number or for "error" would select all dead letters, perhaps in order to delete them.
+static bool MatchesAttribute(const TextFilter& filter, std::string_view key,
+                             std::string_view value) {
+  const std::string pair = fmt::format("{}={}", key, value);
+  if (key != kDeadLetterMessageIdAttribute && key != kDeadLetterCauseAttribute) {
+    return filter.Matches(pair);
+  }
+  return absl::EqualsIgnoreCase(filter.text(), pair) ||
+         absl::EqualsIgnoreCase(filter.text(), {value.data(), value.size()});
+}
+
 bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message) {
   const core::MessageView view = message.view();
   bool is_found = filter.Matches(view.ordering_key()) || MatchesMessageId(filter, message) ||
                   filter.Matches(view.data());
   view.ForEachAttribute([&](std::string_view key, std::string_view value) {
-    is_found = is_found || filter.Matches(fmt::format("{}={}", key, value));
+    is_found = is_found || MatchesAttribute(filter, key, value);
   });
   return is_found;
 }

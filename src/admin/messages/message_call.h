@@ -26,6 +26,8 @@ namespace sluice::admin {
 
 /// The maximum number of messages that one command reads or removes.
 inline constexpr std::size_t kMessagesPerStep = 1000;
+/// The maximum size of the messages that one command copies, unless it has only one message.
+inline constexpr std::size_t kCopiedBytesPerStep = std::size_t{4} << 20;
 
 using MessageReply = StatusOr<engine::MessageResult>;
 
@@ -50,7 +52,8 @@ StatusOr<std::optional<core::MessageId>> ParseAfter(const requests::AfterMessage
 /// Whether the message matches the filter. It does if the filter's text occurs in the message's
 /// data, in its ordering key, or in an attribute written as `KEY=VALUE`. It also matches if the
 /// text equals the message's id. Earlier releases assigned short ids, and for these it is enough
-/// that the text occurs in the id.
+/// that the text occurs in the id. The original id and the cause of a dead letter must be given in
+/// full too.
 [[nodiscard]] bool MessageMatches(const TextFilter& filter, const core::BatchedMessage& message);
 
 /// Returns the subscription that a dead letter came from according to its attributes, or nullopt if

@@ -203,5 +203,33 @@ TEST_F(MessageCalls, AnUnclearSelectionIsRefused) {
   EXPECT_EQ(world().Stats("letters").backlog, 1u);
 }
 
+TEST_F(MessageCalls, AnOriginalIdOrACauseIsFoundOnlyInFull) {
+  world().Publish("dead", {{"a",
+                            "",
+                            {{std::string(kDeadLetterMessageIdAttribute), "70042"},
+                             {std::string(kDeadLetterCauseAttribute), "HTTP 500"}}}});
+  for (const char* text : {"70042", "http 500", "CloudPubSubDeadLetterSourceMessageId=70042"}) {
+    EXPECT_THAT(IdsIn(Call(PeekBacklog, {{"filter", text}})), ElementsAre("1")) << text;
+  }
+  for (const char* text : {"42", "500", "error"}) {
+    EXPECT_TRUE(IdsIn(Call(PeekBacklog, {{"filter", text}})).empty()) << text;
+  }
+}
+
+TEST_F(MessageCalls, LargeMessagesAreSetAsideInSeveralSteps) {
+  world().MakeSubscription("sub", "top",
+                           {.dead_letters = core::DeadLetterPolicy{{"p", "dead"}, 5}});
+  world().Publish("top", core::testing::Messages(3, std::string(kCopiedBytesPerStep / 2, 'x')));
+  Json done;
+  SetAsideFromBacklog(
+      R"({"subscription": "projects/p/subscriptions/sub", "ids": ["1", "2", "3", "4"]})",
+      MessageCall(engine_, inline_),
+      [&done](const net::HttpResponse& response) { done = Json::parse(response.body); });
+  EXPECT_EQ(done["changed"], 3);
+  EXPECT_EQ(done["not_found"], Json::array({"4"}));
+  EXPECT_EQ(world().Stats("letters").backlog, 3u);
+  EXPECT_EQ(world().Stats("sub").backlog, 0u);
+}
+
 }  // namespace
 }  // namespace sluice::admin::message_calls_test

@@ -15,8 +15,6 @@
 namespace sluice::admin {
 namespace {
 
-/// Of the letters in one command, unless it has only one.
-constexpr std::size_t kRedriveStepBytesMax = std::size_t{4} << 20;
 constexpr int kRedriveSchemaTriesMax = 5;
 
 bool MatchesSchema(const api::TopicSchemas& accepted, std::string_view data) {
@@ -89,7 +87,7 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
     std::size_t bytes = 0;
     for (const core::BatchedMessage& letter : letters()) {
       bytes += letter.bytes();
-      if (!request.letters.empty() && bytes > kRedriveStepBytesMax) break;
+      if (!request.letters.empty() && bytes > kCopiedBytesPerStep) break;
       request.letters.push_back(letter);
     }
     context_.call.Submit(
@@ -107,7 +105,8 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
       return CheckSchema(*needs);
     }
     for (const core::RemovalOutcome outcome : std::get<core::RemovalReport>(*reply).outcomes) {
-      tally().Add(letters().front().id, outcome);
+      tally().Add(letters().front().id, outcome,
+                  "the filter of its original subscription excludes it");
       letters().pop_front();
     }
     Send();
@@ -141,18 +140,23 @@ class LetterRedrive : public std::enable_shared_from_this<LetterRedrive> {
 
 }  // namespace
 
-void RemovalTally::Add(core::MessageId id, core::RemovalOutcome outcome) {
+void RemovalTally::Add(core::MessageId id, core::RemovalOutcome outcome,
+                       std::string_view filtered) {
   switch (outcome) {
     case core::RemovalOutcome::kRemoved:
-      ++removed;
+      ++changed;
       break;
     case core::RemovalOutcome::kNotFound:
-      if (not_found.size() < kListedMax) not_found.push_back(id);
+      Miss(id);
       break;
     case core::RemovalOutcome::kFiltered:
-      Refuse(id, "the filter of its original subscription excludes it");
+      Refuse(id, filtered);
       break;
   }
+}
+
+void RemovalTally::Miss(core::MessageId id) {
+  if (not_found.size() < kListedMax) not_found.push_back(id);
 }
 
 void RemovalTally::Refuse(core::MessageId id, std::string_view text) {

@@ -24,7 +24,7 @@ namespace sluice::admin {
 /// Whether the caller has a permission on a resource.
 using PermissionCheck = std::function<bool(std::string_view permission, std::string_view resource)>;
 
-/// The result of `messages:redrive` or `messages:delete` so far.
+/// The result so far of a call that changes selected messages (message_removal.h).
 struct RemovalTally {
   static constexpr std::size_t kListedMax = 1000;
   struct Refusal {
@@ -32,12 +32,15 @@ struct RemovalTally {
     std::string text;
   };
 
-  std::size_t removed = 0;
+  std::size_t changed = 0;
+  std::size_t leased = 0;                  // How many of the changed messages a receiver held.
   std::vector<core::MessageId> not_found;  // Only the first kListedMax are kept.
   std::vector<Refusal> refused;            // Only the first kListedMax are kept.
   std::size_t refused_count = 0;
 
-  void Add(core::MessageId id, core::RemovalOutcome outcome);
+  /// `filtered` is the reason that is given for RemovalOutcome::kFiltered.
+  void Add(core::MessageId id, core::RemovalOutcome outcome, std::string_view filtered);
+  void Miss(core::MessageId id);
   void Refuse(core::MessageId id, std::string_view text);
 };
 

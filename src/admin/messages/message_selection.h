@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Goes through a backlog page by page, and picks the messages that a `messages:redrive` or
-// `messages:delete` request selects.
+// Goes through a backlog page by page, and picks the messages that a request of message_removal.h
+// selects.
 //
 // Threading: only one thread at a time may use a selection.
 

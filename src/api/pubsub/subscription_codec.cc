@@ -2,6 +2,7 @@
 #include "api/pubsub/subscription_codec.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "api/http_rules.h"
@@ -9,6 +10,7 @@
 #include "api/pubsub/inactive_settings.h"
 #include "api/pubsub/strict_rules.h"
 #include "api/time_codec.h"
+#include "base/ordering_label.h"
 #include "base/text.h"
 #include "base/url.h"
 #include "core/messages/filter.h"
@@ -216,6 +218,26 @@ StatusOr<std::int32_t> DecodeAckDeadline(std::int32_t seconds) {
   return seconds;
 }
 
+std::optional<std::string> OrderingLabelOf(const pubsub::Subscription& subscription) {
+  const auto found = subscription.labels().find(std::string(kOrderingLabel));
+  if (found == subscription.labels().end()) return std::nullopt;
+  return found->second;
+}
+
+/// Earlier releases accepted any value, so a label that an update leaves alone is not checked.
+Status CheckOrderingLabel(const pubsub::Subscription& in, const pubsub::Subscription& before) {
+  const std::optional<std::string> value = OrderingLabelOf(in);
+  if (!value || value == OrderingLabelOf(before)) return absl::OkStatus();
+  if (*value != kOneAtATime) {
+    return AtField("labels", InvalidArgument("labels: {} is \"{}\", but its only value is {}",
+                                             kOrderingLabel, *value, kOneAtATime));
+  }
+  if (in.enable_message_ordering()) return absl::OkStatus();
+  return AtField("labels", InvalidArgument("labels: {}: {} requires enable_message_ordering, which "
+                                           "can only be set when a subscription is created",
+                                           kOrderingLabel, kOneAtATime));
+}
+
 /// `present` is null for a new subscription.
 StatusOr<core::SubscriptionConfig> DecodeSubscriptionConfig(const pubsub::Subscription& in,
                                                             const core::SubscriptionConfig* present,
@@ -224,6 +246,7 @@ StatusOr<core::SubscriptionConfig> DecodeSubscriptionConfig(const pubsub::Subscr
   if (present != nullptr) EncodeSubscriptionConfig(*present, &before);
   SLUICE_ASSIGN_OR_RETURN(pubsub::Subscription shown, DecodeInactiveSettings(in, before, options));
   SLUICE_RETURN_IF_ERROR(CheckLabels(in.labels(), "labels"));
+  SLUICE_RETURN_IF_ERROR(CheckOrderingLabel(in, before));
   core::SubscriptionConfig config;
   SLUICE_ASSIGN_OR_RETURN(config.ack_deadline_seconds,
                           DecodeAckDeadline(in.ack_deadline_seconds()));
@@ -303,6 +326,12 @@ core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push,
     *changed.mutable_push_config() = std::move(wanted);
     return DecodeSubscriptionConfig(changed, &present, options);
   };
+}
+
+bool IsOneAtATime(std::string_view shown) {
+  pubsub::Subscription subscription;
+  return subscription.ParseFromArray(shown.data(), static_cast<int>(shown.size())) &&
+         OrderingLabelOf(subscription) == kOneAtATime;
 }
 
 void EncodeSnapshot(const core::Snapshot& snapshot, pubsub::Snapshot* out) {

@@ -6,6 +6,7 @@
 // Threading: thread-safe. Failure: INVALID_ARGUMENT or UNIMPLEMENTED naming the field.
 
 #include <string>
+#include <string_view>
 
 #include "api/pubsub/options.h"
 #include "core/messages/machine.h"
@@ -25,6 +26,8 @@ core::SubscriptionChange DecodeSubscriptionUpdate(const pubsub::UpdateSubscripti
 /// The same for a new push target. An empty one changes the subscription to pull.
 core::SubscriptionChange DecodePushConfigUpdate(const pubsub::PushConfig& push,
                                                 const PubsubOptions& options = {});
+/// Returns whether SubscriptionConfig::shown has the label `sluice-ordering: one-at-a-time`.
+[[nodiscard]] bool IsOneAtATime(std::string_view shown);
 
 void EncodeSnapshot(const core::Snapshot& snapshot, pubsub::Snapshot* out);
 /// Encodes the labels of a snapshot, which the core stores without interpreting them.

@@ -429,5 +429,28 @@ TEST_F(SnapshotUpdate, RefusesOtherUpdates) {
   EXPECT_EQ(Update("labels { key: 'K' value: '' }", "paths: 'labels'").status().code(), kInvalid);
 }
 
+std::string OrderingLabel(const std::string& value) {
+  return "labels { key: 'sluice-ordering' value: '" + value + "' } ";
+}
+
+TEST(SubscriptionCodec, TheOrderingLabelNeedsItsValueAndOrdering) {
+  const std::string ordered = "enable_message_ordering: true";
+  EXPECT_TRUE(IsOneAtATime(Decode(OrderingLabel("one-at-a-time") + ordered).value().shown));
+  EXPECT_FALSE(IsOneAtATime(Decode(ordered).value().shown));
+  EXPECT_THAT(Message(Decode(OrderingLabel("one") + ordered).status()),
+              HasSubstr("its only value is one-at-a-time"));
+  EXPECT_THAT(Message(Decode(OrderingLabel("one-at-a-time")).status()),
+              HasSubstr("requires enable_message_ordering"));
+}
+
+TEST_F(SubscriptionUpdate, AnOrderingLabelOfAnEarlierReleaseIsCheckedOnlyWhenItChanges) {
+  present_.shown = Read<pubsub::Subscription>(OrderingLabel("fifo")).SerializeAsString();
+  EXPECT_FALSE(IsOneAtATime(present_.shown));
+  EXPECT_TRUE(Update("ack_deadline_seconds: 40", "paths: 'ack_deadline_seconds'").ok());
+  const std::string other = "labels { key: 'team' value: 'shop' }";
+  EXPECT_TRUE(Update(OrderingLabel("fifo") + other, "paths: 'labels'").ok());
+  EXPECT_EQ(Update(OrderingLabel("lifo"), "paths: 'labels'").status().code(), kInvalid);
+}
+
 }  // namespace
 }  // namespace sluice::api::subscription_codec_test

@@ -27,6 +27,7 @@ void AddBulkCommands(Registry& tasks);
 void AddDeadLetterCommands(Registry& tasks);
 void AddHistoryCommands(Registry& tasks);
 void AddTransferCommands(Registry& tasks);
+void AddBacklogMessageCommands(Registry& subscriptions);
 void AddDeadMessageCommands(Registry& subscriptions);
 
 }  // namespace sluice::cli

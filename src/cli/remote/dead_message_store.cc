@@ -9,6 +9,7 @@
 
 #include "base/dead_letter_attributes.h"
 #include "base/message_names.h"
+#include "base/text.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
 #include "cli/remote/admin_listing.h"
@@ -46,6 +47,12 @@ std::string SourceOfDeadMessage(const responses::Message& message) {
                                        attributes[std::string(kDeadLetterProjectAttribute)],
                                        attributes[std::string(kDeadLetterSubscriptionAttribute)]);
   return SubscriptionName::Parse(name).ok() ? name : std::string();
+}
+
+std::string CheckMessageId(const std::string& text) {
+  return ParseNumber<std::uint64_t>(text).value_or(0) > 0
+             ? ""
+             : fmt::format("\"{}\" is not the ID of a message", text);
 }
 
 Status DeadMessageStore::Locate(const std::string& subscription, const std::string& chosen_holder) {

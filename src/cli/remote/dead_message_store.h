@@ -19,6 +19,9 @@ namespace sluice::cli {
 /// The full name of the original subscription of a row of `messages:peek`; empty if it has none.
 [[nodiscard]] std::string SourceOfDeadMessage(const responses::Message& message);
 
+/// Checks an argument for the parser. Returns the error, or an empty string for a valid ID.
+[[nodiscard]] std::string CheckMessageId(const std::string& text);
+
 struct DeadMessageStore {
   std::string server;
   std::string holder;

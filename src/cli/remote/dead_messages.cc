@@ -32,12 +32,6 @@ using Json = nlohmann::json;
 constexpr std::string_view kDeadMessageRow = "{:<19} {:<28} {:>8} {:<20} {}";
 constexpr std::string_view kSourceRow = "{:>8}  {:<28} {}";
 
-std::string CheckMessageId(const std::string& text) {
-  return ParseNumber<std::uint64_t>(text).value_or(0) > 0
-             ? ""
-             : fmt::format("\"{}\" is not the ID of a message", text);
-}
-
 void PrintDeadMessageRow(const responses::Message& message) {
   const std::string source = SourceOfDeadMessage(message);
   Attributes attributes = responses::OrEmpty(message.attributes);
@@ -58,10 +52,15 @@ void PrintSourceRow(const responses::MessageGroup& group) {
 void PrintDeadMessage(const responses::Message& message) {
   PrintLine("dead letter {} of {}", message.message_id, SourceOfDeadMessage(message));
   PrintLine("  ended {}", message.publish_time.value_or(""));
+  const Attributes& attributes = responses::OrEmpty(message.attributes);
+  const auto print_attribute = [&attributes](std::string_view label, std::string_view name) {
+    const auto found = attributes.find(std::string(name));
+    if (found != attributes.end()) PrintLine("  {} {}", label, found->second);
+  };
+  print_attribute("published as message", kDeadLetterMessageIdAttribute);
+  print_attribute("cause:", kDeadLetterCauseAttribute);
   if (message.ordering_key) PrintLine("  key {}", message.ordering_key.value_or(""));
-  for (const auto& [name, value] : responses::OrEmpty(message.attributes)) {
-    PrintLine("  {}={}", name, value);
-  }
+  for (const auto& [name, value] : attributes) PrintLine("  {}={}", name, value);
   PrintLine("  data: {}", DataText(message.data.value_or("")));
 }
 
@@ -228,9 +227,10 @@ void DeadMessageCommands::AddTo(Registry& subscriptions) {
   }
   CLI::App* const show =
       add("show", "Show a dead letter with its data and attributes.", &DeadMessageCommands::Show);
-  CLI::App* const redrive =
-      add("redrive", "Return dead letters to their original subscription, and to no other.",
-          &DeadMessageCommands::Redrive);
+  CLI::App* const redrive = add("redrive", "Return dead letters to their original subscription.",
+                                &DeadMessageCommands::Redrive);
+  redrive->footer(
+      "Other subscriptions of the topic get the messages only if they later seek back.");
   CLI::App* const removal =
       add("delete", "Delete dead letters. This cannot be undone.", &DeadMessageCommands::Delete);
   for (CLI::App* command : {redrive, removal}) {

@@ -154,6 +154,15 @@ void PrintSubscription(const responses::Subscription& response) {
   PrintReasons(response.warnings);
   PrintLine("  backlog {}, leased {}, waiting {}; retention {}", response.backlog, response.leased,
             response.waiting, Retention(response.retention));
+  if (response.ordering) {
+    PrintLine("  ordered; a subscriber gets {} of a key at a time",
+              response.ordering == "ONE_AT_A_TIME" ? "one message" : "several messages");
+  }
+  if (const auto& letters = response.dead_letters) {
+    PrintLine("  dead letters go to {} after {}; {} since the server started", letters->topic,
+              Counted(letters->delivery_attempts_max, "attempt"), letters->sent);
+    PrintLine("    list them with `sluice subscriptions dead-letters list {}`", response.name);
+  }
   for (const responses::Receiver& receiver : OrEmpty(response.receivers)) PrintReceiver(receiver);
   const responses::PushState& push = OrEmpty(response.push);
   if (!OrEmpty(response.push_failures).empty()) {

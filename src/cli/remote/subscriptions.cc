@@ -2,14 +2,16 @@
 
 // `sluice subscriptions`: creates, lists, shows, updates, purges, seeks and deletes subscriptions,
 // and shows the messages of their backlogs without leasing them, through the APIs of a running
-// server. For dead letters see dead_messages.cc.
+// server. For single messages see backlog_messages.cc, and for dead letters dead_messages.cc.
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
+#include "base/counted.h"
 #include "base/message_names.h"
+#include "base/ordering_label.h"
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
@@ -39,6 +41,8 @@ constexpr SettingFlag kSubscriptionFlags[] = {
      "Deliver only messages that match this filter", SettingFlag::kCreateOnly},
     {"enable-message-ordering", "enableMessageOrdering", SettingFlag::Kind::kSwitch,
      "Deliver messages with the same ordering key in order", SettingFlag::kCreateOnly},
+    {"one-at-a-time", "labels", SettingFlag::Kind::kSwitch,
+     "With ordering, deliver a key's next message only when the previous one is done"},
     {"enable-exactly-once-delivery", "enableExactlyOnceDelivery", SettingFlag::Kind::kSwitch,
      "Never redeliver an acknowledged message"},
     {"ack-deadline", "ackDeadlineSeconds", SettingFlag::Kind::kSeconds,
@@ -109,6 +113,28 @@ Status CheckDeadLetterTopic(const PublicApi& service, const std::string& name,
   return InvalidArgument("--max-delivery-attempts requires --dead-letter-topic: {} has none", name);
 }
 
+/// Turns the switch --one-at-a-time in `changes` into its label. An update replaces all labels, so
+/// the subscription's other labels are copied.
+Status SetOrderingLabel(const PublicApi& service, const std::string& name, bool is_new,
+                        Json* changes) {
+  if (!changes->contains("labels")) return absl::OkStatus();
+  Json labels = Json::object();
+  if (!is_new) {
+    SLUICE_ASSIGN_OR_RETURN(const Json present, service.Get(name, ""));
+    labels = present.value("labels", labels);
+  }
+  labels.erase(std::string(kOrderingLabel));
+  if (changes->at("labels").get<bool>()) labels[std::string(kOrderingLabel)] = kOneAtATime;
+  (*changes)["labels"] = labels;
+  return absl::OkStatus();
+}
+
+void PrintSeekCounts(const std::string& name, const responses::SeekPreview& counts) {
+  const char* const bound = counts.is_upper_limit ? "at most " : "";
+  PrintError("{}: the seek discards {}{} and replays {}{}", name, bound,
+             Counted(counts.discarded, "message"), bound, counts.replayed);
+}
+
 /// Without retention a seek into the past succeeds, but brings nothing back.
 void WarnIfNothingIsRetained(const PublicApi& service, const std::string& name) {
   const StatusOr<Json> subscription = service.Get(name, "");
@@ -148,6 +174,8 @@ class SubscriptionCommands {
   CommandResult Delete(const std::vector<std::string>& names) const;
 
   CommandResult CreateOrUpdate(const std::vector<std::string>& names, bool is_new) const;
+  /// `target` is the full name of the snapshot if there is one, and otherwise the time.
+  Status SeekOne(const std::string& name, const std::string& target) const;
 
   std::string server_;
   ShortNames names_;
@@ -160,6 +188,7 @@ class SubscriptionCommands {
   std::string after_;
   std::uint64_t limit_ = kUnlimited;
   std::uint64_t count_max_ = 10;
+  bool is_dry_run_ = false;
   bool is_json_ = false;
 };
 
@@ -205,6 +234,7 @@ void SubscriptionCommands::AddTo(Registry& registry) {
     names_.AddProjectOption(command);
     AddServerOption(command, &server_);
   }
+  AddBacklogMessageCommands(group);
   AddDeadMessageCommands(group);
 }
 
@@ -225,6 +255,10 @@ void SubscriptionCommands::AddSeekOptions(CLI::App* seek) {
   seek->add_option("--snapshot", snapshot_, "Restore the backlog of this snapshot")
       ->type_name("SNAPSHOT")
       ->excludes(time);
+  seek->add_flag("--dry-run", is_dry_run_,
+                 "Only print how many messages the seek would discard and replay");
+  seek->footer(
+      "A seek also ends all leases, and resets the attempts and backoff of every message.");
 }
 
 CLI::App* SubscriptionCommands::AddVerb(Registry& group, const char* name, const char* help,
@@ -254,11 +288,13 @@ CommandResult SubscriptionCommands::CreateOrUpdate(const std::vector<std::string
                                                    bool is_new) const {
   SLUICE_ASSIGN_OR_RETURN(const ResourcePatch patch, settings_.Patch(names_));
   const PublicApi service(server_, PublicApi::kPubsub);
-  const Json update = {{"subscription", patch.resource}, {"updateMask", patch.mask}};
   return ForEachName(names, [&](const std::string& name) -> Status {
     SLUICE_RETURN_IF_ERROR(CheckDeadLetterTopic(service, name, patch.resource));
-    SLUICE_ASSIGN_OR_RETURN(const Json subscription, is_new ? service.Put(name, patch.resource)
-                                                            : service.Patch(name, "", update));
+    Json changes = patch.resource;
+    SLUICE_RETURN_IF_ERROR(SetOrderingLabel(service, name, is_new, &changes));
+    const Json update = {{"subscription", changes}, {"updateMask", patch.mask}};
+    SLUICE_ASSIGN_OR_RETURN(const Json subscription,
+                            is_new ? service.Put(name, changes) : service.Patch(name, "", update));
     if (is_new) {
       PrintName(subscription, is_json_);
     } else {
@@ -287,16 +323,30 @@ CommandResult SubscriptionCommands::Seek(const std::vector<std::string>& names) 
     if (seek_time_.empty()) return InvalidArgument("--time or --snapshot is required");
     SLUICE_ASSIGN_OR_RETURN(target, ParseMoment("time", seek_time_));
   }
+  return ForEachName(names, [&](const std::string& name) { return SeekOne(name, target); });
+}
+
+Status SubscriptionCommands::SeekOne(const std::string& name, const std::string& target) const {
+  requests::PreviewSeek preview{.subscription = name};
+  (snapshot_.empty() ? preview.time : preview.snapshot) = target;
+  const auto counts = PostAdmin<responses::SeekPreview>(server_, "messages:preview-seek", preview);
   const Json request = Json::object({{snapshot_.empty() ? "time" : "snapshot", target}});
+  Json done = request;
+  done["name"] = name;
   const PublicApi service(server_, PublicApi::kPubsub);
-  return ForEachName(names, [&](const std::string& name) -> Status {
+  if (!is_dry_run_) {
+    // The seek does not depend on the preview, which an older server does not have.
     SLUICE_RETURN_IF_ERROR(service.Call(name, "seek", request, PublicApi::kEmpty).status());
-    if (!seek_time_.empty()) WarnIfNothingIsRetained(service, name);
-    Json done = request;
-    done["name"] = name;
-    PrintChange(done, "moved to " + target, is_json_);
-    return absl::OkStatus();
-  });
+  } else if (counts.ok()) {
+    done.update(responses::ToJson(*counts));
+  } else {
+    return {counts.status().code(),
+            fmt::format("cannot preview the seek: {}", Message(counts.status()))};
+  }
+  if (counts.ok()) PrintSeekCounts(name, *counts);
+  if (!seek_time_.empty()) WarnIfNothingIsRetained(service, name);
+  PrintChange(done, (is_dry_run_ ? "dry run; not moved to " : "moved to ") + target, is_json_);
+  return absl::OkStatus();
 }
 
 CommandResult SubscriptionCommands::List() const {

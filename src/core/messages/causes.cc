@@ -41,15 +41,25 @@ std::uint64_t CountFreshOfKey(MessageState& s, const SubscriptionState& sub,
   return count;
 }
 
-}  // namespace
-
-std::optional<FailingMessage> FindFailingMessage(MessageState& s, const SubscriptionState& sub) {
-  const auto worst = sub.machine->FindWorstMessage();
+std::optional<FailingMessage> FailingMessageOf(
+    MessageState& s, const SubscriptionState& sub,
+    const std::optional<SubscriptionMachine::WorstMessage>& worst) {
   if (!worst) return std::nullopt;
   FailingMessage failing{worst->sequence, worst->failures, std::string(worst->ordering_key),
                          worst->held_behind, sub.topic.ids.IdOf(worst->sequence)};
   if (!failing.ordering_key.empty()) failing.blocked += CountFreshOfKey(s, sub, failing);
   return failing;
+}
+
+}  // namespace
+
+std::optional<FailingMessage> FindFailingMessage(MessageState& s, const SubscriptionState& sub) {
+  return FailingMessageOf(s, sub, sub.machine->FindWorstMessage());
+}
+
+std::optional<FailingMessage> FindBlockingMessage(MessageState& s, const SubscriptionState& sub) {
+  if (!sub.resource.config.is_ordered) return std::nullopt;
+  return FailingMessageOf(s, sub, sub.machine->FindWorstBlocker(kSampledMessagesMax));
 }
 
 Status SampleFilter(MessageState& s, SubscriptionState& sub) {

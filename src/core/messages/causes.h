@@ -11,8 +11,12 @@
 
 namespace sluice::core {
 
+/// Returns the message that has failed most often.
 [[nodiscard]] std::optional<FailingMessage> FindFailingMessage(MessageState& s,
                                                                const SubscriptionState& sub);
+/// Does the same among the messages behind which later messages of their ordering key are held.
+[[nodiscard]] std::optional<FailingMessage> FindBlockingMessage(MessageState& s,
+                                                                const SubscriptionState& sub);
 
 /// Applies the filter to more of the backlog, to learn whether any message matches. Does nothing
 /// once a message has matched. The findings go into SubscriptionState::filter_record, and the

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies a message that has reached the limit of attempts to the dead letter topic.
+#include "core/messages/dead_letters.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
 #include "base/dead_letter_attributes.h"
 #include "core/messages/dead_letter_counts.h"
-#include "core/messages/state.h"
 #include "core/messages/topic_messages.h"
 
 namespace sluice::core {
@@ -10,26 +14,41 @@ namespace {
 
 constexpr std::size_t kRecentDeadLettersMax = 100;
 
-// Copies the message with the attributes that name its origin.
-std::shared_ptr<const MessagePayload> Forwarded(const MessageView& message, Time publish_time,
-                                                const SubscriptionName& source,
-                                                std::int32_t attempts) {
+}  // namespace
+
+std::shared_ptr<const MessagePayload> DeadLetterOf(const SubscriptionState& source,
+                                                   const MessageBatch& batch,
+                                                   MessageSequence sequence, std::int32_t attempts,
+                                                   std::string_view cause) {
+  const MessageView message = batch.At(sequence);
   MessageWriter writer;
   writer.Begin(message.ordering_key());
   message.ForEachAttribute([&](std::string_view key, std::string_view value) {
     // A message that was a dead letter before names only its last origin.
     if (!key.starts_with(kDeadLetterAttributePrefix)) writer.Attribute(key, value);
   });
-  for (const auto& [key, value] : DeadLetterAttributes(source, publish_time, attempts)) {
+  for (const auto& [key, value] :
+       DeadLetterAttributes(source.resource.name, batch.publish_time, attempts)) {
     writer.Attribute(key, value);
   }
+  writer.Attribute(kDeadLetterMessageIdAttribute, fmt::to_string(source.topic.ids.IdOf(sequence)));
+  if (!cause.empty()) writer.Attribute(kDeadLetterCauseAttribute, cause);
   writer.End(message.data());
   return writer.Take();
 }
 
-}  // namespace
+void AppendDeadLetter(SubscriptionState& source, MessageSequence sequence, TopicState& target,
+                      std::shared_ptr<const MessagePayload> letter) {
+  if (target.readers.empty()) ++source.dead_lettered_unread;
+  ReportUnreadDeadLetters(source.state, source);
+  const MessageSequence copy = AppendMessages(source.state, target, std::move(letter));
+  auto& recent = source.recent_dead_letters;
+  recent.emplace_back(sequence, target.ids.IdOf(copy));
+  if (recent.size() > kRecentDeadLettersMax) recent.pop_front();
+}
 
-DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::int32_t attempts) {
+DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::int32_t attempts,
+                                               std::string_view cause) {
   const auto target = state.topics.find(resource.config.dead_letters->topic);
   if (target == state.topics.end()) return DeadLetterResult::kNoTopic;
   const MessageBatch* batch = Batch(sequence);
@@ -39,13 +58,8 @@ DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::in
     if (!first || sequence <= *first) RequestLoad(state, topic, sequence);
     return DeadLetterResult::kPending;
   }
-  if (target->second->readers.empty()) ++dead_lettered_unread;
-  ReportUnreadDeadLetters(state, *this);
-  const MessageSequence copy =
-      AppendMessages(state, *target->second,
-                     Forwarded(batch->At(sequence), batch->publish_time, resource.name, attempts));
-  recent_dead_letters.emplace_back(sequence, target->second->ids.IdOf(copy));
-  if (recent_dead_letters.size() > kRecentDeadLettersMax) recent_dead_letters.pop_front();
+  AppendDeadLetter(*this, sequence, *target->second,
+                   DeadLetterOf(*this, *batch, sequence, attempts, cause));
   return DeadLetterResult::kForwarded;
 }
 

@@ -103,7 +103,9 @@ std::vector<MessageWait> WaitsOf(const MessageState& s, const SubscriptionState&
   if (has_ready || (readiness.has_fresh && !readiness.is_full)) return {ReceiverWait(s, sub)};
   std::vector<MessageWait> waits;
   if (readiness.has_fresh) waits.push_back({MessageReason::kLeaseLimit});
-  if (readiness.next_lease_end != absl::InfiniteFuture()) {
+  if (readiness.has_taken_keys) {
+    waits.push_back({MessageReason::kKeysTaken});
+  } else if (readiness.next_lease_end != absl::InfiniteFuture()) {
     waits.push_back({MessageReason::kAllLeased, readiness.next_lease_end});
   }
   if (readiness.next_ready != absl::InfiniteFuture()) {
@@ -282,7 +284,9 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
   e.filter = sub->filter_record;
   if (const auto& damage = sub->topic.damage; damage && sub->load_needed_at == damage->first)
     e.damage = std::string(damage->second.message());
+  e.is_one_at_a_time = sub->machine->config().is_one_at_a_time;
   e.failing = FindFailingMessage(s, *sub);
+  e.blocking = e.failing && e.failing->blocked > 0 ? e.failing : FindBlockingMessage(s, *sub);
   e.earlier_messages = sub->earlier_messages;
   e.resource = sub->resource;
   e.stats = StatsOf(s, *sub);

@@ -32,7 +32,7 @@ struct MessageWait {
     kLeaseLimit,  // too many messages are leased or waiting (MessageLimits::held_max)
     kNoReceiver,  // neither a stream nor a pull is open
     kNoCredit,    // every receiver has as many messages as it requested
-    kKeysTaken,   // the remaining messages belong to ordering keys of other receivers
+    kKeysTaken,   // the remaining messages wait for leased messages of their ordering keys
     kPushPaused,  // the endpoint has failed, and pushes resume at `until`
     kPushBusy,    // the endpoint has as many open requests as allowed
     kPushHeld,    // the server is holding back all pushes
@@ -124,7 +124,7 @@ struct SubscriptionStats {
   std::uint64_t published = 0;
 };
 
-/// The message of a backlog that has failed most often.
+/// A message of a backlog that has failed.
 struct FailingMessage {
   MessageSequence sequence = 0;
   std::int32_t failures = 0;
@@ -165,7 +165,10 @@ struct SubscriptionExplanation {
   std::vector<MessageWait> waits;
   std::vector<ReceiverStats> receivers;  // at most the first 100 receivers
   std::size_t receiver_count = 0;
-  std::optional<FailingMessage> failing;
+  bool is_one_at_a_time = false;
+  std::optional<FailingMessage> failing;  // the message that has failed most often
+  /// The same among the messages that hold up later messages of their ordering key.
+  std::optional<FailingMessage> blocking;
   /// The reason why the next message cannot be read from disk. It is empty if there is no damage.
   std::string damage;
   FilterRecord filter;

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "base/compatibility.h"
 #include "core/messages/push_window.h"
@@ -41,6 +42,10 @@ struct MessageLimits {
   Duration retention_max = absl::Hours(24 * 31);
   Duration snapshot_life = absl::Hours(24 * 7);
   Compatibility compatibility;
+  /// Tells from SubscriptionConfig::shown whether an ordered subscription leases only one message
+  /// of a key at a time. The choice is a label, which the machine cannot decode. It has no field in
+  /// the subscription's record, because an older node of a cluster would drop that field.
+  bool (*is_one_at_a_time)(std::string_view shown) = [](std::string_view) { return false; };
   PushWindowOptions push;
   /// The most push requests that all subscriptions together may have in flight. The component that
   /// sends them must have room for this many.

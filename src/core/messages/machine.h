@@ -170,7 +170,7 @@ class MessageMachine {
   void AddOpenPushes(StartRange* starts) const;
   [[nodiscard]] bool has_open_pushes() const;
 
-  // --- Removal from a backlog ---
+  // --- Single messages of a backlog ---
   // The messages must be in ascending order, and may be leased.
   // Errors: NOT_FOUND; FAILED_PRECONDITION if a subscription is detached.
   /// Moves dead letters from the backlog of `name` back to their source, the subscription in which
@@ -184,6 +184,14 @@ class MessageMachine {
   /// returned. It keeps the call from affecting a newer subscription of the same name.
   StatusOr<RemovalReport> DeleteMessages(const SubscriptionName& name, Incarnation incarnation,
                                          std::span<const MessageSequence> messages, Time now);
+  /// Makes dead letters of messages that Peek returned, however many attempts they have left. This
+  /// is one atomic step. `incarnation` is as for DeleteMessages.
+  /// Errors: also FAILED_PRECONDITION if there is no dead letter topic, or if it keeps no messages.
+  StatusOr<RemovalReport> SetAside(const SubscriptionName& name, Incarnation incarnation,
+                                   std::span<const BatchedMessage> messages, Time now);
+  /// Ends the backoff of failed messages. `incarnation` is as for DeleteMessages.
+  StatusOr<RetryReport> RetryMessages(const SubscriptionName& name, Incarnation incarnation,
+                                      std::span<const MessageSequence> messages, Time now);
 
   // --- Seek and snapshots ---
   /// Starts a seek, and returns the number of the FindByTime query whose result will complete it.
@@ -193,6 +201,11 @@ class MessageMachine {
   /// Errors: NOT_FOUND; FAILED_PRECONDITION if the subscription is detached, or if the snapshot
   /// belongs to another topic.
   Status SeekToSnapshot(const SubscriptionName& name, const SnapshotName& snapshot, Time now);
+  /// Counts what a seek would discard and replay, and changes nothing. If that needs a search,
+  /// returns the number of a FindByTime query instead, and TimeFound returns the counts.
+  /// Errors: those of the seek.
+  StatusOr<std::variant<SeekCounts, std::uint64_t>> PreviewSeek(const SubscriptionName& name,
+                                                                const SeekTarget& target, Time now);
   /// Errors: ColdRead(); NOT_FOUND; ALREADY_EXISTS; RESOURCE_EXHAUSTED at snapshots_max;
   /// FAILED_PRECONDITION if the subscription is detached, or if the snapshot would expire in less
   /// than an hour.
@@ -242,9 +255,9 @@ class MessageMachine {
   /// Subscriptions skip these messages and continue.
   void MessagesLost(Incarnation topic, SequenceRange lost, Time now);
   /// Reports the result of a FindByTime query. `found` is empty if all stored messages are older
-  /// than the query's time. Returns true if the query was for a seek, which a client is waiting
-  /// for.
-  bool TimeFound(const FindByTime& query, std::optional<MessageSequence> found, Time now);
+  /// than the query's time. Returns the counts if the query was for PreviewSeek.
+  std::optional<SeekCounts> TimeFound(const FindByTime& query, std::optional<MessageSequence> found,
+                                      Time now);
 
   /// Does everything that is due at `now`: ends leases, delivers messages and runs maintenance.
   /// Call it after every batch of commands, and whenever NextDeadline() is reached.

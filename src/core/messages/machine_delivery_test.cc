@@ -170,6 +170,8 @@ TEST(AtLeastOnce, EndsLeasesAtARestart) {
 
 class DeadLetterTopic : public ::testing::Test {
  protected:
+  static constexpr const char* kCause = "CloudPubSubDeadLetterSourceDeliveryErrorMessage";
+
   DeadLetterTopic() {
     harness_.MakeTopic("top");
     harness_.MakeTopic("dead");
@@ -221,6 +223,8 @@ TEST_F(DeadLetterTopic, AreForwardedByTheLastAllowedFailure) {
           Pair("own", "kept"), Pair("CloudPubSubDeadLetterSourceDeliveryCount", "5"),
           Pair("CloudPubSubDeadLetterSourceSubscription", "sub"),
           Pair("CloudPubSubDeadLetterSourceSubscriptionProject", "p"),
+          Pair("CloudPubSubDeadLetterSourceMessageId", "1"),
+          Pair(kCause, "the subscriber sent a nack"),
           Pair("CloudPubSubDeadLetterSourceTopicPublishTime", "2023-11-14T22:13:20.000+00:00")));
 }
 
@@ -232,6 +236,35 @@ TEST_F(DeadLetterTopic, CountExpiredLeases) {
     harness_.RunFor(kLease);
   }
   EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("a"));
+}
+
+TEST_F(DeadLetterTopic, KeepTheirCauseWhileTheirPayloadIsOnDisk) {
+  Subscribe();
+  harness_.PublishData("top", {"a"});
+  NackTimes("sub", 4);
+  ASSERT_THAT(harness_.Pull("sub"), SizeIs(1));
+  harness_.ledger().DropFromMemory();
+  harness_.RunFor(kLease);
+  EXPECT_EQ(harness_.Pull("letters").at(0).view().FindAttribute(kCause), "the lease expired");
+}
+
+TEST_F(DeadLetterTopic, NameTheStatusOfAFailedPushButNothingElseOfTheResponse) {
+  Subscribe({.retry = MessageRetryPolicy{absl::Seconds(1), absl::Seconds(1)},
+             .push = PushTarget{.endpoint = "http://x/"}});
+  harness_.PublishData("top", {"a"});
+  for (std::size_t i = 0; i < 5; ++i) {
+    harness_.machine().PushFinished(
+        harness_.pushes().at(i).id,
+        {.kind = PushOutcome::Kind::kRefused,
+         .http_status = 500,
+         .message = "secret",
+         .response = std::make_shared<KeptResponse>(KeptResponse{.location = "/secret"})},
+        harness_.now());
+    harness_.RunFor(absl::Seconds(2));
+  }
+  const auto letters = harness_.Pull("letters");
+  EXPECT_EQ(letters.at(0).view().FindAttribute(kCause), "HTTP 500");
+  EXPECT_THAT(AttributesOf(letters.at(0).view()), SizeIs(6));
 }
 
 TEST_F(DeadLetterTopic, DoNotWaitForTheirRetryPolicy) {
@@ -310,7 +343,7 @@ TEST_F(DeadLetterTopic, NameOnlyTheirLastOriginWhenForwardedTwice) {
   const auto letters = harness_.Pull("deepest");
   ASSERT_THAT(letters, SizeIs(1));
   const auto attributes = AttributesOf(letters[0].view());
-  EXPECT_THAT(attributes, SizeIs(5));
+  EXPECT_THAT(attributes, SizeIs(7));
   EXPECT_EQ(letters[0].view().FindAttribute("CloudPubSubDeadLetterSourceSubscription"), "letters");
   EXPECT_EQ(letters[0].view().FindAttribute("CloudPubSubDeadLetterSourceDeliveryCount"), "6");
 }

@@ -164,8 +164,9 @@ TEST_F(Seek, CompletesWhenTheSubscriptionIsDeletedMeanwhile) {
   ASSERT_THAT(harness_.effects().time_queries, SizeIs(1));
   const FindByTime asked = harness_.effects().time_queries[0];
   ASSERT_TRUE(harness_.machine().DeleteSubscription(TestSubscription("sub")).ok());
-  EXPECT_TRUE(harness_.machine().TimeFound(asked, 1, harness_.now())) << "a client waits";
-  EXPECT_FALSE(harness_.machine().TimeFound(asked, 1, harness_.now())) << "answered once";
+  EXPECT_FALSE(harness_.machine().TimeFound(asked, 1, harness_.now()))
+      << "only a preview has counts";
+  EXPECT_TRUE(harness_.machine().Verify().ok());
 }
 
 // --- Snapshots ---
@@ -276,6 +277,25 @@ TEST_F(Seek, SnapshotsAreLimitedInNumber) {
   ASSERT_TRUE(harness.CreateSnapshot("one", "sub").ok());
   EXPECT_EQ(harness.CreateSnapshot("two", "sub").status().code(),
             absl::StatusCode::kResourceExhausted);
+}
+
+TEST_F(Seek, APreviewCountsWhatTheSeekDoesAndChangesNothing) {
+  harness_.MakeSubscription("sub", "top", {.retains_acked = true});
+  const Time begin = harness_.now();
+  Publish({"a", "b", "c", "d", "e"});
+  ASSERT_TRUE(harness_.CreateSnapshot("snap", "sub").ok());
+  const auto messages = harness_.Pull("sub");
+  harness_.Acknowledge("sub", {messages.at(1), messages.at(3), messages.at(4)});
+  const auto preview = [this](const SeekTarget& target) {
+    const SeekCounts counts = harness_.PreviewSeek(TestSubscription("sub"), target).value();
+    return std::vector{counts.discarded, counts.replayed};
+  };
+  EXPECT_THAT(preview(harness_.now() + absl::Hours(1)), ElementsAre(2, 0));
+  EXPECT_THAT(preview(testing::TestSnapshot("snap")), ElementsAre(0, 3));
+  EXPECT_THAT(preview(begin + absl::Seconds(2)), ElementsAre(1, 2));
+  EXPECT_EQ(harness_.Stats("sub").leased, 2u);
+  ASSERT_TRUE(harness_.SeekToTime("sub", begin + absl::Seconds(2)).ok());
+  EXPECT_THAT(DataOf(harness_.Pull("sub")), ElementsAre("c", "d", "e"));
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/messages/push.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "core/messages/machine.h"
@@ -69,6 +72,15 @@ RequestEnd RequestEndOfPush(const PushOutcome& outcome) {
                                                      : RequestEnd::kNoResponse;
 }
 
+/// Describes a failed push for its dead letter. Subscribers of the dead letter topic may not be
+/// allowed to read responses or to know the endpoint, so this has no text from either.
+std::string CauseOfFailedPush(const PushOutcome& outcome) {
+  if (outcome.kind == PushOutcome::Kind::kRefused)
+    return fmt::format("HTTP {}", outcome.http_status);
+  return outcome.kind == PushOutcome::Kind::kTimedOut ? "the push timed out"
+                                                      : "the connection failed";
+}
+
 /// Slows down the endpoint if it may be failing, and the message if it may be bad.
 void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome& outcome,
                 Time now) {
@@ -88,7 +100,7 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
   Duration delay;
   if (!has_policy && (has_few_failures || (MayBeBadMessage(outcome) && push.attempt > 1)))
     delay = RedeliveryDelay(MessageRetryPolicy{options.pause_min, options.pause_max}, push.attempt);
-  sub.machine->Nack(push.token, delay, now);
+  sub.machine->Nack(push.token, delay, CauseOfFailedPush(outcome), now);
 }
 
 }  // namespace

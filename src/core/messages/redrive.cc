@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Removes messages from a backlog: deletes them, or returns dead letters to their subscription.
+// What an operator can do with single messages of a backlog: return dead letters to their
+// subscription, and delete, set aside or retry messages.
+#include <algorithm>
 #include <utility>
 
 #include "base/dead_letter_attributes.h"
+#include "core/messages/dead_letters.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 #include "core/messages/maintenance.h"
@@ -39,14 +42,61 @@ bool IsInBacklog(const SubscriptionState& sub, MessageSequence sequence) {
   return place != Place::kDone && place != Place::kAcknowledged;
 }
 
-void RemoveFromBacklog(MessageState& s, SubscriptionState& sub,
-                       const std::vector<MessageSequence>& sequences) {
+// Returns how many of the messages were leased.
+std::size_t RemoveFromBacklog(MessageState& s, SubscriptionState& sub,
+                              const std::vector<MessageSequence>& sequences) {
+  const std::size_t leased_before = sub.machine->leased_count();
   SequenceSet removed;  // consecutive messages are recorded as one range
   for (const MessageSequence sequence : sequences) removed.Add({sequence, sequence});
   for (const SequenceRange& range : removed.Ranges()) sub.machine->Drop(range);
   RecordUse(s, sub);
   ReleaseEarly(s, sub);
   MarkDue(s, sub);
+  return leased_before - sub.machine->leased_count();
+}
+
+// Returns the subscription's dead letter topic, unless that topic would lose every message.
+StatusOr<TopicState*> FindKeepingTopic(MessageState& s, const SubscriptionState& sub) {
+  const auto& policy = sub.resource.config.dead_letters;
+  if (!policy) {
+    return FailedPrecondition(
+        "subscription \"{}\" has no dead letter topic, so the message would be lost; give it one "
+        "first, or delete the message",
+        sub.full_name);
+  }
+  const auto found = s.topics.find(policy->topic);
+  if (found == s.topics.end()) {
+    return FailedPrecondition(
+        "dead letter topic \"{}\" was deleted, so the message would be lost; create the topic "
+        "again, with a subscription",
+        policy->topic.ToString());
+  }
+  if (found->second->readers.empty() && !TopicRetention(s, *found->second)) {
+    return FailedPrecondition(
+        "dead letter topic \"{}\" has no subscription, so the message would be lost; create one "
+        "first",
+        policy->topic.ToString());
+  }
+  return found->second;
+}
+
+bool WouldKeep(const MessageState& s, const TopicState& topic, const MessageView& message) {
+  return TopicRetention(s, topic) || std::ranges::any_of(topic.readers, [&](const auto& reader) {
+           return reader.second->IsWanted(message);
+         });
+}
+
+RetryOutcome RetryNow(SubscriptionState& sub, MessageSequence sequence) {
+  if (!IsInBacklog(sub, sequence)) return RetryOutcome::kNotFound;
+  const SubscriptionMachine::MessageLocation location = sub.machine->Locate(sequence);
+  if (location.place == SubscriptionMachine::MessageLocation::Place::kLeased) {
+    return RetryOutcome::kLeased;
+  }
+  if (location.is_dead_letter_pending) return RetryOutcome::kForwarding;
+  if (location.behind != 0) return RetryOutcome::kBehindKey;
+  if (location.failures == 0) return RetryOutcome::kNotFailed;
+  sub.machine->EndBackoff(sequence);
+  return RetryOutcome::kReady;
 }
 
 bool IsDeadLetterAttribute(std::string_view key) {
@@ -107,7 +157,7 @@ StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> MessageMachine::Redrive
   if (removed.empty()) return report;
   AppendFor(s, *source, originals.Take());
   s.balance.completed += removed.size();
-  RemoveFromBacklog(s, *holder, removed);
+  report.leased = RemoveFromBacklog(s, *holder, removed);
   return report;
 }
 
@@ -127,7 +177,54 @@ StatusOr<RemovalReport> MessageMachine::DeleteMessages(const SubscriptionName& n
     if (is_found) removed.push_back(sequence);
   }
   holder->CountRemoval(RemovalCause::kMessageDeleted, removed.size());
-  RemoveFromBacklog(s, *holder, removed);
+  report.leased = RemoveFromBacklog(s, *holder, removed);
+  return report;
+}
+
+StatusOr<RemovalReport> MessageMachine::SetAside(const SubscriptionName& name,
+                                                 Incarnation incarnation,
+                                                 std::span<const BatchedMessage> messages,
+                                                 Time now) {
+  MessageState& s = *state_;
+  s.Observe(now);
+  SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindHolder(s, name, incarnation));
+  SLUICE_ASSIGN_OR_RETURN(TopicState * target, FindKeepingTopic(s, *sub));
+  RemovalReport report;
+  std::vector<MessageSequence> removed;
+  for (const BatchedMessage& message : messages) {
+    const bool is_repeated = !removed.empty() && message.sequence <= removed.back();
+    if (is_repeated || !IsInBacklog(*sub, message.sequence)) {
+      report.outcomes.push_back(RemovalOutcome::kNotFound);
+      continue;
+    }
+    auto letter =
+        DeadLetterOf(*sub, message.batch, message.sequence,
+                     sub->machine->Locate(message.sequence).failures, "set aside by an operator");
+    if (!WouldKeep(s, *target, letter->At(0))) {
+      report.outcomes.push_back(RemovalOutcome::kFiltered);
+      continue;
+    }
+    AppendDeadLetter(*sub, message.sequence, *target, std::move(letter));
+    report.outcomes.push_back(RemovalOutcome::kRemoved);
+    removed.push_back(message.sequence);
+  }
+  sub->dead_lettered_by_clients += removed.size();
+  s.balance.completed += removed.size();
+  report.leased = RemoveFromBacklog(s, *sub, removed);
+  return report;
+}
+
+StatusOr<RetryReport> MessageMachine::RetryMessages(const SubscriptionName& name,
+                                                    Incarnation incarnation,
+                                                    std::span<const MessageSequence> messages,
+                                                    Time now) {
+  MessageState& s = *state_;
+  s.Observe(now);
+  SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindHolder(s, name, incarnation));
+  RetryReport report;
+  for (const MessageSequence sequence : messages)
+    report.outcomes.push_back(RetryNow(*sub, sequence));
+  MarkDue(s, *sub);
   return report;
 }
 

@@ -2,13 +2,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "core/messages/testing/message_machine_harness.h"
 
-// Redrives dead letters, and deletes messages from a backlog.
+// Redrives dead letters, and deletes, sets aside and retries messages of a backlog.
 
 namespace sluice::core::redrive_test {
 namespace {
@@ -54,6 +55,36 @@ class Redrive : public ::testing::Test {
     return std::get<RemovalReport>(*result).outcomes;
   }
 
+  MessageMachineHarness harness_;
+};
+
+/// The first message of the key `ann` has failed once, and waits for ten minutes.
+class BlockedKey : public ::testing::Test {
+ protected:
+  BlockedKey() {
+    harness_.MakeTopic("top");
+    harness_.MakeTopic("dead");
+    harness_.MakeSubscription("sub", "top",
+                              {.is_ordered = true,
+                               .dead_letters = DeadLetterPolicy{TestTopic("dead"), 5},
+                               .retry = MessageRetryPolicy{absl::Minutes(10), absl::Minutes(10)}});
+    harness_.PublishData("top", {"opened", "closed"}, "ann");
+    harness_.Nack("sub", harness_.Pull("sub"));
+  }
+  StatusOr<RemovalReport> SetAsideFirst() {
+    const MessagePage page = harness_.machine().Peek(name_, 0, 1, harness_.now()).value();
+    const BatchedMessage first{page.messages.at(0).sequence, *page.messages.at(0).batch};
+    auto report =
+        harness_.machine().SetAside(name_, page.subscription, {&first, 1}, harness_.now());
+    harness_.Settle();
+    return report;
+  }
+  std::vector<RetryOutcome> Retry(const std::vector<MessageSequence>& messages) {
+    const Incarnation incarnation = harness_.Stats("sub").incarnation;
+    return harness_.machine().RetryMessages(name_, incarnation, messages, harness_.now())->outcomes;
+  }
+
+  const SubscriptionName name_ = TestSubscription("sub");
   MessageMachineHarness harness_;
 };
 
@@ -141,6 +172,44 @@ TEST_F(Redrive, DeletedMessagesStayDeletedAfterARestart) {
   EXPECT_THAT(report.value().outcomes, ElementsAre(kNotFound, kRemoved, kRemoved, kNotFound));
   harness_.Restart();
   EXPECT_THAT(DataOf(harness_.Pull("letters")), ElementsAre("b"));
+}
+
+TEST_F(BlockedKey, ARetryEndsTheBackoffButKeepsOrderAndAttempts) {
+  harness_.PublishData("top", {"other"}, "bob");
+  EXPECT_THAT(Retry({2, 3, 4}), ElementsAre(RetryOutcome::kBehindKey, RetryOutcome::kNotFailed,
+                                            RetryOutcome::kNotFound));
+  EXPECT_THAT(DataOf(harness_.Pull("sub")), ElementsAre("other"));
+  EXPECT_THAT(Retry({1, 3}), ElementsAre(RetryOutcome::kReady, RetryOutcome::kLeased));
+  harness_.Restart();
+  const auto messages = harness_.Pull("sub");
+  const auto first = std::ranges::find(messages, 2, &DeliveredMessage::attempt);
+  ASSERT_NE(first, messages.end());
+  EXPECT_EQ(first->view().data(), "opened");
+}
+
+TEST_F(BlockedKey, SettingAsideMakesADeadLetterAndFreesTheKey) {
+  harness_.MakeSubscription("letters", "dead");
+  EXPECT_THAT(SetAsideFirst().value().outcomes, ElementsAre(kRemoved));
+  EXPECT_EQ(harness_.Stats("sub").dead_lettered, 1u);
+  const WorkBalance balance = harness_.machine().Balance();
+  EXPECT_EQ(balance.accepted, balance.waiting + balance.completed);
+  harness_.Restart();
+  EXPECT_THAT(DataOf(harness_.Pull("sub")), ElementsAre("closed"));
+  const auto letters = harness_.Pull("letters");
+  ASSERT_THAT(DataOf(letters), ElementsAre("opened"));
+  EXPECT_EQ(letters[0].view().FindAttribute("CloudPubSubDeadLetterSourceDeliveryCount"), "1");
+  EXPECT_EQ(SetAsideFirst().value().leased, 1u);
+}
+
+TEST_F(BlockedKey, AMessageThatWouldBeLostIsNotSetAside) {
+  EXPECT_TRUE(absl::IsFailedPrecondition(SetAsideFirst().status()));
+  harness_.MakeSubscription("picky", "dead", {.filter = "attributes:never"});
+  EXPECT_THAT(SetAsideFirst().value().outcomes, ElementsAre(kFiltered));
+  ASSERT_TRUE(harness_.machine().DeleteTopic(TestTopic("dead")).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(SetAsideFirst().status()));
+  EXPECT_EQ(harness_.Stats("sub").backlog, 2u);
+  harness_.MakeTopic("dead", {.retention = absl::Hours(1)});
+  EXPECT_THAT(SetAsideFirst().value().outcomes, ElementsAre(kRemoved));
 }
 
 }  // namespace

@@ -56,15 +56,41 @@ struct RedriveRequest {
   std::vector<BatchedMessage> letters;
 };
 
-/// What became of a message that was to be redriven or deleted.
+/// What became of a message that was to be redriven, set aside or deleted.
 enum class RemovalOutcome : std::uint8_t {
   kRemoved,
   kNotFound,  // the message is not in the backlog
-  kFiltered,  // the source's filter would drop the message, so it stays in the backlog
+  kFiltered,  // filters would drop the message's copy, so the message stays in the backlog
 };
 
 struct RemovalReport {
   std::vector<RemovalOutcome> outcomes;  // in the order of the request
+  /// How many of the removed messages were leased. Their handlers may still be running.
+  std::size_t leased = 0;
+};
+
+/// What became of a message that was to be retried at once.
+enum class RetryOutcome : std::uint8_t {
+  kReady,
+  kNotFound,    // the message is not in the backlog
+  kLeased,      // a receiver has it
+  kForwarding,  // it is about to become a dead letter
+  kBehindKey,   // an earlier message of its ordering key is not done
+  kNotFailed,   // it has no backoff to end
+};
+
+struct RetryReport {
+  std::vector<RetryOutcome> outcomes;  // in the order of the request
+};
+
+using SeekTarget = std::variant<Time, SnapshotName>;
+
+/// How a seek changes a backlog.
+struct SeekCounts {
+  std::uint64_t discarded = 0;  // the messages that leave the backlog without being delivered
+  std::uint64_t replayed = 0;   // the messages that return to the backlog
+  /// True if the subscription has a filter. The numbers then include messages that do not match.
+  bool is_upper_limit = false;
 };
 
 struct StreamRequest {

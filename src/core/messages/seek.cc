@@ -28,7 +28,9 @@ void RestartDelivery(const MessageState& s, SubscriptionState& sub, const Sequen
   sub.BeginDelivery(done.Ranges(), RemovalCause::kMessageSkipped);
 }
 
-void ApplySeek(MessageState& s, SubscriptionState& sub, MessageSequence first) {
+// The messages that are done after a seek to the time of the message `first`.
+SequenceSet DoneAfterSeek(const MessageState& s, const SubscriptionState& sub,
+                          MessageSequence first) {
   SequenceSet done = sub.topic.released;
   const MessageSequence kept = sub.topic.extent.first_kept;
   first = std::max(first, kept);
@@ -38,7 +40,26 @@ void ApplySeek(MessageState& s, SubscriptionState& sub, MessageSequence first) {
     const MessageSequence last = std::min(range.last, first_replayable - 1);
     if (range.first <= last) done.Add({range.first, last});
   }
-  RestartDelivery(s, sub, done);
+  return done;
+}
+
+StatusOr<SequenceSet> DoneAfterSeek(MessageState& s, const SubscriptionState& sub,
+                                    const SnapshotName& snapshot) {
+  SLUICE_ASSIGN_OR_RETURN(const Snapshot* from, FindSnapshot(s, snapshot));
+  if (from->topic_incarnation != sub.topic.incarnation) {
+    return FailedPrecondition(
+        "snapshot \"{}\" was made of topic \"{}\", which is not that of subscription \"{}\"",
+        snapshot.ToString(), from->topic.ToString(), sub.full_name);
+  }
+  SequenceSet done = sub.topic.released;
+  if (sub.topic.extent.first_kept > 1) done.Add({1, sub.topic.extent.first_kept - 1});
+  for (const SequenceRange& range : from->done) done.Add(range);
+  return done;
+}
+
+// Whether all stored messages are older than `time`, so that a seek needs no search.
+bool IsAfterAllMessages(const TopicState& topic, Time time) {
+  return time > topic.extent.end_time || topic.extent.first_kept > topic.extent.end;
 }
 
 }  // namespace
@@ -59,51 +80,74 @@ StatusOr<std::uint64_t> MessageMachine::SeekToTime(const SubscriptionName& name,
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindAttached(s, name));
   RecordUse(s, *sub);
   TopicState& topic = sub->topic;
-  if (time > topic.extent.end_time || topic.extent.first_kept > topic.extent.end) {
-    ApplySeek(s, *sub, topic.extent.end + 1);
+  if (IsAfterAllMessages(topic, time)) {
+    RestartDelivery(s, *sub, DoneAfterSeek(s, *sub, topic.extent.end + 1));
     return 0;
   }
   return StartTimeQuery(s, topic, topic.extent.first_kept,
                         {TimeQuery::Purpose::kSeek, sub->resource.incarnation, time});
 }
 
-bool MessageMachine::TimeFound(const FindByTime& answered, std::optional<MessageSequence> found,
-                               Time now) {
+StatusOr<std::variant<SeekCounts, std::uint64_t>> MessageMachine::PreviewSeek(
+    const SubscriptionName& name, const SeekTarget& target, Time now) {
+  MessageState& s = *state_;
+  s.Observe(now);
+  SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindAttached(s, name));
+  if (const auto* snapshot = std::get_if<SnapshotName>(&target)) {
+    SLUICE_ASSIGN_OR_RETURN(const SequenceSet done, DoneAfterSeek(s, *sub, *snapshot));
+    return sub->CountChanges(done.Ranges());
+  }
+  const Time time = std::get<Time>(target);
+  TopicState& topic = sub->topic;
+  if (IsAfterAllMessages(topic, time)) {
+    return sub->CountChanges(DoneAfterSeek(s, *sub, topic.extent.end + 1).Ranges());
+  }
+  return StartTimeQuery(s, topic, topic.extent.first_kept,
+                        {TimeQuery::Purpose::kSeekPreview, sub->resource.incarnation, time});
+}
+
+std::optional<SeekCounts> MessageMachine::TimeFound(const FindByTime& answered,
+                                                    std::optional<MessageSequence> found,
+                                                    Time now) {
   MessageState& s = *state_;
   s.Observe(now);
   const auto at = s.queries.find(answered.query);
-  if (at == s.queries.end()) return false;
+  if (at == s.queries.end()) return std::nullopt;
   const TimeQuery query = at->second;
   s.queries.erase(at);
   // Messages published after the search began are newer than the time that it was for.
   const MessageSequence first = found.value_or(query.topic_end + 1);
   if (query.purpose == TimeQuery::Purpose::kTopicRetention) {
     const auto topic = s.topics_by_incarnation.find(query.resource);
-    if (topic == s.topics_by_incarnation.end()) return false;
+    if (topic == s.topics_by_incarnation.end()) return std::nullopt;
     TopicState& t = *topic->second;
     t.is_retention_query_open = false;
     t.retention_checked = std::max(t.retention_checked, query.time);
     CountUnreadRemoval(s, t, first, RemovalCause::kMessageNoSubscription);
     t.retained_from = std::max(t.retained_from, first);
-    return false;
+    return std::nullopt;
   }
   const auto found_sub = s.subscriptions_by_incarnation.find(query.resource);
-  if (found_sub == s.subscriptions_by_incarnation.end())
-    return query.purpose == TimeQuery::Purpose::kSeek;
+  const bool is_gone = found_sub == s.subscriptions_by_incarnation.end();
+  if (query.purpose == TimeQuery::Purpose::kSeekPreview) {
+    if (is_gone || found_sub->second->resource.is_detached) return SeekCounts();
+    return found_sub->second->CountChanges(DoneAfterSeek(s, *found_sub->second, first).Ranges());
+  }
+  if (is_gone) return std::nullopt;
   SubscriptionState& sub = *found_sub->second;
   if (query.purpose == TimeQuery::Purpose::kSeek) {
-    if (!sub.resource.is_detached) ApplySeek(s, sub, first);
-    return true;
+    if (!sub.resource.is_detached) RestartDelivery(s, sub, DoneAfterSeek(s, sub, first));
+    return std::nullopt;
   }
   sub.is_retention_query_open = false;
-  if (query.delivery != sub.resource.delivery) return false;  // a seek replaced it
+  if (query.delivery != sub.resource.delivery) return std::nullopt;  // a seek replaced it
   sub.retention_checked = std::max(sub.retention_checked, query.time);
   sub.resource.retained_from = std::max(sub.resource.retained_from, first);
   if (first > 1 && sub.machine->done().NextMissing(1) < first) {
     sub.CountRemoval(RemovalCause::kMessageExpired, sub.machine->Drop({1, first - 1}));
     MarkDue(s, sub);
   }
-  return false;
+  return std::nullopt;
 }
 
 Status MessageMachine::SeekToSnapshot(const SubscriptionName& name, const SnapshotName& snapshot,
@@ -111,16 +155,8 @@ Status MessageMachine::SeekToSnapshot(const SubscriptionName& name, const Snapsh
   MessageState& s = *state_;
   s.Observe(now);
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindAttached(s, name));
-  SLUICE_ASSIGN_OR_RETURN(const Snapshot* from, FindSnapshot(s, snapshot));
-  if (from->topic_incarnation != sub->topic.incarnation) {
-    return FailedPrecondition(
-        "snapshot \"{}\" was made of topic \"{}\", which is not that of subscription \"{}\"",
-        snapshot.ToString(), from->topic.ToString(), name.ToString());
-  }
+  SLUICE_ASSIGN_OR_RETURN(const SequenceSet done, DoneAfterSeek(s, *sub, snapshot));
   RecordUse(s, *sub);
-  SequenceSet done = sub->topic.released;
-  if (sub->topic.extent.first_kept > 1) done.Add({1, sub->topic.extent.first_kept - 1});
-  for (const SequenceRange& range : from->done) done.Add(range);
   RestartDelivery(s, *sub, done);
   return absl::OkStatus();
 }

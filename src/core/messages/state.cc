@@ -30,16 +30,30 @@ DeliveryConfig SubscriptionState::ConfigForDelivery() const {
                         .retry = resource.config.retry,
                         .delivery_attempts_max = std::nullopt,
                         .held_max = state.limits.held_max};
+  config.is_one_at_a_time =
+      config.is_ordered && state.limits.is_one_at_a_time(resource.config.shown);
   if (resource.config.dead_letters) {
     config.delivery_attempts_max = resource.config.dead_letters->delivery_attempts_max;
   }
   return config;
 }
 
-void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause) {
+SeekCounts SubscriptionState::CountChanges(std::span<const SequenceRange> done) const {
   SequenceSet ever_done = machine->done();
-  for (const SequenceRange& range : done) ever_done.Add(range);
-  CountRemoval(cause, ever_done.size() - machine->done().size());
+  std::uint64_t done_count = 0;
+  for (const SequenceRange& range : done) {
+    ever_done.Add(range);
+    done_count += range.last - range.first + 1;
+  }
+  return {.discarded = ever_done.size() - machine->done().size(),
+          .replayed = ever_done.size() - done_count,
+          .is_upper_limit = !filter.matches_everything()};
+}
+
+void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause) {
+  const SeekCounts changes = CountChanges(done);
+  CountRemoval(cause, changes.discarded);
+  state.balance.accepted += changes.replayed;
   state.balance.completed += machine->completed_count();
   earlier_stats = stats();
   const LeaseGeneration generation = machine->next_generation();
@@ -52,7 +66,6 @@ void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done, Remov
     journal.PutDone(range);
   }
   machine->SetTopicEnd(topic.extent.end);
-  state.balance.accepted += ever_done.size() - machine->done().size();  // these are replayed
   recent_dead_letters.clear();
   state.ledger.PutSubscription(resource);
   for (Receiver* receiver : receivers) {

@@ -133,6 +133,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   /// Subscription::delivery. Afterwards, only the messages in `done` are done. If this takes
   /// messages out of the backlog, they are counted as removed for `cause`.
   void BeginDelivery(std::span<const SequenceRange> done, RemovalCause cause);
+  /// Returns how BeginDelivery with the same `done` would change the backlog.
+  [[nodiscard]] SeekCounts CountChanges(std::span<const SequenceRange> done) const;
   void CountRemoval(RemovalCause cause, std::uint64_t count);
   [[nodiscard]] DeliveryConfig ConfigForDelivery() const;
   [[nodiscard]] DeliveryProperties properties() const {
@@ -155,8 +157,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   void PutProgress(MessageSequence sequence, const DeliveryProgress& progress) override {
     journal.PutProgress(sequence, progress);
   }
-  DeadLetterResult DeadLetter(MessageSequence sequence,
-                              std::int32_t attempts) override;  // dead_letters.cc
+  DeadLetterResult DeadLetter(MessageSequence sequence, std::int32_t attempts,
+                              std::string_view cause) override;  // dead_letters.cc
   void LeaseEnded(ReceiverId receiver, std::uint32_t bytes) override;
   [[nodiscard]] bool IsOpen(ReceiverId owner) const override;
 
@@ -200,7 +202,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
 
   /// Messages recently forwarded to the dead letter topic, with their ids there.
   std::deque<std::pair<MessageSequence, MessageId>> recent_dead_letters;
-  std::uint64_t dead_lettered_by_clients = 0;  // dead letters that consumers published themselves
+  /// The dead letters that consumers published themselves, or that operators set aside.
+  std::uint64_t dead_lettered_by_clients = 0;
   std::uint64_t dead_lettered_unread = 0;
   bool is_unread_reported = false;
 
@@ -225,7 +228,12 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
 /// A search in progress for the first message published at or after a time, and the purpose of that
 /// search.
 struct TimeQuery {
-  enum class Purpose : std::uint8_t { kSeek, kTopicRetention, kSubscriptionRetention };
+  enum class Purpose : std::uint8_t {
+    kSeek,
+    kSeekPreview,
+    kTopicRetention,
+    kSubscriptionRetention
+  };
   Purpose purpose = Purpose::kSeek;
   Incarnation resource = 0;  // the subscription or, for kTopicRetention, the topic
   Time time;

@@ -93,7 +93,9 @@ AckOutcome SubscriptionMachine::AcknowledgeLate(const LeaseToken& token) {
 }
 
 bool SubscriptionMachine::ModifyDeadline(const LeaseToken& token, Duration extension, Time now) {
-  if (extension <= absl::ZeroDuration()) return Nack(token, absl::ZeroDuration(), now);
+  if (extension <= absl::ZeroDuration()) {
+    return Nack(token, absl::ZeroDuration(), "the subscriber sent a nack", now);
+  }
   Entry* entry = FindLease(token, now);
   if (entry == nullptr) return false;
   Held& held = entry->second;
@@ -142,6 +144,7 @@ void SubscriptionMachine::ReleaseKey(Keys::iterator key) {
     records_.PutDone(done_.Add({first, first}));
     key->second.window.OnDone();
   }
+  if (config_.is_one_at_a_time) Schedule(key->second);
   if (!key->second.waiting.empty()) return;
   SetBusyUntil(&key->second, absl::InfinitePast());
   keys_.erase(key);

@@ -8,8 +8,8 @@
 
 namespace sluice::core {
 
-void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, Time now,
-                               Duration delay_min) {
+void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, std::string_view cause,
+                               Time now, Duration delay_min) {
   Entry& entry = *held_.find(sequence);
   Held& held = entry.second;
   RemoveFromFailing(entry);
@@ -18,26 +18,35 @@ void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, Time n
   ++stats_.failed;
   if (HasKey(held)) held.key->second.window.OnFailure(held.generation, next_generation_);
   if (failure == Failure::kNack) held.generation = 0;
-  if (ForwardDeadLetter(sequence, failure)) return;
+  if (ForwardDeadLetter(sequence, failure, cause)) return;
   Unlink(entry);
   PutWaiting(entry, now + std::max(delay_min, RedeliveryDelay(config_.retry, held.failures)));
   RecordProgress(entry);
   if (HasKey(held)) WithdrawAfter(sequence, held.key, failure);
 }
 
-bool SubscriptionMachine::Nack(const LeaseToken& token, Duration delay, Time now) {
+bool SubscriptionMachine::Nack(const LeaseToken& token, Duration delay, std::string_view cause,
+                               Time now) {
   if (FindLease(token, now) == nullptr) return false;
-  Fail(token.sequence, Failure::kNack, now, delay);
+  Fail(token.sequence, Failure::kNack, cause, now, delay);
   return true;
 }
 
-bool SubscriptionMachine::ForwardDeadLetter(MessageSequence sequence, Failure failure) {
+void SubscriptionMachine::EndBackoff(MessageSequence sequence) {
+  Entry& entry = *held_.find(sequence);
+  Unlink(entry);
+  PutWaiting(entry, absl::InfinitePast());
+  RecordProgress(entry);
+}
+
+bool SubscriptionMachine::ForwardDeadLetter(MessageSequence sequence, Failure failure,
+                                            std::string_view cause) {
   Entry& entry = *held_.find(sequence);
   Held& held = entry.second;
   if (!config_.delivery_attempts_max || held.failures < *config_.delivery_attempts_max) {
     return false;
   }
-  switch (records_.DeadLetter(sequence, held.failures)) {
+  switch (records_.DeadLetter(sequence, held.failures, cause)) {
     case DeadLetterResult::kForwarded:
       ++stats_.dead_lettered;
       if (HasKey(held)) held.key->second.window.OnGivenUp();
@@ -48,7 +57,7 @@ bool SubscriptionMachine::ForwardDeadLetter(MessageSequence sequence, Failure fa
     case DeadLetterResult::kPending:
       break;
   }
-  if (pending_dead_letters_.insert(sequence).second) {
+  if (pending_dead_letters_.try_emplace(sequence, cause).second) {
     Unlink(entry);
     PutWaiting(entry, absl::InfiniteFuture());
     RecordProgress(entry);
@@ -59,8 +68,8 @@ bool SubscriptionMachine::ForwardDeadLetter(MessageSequence sequence, Failure fa
 
 void SubscriptionMachine::RetryDeadLetters(Time now) {
   while (!pending_dead_letters_.empty()) {
-    const MessageSequence sequence = *pending_dead_letters_.begin();
-    if (ForwardDeadLetter(sequence, Failure::kNack)) {
+    const auto [sequence, cause] = *pending_dead_letters_.begin();  // a copy: the entry may go
+    if (ForwardDeadLetter(sequence, Failure::kNack, cause)) {
       if (pending_dead_letters_.contains(sequence)) return;  // on disk; most likely the others, too
       continue;
     }
@@ -74,7 +83,7 @@ void SubscriptionMachine::RetryDeadLetters(Time now) {
 
 std::optional<MessageSequence> SubscriptionMachine::FirstPendingDeadLetter() const {
   if (pending_dead_letters_.empty()) return std::nullopt;
-  return *pending_dead_letters_.begin();
+  return pending_dead_letters_.begin()->first;
 }
 
 void SubscriptionMachine::WithdrawAfter(MessageSequence sequence, Keys::iterator key,

@@ -42,7 +42,7 @@ void SubscriptionMachine::RestoreProgress(MessageSequence sequence,
     const bool is_exhausted =
         config_.delivery_attempts_max && held.failures >= *config_.delivery_attempts_max;
     if (is_exhausted) {
-      pending_dead_letters_.insert(sequence);
+      pending_dead_letters_.try_emplace(sequence);
       return PutWaiting(entry, absl::InfiniteFuture());
     }
     // It waited for its dead letter, and the limit of attempts has been raised or removed since.
@@ -61,6 +61,7 @@ void SubscriptionMachine::RestoreProgress(MessageSequence sequence,
   if (!HasKey(held)) return;
   Key& key = held.key->second;
   key.outstanding.insert(sequence);
+  if (IsTaken(key)) Unschedule(key);
   key.recorded_through = std::max(key.recorded_through, sequence);
 }
 
@@ -70,9 +71,15 @@ void SubscriptionMachine::SetTopicEnd(MessageSequence last) {
 }
 
 void SubscriptionMachine::SetConfig(const DeliveryConfig& config) {
-  const bool was_exactly_once = std::exchange(config_, config).is_exactly_once;
-  if (was_exactly_once == config.is_exactly_once) return;
-  if (was_exactly_once) {
+  const DeliveryConfig before = std::exchange(config_, config);
+  if (before.is_one_at_a_time != config.is_one_at_a_time) {
+    for (const auto& [name, key] : keys_) {
+      Unschedule(key);
+      Schedule(key);
+    }
+  }
+  if (before.is_exactly_once == config.is_exactly_once) return;
+  if (before.is_exactly_once) {
     // All leases are recorded, and their records must be kept up to date until they end.
     for (auto& [name, key] : keys_) {
       if (!key.outstanding.empty()) key.recorded_through = *key.outstanding.rbegin();
@@ -106,7 +113,7 @@ void SubscriptionMachine::ExtendLeases(Duration pause, Duration grace, Time now)
 void SubscriptionMachine::Advance(Time now) {
   for (int i = 0; i < kLeasesExpiredPerCall; ++i) {
     if (deadlines_.empty() || deadlines_.begin()->first > now) break;
-    Fail(deadlines_.begin()->second, Failure::kExpiry, now);
+    Fail(deadlines_.begin()->second, Failure::kExpiry, "the lease expired", now);
   }
   key_releases_.erase(key_releases_.begin(), key_releases_.upper_bound(now));
 }
@@ -178,6 +185,8 @@ SubscriptionMachine::Readiness SubscriptionMachine::GetReadiness() const {
   while (next <= topic_end_ && held_.contains(next)) next = done_.NextMissing(next + 1);
   readiness.has_fresh = next <= topic_end_;
   readiness.is_full = !HasRoomFor(next);
+  readiness.has_taken_keys = config_.is_one_at_a_time && !deadlines_.empty() &&
+                             held_.size() > deadlines_.size() + ready_.size();
   if (!ready_.empty()) readiness.next_ready = ready_.begin()->first;
   if (!deadlines_.empty()) readiness.next_lease_end = deadlines_.begin()->first;
   return readiness;
@@ -185,8 +194,22 @@ SubscriptionMachine::Readiness SubscriptionMachine::GetReadiness() const {
 
 std::optional<SubscriptionMachine::WorstMessage> SubscriptionMachine::FindWorstMessage() const {
   if (failing_.empty()) return std::nullopt;
+  return DescribeFailing(failing_.begin()->second);
+}
+
+std::optional<SubscriptionMachine::WorstMessage> SubscriptionMachine::FindWorstBlocker(
+    std::size_t examined_max) const {
+  for (auto at = failing_.begin(); at != failing_.end() && examined_max > 0; ++at, --examined_max) {
+    const WorstMessage each = DescribeFailing(at->second);
+    if (each.held_behind > 0) return each;
+  }
+  return std::nullopt;
+}
+
+SubscriptionMachine::WorstMessage SubscriptionMachine::DescribeFailing(
+    MessageSequence sequence) const {
   WorstMessage worst;
-  worst.sequence = failing_.begin()->second;
+  worst.sequence = sequence;
   const Held& held = held_.find(worst.sequence)->second;
   worst.failures = held.failures;
   if (!HasKey(held)) return worst;
@@ -225,14 +248,23 @@ void SubscriptionMachine::PutWaiting(Entry& entry, Time until) {
     ready_.emplace(until, entry.first);
     return;
   }
-  auto& waiting = held.key->second.waiting;
-  if (!waiting.empty()) {
-    const MessageSequence first = *waiting.begin();
-    ready_.erase({held_.find(first)->second.until, first});
-  }
-  waiting.insert(entry.first);
-  const MessageSequence first = *waiting.begin();
+  Key& key = held.key->second;
+  const bool is_first = key.waiting.empty() || entry.first < *key.waiting.begin();
+  if (is_first) Unschedule(key);
+  key.waiting.insert(entry.first);
+  if (is_first) Schedule(key);
+}
+
+void SubscriptionMachine::Schedule(const Key& key) {
+  if (key.waiting.empty() || IsTaken(key)) return;
+  const MessageSequence first = *key.waiting.begin();
   ready_.emplace(held_.find(first)->second.until, first);
+}
+
+void SubscriptionMachine::Unschedule(const Key& key) {
+  if (key.waiting.empty()) return;
+  const MessageSequence first = *key.waiting.begin();
+  ready_.erase({held_.find(first)->second.until, first});
 }
 
 void SubscriptionMachine::Unlink(Entry& entry) {
@@ -246,12 +278,11 @@ void SubscriptionMachine::Unlink(Entry& entry) {
   Key& key = held.key->second;
   if (held.place != Place::kWaiting) {
     key.outstanding.erase(entry.first);
+    if (config_.is_one_at_a_time) Schedule(key);
     return;
   }
   key.waiting.erase(entry.first);
-  if (key.waiting.empty()) return;
-  const MessageSequence first = *key.waiting.begin();
-  ready_.emplace(held_.find(first)->second.until, first);
+  Schedule(key);
 }
 
 void SubscriptionMachine::EraseHeld(const Entry& entry) {

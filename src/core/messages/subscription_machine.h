@@ -22,6 +22,10 @@
 // key are withdrawn, which ends their leases without counting a failure. They are redelivered after
 // the failed message, a few at a time (key_window.h).
 //
+// One at a time: with DeliveryConfig::is_one_at_a_time, a message is delivered only when all
+// earlier messages of its key are done. A client then never holds a message that could overtake a
+// failed one.
+//
 // The client that gets the messages of an ordering key is its owner. If a client replaces an ended
 // stream, the new stream is a different receiver but the same owner. Messages that were sent on the
 // ended stream may have been lost. The new stream therefore gets further messages of a key only
@@ -47,6 +51,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "core/invariants.h"
@@ -66,6 +71,9 @@ struct DeliveryConfig {
   std::optional<std::int32_t> delivery_attempts_max;
   /// The most messages that may be leased or waiting. At this limit, no fresh message is delivered.
   std::size_t held_max = 100'000;
+  /// Whether a key's next message waits until the key has no outstanding message. Leases from
+  /// before this was set continue. Requires: `is_ordered`.
+  bool is_one_at_a_time = false;
 };
 
 /// Finds messages of the topic for the machine.
@@ -102,8 +110,10 @@ class DeliveryRecords {
   virtual void PutProgress(MessageSequence sequence, const DeliveryProgress& progress) = 0;
   /// Forwards a message that has reached the limit of attempts to the dead letter topic. After
   /// kForwarded, the machine calls PutDone for the message. The two changes must become durable
-  /// together or not at all.
-  virtual DeadLetterResult DeadLetter(MessageSequence sequence, std::int32_t attempts) = 0;
+  /// together or not at all. `cause` describes the last failure. It is empty if that failure
+  /// happened before a restart.
+  virtual DeadLetterResult DeadLetter(MessageSequence sequence, std::int32_t attempts,
+                                      std::string_view cause) = 0;
   /// Reports that the receiver no longer holds a message of `bytes` bytes. Nothing is recorded.
   virtual void LeaseEnded(ReceiverId receiver, std::uint32_t bytes) = 0;
   /// Returns whether the owner of a key has an open stream, and so can get more of the key's
@@ -141,9 +151,12 @@ class SubscriptionMachine {
   /// Moves the end of the lease to `now + extension`. An extension of zero is a nack. Returns
   /// false, and changes nothing, if the token does not name the message's current lease.
   bool ModifyDeadline(const LeaseToken& token, Duration extension, Time now);
-  /// Nacks the message, which then waits for at least `delay`. Returns false as ModifyDeadline
-  /// does.
-  bool Nack(const LeaseToken& token, Duration delay, Time now);
+  /// Nacks the message, which then waits for at least `delay`. If this was its last attempt, its
+  /// dead letter names `cause`. Returns false as ModifyDeadline does.
+  bool Nack(const LeaseToken& token, Duration delay, std::string_view cause, Time now);
+  /// Makes a message that waits for its retry ready at once. Its failures still count.
+  /// Requires: the message is waiting, and is not a pending dead letter.
+  void EndBackoff(MessageSequence sequence);
   /// Ends the lease of a message that was never sent to its receiver. This does not count as a
   /// failure, and the message is ready again at once. Returns false as ModifyDeadline does.
   bool Return(const LeaseToken& token, Time now);
@@ -191,6 +204,8 @@ class SubscriptionMachine {
   struct Readiness {
     bool has_fresh = false;
     bool is_full = false;  // true if `held_max` keeps fresh messages from being delivered
+    /// True if messages are leased one at a time, and later messages of a key wait their turn.
+    bool has_taken_keys = false;
     Time next_ready = absl::InfiniteFuture();
     Time next_lease_end = absl::InfiniteFuture();
   };
@@ -203,9 +218,13 @@ class SubscriptionMachine {
     std::size_t held_behind = 0;    // the number of later held messages with the same key
   };
   [[nodiscard]] std::optional<WorstMessage> FindWorstMessage() const;
+  /// Like FindWorstMessage, among the messages that have held messages behind them. It examines at
+  /// most `examined_max` failing messages.
+  [[nodiscard]] std::optional<WorstMessage> FindWorstBlocker(std::size_t examined_max) const;
   /// Returns the position up to which pulls have read. All fresh messages are at or after it.
   [[nodiscard]] MessageSequence cursor() const { return cursor_; }
 
+  [[nodiscard]] const DeliveryConfig& config() const { return config_; }
   [[nodiscard]] std::size_t held_count() const { return held_.size(); }
   [[nodiscard]] std::size_t leased_count() const { return deadlines_.size(); }
   [[nodiscard]] const SequenceSet& done() const { return done_; }
@@ -231,7 +250,7 @@ class SubscriptionMachine {
   enum class Place : std::uint8_t { kLeased, kAcked, kWaiting };
   struct Key {
     absl::btree_set<MessageSequence> outstanding;  // the leased and early-acknowledged messages
-    absl::btree_set<MessageSequence> waiting;      // only the first message is in `ready_`
+    absl::btree_set<MessageSequence> waiting;      // only the first message can be in `ready_`
     ReceiverId owner = 0;                          // the owner of the messages in `outstanding`
     /// Until this time, the owner may still be processing messages that were withdrawn from it.
     /// While its stream is open, the key therefore goes to no other owner before this time.
@@ -273,6 +292,11 @@ class SubscriptionMachine {
   enum class Failure : std::uint8_t { kNack, kExpiry };
 
   bool HasKey(const Held& held) const { return held.key != keys_.end(); }
+  /// Returns whether the key's next message must wait for the key's outstanding messages.
+  bool IsTaken(const Key& key) const {
+    return config_.is_one_at_a_time && !key.outstanding.empty();
+  }
+  WorstMessage DescribeFailing(MessageSequence sequence) const;
   /// Returns the leased message, or null if the token's lease has expired or is not the current
   /// one.
   Entry* FindLease(const LeaseToken& token, Time now);
@@ -317,10 +341,11 @@ class SubscriptionMachine {
   void ReleaseKey(Keys::iterator key);
 
   // --- Failures ---
-  void Fail(MessageSequence sequence, Failure failure, Time now, Duration delay_min = {});
+  void Fail(MessageSequence sequence, Failure failure, std::string_view cause, Time now,
+            Duration delay_min = {});
   /// Forwards the message to the dead letter topic if its attempts are exhausted, or leaves it
   /// pending if its payload is on disk. Returns false if the message must be retried instead.
-  bool ForwardDeadLetter(MessageSequence sequence, Failure failure);
+  bool ForwardDeadLetter(MessageSequence sequence, Failure failure, std::string_view cause);
   /// Withdraws the key's outstanding messages after `sequence`. `failure` says how the message
   /// `sequence` failed.
   void WithdrawAfter(MessageSequence sequence, Keys::iterator key, Failure failure);
@@ -331,6 +356,10 @@ class SubscriptionMachine {
   void PutWaiting(Entry& entry, Time until);
   /// Removes the message from the sets that track its current place.
   void Unlink(Entry& entry);
+  /// Lists the key's first waiting message in `ready_`, unless the key is taken.
+  void Schedule(const Key& key);
+  /// Removes the key's first waiting message from `ready_`, if it is there.
+  void Unschedule(const Key& key);
   /// Erases the entry of a message that is done. Requires: Unlink was called for it.
   void EraseHeld(const Entry& entry);
   void RemoveFromFailing(const Entry& entry);
@@ -365,13 +394,16 @@ class SubscriptionMachine {
   /// The `busy_until` times of the keys, except for times that have passed.
   absl::btree_multiset<Time> key_releases_;
   /// The waiting messages, ordered by the time at which they are ready. Of each ordering key, only
-  /// the first waiting message is listed.
+  /// the first waiting message is listed. A taken key has no entry, so that pulls need not walk
+  /// past it.
   Queue ready_;
   static constexpr std::size_t kSkippedMax = 1000;
   /// The number of blocked messages that MayScanFurther has counted in the current scan interval.
   std::size_t skipped_ = 0;
   Time next_scan_at_ = absl::InfinitePast();  // the end of the current scan interval
-  absl::btree_set<MessageSequence> pending_dead_letters_;
+  /// The messages that become dead letters once their payload is in memory, with the cause of their
+  /// last failure.
+  absl::btree_map<MessageSequence, std::string> pending_dead_letters_;
   /// The unacknowledged messages that have failed. Each is paired with its negated number of
   /// failures, so that the message with the most failures comes first.
   absl::btree_set<std::pair<std::int32_t, MessageSequence>> failing_;

@@ -38,6 +38,7 @@ DeliveryConfig RandomConfig(std::mt19937_64& random) {
     config.retry = MessageRetryPolicy{absl::Milliseconds(500), absl::Seconds(3)};
   }
   if (random() % 2 == 0) config.delivery_attempts_max = 5;
+  config.is_one_at_a_time = config.is_ordered && random() % 3 == 0;
   return config;
 }
 
@@ -85,6 +86,8 @@ class History {
           Restart();
         } else if (Below(4) == 0) {
           Drop();
+        } else if (config_.is_ordered && Below(3) == 0) {
+          SwitchOneAtATime();
         }
     }
     ASSERT_EQ(harness_.dead_letters(), model_.dead_letters);
@@ -192,6 +195,12 @@ class History {
     }
   }
 
+  void SwitchOneAtATime() {
+    config_.is_one_at_a_time = !config_.is_one_at_a_time;
+    harness_.SetConfig(config_);
+    coverage.switched += harness_.machine().leased_count() > 0;
+  }
+
   void Drop() {
     const MessageSequence last = Below(harness_.topic_end() + 1);
     const SequenceRange range{Below(2) == 0 ? 1 : 1 + Below(last + 1), last};
@@ -254,6 +263,8 @@ TEST(SubscriptionModel, RandomHistoriesAgreeWithTheModel) {
   EXPECT_GT(coverage.dropped, 800);
   EXPECT_GT(coverage.late, 100);
   EXPECT_GT(coverage.narrowed, 100);
+  EXPECT_GT(coverage.taken, 10'000);
+  EXPECT_GT(coverage.switched, 200);
 }
 
 }  // namespace

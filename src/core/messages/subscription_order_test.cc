@@ -382,5 +382,41 @@ TEST_P(SubscriptionReconnect, LostMessagesComeFirstAfterARestart) {
   EXPECT_THAT(Sequences(PullOn(1)), ElementsAre(1, 2, 3));
 }
 
+TEST_F(SubscriptionOrder, OneAtATimeAKeyContinuesWhenItsMessageIsDone) {
+  Open({.is_ordered = true, .is_exactly_once = true, .is_one_at_a_time = true});
+  for (const char* key : {"a", "a", "b", "b", "", ""}) harness().Publish(key);
+  const auto first = Pull();
+  ASSERT_THAT(Sequences(first), ElementsAre(1, 3, 5, 6));
+  EXPECT_TRUE(Nack(first[0]));
+  EXPECT_EQ(Ack(first[1]), AckOutcome::kDone);
+  const auto second = Pull();
+  ASSERT_THAT(Sequences(second), ::testing::UnorderedElementsAre(1, 4));
+  harness().Restart();
+  EXPECT_THAT(Pull(), IsEmpty());
+  for (const Delivery& each : second) EXPECT_EQ(Ack(each), AckOutcome::kDone);
+  EXPECT_THAT(Sequences(Pull()), ElementsAre(2));
+}
+
+TEST_F(SubscriptionOrder, OneAtATimeLetsEarlierLeasesContinue) {
+  Open({.is_ordered = true});
+  for (int i = 0; i < 5; ++i) harness().Publish("key");
+  const auto held = Pull(1, 2);
+  harness().SetConfig({.is_ordered = true, .is_one_at_a_time = true});
+  EXPECT_EQ(Ack(held[0]), AckOutcome::kDone);
+  EXPECT_THAT(Pull(), IsEmpty());
+  EXPECT_EQ(Ack(held[1]), AckOutcome::kDone);
+  EXPECT_THAT(Sequences(Pull()), ElementsAre(3));
+  harness().SetConfig({.is_ordered = true});
+  EXPECT_THAT(Sequences(Pull()), ElementsAre(4, 5));
+}
+
+TEST_F(SubscriptionOrder, OneAtATimeAPullHasNoBusyKeysToWalkPast) {
+  Open({.is_ordered = true, .is_one_at_a_time = true});
+  for (int i = 0; i < 300; ++i) harness().Publish(std::to_string(i % 100));
+  ASSERT_THAT(Pull(1, 1000), SizeIs(100));
+  EXPECT_EQ(machine().GetReadiness().next_ready, absl::InfiniteFuture());
+  EXPECT_TRUE(machine().GetReadiness().has_taken_keys);
+}
+
 }  // namespace
 }  // namespace sluice::core

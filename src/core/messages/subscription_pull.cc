@@ -18,6 +18,10 @@ std::vector<Delivery> SubscriptionMachine::Pull(std::size_t messages_max, Durati
                                                 ReceiverId receiver, Time now, ReceiverId owner,
                                                 std::size_t keys_max) {
   SLUICE_CHECK(receiver != 0, "a receiver id of zero");
+  if (config_.is_one_at_a_time) {
+    // Each message takes a key, so the pull need not search for keys that its owner had before.
+    messages_max = std::min(messages_max, std::exchange(keys_max, kAllKeys));
+  }
   std::vector<Delivery> deliveries;
   Puller puller{receiver, owner == 0 ? receiver : owner, now, now + lease, keys_max};
   const MessageSequence before = cursor_;
@@ -86,7 +90,9 @@ void SubscriptionMachine::PullFresh(std::size_t messages_max, std::size_t blocke
                             *held.key->second.waiting.begin() < sequence;
     if (is_blocked || !CanDeliver(entry, puller)) {
       PutWaiting(entry, absl::InfinitePast());
-      const bool is_narrow = HasKey(held) && held.key->second.window.is_narrow();
+      // One at a time, every key's messages wait here, so a limit would slow down healthy keys.
+      const bool is_narrow =
+          !config_.is_one_at_a_time && HasKey(held) && held.key->second.window.is_narrow();
       if (--blocked_max == 0 || (is_narrow && !MayScanFurther(puller.now))) return;
       continue;
     }
@@ -128,6 +134,7 @@ bool SubscriptionMachine::CanDeliver(const Entry& entry, const Puller& puller) c
   // From the cursor on, an earlier message of the key may still be fresh.
   if (entry.first >= cursor_) return false;
   const Key& key = held.key->second;
+  if (IsTaken(key)) return false;
   if (key.owner == puller.owner) {
     return key.window.HasRoom(key.outstanding.size()) && FollowsOutstanding(key, puller.receiver);
   }
@@ -176,6 +183,7 @@ Delivery SubscriptionMachine::Lease(Entry& entry, Puller& puller, std::uint32_t 
   if (HasKey(held)) {
     Key& key = held.key->second;
     key.outstanding.insert(entry.first);
+    if (IsTaken(key)) Unschedule(key);
     if (std::exchange(key.owner, puller.owner) != puller.owner) --puller.keys_left;
     if (held.was_delivered) key.last_redelivered = {entry.first, held.generation};
   }

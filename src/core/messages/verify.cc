@@ -57,12 +57,13 @@ void SubscriptionMachine::Verify(Invariants& all) const {
       const Key& key = held.key->second;
       const auto& place = held.place == Place::kWaiting ? key.waiting : key.outstanding;
       all.Require(place.contains(sequence), "the key of a message lists it");
-      is_first_waiting = is_first_waiting && !place.empty() && *place.begin() == sequence;
+      is_first_waiting =
+          is_first_waiting && !IsTaken(key) && !place.empty() && *place.begin() == sequence;
     }
     if (is_first_waiting) {
       ++ready;
       all.Require(ready_.contains({held.until, sequence}),
-                  "the first waiting message of a key is scheduled");
+                  "the first waiting message of a key is scheduled, unless the key is taken");
     }
   }
   all.Require(leased == deadlines_.size() && ready == ready_.size(),

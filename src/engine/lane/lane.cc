@@ -19,7 +19,7 @@ bool NeedsSpace(const Command& command) {
   if (const auto* message = std::get_if<MessageCommand>(&command)) {
     return IsOneOf<Publish, CreateTopic, UpdateTopic, CreateSubscription, UpdateSubscription,
                    CreateSnapshot, UpdateSnapshot, CreateSchema, CommitSchema, RollbackSchema,
-                   SetMessagePolicy, RedriveMessages>(*message);
+                   SetMessagePolicy, RedriveMessages, SetAsideMessages>(*message);
   }
   if (const auto* job = std::get_if<JobCommand>(&command))
     return IsOneOf<CreateJob, UpdateJob>(*job);

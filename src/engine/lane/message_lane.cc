@@ -143,6 +143,7 @@ class MessageLane::CommandRunner {
     return ToMessageReply(absl::OkStatus());
   }
   OptionalReply operator()(const Seek& c) {
+    if (c.is_preview) return Preview(c);
     if (const auto* snapshot = std::get_if<SnapshotName>(&c.target)) {
       return ToMessageReply(m_.SeekToSnapshot(c.name, *snapshot, now_));
     }
@@ -209,6 +210,12 @@ class MessageLane::CommandRunner {
   OptionalReply operator()(const DeleteMessages& c) {
     return ToMessageReply(m_.DeleteMessages(c.name, c.incarnation, c.messages, now_));
   }
+  OptionalReply operator()(const SetAsideMessages& c) {
+    return ToMessageReply(m_.SetAside(c.name, c.incarnation, c.messages, now_));
+  }
+  OptionalReply operator()(const RetryMessages& c) {
+    return ToMessageReply(m_.RetryMessages(c.name, c.incarnation, c.messages, now_));
+  }
   OptionalReply operator()(const ExplainSubscription& c) {
     StatusOr<core::SubscriptionExplanation> explanation = m_.Explain(c.name, c.message, now_);
     if (!explanation.ok()) return Reply(explanation.status());
@@ -223,6 +230,16 @@ class MessageLane::CommandRunner {
   }
 
  private:
+  OptionalReply Preview(const Seek& c) {
+    const auto preview = m_.PreviewSeek(c.name, c.target, now_);
+    if (!preview.ok()) return Reply(preview.status());
+    if (const auto* counts = std::get_if<core::SeekCounts>(&*preview)) {
+      return Reply(Result(MessageResult(*counts)));
+    }
+    lane_.seeks_.emplace(std::get<std::uint64_t>(*preview), std::move(done_));
+    return std::nullopt;
+  }
+
   MessageLane& lane_;
   core::MessageMachine& m_;
   Done& done_;
@@ -368,9 +385,10 @@ void MessageLane::OnFoundByTime(const core::FindByTime& query,
   if (!first && unstored != first_unstored_.end()) first = unstored->second;
   first_unstored_.erase(query.query);
   const std::uint64_t removed_before = effects_.removals.total();
-  machine_.TimeFound(query, first, now());
+  const std::optional<core::SeekCounts> preview = machine_.TimeFound(query, first, now());
   if (const auto seek = seeks_.find(query.query); seek != seeks_.end()) {
-    Reply reply = ToMessageReply(absl::OkStatus());
+    Reply reply =
+        preview ? Reply(Result(MessageResult(*preview))) : ToMessageReply(absl::OkStatus());
     reply->removed = effects_.removals.total() - removed_before;
     context_.outbox.AddReply(std::move(seek->second), std::move(reply));
     seeks_.erase(seek);

@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -139,6 +140,41 @@ func TestPubsubAKeyIsDeliveredInItsOrder(t *testing.T) {
 	for i, text := range got {
 		if text != fmt.Sprint(i) {
 			t.Fatalf("%s came as number %d", text, i)
+		}
+	}
+}
+
+func TestPubsubOneAtATimeKeepsTheOrderThroughFailures(t *testing.T) {
+	m := newMessaging(t, &pubsubpb.Subscription{EnableMessageOrdering: true, EnableExactlyOnceDelivery: true,
+		Labels: map[string]string{"sluice-ordering": "one-at-a-time"}})
+	var messages []*pubsub.Message
+	for key := range 200 {
+		messages = append(messages, numbered(10, strconv.Itoa(key))...)
+	}
+	m.publish(messages...)
+	var next [200]int
+	var results []*pubsub.AckResult
+	failed := map[string]bool{}
+	m.receiveWithin(time.Minute, m.subscription, func(message *pubsub.Message) bool {
+		key, _ := strconv.Atoi(message.OrderingKey)
+		if string(message.Data) != strconv.Itoa(next[key]) {
+			t.Errorf("key %d: %s came instead of %d", key, message.Data, next[key])
+		}
+		if (key+next[key])%25 == 0 && !failed[message.ID] {
+			failed[message.ID] = true
+			message.Nack()
+			return false
+		}
+		next[key]++
+		results = append(results, message.AckWithResult())
+		return len(results) == 2000
+	})
+	if len(failed) != 80 {
+		t.Errorf("%d messages failed", len(failed))
+	}
+	for _, result := range results {
+		if got, err := result.Get(t.Context()); got != pubsub.AcknowledgeStatusSuccess || err != nil {
+			t.Fatalf("an acknowledgement ended with %v, %v", got, err)
 		}
 	}
 }

@@ -29,6 +29,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -119,11 +120,16 @@ class PubsubTest {
   }
 
   private void receive(Subscriber.Builder builder, BooleanSupplier isEnough) throws Exception {
+    receive(builder, isEnough, SOON_SECONDS);
+  }
+
+  private void receive(Subscriber.Builder builder, BooleanSupplier isEnough, long seconds)
+      throws Exception {
     Subscriber subscriber =
         builder.setChannelProvider(transport).setCredentialsProvider(NoCredentialsProvider.create()).build();
     subscriber.startAsync().awaitRunning(SOON_SECONDS, TimeUnit.SECONDS);
     try {
-      waitUntil(isEnough);
+      waitUntil(isEnough, seconds);
     } finally {
       subscriber.stopAsync().awaitTerminated(SOON_SECONDS, TimeUnit.SECONDS);
     }
@@ -174,6 +180,45 @@ class PubsubTest {
     receive(Subscriber.newBuilder(subscription("order"), receiver), () -> got.size() >= 200);
     int number = 0;
     for (String text : got) assertEquals(Integer.toString(number++), text);
+  }
+
+  @Test
+  void oneAtATimeKeepsTheOrderThroughFailures() throws Exception {
+    makePair(
+        "one-at-a-time",
+        Subscription.newBuilder()
+            .setEnableMessageOrdering(true)
+            .setEnableExactlyOnceDelivery(true)
+            .putLabels("sluice-ordering", "one-at-a-time"));
+    List<Integer> numbers = List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9);
+    Map<Integer, Queue<Integer>> handled = new ConcurrentHashMap<>();
+    for (int key = 0; key < 200; key++) {
+      handled.put(key, new ConcurrentLinkedQueue<>());
+      PubsubMessage.Builder message = PubsubMessage.newBuilder().setOrderingKey(Integer.toString(key));
+      topics.publish(
+          topic("one-at-a-time"),
+          numbers.stream().map(n -> message.setData(ByteString.copyFromUtf8(n.toString())).build()).toList());
+    }
+    Set<String> failed = ConcurrentHashMap.newKeySet();
+    Queue<ApiFuture<AckResponse>> results = new ConcurrentLinkedQueue<>();
+    MessageReceiverWithAckResponse receiver =
+        (message, reply) -> {
+          int key = Integer.parseInt(message.getOrderingKey());
+          int number = Integer.parseInt(message.getData().toStringUtf8());
+          if ((key + number) % 25 == 0 && failed.add(message.getMessageId())) {
+            reply.nack();
+            return;
+          }
+          handled.get(key).add(number);
+          results.add(reply.ack());
+        };
+    receive(
+        Subscriber.newBuilder(subscription("one-at-a-time"), receiver),
+        () -> results.size() >= 2000 && results.stream().allMatch(ApiFuture::isDone),
+        3 * SOON_SECONDS);
+    assertEquals(80, failed.size());
+    for (Queue<Integer> each : handled.values()) assertEquals(numbers, List.copyOf(each));
+    for (ApiFuture<AckResponse> each : results) assertEquals(AckResponse.SUCCESSFUL, each.get());
   }
 
   @Test

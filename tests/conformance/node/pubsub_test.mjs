@@ -77,6 +77,27 @@ test('a key is delivered in its order', async () => {
   assert.deepEqual(got, numbers(200));
 });
 
+test('one at a time, keys keep their order through failures, and each acknowledgement is confirmed', async () => {
+  const {topic, subscription} = await newPair('one-at-a-time', {
+    enableMessageOrdering: true, enableExactlyOnceDelivery: true, labels: {'sluice-ordering': 'one-at-a-time'}});
+  await Promise.all(numbers(200).map((orderingKey) => publishAll(topic, numbers(10), {orderingKey})));
+  const handled = numbers(200).map(() => []);
+  const failed = new Set();
+  const results = [];
+  await receive(subscription, async (message) => {
+    const [key, text] = [Number(message.orderingKey), message.data.toString()];
+    if ((key + Number(text)) % 25 === 0 && !failed.has(message.id)) {
+      failed.add(message.id);
+      return message.nack();
+    }
+    handled[key].push(text);
+    results.push(await message.ackWithResponse().catch((error) => error.errorCode));
+  }, () => results.length >= 2000, () => `${results.length} of 2000 are acknowledged`, 60_000);
+  assert.equal(failed.size, 80);
+  assert.deepEqual(handled, Array(200).fill(numbers(10)));
+  assert.deepEqual(results, Array(2000).fill('SUCCESS'));
+});
+
 test('exactly once is confirmed', async () => {
   const {topic, subscription} = await newPair('once', {enableExactlyOnceDelivery: true});
   const results = [];

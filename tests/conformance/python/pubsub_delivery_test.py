@@ -314,7 +314,10 @@ class DeadLetters(VirtualTime):
         self.assertEqual(attributes, {
             "a": "1", "CloudPubSubDeadLetterSourceDeliveryCount": "5",
             "CloudPubSubDeadLetterSourceSubscription": self.subscription.rsplit("/", 1)[1],
-            "CloudPubSubDeadLetterSourceSubscriptionProject": "p"})
+            "CloudPubSubDeadLetterSourceSubscriptionProject": "p",
+            # Google's service does not add these two.
+            "CloudPubSubDeadLetterSourceMessageId": source_id,
+            "CloudPubSubDeadLetterSourceDeliveryErrorMessage": "the subscriber sent a nack"})
         self.assertEqual(got.delivery_attempt, 0)
 
     def attempts_over_time(self):
@@ -339,7 +342,7 @@ class DeadLetters(VirtualTime):
         self.publish({"data": b"m", "attributes": {f"k{i}": "v" for i in range(100)}})
         self.fail(5)
         [got] = self.pull_until(1, self.kept)
-        self.assertEqual(len(got.message.attributes), 104)
+        self.assertEqual(len(got.message.attributes), 106)
 
     def test_what_a_filter_drops_is_no_failure(self):
         self.with_policy(filter='attributes.match = "yes"')

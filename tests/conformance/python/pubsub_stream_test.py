@@ -397,6 +397,35 @@ class HandWrittenSubscriber(PubsubTest):
         self.assertEqual(got, {f"k{k}": list(range(k, 500, 5)) for k in range(5)})
         publisher.stop()
 
+    def test_one_at_a_time_keeps_the_order_through_failures(self):
+        for is_exactly_once in (False, True):
+            with self.subTest(is_exactly_once=is_exactly_once):
+                self.handle_failing_keys(is_exactly_once)
+
+    def handle_failing_keys(self, is_exactly_once):
+        name = f"{self.id}-{is_exactly_once}"
+        self.topic, self.subscription = f"projects/p/topics/{name}", f"projects/p/subscriptions/{name}"
+        self.new_topic(self.topic)
+        self.new_subscription(self.subscription, enable_message_ordering=True, enable_exactly_once_delivery=is_exactly_once,
+                              labels={"sluice-ordering": "one-at-a-time"})
+        for key in range(200):
+            self.publish(*map(str, range(10)), ordering_key=str(key))
+        handled, failed, results = {key: [] for key in range(200)}, set(), []
+
+        def callback(message):
+            key, number = int(message.ordering_key), int(message.data)
+            if (key + number) % 25 == 0 and (key, number) not in failed:
+                failed.add((key, number))
+                message.nack()
+                return
+            handled[key].append(number)
+            message.ack_with_response().add_done_callback(lambda done: results.append(done.exception() or done.result()))
+        self.listen(callback)
+        wait_until(lambda: len(results) >= 2000, 60, lambda: f"{len(results)} of 2000 are acknowledged")
+        self.assertEqual(len(failed), 80)
+        self.assertEqual(handled, {key: list(range(10)) for key in range(200)})
+        self.assertEqual(results, [subscriber_exceptions.AcknowledgeStatus.SUCCESS] * 2000)
+
     def test_exactly_once_is_confirmed(self):
         self.new_pair(enable_exactly_once_delivery=True)
         results = []

@@ -56,7 +56,10 @@ void LocalService::Ledger::Append(core::Incarnation topic, const core::MessageBa
 
 // A topic without retention would not even store the messages that no subscription needs.
 LocalService::LocalService(Time now)
-    : now_(now), machine_({.topic_retention_default = absl::Hours(24 * 31)}, ledger_, effects_) {
+    : now_(now),
+      machine_(
+          {.topic_retention_default = absl::Hours(24 * 31), .is_one_at_a_time = &api::IsOneAtATime},
+          ledger_, effects_) {
   machine_.RestoreCounters(1, 1);
   machine_.Start(now);
   machine_.HoldPushes();  // there is no connection to an endpoint

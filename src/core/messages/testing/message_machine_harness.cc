@@ -190,6 +190,15 @@ std::vector<AckOutcome> MessageMachineHarness::Modify(std::string_view subscript
   return report->outcomes;
 }
 
+StatusOr<SeekCounts> MessageMachineHarness::PreviewSeek(const SubscriptionName& name,
+                                                        const SeekTarget& target) {
+  SLUICE_ASSIGN_OR_RETURN(const auto preview, machine_->PreviewSeek(name, target, now_));
+  if (const auto* counts = std::get_if<SeekCounts>(&preview)) return *counts;
+  const FindByTime query = effects_.time_queries.back();
+  effects_.time_queries.pop_back();
+  return machine_->TimeFound(query, ledger_.FirstSince(query), now_).value();
+}
+
 Status MessageMachineHarness::SeekToTime(std::string_view subscription, Time time) {
   const auto query = machine_->SeekToTime(TestSubscription(subscription), time, now_);
   Settle();

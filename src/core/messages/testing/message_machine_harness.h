@@ -91,6 +91,7 @@ class MessageMachineHarness {
   }
   Status SeekToTime(std::string_view subscription, Time time);
   Status SeekToSnapshot(std::string_view subscription, std::string_view snapshot);
+  StatusOr<SeekCounts> PreviewSeek(const SubscriptionName& name, const SeekTarget& target);
   StatusOr<Snapshot> CreateSnapshot(std::string_view id, std::string_view subscription);
   void FinishPush(const StartPush& push, bool is_acknowledged);
   [[nodiscard]] SubscriptionStats Stats(std::string_view subscription) const;

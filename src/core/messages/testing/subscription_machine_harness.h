@@ -82,7 +82,8 @@ class SubscriptionMachineHarness : public MessageSource, public DeliveryRecords 
   void PutProgress(MessageSequence sequence, const DeliveryProgress& progress) override {
     progress_[sequence] = progress;
   }
-  DeadLetterResult DeadLetter(MessageSequence sequence, std::int32_t attempts) override {
+  DeadLetterResult DeadLetter(MessageSequence sequence, std::int32_t attempts,
+                              std::string_view /*cause*/) override {
     if (forwarding_ == DeadLetterResult::kForwarded) dead_letters_.emplace_back(sequence, attempts);
     return forwarding_;
   }

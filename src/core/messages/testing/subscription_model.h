@@ -24,7 +24,7 @@ namespace sluice::core::testing {
 struct SubscriptionCoverage {
   int deliveries = 0, redeliveries = 0, done = 0, kept_back = 0, unordered = 0, stale = 0;
   int expired = 0, dead = 0, restarts = 0, restored_leases = 0, restored_kept = 0, dropped = 0;
-  int late = 0, narrowed = 0;
+  int late = 0, narrowed = 0, taken = 0, switched = 0;
 };
 
 class SubscriptionModel {
@@ -51,18 +51,19 @@ class SubscriptionModel {
     std::vector<MessageSequence> all;
     std::set<std::string> closed;  // keys that are blocked
     for (const auto& [sequence, each] : messages_) {
-      if (IsOut(each) && each.receiver != receiver) closed.insert(KeyOf(sequence));
+      const bool is_exclusive = config_.is_one_at_a_time || each.receiver != receiver;
+      if (IsOut(each) && is_exclusive) closed.insert(KeyOf(sequence));
     }
     closed.erase("");
     for (const auto& [sequence, each] : messages_) {
       if (each.at != At::kAvailable || !harness_.is_wanted(sequence)) continue;
       const std::string key = KeyOf(sequence);
-      if (closed.contains(key)) continue;
-      if (each.until <= now) {
-        all.push_back(sequence);
-      } else if (!key.empty()) {
-        closed.insert(key);
+      if (closed.contains(key)) {
+        coverage_.taken += config_.is_one_at_a_time;
+        continue;
       }
+      if (each.until <= now) all.push_back(sequence);
+      if (!key.empty() && (each.until > now || config_.is_one_at_a_time)) closed.insert(key);
     }
     return all;
   }

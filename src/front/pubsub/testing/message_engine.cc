@@ -100,6 +100,7 @@ struct MessageEngine::Runner {
   Answer operator()(const engine::StreamWritten&) { return NoStreams(); }
   Answer operator()(const engine::CloseStream&) { return NoStreams(); }
   Answer operator()(const engine::Seek& c) {
+    if (c.is_preview) return ToReply(engine.world_.PreviewSeek(c.name, c.target));
     if (const auto* snapshot = std::get_if<SnapshotName>(&c.target)) {
       return ToReply(m.SeekToSnapshot(c.name, *snapshot, now));
     }
@@ -153,6 +154,12 @@ struct MessageEngine::Runner {
   }
   Answer operator()(const engine::DeleteMessages& c) {
     return ToReply(m.DeleteMessages(c.name, c.incarnation, c.messages, now));
+  }
+  Answer operator()(const engine::SetAsideMessages& c) {
+    return ToReply(m.SetAside(c.name, c.incarnation, c.messages, now));
+  }
+  Answer operator()(const engine::RetryMessages& c) {
+    return ToReply(m.RetryMessages(c.name, c.incarnation, c.messages, now));
   }
   Answer operator()(const engine::ExplainSubscription& c) {
     return ToReply(m.Explain(c.name, c.message, now));
