@@ -6,7 +6,7 @@ import {test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data, HOSTILE} from './data.mjs';
-import {data, HOSTILE_SHOWN, open, pageOf, responses, shell, startServer, target} from './fixture.mjs';
+import {data, HOSTILE_SHOWN, look, open, pageOf, responses, shell, startServer, target} from './fixture.mjs';
 
 const backlogOf = async (id) => (await data.explain(data.subscription(id))).backlog;
 
@@ -39,7 +39,12 @@ test('a topic and a subscription are created, edited, purged, replayed and delet
   await tab.submit('Purge subscription');
   assert.equal(await backlogOf('audit'), 0);
   await tab.press('Seek');
-  await tab.submit('Seek', {'Go back by': '10m'});
+  await tab.page.getByLabel('Go back by').fill('10m');
+  await tab.press('Continue');
+  await tab.says('This seek discards 0 messages and replays 2 messages.');
+  await look(tab, 'seek');
+  assert.equal(await backlogOf('audit'), 0);
+  await tab.submit('Seek');
   await tab.says('After the seek, audit has a backlog of 2 messages.');
   await tab.press('Delete');
   await tab.says('the subscription audit in shop, with its backlog of 2 messages');
@@ -124,6 +129,61 @@ test('a failing push names its message, the key that it blocks, and the response
   await tab.page.locator('details[open]').getByText('"no carrier"').first().waitFor();
   await tab.checkAccessibility();
   responses.delete('push');
+});
+
+test('a blocked key is found, its message retried and set aside, and the dead letter found by its id and redriven', async () => {
+  for (const id of ['accounts', 'accounts-failed']) await data.addTopic(id);
+  await data.addSubscription('parked', 'accounts-failed');
+  await data.addSubscription('books', 'accounts', {
+    enableMessageOrdering: true, labels: {'sluice-ordering': 'one-at-a-time'}, ackDeadlineSeconds: 600,
+    retryPolicy: {minimumBackoff: '600s'}, deadLetterPolicy: {deadLetterTopic: data.topic('accounts-failed')}});
+  const name = data.subscription('books');
+  const [opened, closed] = await data.publish('accounts', ['ann-opened', 'ann-closed'].map((text) => ({data: base64(text), orderingKey: 'ann'})));
+  const {receivedMessages: [{ackId}]} = await data.call('POST', `/v1/${name}:pull`, {maxMessages: 10});
+  const tab = await open(pageOf('subscription', name));
+  await tab.heading('Working through ordering keys in order');
+  assert.doesNotMatch(await tab.text(), /block/i);
+  await look(tab, 'key-busy');
+
+  await data.call('POST', `/v1/${name}:modifyAckDeadline`, {ackIds: [ackId], ackDeadlineSeconds: 0});
+  await tab.heading('A failing message blocks its ordering key');
+  await tab.page.getByText('Blocked', {exact: true}).waitFor();
+  assert.equal((await data.explain(name)).status, 'HEALTHY');
+  await look(tab, 'key-blocked');
+  await tab.follow(`Show message ${opened}`);
+  await tab.button('Retry now').waitFor();
+  await tab.checkAccessibility();
+  await look(tab, 'blocking-message');
+  await tab.press('Retry now');
+  await tab.says(`Message ${opened} was retried.`);
+  await data.receive('books', 10, () => false);
+  assert.equal((await data.explain(name)).blocking_message.failures, 2);
+  await tab.press('Set aside');
+  await look(tab, 'set-aside');
+  await tab.submit('Set aside');
+  await tab.heading('Moved to the dead letter topic');
+  await look(tab, 'message-set-aside');
+
+  await tab.press('Find its dead letter');
+  await tab.row('ann-opened').waitFor();
+  assert.equal(await tab.page.getByRole('searchbox').inputValue(), opened);
+  await look(tab, 'dead-letter-found');
+  await tab.click(tab.link(/^Message/, tab.row('ann-opened')));
+  await tab.link(`message ${opened}`).waitFor();
+  await tab.says('set aside by an operator');
+  await look(tab, 'dead-letter-origin');
+  await tab.press('Redrive');
+  await tab.submit('Redrive 1 message');
+  const backlog = async () => (await data.call('POST', '/admin/v1/messages:peek', {subscription: name})).messages.map((each) => atob(each.data));
+  assert.deepEqual(await backlog(), ['ann-closed', 'ann-opened']);
+
+  await tab.go(pageOf('message', name, `&id=${closed}`));
+  await tab.heading(`Message ${closed}`);
+  await tab.press('Delete');
+  await tab.submit('Delete message');
+  await tab.says('Done or dead letter');
+  await look(tab, 'message-done');
+  assert.deepEqual(await backlog(), ['ann-opened']);
 });
 
 const attributes = {

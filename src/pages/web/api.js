@@ -20,6 +20,8 @@ import {Problem} from './text.js';
  *   'dead-letters:redrive': Admin.DeadLettersRedriven, 'dead-letters:delete': Admin.DeadLettersDeleted,
  *   'messages:peek': Admin.MessagePage, 'messages:tail': Admin.TailPage, 'messages:groups': Admin.MessageGroups,
  *   'messages:redrive': Admin.MessagesRedriven, 'messages:delete': Admin.MessagesDeleted,
+ *   'messages:retry': Admin.MessagesChanged, 'messages:set-aside': Admin.MessagesChanged,
+ *   'messages:preview-seek': Admin.SeekPreview,
  * }} Responses
  */
 /** @template T @typedef {T & {refusal?: string, isMissing?: boolean}} Optional */

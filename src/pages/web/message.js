@@ -7,7 +7,8 @@ import {Pager} from './controls.js';
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
 import {address, go, parameter} from './live.js';
-import {deliveriesOf, messageLetters, sourceOf} from './message_letters.js';
+import {messageActions} from './message_actions.js';
+import {causeOf, deliveriesOf, lettersButton, messageLetters, originalIdOf, sourceOf} from './message_letters.js';
 import {explained} from './messages.js';
 import {payload} from './payload.js';
 import {pushRequest} from './push_request.js';
@@ -38,8 +39,15 @@ const STATES = {
   BEFORE_SUBSCRIPTION: ['Not received', 'calm'],
 };
 
-/** @param {Admin.Message} message @returns {State} */
-const stateOf = (message) => STATES[message.waits[0]?.reason] ?? (message.failures ? STATES.RETRIED : ['Waiting', 'info']);
+/** Whether the message may have become a dead letter that the server no longer remembers. @param {Admin.Subscription} subscription */
+const mayBeLetter = ({message, dead_letters: letters}) => Boolean(letters) && ['DONE', 'NOT_STORED'].includes(message.waits[0]?.reason);
+
+/** @param {Admin.Subscription} subscription with the explanation of a message @returns {State} */
+function stateOf(subscription) {
+  if (mayBeLetter(subscription)) return ['Done or dead letter', 'calm'];
+  const {message} = subscription;
+  return STATES[message.waits[0]?.reason] ?? (message.failures ? STATES.RETRIED : ['Waiting', 'info']);
+}
 
 /** @param {Admin.Message} message @param {string} now @param {[string, import('./dom.js').Child][]} more */
 const detailsCard = (message, now, more) =>
@@ -100,11 +108,14 @@ function inSubscription(name, id) {
       subscription = found;
     },
     view() {
-      const {now} = subscription;
+      const {now, dead_letters: letters} = subscription;
       const message = explained(subscription.message, subscription);
-      const [state, tone] = stateOf(subscription.message);
+      const [state, tone] = stateOf(subscription);
       const source = sourceOf(message);
-      const isLetter = source && ['info', 'warn'].includes(tone);
+      const isInBacklog = ['info', 'warn'].includes(tone);
+      const isLetter = source && isInBacklog;
+      const isUncertain = mayBeLetter(subscription);
+      const [cause, originalId] = [causeOf(message), originalIdOf(message)];
       const pushes = rows(message.push_failures).map((each, i, all) => ({
         ...each,
         title: `Attempt ${Math.max(message.failures, all.length) - i}`,
@@ -113,7 +124,7 @@ function inSubscription(name, id) {
         heading({
           title,
           badge: isLetter ? badge('Dead letter', 'bad') : badge(state, tone),
-          actions: isLetter && letterActions(),
+          actions: isLetter ? letterActions() : isInBacklog && messageActions(subscription, subscription.message),
           trail: [
             h('a', {href: address('subscriptions')}, 'Subscriptions'),
             link('subscription', name),
@@ -123,20 +134,25 @@ function inSubscription(name, id) {
         isLetter
           ? whyPanel({
               tone: 'bad',
-              headline: `Failed after ${counted(deliveriesOf(message), 'attempt')}`,
+              headline: `Became a dead letter after ${counted(deliveriesOf(message), 'attempt')}`,
               text: h(
                 'p',
                 {},
-                'It failed in ',
+                'It came from ',
                 link('subscription', source),
-                '. A redrive delivers it to that subscription only.',
+                originalId && [', where it was ', messageLink(source, originalId, `message ${originalId}`)],
+                '. A redrive returns it to that subscription.',
               ),
+              evidence: cause && evidence('Cause', cause),
             })
           : whyPanel({
               tone,
               icon: tone === 'calm' ? 'info' : undefined,
               headline: waitOf(message, now),
-              text: reasonsOf(message, now),
+              text: isUncertain
+                ? h('p', {}, 'It may have become a dead letter. If not, it was acknowledged, deleted or skipped, or it expired.')
+                : reasonsOf(message, now),
+              remedy: letters && (isUncertain || tone === 'bad') && lettersButton('Find its dead letter', name, letters.topic, id),
               evidence: pushes.length > 0 && evidence('Last failure', failureText(pushes[0])),
             }),
         h(
@@ -219,7 +235,7 @@ function inTopic(name, id) {
             key: each.name,
             cells: [
               messageLink(each.name, id, idOf(each.name)),
-              badge(...stateOf(each.message)),
+              badge(...stateOf(each)),
               waitOf(explained(each.message, each), now),
               count(each.message.failures),
             ],

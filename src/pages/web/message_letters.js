@@ -3,10 +3,10 @@
 
 import {command, explainSubscription, get, post, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
-import {address} from './live.js';
+import {act, address, go} from './live.js';
 import {preview} from './payload.js';
 import {capitalised, count, counted, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
-import {ago, link} from './widgets.js';
+import {ago, button, link} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
 
@@ -22,6 +22,23 @@ export function sourceOf({attributes = {}}) {
 
 /** @param {Admin.Message} message */
 export const deliveriesOf = (message) => Number(message.attributes?.[`${SOURCE}DeliveryCount`] ?? 0);
+
+/** The id that a dead letter had in its original topic, if it is recorded. @param {Admin.Message} message */
+export const originalIdOf = (message) => message.attributes?.[`${SOURCE}MessageId`];
+
+/** The last failure of a dead letter, as the server or a consumer has recorded it. @param {Admin.Message} message */
+export const causeOf = ({attributes = {}}) => attributes[`${SOURCE}DeliveryErrorMessage`] ?? attributes['dead-letter-reason'];
+
+/** A button that opens the dead letters of a subscription. They wait in a subscription of its dead letter topic.
+ * @param {string} text @param {string} source @param {string} topic @param {string} [find] what to search for */
+export const lettersButton = (text, source, topic, find = '') =>
+  button(text, () =>
+    act(async () => {
+      const holders = rows((await get(`${pubsubPath(topic)}/subscriptions`)).subscriptions);
+      if (holders.length === 1) go('dead-letters', {name: holders[0], cause: source, find});
+      else go('topic', {name: topic});
+    }),
+  );
 
 /** The attributes that the publisher gave. @param {Admin.Message} message */
 export const ownAttributes = (message) =>
@@ -66,8 +83,8 @@ async function edit(subscription, id, then) {
 export const messageLetters = (subscription, then) => ({
   name: subscription,
   noun: 'message',
-  hint: 'Find in data, attributes or key',
-  consequence: 'Each message is delivered again, but only to the subscription in which it failed.',
+  hint: 'Find by id, data, attribute or key',
+  consequence: 'Each message is delivered again to the subscription in which it failed. Other subscriptions get it only if they later seek back.',
   columns: [
     {title: 'Message', style: 'name'},
     {title: 'Data', style: 'wide'},

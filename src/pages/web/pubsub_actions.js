@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with topics and subscriptions. Each action returns the notice of its result.
 
-import {call, explainSubscription, explainTopic, get, optional, post, pubsubPath, rows} from './api.js';
+import {call, explainSubscription, explainTopic, get, optional, post, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
-import {go} from './live.js';
+import {go, messageOf} from './live.js';
 import {defaultProject} from './session.js';
 import {applyChanges, DURATION, fieldsOf, FLAG, idField, NOT_ZERO, PAIRS, projectField, TEXT} from './settings.js';
 import {counted, durationText, idOf, later, parseDuration, parsePairs, Problem, projectOf, toBase64} from './text.js';
@@ -77,7 +77,7 @@ export const SUBSCRIPTION_SETTINGS = [
     hint: 'A duration, or never.',
   },
   {name: 'retainAckedMessages', label: 'Retain acknowledged messages', kind: FLAG},
-  LABELS,
+  {...LABELS, hint: `${LABELS.hint} With "Order by key", add sluice-ordering: one-at-a-time to keep the order when a message fails.`},
 ];
 const CREATE_TOPICS = {
   name: 'createsTopics',
@@ -265,13 +265,25 @@ export async function purgeSubscription(name) {
   });
 }
 
+/** What a seek would do, in a sentence. @param {string} subscription @param {Json} target */
+async function describeSeek(subscription, target) {
+  try {
+    const counts = await query('messages:preview-seek', {subscription, ...target});
+    const amount = (/** @type {number} */ n) => `${counts.is_upper_limit ? 'at most ' : ''}${counted(n, 'message')}`;
+    return `This seek discards ${amount(counts.discarded)} and replays ${amount(counts.replayed)}.`;
+  } catch (error) {
+    return `The server cannot tell how many messages this seek discards and replays: ${messageOf(error)}`;
+  }
+}
+
 /** @param {string} name */
 export async function seek(name) {
   const [{backlog}, snapshots] = await Promise.all([explainSubscription(name), idsIn(projectOf(name), 'snapshots')]);
-  return ask({
+  /** @type {Json} */
+  let target = {};
+  const effect = await ask({
     title: `Seek ${idOf(name)}`,
-    action: 'Seek',
-    isDangerous: true,
+    action: 'Continue',
     text:
       `${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. Messages from before the point that you choose are acknowledged without being delivered. ` +
       'Later messages are delivered again, if the subscription or its topic has retained them.',
@@ -282,12 +294,21 @@ export async function seek(name) {
     ],
     async submit({ago, time, snapshot}) {
       if ([ago, time, snapshot].filter(Boolean).length !== 1) throw new Problem('Fill in exactly one of the three fields.');
-      await post(
-        `${pubsubPath(name)}:seek`,
-        snapshot
-          ? {snapshot: fullName(projectOf(name), 'snapshots', snapshot)}
-          : {time: time ? new Date(time).toISOString() : later((await explainSubscription(name)).now, -parseDuration(ago))},
-      );
+      target = snapshot
+        ? {snapshot: fullName(projectOf(name), 'snapshots', snapshot)}
+        : {time: time ? new Date(time).toISOString() : later((await explainSubscription(name)).now, -parseDuration(ago))};
+      return describeSeek(name, target);
+    },
+  });
+  if (!effect) return;
+  return ask({
+    title: `Seek ${idOf(name)}?`,
+    action: 'Seek',
+    isDangerous: true,
+    text: effect,
+    notes: ['A seek also ends all leases, and resets the attempts and backoff of every message.'],
+    async submit() {
+      await post(`${pubsubPath(name)}:seek`, target);
       return `After the seek, ${idOf(name)} has a backlog of ${counted((await explainSubscription(name)).backlog, 'message')}.`;
     },
   });

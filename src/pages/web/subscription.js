@@ -7,14 +7,14 @@ import {Charts} from './charts.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
 import {address, parameter} from './live.js';
-import {sourceOf} from './message_letters.js';
+import {lettersButton, sourceOf} from './message_letters.js';
 import {Backlog, Tail} from './messages.js';
 import {deleteSubscription, editSubscription, purgeSubscription, seek, SUBSCRIPTION_SETTINGS} from './pubsub_actions.js';
 import {settingsTab} from './settings.js';
 import {oldestOf, topicLink} from './tables.js';
 import {count, idOf, placeOf, size} from './text.js';
 import {evidence, headlineOf, reasonsOf, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
-import {action, ago, badge, card, empty, heading, link, messageLink, table} from './widgets.js';
+import {action, ago, badge, card, empty, heading, messageLink, table} from './widgets.js';
 
 const TAIL_MS = 1000;
 
@@ -96,7 +96,8 @@ class Subscription {
 
   why() {
     const {name, subscription} = this;
-    const {now, failing_message: failing, dead_letters: letters} = subscription;
+    const {now, dead_letters: letters} = subscription;
+    const failing = subscription.blocking_message ?? subscription.failing_message;
     const [push] = rows(subscription.push_failures);
     const isUnread = subscription.backlog > 0 && subscription.waits[0]?.reason === 'NO_RECEIVER';
     const tone = toneOf(statusOf(subscription));
@@ -115,11 +116,11 @@ class Subscription {
             failureText(push),
             messageLink(name, push.message_id, `Message ${push.message_id}`),
           ),
-        letters?.sent > 0 &&
+        letters &&
           evidence(
             'Dead letters',
-            `${count(letters.sent)} forwarded to ${idOf(letters.topic)}`,
-            link('topic', letters.topic, 'Show the topic'),
+            `${count(letters.sent)} sent to ${idOf(letters.topic)} since the server started`,
+            lettersButton('Show dead letters', name, letters.topic),
           ),
       ],
     });

@@ -42,7 +42,7 @@ const REASONS = {
   ALL_LEASED: 'All messages are leased',
   ALL_RETRIED: 'Waiting for redelivery',
   LEASE_LIMIT: 'At the limit of leased messages',
-  KEYS_TAKEN: 'Ordering keys are blocked',
+  KEYS_TAKEN: 'Working through ordering keys in order',
   PUSH_PAUSED: 'Waiting after a failed push',
   PUSH_BUSY: 'The endpoint is busy',
   READING: 'Being read from disk',
@@ -53,7 +53,7 @@ const REASONS = {
   EXPIRED: 'Expired',
   NOT_STORED: 'No longer stored',
   ACKNOWLEDGED_EARLY: 'Acknowledged ahead of an earlier message',
-  DONE: 'Acknowledged or skipped',
+  DONE: 'No longer in the backlog',
   FILTERED: 'Excluded by the filter',
   DEAD_LETTERED: 'Moved to the dead letter topic',
   BEFORE_SUBSCRIPTION: 'Published before the subscription existed',
@@ -105,8 +105,14 @@ export const statusBadge = (status) => badge(STATE_NAMES[status] ?? wordsOf(stat
 
 /** Whether the server holds its deliveries. @param {{waits: Admin.Reason[]}} resource */
 export const isHeld = (resource) => rows(resource.waits).some(({reason}) => reason === 'HELD');
-/** The API reports held deliveries as a pause, but resuming does not end them. @param {Admin.Queue | Admin.Subscription} resource */
-export const statusOf = (resource) => (isHeld(resource) ? 'HELD' : resource.status);
+/** The status that the console shows. The API reports held deliveries as a pause, but resuming does not end them. It also
+ * calls a subscription healthy after one failure, even if a key then waits for minutes.
+ * @param {Admin.Queue | Admin.Subscription} resource */
+export function statusOf(resource) {
+  if (isHeld(resource)) return 'HELD';
+  const isBlocked = rows(resource.warnings).some(({reason}) => reason === 'KEY_BLOCKED');
+  return isBlocked && resource.status === 'HEALTHY' ? 'BLOCKED' : resource.status;
+}
 
 /** @param {{warnings: Admin.Reason[]}} queue */
 export const lacksEventsTopic = (queue) => rows(queue.warnings).some(({reason}) => reason === 'EVENTS_TOPIC_MISSING');

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// What can be done with one message of a backlog, usually to unblock its ordering key.
+
+import {command, rows} from './api.js';
+import {ask} from './dialogs.js';
+import {idOf, Problem} from './text.js';
+import {action} from './widgets.js';
+
+/** Returns the notice of the success.
+ * @param {'messages:retry' | 'messages:set-aside' | 'messages:delete'} method @param {string} done such as `deleted`
+ * @param {string} subscription @param {string} id */
+async function change(method, done, subscription, id) {
+  const response = await command(method, {subscription, ids: [id]});
+  const [refusal] = 'refused' in response ? rows(response.refused) : [];
+  if (refusal) throw new Problem(`Message ${id} was not ${done}: ${refusal.text}.`);
+  if (rows(response.not_found).length) throw new Problem(`Message ${id} is no longer in the backlog.`);
+  return `Message ${id} was ${done}.${response.leased ? ' A subscriber held it, and its handler may still be running.' : ''}`;
+}
+
+/** The buttons for a message that is still in the backlog. @param {Admin.Subscription} subscription @param {Admin.Message} message */
+export function messageActions({name, dead_letters: letters}, {message_id: id, ordering_key: key, waits}) {
+  const reasons = rows(waits).map(({reason}) => reason);
+  const notes = [
+    ...(key ? ['Later messages with its ordering key continue without it.'] : []),
+    ...(reasons.includes('LEASED') ? ['A subscriber holds this message, and its handler may keep running.'] : []),
+  ];
+  const setAside = () =>
+    ask({
+      title: `Set message ${id} aside?`,
+      action: 'Set aside',
+      text: `This makes the message a dead letter${letters ? ` in ${idOf(letters.topic)}` : ''} now. You can redrive it later.`,
+      notes,
+      submit: () => change('messages:set-aside', 'set aside', name, id),
+    });
+  const remove = () =>
+    ask({
+      title: `Delete message ${id}?`,
+      action: 'Delete message',
+      isDangerous: true,
+      text: `This permanently removes the message from the backlog of ${idOf(name)}. Other subscriptions are not affected.`,
+      notes,
+      submit: () => change('messages:delete', 'deleted', name, id),
+    });
+  return [
+    reasons.includes('RETRIED') &&
+      action(['pubsub.subscriptions.consume', name], 'Retry now', () => change('messages:retry', 'retried', name, id), {icon: 'play', style: 'primary'}),
+    action(['sluice.deadLetters.delete', name], 'Set aside', setAside, {icon: 'letter'}),
+    action(['sluice.deadLetters.delete', name], 'Delete', remove, {style: 'danger'}),
+  ];
+}
