@@ -5,6 +5,8 @@
 #include <memory>
 #include <optional>
 
+#include "base/ordering_label.h"
+
 namespace sluice::sim {
 namespace {
 
@@ -26,12 +28,12 @@ constexpr std::array<KnownFilter, 5> kFilters = {{
 
 std::string FormatConfig(const core::SubscriptionConfig& c) {
   return fmt::format(
-      "{}s lease, {}{}{}{}kept {}{}{}{}", c.ack_deadline_seconds, c.is_ordered ? "ordered, " : "",
+      "{}s lease, {}{}{}{}kept {}{}{}{}{}", c.ack_deadline_seconds, c.is_ordered ? "ordered, " : "",
       c.is_exactly_once ? "exactly once, " : "", c.push ? "push, " : "",
       c.retains_acked ? "with acknowledged messages, " : "", absl::FormatDuration(c.retention),
       c.retry ? ", retry policy" : "",
       c.dead_letters ? fmt::format(", {} attempts", c.dead_letters->delivery_attempts_max) : "",
-      c.filter.empty() ? "" : ", filter " + c.filter);
+      c.filter.empty() ? "" : ", filter " + c.filter, c.shown.empty() ? "" : ", " + c.shown);
 }
 
 }  // namespace
@@ -180,6 +182,7 @@ void MessageAdmin::RandomizeConfig(core::SubscriptionConfig* config) {
   config->push.reset();
   if (random_.OneIn(5)) config->push = core::PushTarget{.endpoint = "http://endpoint/"};
   config->is_exactly_once = !config->push && random_.OneIn(2);
+  config->shown = random_.OneIn(3) ? kOneAtATime : "";  // stands for the label
 }
 
 core::SubscriptionConfig MessageAdmin::RandomConfig(

@@ -11,6 +11,7 @@ namespace {
 void TakeOutOfConfig(Sabotage rule, core::SubscriptionConfig* config) {
   if (rule == Sabotage::kIgnoreFilter) config->filter.clear();
   if (rule == Sabotage::kIgnoreOrder) config->is_ordered = false;
+  if (rule == Sabotage::kIgnoreOneAtATime) config->shown.clear();
   if (rule == Sabotage::kIgnoreExactlyOnce) config->is_exactly_once = false;
   if (rule == Sabotage::kIgnoreRetention) config->retains_acked = false;
   if (rule == Sabotage::kIgnoreAttempts && config->dead_letters) {
@@ -56,6 +57,7 @@ const std::map<std::string, Sabotage>& Sabotages() {
       {"assume-receipt", Sabotage::kAssumeReceipt},
       {"ignore-filter", Sabotage::kIgnoreFilter},
       {"ignore-order", Sabotage::kIgnoreOrder},
+      {"ignore-one-at-a-time", Sabotage::kIgnoreOneAtATime},
       {"ignore-exactly-once", Sabotage::kIgnoreExactlyOnce},
       {"ignore-credit", Sabotage::kIgnoreCredit},
       {"ignore-seek", Sabotage::kIgnoreSeek},

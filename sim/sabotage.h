@@ -29,6 +29,7 @@ enum class Sabotage : std::uint8_t {
   // The server ignores a part of a request.
   kIgnoreFilter,
   kIgnoreOrder,
+  kIgnoreOneAtATime,
   kIgnoreExactlyOnce,
   kIgnoreCredit,
   kIgnoreSeek,

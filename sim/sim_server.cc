@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ordering_label.h"
 #include "engine/threads/inbox.h"
 #include "log/format.h"
 #include "sim/erasure_marks.h"
@@ -36,6 +37,7 @@ void DrawMessageOptions(Random& random, engine::LaneOptions* lane) {
   limits.pull_bytes_max = random.Pick<std::size_t>(500, 10'000'000);
   limits.stream_bytes_max = random.Pick<std::size_t>(500, 4u << 20);
   limits.stream_messages_max = random.Pick<std::size_t>(2, 1000);
+  limits.is_one_at_a_time = [](std::string_view shown) { return shown == kOneAtATime; };
   limits.push.first = random.Pick(1, 4);
   limits.push.most = random.Pick(2, 1000);
   limits.push.pause_max = absl::Seconds(5);

@@ -72,6 +72,7 @@ void SubscriptionRecord::CheckDelivery(const Copy& copy, const ReceivedMessage& 
   }
   CheckLeaseEnded(copy, "redelivered", now);
   CheckOrder(copy, receiver, now);
+  CheckOneAtATime(copy, now);
   CheckAttempt(copy, received.attempt);
 }
 
@@ -94,6 +95,19 @@ void SubscriptionRecord::CheckOrder(const Copy& copy, const Receiver& receiver, 
       fail_(fmt::format("{} reached {} before message {} of its key, which was lost in transit",
                         Name(copy), receiver.owner, before.message->id));
     }
+  });
+}
+
+// Leases from before the label may continue, but no delivery that was decided after it may join
+// them.
+void SubscriptionRecord::CheckOneAtATime(const Copy& copy, Time now) const {
+  if (now - answer_delay_ < one_at_a_time_from_) return;
+  ForEachBefore(copy, [&](const Copy& before) {
+    const bool may_be_done = before.expectation != Expectation::kRequired ||
+                             before.pending_acks > 0 || MayBeRemoved(before, now);
+    if (may_be_done) return;
+    fail_(fmt::format("{} was delivered one at a time, but message {} of its key is not done",
+                      Name(copy), before.message->id));
   });
 }
 

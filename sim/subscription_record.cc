@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/ordering_label.h"
+
 namespace sluice::sim {
 namespace {
 
@@ -32,6 +34,7 @@ SubscriptionRecord::SubscriptionRecord(std::string name, std::shared_ptr<TopicRe
       retention_max_(config_.retention) {
   if (config_.dead_letters) attempts_max_ = config_.dead_letters->delivery_attempts_max;
   if (config_.is_exactly_once) stores_leases_from_ = issued;
+  if (config_.shown == kOneAtATime) one_at_a_time_from_ = absl::InfinitePast();
   if (config_.retains_acked) retains_acked_from_ = issued;
   has_retained_acked_ = config_.retains_acked;
   for (const auto& [id, message] : topic_->messages()) MessagePublished(message);
@@ -65,6 +68,7 @@ void SubscriptionRecord::UpdateIssued(const core::SubscriptionConfig& config) {
     stores_leases_from_ = absl::InfiniteFuture();
     for (auto& [place, copy] : copies_) copy.is_lease_stored = false;
   }
+  if (config.shown != kOneAtATime) one_at_a_time_from_ = absl::InfiniteFuture();
   if (!config.retains_acked) retains_acked_from_ = absl::InfiniteFuture();
   has_retained_acked_ = has_retained_acked_ || config.retains_acked;
 }
@@ -73,6 +77,7 @@ void SubscriptionRecord::Updated(Time now) {
   if (!pending_update_) return;
   config_ = *std::exchange(pending_update_, std::nullopt);
   if (config_.is_exactly_once) stores_leases_from_ = std::min(stores_leases_from_, now);
+  if (config_.shown == kOneAtATime) one_at_a_time_from_ = std::min(one_at_a_time_from_, now);
   if (config_.retains_acked) retains_acked_from_ = std::min(retains_acked_from_, now);
 }
 

@@ -164,6 +164,7 @@ class SubscriptionRecord {
   /// Reports that the server has ended the lease, if that must have lasted beyond `when`.
   void CheckLeaseEnded(const Copy& copy, const char* what, Time when) const;
   void CheckOrder(const Copy& copy, const Receiver& receiver, Time now) const;
+  void CheckOneAtATime(const Copy& copy, Time now) const;
   void CheckAttempt(const Copy& copy, std::int32_t attempt) const;
   void Acknowledged(Copy& copy, Time now);
   void SetExpectation(const TopicMessage& message, Expectation expectation, const char* reason);
@@ -196,6 +197,7 @@ class SubscriptionRecord {
   std::int32_t attempts_max_ = 0;  // the minimum; zero: never had a dead letter policy
   bool is_attempts_constant_ = true;
   Time stores_leases_from_ = absl::InfiniteFuture();
+  Time one_at_a_time_from_ = absl::InfiniteFuture();
   Time retains_acked_from_ = absl::InfiniteFuture();
   bool has_retained_acked_ = false;
 
