@@ -5,11 +5,12 @@
 //
 //   sluice_bench_deliver_load --target HOST:PORT [--messages N] [--batch N] [--body N]
 //       [--publishers N] [--streams N] [--rate N] [--topic NAME] [--subscription NAME]
-//       [--skip-one-in N]
+//       [--skip-one-in N] [--keys N]
 //
 // The topic and an empty subscription must exist. `rate` is the number of messages published per
 // second; the default is the maximum. Prints the line of latency_report.h, with the time from
-// publish_time to the arrival of each message.
+// publish_time to the arrival of each message. With `keys`, the messages take turns among that many
+// ordering keys.
 
 #include <absl/synchronization/mutex.h>
 #include <google/pubsub/v1/pubsub.grpc.pb.h>
@@ -43,6 +44,7 @@ struct Settings {
   int streams = 4;
   std::int64_t rate = 0;
   std::int64_t skip_one_in = 0;  // one in so many messages is not acknowledged
+  std::int64_t keys = 0;
 };
 
 std::shared_ptr<grpc::Channel> Connect(const std::string& target) {
@@ -79,6 +81,9 @@ class Load {
     while (true) {
       const std::int64_t at = published_.fetch_add(settings_.batch);
       if (at >= settings_.messages) return;
+      for (int i = 0; settings_.keys > 0 && i < settings_.batch; ++i) {
+        request.mutable_messages(i)->set_ordering_key(std::to_string((at + i) % settings_.keys));
+      }
       if (settings_.rate > 0) {
         std::this_thread::sleep_until(begin +
                                       std::chrono::microseconds(at * 1'000'000 / settings_.rate));
@@ -168,6 +173,7 @@ int main(int argc, char** argv) {
   app.add_option("--streams", s.streams);
   app.add_option("--rate", s.rate);
   app.add_option("--skip-one-in", s.skip_one_in);
+  app.add_option("--keys", s.keys);
   CLI11_PARSE(app, argc, argv);
   return Load(s).Run();
 }

@@ -13,6 +13,8 @@ import statistics
 import subprocess
 import time
 
+from server import Server
+
 TOPIC = "projects/p/topics/bench"
 SUBSCRIPTION = "projects/p/subscriptions/bench"
 BACKLOG = 5_000_000
@@ -145,6 +147,51 @@ def bench_deliver(b, judge, cpu_seconds, memory):
     server.stop()
 
 
+def bench_one_at_a_time(b, judge, cpu_seconds, memory):
+    print("one-at-a-time: ordered delivery of 10,000 keys with and without the label, and pulls beside blocked messages")
+    ordered = {"topic": TOPIC, "enableMessageOrdering": True, "ackDeadlineSeconds": 600}
+    labelled = {**ordered, "labels": {"sluice-ordering": "one-at-a-time"}}
+    servers = {"label": messaging(b, 0), "no label": messaging(b, 0)}
+    if b.baseline:
+        servers["baseline"] = Server(b.baseline, b.scratch / "ordered-baseline").start()
+        call(servers["baseline"].port, "PUT", TOPIC)
+    for name, server in servers.items():
+        call(server.port, "PUT", SUBSCRIPTION, labelled if name == "label" else ordered)
+    runs = {name: [] for name in servers}
+    for _ in range(b.pairs):
+        for name, server in servers.items():
+            runs[name].append(drive(b, cpu_seconds, server, "deliver_load", messages=int(500_000 * b.scale), keys=10_000))
+            show(name, runs[name][-1])
+            clear(server)
+
+    def ratio(one, other, field):
+        return statistics.median(x[field] / y[field] for x, y in zip(runs[one], runs[other]))
+    judge("label / no label, rate", ratio("label", "no label", "message_rate"), 0.7, at_most=False)
+    if b.baseline:
+        judge("no label / baseline, server CPU", ratio("no label", "baseline", "cpu_us"), 1.03, at_most=True)
+    costs = [pull_cost(cpu_seconds, servers["label"], keys, int(10_000 * b.scale)) for keys in (100, 10_000)]
+    judge("a pull beside 90,000 blocked messages / beside 900, server CPU", costs[1] / costs[0], 1.25, at_most=True)
+    for server in servers.values():
+        server.stop()
+
+
+def pull_cost(cpu_seconds, server, keys, pulls):
+    """The server's CPU time for pulls that find nothing, while each key has a leased message and nine behind it."""
+    clear(server)
+    for first in range(0, keys, 100):
+        messages = [{"data": "eA==", "orderingKey": str(first + i % 100)} for i in range(1000)]
+        call(server.port, "POST", TOPIC + ":publish", {"messages": messages})
+    request = {"maxMessages": 1000, "returnImmediately": True}
+    while call(server.port, "POST", SUBSCRIPTION + ":pull", request):
+        pass
+    before = cpu_seconds(server.process.pid)
+    for _ in range(pulls):
+        call(server.port, "POST", SUBSCRIPTION + ":pull", request)
+    cost = cpu_seconds(server.process.pid) - before
+    print(f"    {keys:6} busy keys: cpu {cost / pulls * 1e6:5.1f} us a pull", flush=True)
+    return cost
+
+
 def bench_publish_unary(b, judge, cpu_seconds, memory):
     print("publish-unary: one message of 1 KiB a call, 64 outstanding on 4 channels, beside a bare echo")
     echo = subprocess.Popen([b.tool("echo")], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -229,7 +276,7 @@ def bench_idle_streams(b, judge, cpu_seconds, memory):
 
 PARTS = {"publish": bench_publish, "deliver": bench_deliver, "publish-unary": bench_publish_unary,
          "message-backlog": bench_message_backlog, "fanout": bench_fanout,
-         "idle-streams": bench_idle_streams}
+         "idle-streams": bench_idle_streams, "one-at-a-time": bench_one_at_a_time}
 
 
 def parts(judge, cpu_seconds, memory):
