@@ -24,8 +24,10 @@ def callback(message):
 
 publisher.create_topic(name=topic)
 # The order is kept only for subscriptions that ask for it when they are created.
+# The label makes Sluice keep it even if the callback fails a message.
 subscriber.create_subscription(
-    request={"name": subscription, "topic": topic, "enable_message_ordering": True})
+    request={"name": subscription, "topic": topic, "enable_message_ordering": True,
+             "labels": {"sluice-ordering": "one-at-a-time"}})
 try:
     for event in ("opened", "deposit", "withdrawal", "closed"):
         for account in ("account-1", "account-2"):
