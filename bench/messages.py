@@ -148,7 +148,7 @@ def bench_deliver(b, judge, cpu_seconds, memory):
 
 
 def bench_one_at_a_time(b, judge, cpu_seconds, memory):
-    print("one-at-a-time: ordered delivery of 10,000 keys with and without the label, and pulls beside blocked messages")
+    print("one-at-a-time: a backlog of 10,000 ordering keys with and without the label, and pulls beside blocked messages")
     ordered = {"topic": TOPIC, "enableMessageOrdering": True, "ackDeadlineSeconds": 600}
     labelled = {**ordered, "labels": {"sluice-ordering": "one-at-a-time"}}
     servers = {"label": messaging(b, 0), "no label": messaging(b, 0)}
@@ -158,9 +158,12 @@ def bench_one_at_a_time(b, judge, cpu_seconds, memory):
     for name, server in servers.items():
         call(server.port, "PUT", SUBSCRIPTION, labelled if name == "label" else ordered)
     runs = {name: [] for name in servers}
+    count = int(500_000 * b.scale)
     for _ in range(b.pairs):
         for name, server in servers.items():
-            runs[name].append(drive(b, cpu_seconds, server, "deliver_load", messages=int(500_000 * b.scale), keys=10_000))
+            # A backlog keeps every key busy. With a subscriber that keeps up, no message would wait for another.
+            run_driver(b, server.address, "deliver_load", messages=count, keys=10_000, streams=0)
+            runs[name].append(drive(b, cpu_seconds, server, "deliver_load", messages=count, publishers=0))
             show(name, runs[name][-1])
             clear(server)
 
