@@ -3,6 +3,7 @@
 // What becomes of a message by the result of its handler.
 
 #include <atomic>
+#include <map>
 #include <stdexcept>
 
 #include "consumer_fixture.h"

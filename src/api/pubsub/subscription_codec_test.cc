@@ -437,9 +437,9 @@ TEST(SubscriptionCodec, TheOrderingLabelNeedsItsValueAndOrdering) {
   const std::string ordered = "enable_message_ordering: true";
   EXPECT_TRUE(IsOneAtATime(Decode(OrderingLabel("one-at-a-time") + ordered).value().shown));
   EXPECT_FALSE(IsOneAtATime(Decode(ordered).value().shown));
-  EXPECT_THAT(Message(Decode(OrderingLabel("one") + ordered).status()),
+  EXPECT_THAT(std::string(Message(Decode(OrderingLabel("one") + ordered).status())),
               HasSubstr("its only value is one-at-a-time"));
-  EXPECT_THAT(Message(Decode(OrderingLabel("one-at-a-time")).status()),
+  EXPECT_THAT(std::string(Message(Decode(OrderingLabel("one-at-a-time")).status())),
               HasSubstr("requires enable_message_ordering"));
 }
 
