@@ -15,6 +15,7 @@ namespace {
 bool OnlyReads(const engine::MessageCommand& command) {
   if (const auto* acknowledge = std::get_if<engine::Acknowledge>(&command))
     return acknowledge->ids.empty();
+  if (const auto* seek = std::get_if<engine::Seek>(&command)) return seek->is_preview;
   return engine::IsOneOf<
       engine::GetTopic, engine::ListTopics, engine::ListTopicSubscriptions,
       engine::ListTopicSnapshots, engine::GetSubscription, engine::ListSubscriptions, engine::Pull,
