@@ -168,7 +168,7 @@ void AddLimitedKeys(const core::KeyStats& keys, Time now, responses::Queue* queu
     return;
   responses::Reason reason = limited.front().waits.front();
   if (keys.limited > 1)
-    reason.text += fmt::format("; {} keys are held back in total", keys.limited);
+    reason.text += fmt::format("; at least {} keys are held back", keys.limited);
   (queue->waits.empty() ? queue->waits : *queue->warnings).push_back(std::move(reason));
 }
 

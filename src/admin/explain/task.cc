@@ -212,7 +212,8 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
       if (!wait.until) {
         return fmt::format(
             "the key {} waits because its host is overloaded or failing; Sluice slows down the "
-            "keys of that host that have had no recent success",
+            "keys of that host that have had no recent success. If you have fixed the host, "
+            "`sluice queues resume` ends this at once",
             key.key);
       }
       return fmt::format(
