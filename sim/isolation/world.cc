@@ -261,6 +261,13 @@ class WorldDrawer {
     failing.first_host = host;
     failing.fault = Fault::kRefuses;
     failing.status = random_.Pick(0, 404, 429, 500, 503);
+    if (random_.OneIn(3)) {  // a broken endpoint, whose keys arrive with those that work
+      failing.keys = kKeyForEachItem;
+      failing.batch = 1;
+      failing.start = absl::Seconds(1);
+      failing.period = orders.period = absl::Milliseconds(random_.Pick(160, 500));
+      return;
+    }
     failing.backlog = failing.keys * UpTo(3);
     failing.backlog_at = absl::Seconds(1) + random_.UpTo(absl::Seconds(5));
   }

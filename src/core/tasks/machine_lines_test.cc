@@ -125,26 +125,60 @@ TEST(Lines, AThrottledHostGetsAnAttemptEachSecondWhateverItsRetryAfter) {
   EXPECT_GE(Serve(h, absl::Seconds(1), {.http_status = 200}).size(), 500u);
 }
 
-TEST(Lines, AThrottledHostTakesItsNewestKeyAndEveryFourthTimeOneThatHasFailed) {
+TEST(Lines, AThrottledHostTakesItsNewestItsOldestAndItsFailedKeysInTurn) {
   MachineHarness h;
   h.DisableLedgerChecks();
   ASSERT_TRUE(h.CreateQueue("q").ok());
   AddKeys(h, "down", 3000);
   Serve(h, absl::Seconds(15), {.http_status = 503});
   int retries = 0;
+  int newest_keys = 0;
   for (int second = 0; second < 8; ++second) {
     const std::string newest = AddKeys(h, "down", 1, 3000 + second);
     h.RunFor(absl::Seconds(1));
     ASSERT_EQ(h.open().size(), 1u);
     const Task& task = h.open().front().task;
-    if (task.progress.dispatch_count > 1) {
-      ++retries;
-    } else {
-      EXPECT_EQ(task.body->task_id, newest);
-    }
+    if (task.progress.dispatch_count > 1) ++retries;
+    if (task.body->task_id == newest) ++newest_keys;
     h.RespondFirst(503);
   }
   EXPECT_EQ(retries, 2);
+  EXPECT_EQ(newest_keys, 4);
+}
+
+TEST(Lines, ABrokenEndpointDoesNotStarveAnotherOnTheSameHost) {
+  for (const int outage_steps : {0, 2000}) {
+    MachineHarness h;
+    h.DisableLedgerChecks();
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    int waiting = 0;  // of the even keys, which work after the outage
+    for (int step = 0; step < 6000; ++step) {
+      if (step % 16 == 0) {
+        AddKeys(h, "shop", 2, step);
+        ++waiting;
+      }
+      h.RunFor(absl::Milliseconds(10));
+      while (!h.open().empty()) {
+        const char digit = h.open().front().task.body->request.headers[0].value.back();
+        const bool works = step >= outage_steps && (digit - '0') % 2 == 0;
+        h.RespondFirst(works ? 200 : 503);
+        if (works) --waiting;
+      }
+    }
+    EXPECT_LT(waiting, outage_steps == 0 ? 3 : 100) << outage_steps;
+  }
+}
+
+TEST(Lines, AQueueWhoseOnlyHostIsThrottledSaysSo) {
+  MachineHarness h({.flow_cache_bytes = kSmallCacheBytes});
+  h.DisableLedgerChecks();
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  AddKeys(h, "host", 3000);
+  Serve(h, absl::Seconds(1), {.http_status = 200});
+  EXPECT_FALSE(StatsOf(h).keys.are_all_throttled);
+  Serve(h, absl::Seconds(30), {.http_status = 503, .retry_after = absl::Minutes(5)});
+  EXPECT_TRUE(StatsOf(h).keys.are_all_throttled);
+  EXPECT_EQ(StatsOf(h).effective_rate, 1);
 }
 
 TEST(Lines, AHostWithARecentSuccessNeedsNoSecondProbeAfterLosingSomeRequests) {

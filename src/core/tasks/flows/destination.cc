@@ -7,6 +7,11 @@ namespace sluice::core {
 namespace {
 
 constexpr double kDestinationRateMin = 1;
+// If one endpoint of a host is broken, the host fails the same share of its requests at any rate.
+// Halving would then never stop, and starve the endpoints that work. So a host keeps this share of
+// the queue's rate until it has failed for kWorkingSpan without any success.
+constexpr double kWorkingShareMin = 0.05;
+constexpr Duration kWorkingSpan = absl::Seconds(10);
 
 }  // namespace
 
@@ -16,7 +21,10 @@ void Destination::ExpireThrottle(std::uint64_t generation, Time now) {
 }
 
 double Destination::ThrottledRate(double queue_rate) const {
-  return std::max(throttle.RateFor(queue_rate), kDestinationRateMin);
+  const bool works =
+      failed_at < probes.last_success().value_or(absl::InfinitePast()) + kWorkingSpan;
+  return std::max({throttle.RateFor(queue_rate), works ? queue_rate * kWorkingShareMin : 0,
+                   kDestinationRateMin});
 }
 
 Time Destination::NextSendTime(double queue_rate) const {

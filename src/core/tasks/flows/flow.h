@@ -68,6 +68,7 @@ struct Flow {
   absl::btree_set<ScheduleKey> in_flight_entries;
   /// Tracks all attempts of the flow, including those whose tasks have already ended.
   Responsiveness attempts;
+  std::weak_ptr<const Destination> last_host;  // of its last probe; only statistics use it
   /// The key's own throttle. It is used only while the queue throttles each key separately.
   Throttle throttle;
   /// The schedule time and sequence of an ordered flow's oldest task. An ordered flow sends its

@@ -19,6 +19,12 @@ bool WaitsForThrottledHost(const Flow& flow) {
   return flow.line != nullptr && flow.line->host->throttle.is_slow();
 }
 
+/// Whether the flow's last probe went to a host for whose throttle other keys are waiting.
+bool HasProbedThrottledHost(const Flow& flow) {
+  const std::shared_ptr<const Destination> host = flow.last_host.lock();
+  return host && host->line_number != 0 && host->throttle.is_slow();
+}
+
 double RateOfHost(const QueueRuntime& queue, const HostLine& line) {
   return line.host->ThrottledRate(queue.queue.config.rate.max_dispatches_per_second);
 }
@@ -207,7 +213,10 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   KeyStats& keys = stats->keys;
   keys.count = queue.flows.ListedCount(now);
   Time next_task = NextStoredTaskTime(queue, now);
-  bool has_unthrottled_key = next_task <= now;
+  // The flows on disk are unknown, but a turn that is due shows that its key is not held back.
+  const TurnWindow& stored = queue.turns.stored;
+  bool has_unthrottled_key = next_task <= now && (queue.turns.lines.empty() ||
+                                                  (!stored.empty() && stored.front().time <= now));
   double throttled_rate = 0;
   for (const auto& [number, line] : queue.turns.lines) {
     const bool is_throttled = line.host->throttle.is_slow();
@@ -220,8 +229,10 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   const auto add = [&](const Flow& flow) {
     const bool is_throttled = flow.throttle.IsActive(now) || WaitsForThrottledHost(flow);
     // A healthy key seldom has a task that waits, so its success has to speak for it.
-    if (!is_throttled && (flow.attempts.last_success() || flow.attempts.open() > 0))
+    if (!is_throttled && (flow.attempts.last_success() || flow.attempts.open() > 0) &&
+        !HasProbedThrottledHost(flow)) {
       has_unthrottled_key = true;
+    }
     if (queue.flows.WaitingTasks(flow) == 0) return;
     if (flow.settings().is_paused) return limited.push_back(&flow);
     const Time task_time = flow.NextTaskTime();

@@ -74,8 +74,10 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   queue.capacity.Take(admission->reserve_class, request.bytes);
   queue.attempts.Started(request);
   flow.attempts.Started(request);
-  if (admission->destination && admission->is_probe_of_key)
+  if (admission->destination && admission->is_probe_of_key) {
     admission->destination->probes.Started(request);
+    flow.last_host = admission->destination;
+  }
   if (admission->destination) UpdateLineOf(state, queue, *admission->destination);
   flow.oldest_due.reset();
   const ScheduleKey key_before = KeyOf(task);
