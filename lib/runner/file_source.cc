@@ -394,4 +394,13 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
   return Outcome::kEnd;
 }
 
+bool FileSource::AbandonsRecord() {
+  if (std::ranges::all_of(names_, IsRegularFile)) return false;
+  Record record;
+  const StatusOr<Outcome> outcome = Next(absl::ZeroDuration(), &record);
+  if (!outcome.ok() || *outcome != Outcome::kRecord) return !outcome.ok();
+  Return(record.begin);
+  return true;
+}
+
 }  // namespace sluice::runner

@@ -56,6 +56,7 @@ class FileSource final : public RecordSource {
   /// Includes blank lines after the last record.
   [[nodiscard]] SourcePosition position() override;
   void Return(const SourcePosition& begin) override;
+  bool AbandonsRecord() override;
   [[nodiscard]] std::uint64_t blank_lines() const override { return blank_lines_; }
 
  private:

@@ -109,7 +109,10 @@ Status Host::ReadAll() {
   for (std::uint64_t iteration = 0;; ++iteration) {
     if (!is_draining && is_stopping_.load(std::memory_order_relaxed)) {
       is_draining = parts_.source->Drain();
-      if (!is_draining) return {};
+      if (!is_draining) {
+        stats_.has_abandoned_records = parts_.source->AbandonsRecord();
+        return {};
+      }
     }
     if (iteration % kRecordsPerPoll == 0) {
       SLUICE_RETURN_IF_ERROR(parts_.sink->Poll());

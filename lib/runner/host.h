@@ -75,6 +75,8 @@ struct HostStats {
   std::atomic<std::uint64_t> waits_for_commit{0};
   /// The run has read its input to the end, and was not cut short by a stop.
   std::atomic<bool> has_reached_end{false};
+  /// A stop has left records unread in a pipe.
+  std::atomic<bool> has_abandoned_records{false};
   /// When this run wrote its last checkpoint; the epoch before the first.
   std::atomic<SteadyTime> last_checkpoint{SteadyTime()};
 };

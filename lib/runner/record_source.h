@@ -116,6 +116,9 @@ class RecordSource {
   /// Begins a clean stop. If this returns true, `Next` returns the records that the source still
   /// holds, and then kEnd.
   virtual bool Drain() { return false; }
+  /// Returns whether a source without an end, such as a pipe, has a record that the stop leaves
+  /// unread, and that nobody will deliver again. Nothing is read after this.
+  virtual bool AbandonsRecord() { return false; }
   /// No more records will be read.
   virtual void Stop() {}
   /// Called after the last `Settle`. Waits until the service has confirmed the acknowledgements.

@@ -86,6 +86,18 @@ class InterruptedSink(EndingTest):
             process.terminate()
             self.assert_ends(process, 0)
 
+    def test_it_dies_of_the_signal_if_it_leaves_records_in_a_pipe(self):
+        self.delay_creates("20ms")
+        resumable = "--from", "-", "--checkpoint-dir", "checkpoints"
+        for is_interrupted in (True, False):
+            writer = self.enterContext(subprocess.Popen(["cat", self.input], stdout=subprocess.PIPE))
+            process = self.start(*resumable, stdin=writer.stdout)
+            if is_interrupted:
+                process.send_signal(signal.SIGINT)
+            self.assert_ends(process, -signal.SIGINT if is_interrupted else 0)
+            self.call("DELETE", "/admin/v1/faults")
+        self.assertEqual(self.bodies("orders"), sorted(records(self.COUNT)))
+
     def test_a_signal_after_the_last_record_interrupts_nothing(self):
         self.delay_creates("1s")
         process = self.start("--from", self.write("one", '{"n":0}\n'))

@@ -266,7 +266,8 @@ ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry
       progress.Line(stats, clock.Now(), /*is_last=*/true) + (left.empty() ? "" : "; " + left));
   WriteErrorLines(runner::QueuesText(metrics));
   if (!status.ok()) return FailSink(ExitCodeOfRun(status), status);
-  return has_end && !stats.has_reached_end ? Interrupted(signals) : ExitCode::kOk;
+  const bool is_cut_short = has_end ? !stats.has_reached_end : stats.has_abandoned_records.load();
+  return is_cut_short ? Interrupted(signals) : ExitCode::kOk;
 }
 
 ExitCode RunOnTable(const runner::RunnerOptions& options) {
