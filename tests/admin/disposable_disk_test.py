@@ -338,7 +338,9 @@ class Succession(MockBucketCase):
         self.bucket.refuse = lambda method, _name: (403, "AccessDenied") if method == "PUT" else None
         self.assertRegex(self.sluice(*self.restoring("second"), code=1).stderr, "cannot record .* takes over.*AccessDenied")
         self.assertIn("WARN takeover_not_recorded", self.start("first", RESTORE).output())
+        wait_until(lambda: "backup_failed" in self.server.output(), SOON, self.server.output)
         self.bucket.refuse = lambda _method, _name: None
+        wait_until(lambda: "backup_written" in self.server.output(), SOON, self.server.output)
         self.server.stop()
         self.bucket.refuse = lambda method, _name: (503, "SlowDown") if method == "PUT" else None
         process = self.spawn(*self.restoring("third"))

@@ -22,6 +22,7 @@ namespace {
 constexpr Duration kDefaultBackupInterval = absl::Hours(24);
 constexpr Duration kBackupPollInterval = absl::Seconds(1);
 constexpr Duration kBackupRetryMax = absl::Minutes(5);
+constexpr Duration kRecordRetry = absl::Seconds(3);
 constexpr Duration kBackupStuckMin = absl::Hours(1);
 /// On a disk that remains, the last backup gets `shutdown_grace`, but at least this long.
 constexpr Duration kLastBackupLimitMin = absl::Seconds(5);
@@ -184,7 +185,9 @@ StatusOr<std::string> BackupSchedule::RunRound(bool is_requested) {
   const bool may_be_damaged = absl::IsDataLoss(place.status()) || !CheckKeyFile(context_).ok();
   if (may_be_damaged && context_.scrubber != nullptr) context_.scrubber->CheckSoon();
   if (!place.ok()) {
-    due_ = context_.clock->Now() + std::min(interval_, kBackupRetryMax);
+    // Without the takeover's record, the loss of this disk would go unreported.
+    const bool is_urgent = takeover_ != nullptr && !takeover_->is_recorded();
+    due_ = context_.clock->Now() + std::min(interval_, is_urgent ? kRecordRetry : kBackupRetryMax);
     context_.host.log->Error("backup_failed",
                              {{"dir", options_.to}, {"reason", Message(place.status())}});
   }

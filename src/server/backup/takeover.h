@@ -65,6 +65,7 @@ class Takeover {
   /// Deletes the records of earlier servers. Requires: this server has a backup.
   Status RemoveEarlier(const BucketOptions& options);
 
+  [[nodiscard]] bool is_recorded() const { return is_recorded_; }
   /// The name of this server's record. Requires: Record has succeeded.
   [[nodiscard]] std::string name() const { return known_->ToString(); }
   /// Returns the time from which work may be missing, for a day after that was found.
