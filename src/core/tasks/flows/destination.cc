@@ -20,11 +20,13 @@ void Destination::ExpireThrottle(std::uint64_t generation, Time now) {
   if (is_reset || (throttle.is_slow() && failed_at + kSampleSpan <= now)) throttle = {};
 }
 
+bool Destination::works() const {
+  return failed_at < probes.last_success().value_or(absl::InfinitePast()) + kWorkingSpan;
+}
+
 double Destination::ThrottledRate(double queue_rate) const {
-  const bool works =
-      failed_at < probes.last_success().value_or(absl::InfinitePast()) + kWorkingSpan;
-  return std::max({throttle.RateFor(queue_rate), works ? queue_rate * kWorkingShareMin : 0,
-                   kDestinationRateMin});
+  const double working_rate = works() ? queue_rate * kWorkingShareMin : 0;
+  return std::max({throttle.RateFor(queue_rate), working_rate, kDestinationRateMin});
 }
 
 Time Destination::NextSendTime(double queue_rate) const {

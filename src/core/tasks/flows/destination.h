@@ -44,6 +44,8 @@ struct Destination {
   /// Ends the throttle after a minute without failures, or if the queue has ended all backoffs and
   /// so has a new `generation`.
   void ExpireThrottle(std::uint64_t generation, Time now);
+  /// Returns false once the host has failed for ten seconds without any success.
+  [[nodiscard]] bool works() const;
   [[nodiscard]] double ThrottledRate(double queue_rate) const;
   /// Returns when the throttle allows the next attempt. It is never before the previous attempt.
   [[nodiscard]] Time NextSendTime(double queue_rate) const;

@@ -142,8 +142,10 @@ std::optional<Flow*> NextInLine(const HostLine& line) {
   if (line.has_failed() && (is_turn_of_failed || !line.has_untried()))
     return newest_of(flows.lower_bound({1, 0})->first.first);
   Flow* const oldest = line.has_untried_in_memory() ? flows.begin()->second : nullptr;
-  // A throttled host alternates between both ends of its line, so that neither end is starved.
-  if (oldest != nullptr && line.host->throttle.is_slow() && line.turns_used % 2 == 0)
+  // While nothing works, the line also tries its other end, in case the newest keys are the bad
+  // ones.
+  const Destination& host = *line.host;
+  if (oldest != nullptr && host.throttle.is_slow() && (host.works() || line.turns_used % 2 == 0))
     return newest_of(0);
   const Source source = SourceOfFirst(oldest == nullptr ? nullptr : &*oldest->turn, line.stored);
   if (source == Source::kUnknown && line.stored.is_loading()) return std::nullopt;
