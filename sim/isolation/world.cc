@@ -146,7 +146,7 @@ class WorldDrawer {
       receiver.batch = 1;
       receiver.fault_from = receiver.backlog_at;
     }
-    return keys == 0 ? hosts : 1;
+    return receiver.keys == 0 ? hosts : 1;  // with pushes, each host is a receiver
   }
 
   void DrawCrowds() {
