@@ -26,6 +26,7 @@ COMMANDS = [
         f"create --topic {TOPIC}", "peek", "show", "update --ack-deadline 20s", "purge", "seek --time 2026-01-01T00:00:00Z", "delete")),
     *(f"{group} dead-letters {verb} {name} {rest}" for group, name in (("tasks", QUEUE), ("subscriptions", SUBSCRIPTION))
       for verb, rest in (("list", ""), ("groups", ""), ("show", "1"), ("redrive", "--all"), ("delete", "--all"))),
+    *(f"subscriptions messages {verb} {SUBSCRIPTION} 1" for verb in ("retry", "set-aside", "delete")),
     f"tasks export {QUEUE}", f"tasks import {QUEUE}",
     f"keys list {QUEUE}", f"tasks replay {QUEUE}/tasks/a",
     *(f"keys {verb} {QUEUE} a {rest}" for verb, rest in (
