@@ -105,7 +105,10 @@ StatusOr<responses::Message> DeadMessageStore::Get(std::uint64_t id) const {
     const bool is_named = message.message_id == std::to_string(id);
     if (is_named && Selects(SourceOfDeadMessage(message))) return message;
   }
-  return NotFound("subscription {} has no dead letter {}", source.empty() ? holder : source, id);
+  return NotFound(
+      "subscription {0} has no dead letter {1}; if that is the id of the original message, find "
+      "its dead letter with `dead-letters list --search {1}`",
+      source.empty() ? holder : source, id);
 }
 
 }  // namespace sluice::cli
