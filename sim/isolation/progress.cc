@@ -34,8 +34,9 @@ void ProgressCheck::Count(Key& key, int change) {
   key.open += change;
   queues_[receiver.queue].open += change;
   open_ += change;
-  // The product wraps around for -1.
-  bytes_ += static_cast<std::size_t>(change) * (receiver.body_bytes + kRequestOverheadBytes);
+  // A push has its message in base64.
+  const std::size_t body_bytes = world_.is_push ? receiver.body_bytes * 4 / 3 : receiver.body_bytes;
+  bytes_ += static_cast<std::size_t>(change) * (body_bytes + kRequestOverheadBytes);  // may wrap
 }
 
 void ProgressCheck::Started(std::size_t item, Duration now) {
