@@ -93,6 +93,30 @@ TEST(Lines, ALongLineContinuesAfterARestartWithoutBeingRewritten) {
   EXPECT_EQ(StatsOf(h).task_count, 0u);
 }
 
+TEST(Lines, TheStoredTurnsOfEarlierReleasesAreSent) {
+  MachineHarness h({.flow_cache_bytes = 0});
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.PauseQueue("q").ok());
+  AddKeys(h, "host", 3);
+  // They stored a key that had left a wait list in 1970, and deferred the keys that did not fit.
+  const auto& [queue, records] = *h.ledger().queues().begin();
+  for (const auto& [key, time] :
+       {std::pair("host-1", FromMicros(3)), std::pair("host-2", h.now() + absl::Minutes(50))}) {
+    FlowRecord flow = records.flows.at(key);
+    h.ledger().EraseTurn(queue, flow.turn);
+    flow.turn.time = time;
+    flow.is_delayed = time > h.now();
+    h.ledger().PutTurn(queue, flow.turn, key);
+    h.ledger().PutFlow(queue, flow);
+  }
+  QueueCounters counters = records.counters;
+  counters.delayed_flow_count = 1;
+  h.ledger().PutCounters(queue, counters);
+  h.Restart();
+  ASSERT_TRUE(h.ResumeQueue("q").ok());
+  EXPECT_EQ(Serve(h, absl::Seconds(1), {.http_status = 200}).size(), 3u);
+}
+
 TEST(Lines, ScheduledKeysAreSortedQuicklyEvenInASlowQueue) {
   MachineHarness h({.flow_cache_bytes = kSmallCacheBytes});
   h.DisableLedgerChecks();
