@@ -13,6 +13,8 @@ namespace {
 
 // What is due within this time is loaded together with what is due now.
 constexpr Duration kPrefetchAhead = absl::Seconds(1);
+constexpr std::size_t kSortingFactor = 8;
+constexpr std::size_t kCacheBytesPerRow = 128u << 10;
 
 std::size_t PrefetchRows(const MachineState& state) {
   return std::max<std::size_t>(1, state.limits.prefetch_rows_max);
@@ -21,9 +23,16 @@ std::size_t PrefetchRows(const MachineState& state) {
 }  // namespace
 
 void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored, Time now) {
+  // Other classes use up the tokens during each load, and sorting flows into lines then has to wait
+  // for the next token. So these loads are larger, if the cache has room for them.
+  const std::size_t rows_max =
+      &stored == &queue.turns.stored
+          ? std::clamp(state.limits.flow_cache_bytes / kCacheBytesPerRow, PrefetchRows(state),
+                       kSortingFactor * PrefetchRows(state))
+          : PrefetchRows(state);
   std::vector<std::string> keys;
   for (const Turn& turn : stored.entries()) {
-    if (keys.size() == PrefetchRows(state) || turn.time > now + kPrefetchAhead) break;
+    if (keys.size() == rows_max || turn.time > now + kPrefetchAhead) break;
     keys.push_back(turn.key);
   }
   // Loading a flow removes its turn from the window. Another one would stay at the front forever.
