@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """How runs of `sink`, `consume` and `work` end: by a signal, by a stop of all processes, or with --until-empty."""
 
-import contextlib
 import os
 import pathlib
 import signal
@@ -158,13 +157,17 @@ class StopOfAllProcesses(EndingTest):
     COMMAND = "sh", "-c", 'item=${1:-$(cat)}; trap "exit ${item%-*}" TERM INT; sleep 600 & echo >>begun; wait', "sh"
 
     def stop_all(self, *runner, number):
-        """Signals the main process first, as systemd does, and the watchdog last, which is the hardest order."""
+        """Suspends the runner while the signals are sent, because it allows only 250 ms for that, and a busy machine may need more.
+
+        stop_of_all_test.cc covers a command that is seen to exit before the watchdog has its signal.
+        """
         process = self.spawn(*runner, "--grace", "10m", "--", *self.COMMAND)
         self.wait_for("\n" * len(self.ITEMS), "begun")
-        others = sorted(children(process.pid), key=lambda pid: "watchdog" in pathlib.Path(f"/proc/{pid}/comm").read_text())
-        for pid in (process.pid, *others):
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
+        process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED)
+        for pid in (process.pid, *children(process.pid)):
+            os.kill(pid, number)
+        process.send_signal(signal.SIGCONT)
         self.assert_ends(process, 0)
         self.assertEqual(self.read("out").count("KillMode=mixed"), 1)
         self.assertNotIn("outage", self.read("out"))
@@ -173,7 +176,8 @@ class StopOfAllProcesses(EndingTest):
         self.serve()
         self.subscription(self.ITEMS)
         self.stop_all("consume", "jobs", "--workers", len(self.ITEMS), "--backoff", "10m", "--later", "10m", number=signal.SIGTERM)
-        self.assertEqual(len(self.lease(100)["ackIds"]), len(self.ITEMS))
+        for _ in self.ITEMS:  # one at a time, because a pull need not return all that is available
+            self.lease()
 
     def test_work_run_queues_the_keys_again_and_uses_no_attempt(self):
         keys = [f"{code}-{n}" for n, code in enumerate(self.ITEMS)]
