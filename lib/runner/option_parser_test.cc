@@ -121,7 +121,11 @@ TEST(Options, ParsesDurationsAndSizes) {
   EXPECT_EQ(*ParseDuration("5 min"), absl::Minutes(5));
   EXPECT_EQ(*ParseDuration("2d"), absl::Hours(48));
   EXPECT_EQ(*ParseDuration("250ms"), absl::Milliseconds(250));
-  for (const char* bad : {"", "5", "-1s", "1 parsec", "s"})
+  EXPECT_EQ(*ParseDuration("10 sec"), absl::Seconds(10));
+  EXPECT_EQ(*ParseDuration("2 d"), absl::Hours(48));
+  EXPECT_EQ(*ParseDuration("1m30s"), absl::Seconds(90));
+  EXPECT_EQ(*ParseDuration("1.5s"), absl::Milliseconds(1500));
+  for (const char* bad : {"", "5", "-1s", "1 parsec", "s", "1 5s", "inf", "300000d"})
     EXPECT_FALSE(ParseDuration(bad).ok()) << bad;
   EXPECT_EQ(*ParseMemorySize("64mb"), 64 << 20);
   EXPECT_EQ(*ParseMemorySize("4096"), 4096);

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/option_values.h"
 
+#include <algorithm>
 #include <charconv>
 #include <limits>
 #include <map>
 #include <optional>
 #include <string>
+
+#include "absl/strings/ascii.h"
+#include "base/duration_text.h"
 
 namespace sluice::runner {
 namespace {
@@ -87,20 +91,21 @@ StatusOr<HeaderList> ParseHeaderList(std::string_view text) {
 }
 
 StatusOr<Duration> ParseDuration(std::string_view text) {
-  static const std::map<std::string_view, Duration> kUnits = {
-      {"ns", absl::Nanoseconds(1)}, {"us", absl::Microseconds(1)}, {"ms", absl::Milliseconds(1)},
-      {"s", absl::Seconds(1)},      {"sec", absl::Seconds(1)},     {"min", absl::Minutes(1)},
-      {"m", absl::Minutes(1)},      {"h", absl::Hours(1)},         {"d", absl::Hours(24)}};
-  const std::optional<Amount> amount = Split(text);
-  const auto unit = amount ? kUnits.find(amount->unit) : kUnits.end();
-  if (unit == kUnits.end()) {
-    return InvalidArgument("\"{}\" is not a duration such as 500ms, 1s, 5 min, 1h or 2d", text);
+  std::optional<Duration> span = ParseDurationText(text);
+  if (const std::optional<Amount> amount = Split(text);
+      !span && amount && std::ranges::all_of(amount->unit, absl::ascii_islower)) {
+    // Flink allows a space before the unit, and has two more units.
+    const bool is_flink_unit = amount->unit == "sec" || amount->unit == "min";
+    span = ParseDurationText(fmt::format("{}{}", amount->number,
+                                         is_flink_unit ? amount->unit.substr(0, 1) : amount->unit));
   }
-  const Duration span = amount->number * unit->second;
-  if (span > absl::Nanoseconds(std::numeric_limits<std::int64_t>::max())) {
+  if (!span || *span < absl::ZeroDuration()) {
+    return InvalidArgument("\"{}\" is not a duration such as 500ms, 1m30s, 5 min, 1h or 2d", text);
+  }
+  if (*span > absl::Nanoseconds(std::numeric_limits<std::int64_t>::max())) {
     return InvalidArgument("\"{}\" is longer than 292 years", text);
   }
-  return span;
+  return *span;
 }
 
 StatusOr<std::int64_t> ParseMemorySize(std::string_view text) {

@@ -14,7 +14,7 @@
 
 namespace sluice::runner {
 
-/// `1s`, `250 ms`, `5 min`, `1h`, `2 d`: one number, one unit.
+/// Accepts the durations of the other commands, such as `1m30s`, and Flink's, such as `5 min`.
 StatusOr<Duration> ParseDuration(std::string_view text);
 /// `X-A: 1, X-B: '2, with a comma'`: comma-separated pairs, names and values trimmed. A value
 /// in quotes ('...' or "...") is taken as it is, the quote itself doubled.
