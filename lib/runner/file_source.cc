@@ -395,7 +395,6 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
 }
 
 bool FileSource::AbandonsRecord() {
-  if (std::ranges::all_of(names_, IsRegularFile)) return false;
   Record record;
   const StatusOr<Outcome> outcome = Next(absl::ZeroDuration(), &record);
   if (!outcome.ok() || *outcome != Outcome::kRecord) return !outcome.ok();

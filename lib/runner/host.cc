@@ -110,7 +110,7 @@ Status Host::ReadAll() {
     if (!is_draining && is_stopping_.load(std::memory_order_relaxed)) {
       is_draining = parts_.source->Drain();
       if (!is_draining) {
-        stats_.has_abandoned_records = parts_.source->AbandonsRecord();
+        stats_.has_abandoned_records = !parts_.has_end && parts_.source->AbandonsRecord();
         return {};
       }
     }

@@ -57,6 +57,7 @@ struct HostParts {
   RecordSource* source = nullptr;
   SinkPort* sink = nullptr;
   CheckpointStore* checkpoints = nullptr;  // null: no restarts; only without batches
+  bool has_end = true;                     // see HasEnd
   std::string job;                         // identifies the run that the checkpoints belong to
   std::chrono::milliseconds interval{10'000};
   std::function<SteadyTime()> now;

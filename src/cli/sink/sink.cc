@@ -324,6 +324,7 @@ ExitCode RunOnSource(const runner::RunnerOptions& options) {
       {.source = source->get(),
        .sink = sink->get(),
        .checkpoints = checkpoints ? &*checkpoints : nullptr,
+       .has_end = runner::HasEnd(options),
        .job = fmt::format("{} from {}", options.queue, fmt::join(options.from, ", ")),
        .interval = absl::ToChronoMilliseconds(checkpoints ? *interval : kAcknowledgeInterval),
        .now = [&clock] { return clock.Now(); },
