@@ -82,7 +82,8 @@ void DispatchNext(MachineState& state, QueueRuntime& queue, Time now) {
   const auto [time, flow, line] = FindNextTurn(state, queue);
   if (flow == nullptr) {
     const TurnWindow& stored = line != nullptr ? line->stored : queue.turns.stored;
-    if (!stored.empty()) PrefetchFlows(state, queue, stored, now);
+    const std::size_t rows_max = line != nullptr ? PrefetchRows(state) : PrefetchRowsToSort(state);
+    if (!stored.empty()) PrefetchFlows(state, queue, stored, rows_max, now);
     if (line != nullptr) PrefetchLine(state, queue, *line);
     return;
   }

@@ -16,20 +16,21 @@ constexpr Duration kPrefetchAhead = absl::Seconds(1);
 constexpr std::size_t kSortingFactor = 8;
 constexpr std::size_t kCacheBytesPerRow = 128u << 10;
 
+}  // namespace
+
 std::size_t PrefetchRows(const MachineState& state) {
   return std::max<std::size_t>(1, state.limits.prefetch_rows_max);
 }
 
-}  // namespace
-
-void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored, Time now) {
+std::size_t PrefetchRowsToSort(const MachineState& state) {
   // Other classes use up the tokens during each load, and sorting flows into lines then has to wait
   // for the next token. So these loads are larger, if the cache has room for them.
-  const std::size_t rows_max =
-      &stored == &queue.turns.stored
-          ? std::clamp(state.limits.flow_cache_bytes / kCacheBytesPerRow, PrefetchRows(state),
-                       kSortingFactor * PrefetchRows(state))
-          : PrefetchRows(state);
+  return std::clamp(state.limits.flow_cache_bytes / kCacheBytesPerRow, PrefetchRows(state),
+                    kSortingFactor * PrefetchRows(state));
+}
+
+void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored,
+                   std::size_t rows_max, Time now) {
   std::vector<std::string> keys;
   for (const Turn& turn : stored.entries()) {
     if (keys.size() == rows_max || turn.time > now + kPrefetchAhead) break;

@@ -9,13 +9,21 @@
 //
 // Threading: one thread.
 
+#include <cstddef>
+
 #include "core/tasks/state/state.h"
 
 namespace sluice::core {
 
-/// Loads the flows at the front of `stored`, which must not be empty. If the first of these flows
-/// is cold, this requests them all from the engine, and the queue waits for that load.
-void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored, Time now);
+/// The usual number of flows or tasks in one request.
+[[nodiscard]] std::size_t PrefetchRows(const MachineState& state);
+/// The larger number for flows that have yet to be sorted into the lines of their hosts.
+[[nodiscard]] std::size_t PrefetchRowsToSort(const MachineState& state);
+
+/// Loads up to `rows_max` flows at the front of `stored`, which must not be empty. If the first of
+/// these flows is cold, this requests them all from the engine, and the queue waits for that load.
+void PrefetchFlows(MachineState& state, QueueRuntime& queue, const TurnWindow& stored,
+                   std::size_t rows_max, Time now);
 
 /// Call this when the first task of `flow` is not in memory. It requests that task, together with
 /// the tasks that are likely to be sent after it. The queue waits for that load.
