@@ -89,11 +89,6 @@ StatusOr<ByteReader> Open(std::string_view key, Family family, std::size_t field
   return ByteReader(key.substr(1));
 }
 
-StatusOr<std::string_view> DecodeNamed(std::string_view key, Family family) {
-  SLUICE_ASSIGN_OR_RETURN(const ByteReader r, Open(key, family, 0, true));
-  return r.rest();
-}
-
 StatusOr<DecodedScheduleKey> DecodeTimed(std::string_view key, Family family) {
   const bool has_flow = family == Family::kFlowSchedule;
   SLUICE_ASSIGN_OR_RETURN(ByteReader r, Open(key, family, 3, has_flow));
@@ -208,20 +203,13 @@ StatusOr<DecodedTaskKey> DecodeSequenceKey(Family family, std::string_view key) 
   return DecodeSequenced(key, family);
 }
 
-StatusOr<std::string_view> DecodeQueueKey(std::string_view key) {
-  return DecodeNamed(key, Family::kQueue);
-}
-
 StatusOr<std::string_view> DecodeReservationKey(std::string_view key) {
-  return DecodeNamed(key, Family::kReservation);
+  SLUICE_ASSIGN_OR_RETURN(const ByteReader r, Open(key, Family::kReservation, 0, true));
+  return r.rest();
 }
 
 StatusOr<DecodedTaskKey> DecodeBodyKey(std::string_view key) {
   return DecodeSequenced(key, Family::kBody);
-}
-
-StatusOr<DecodedTaskKey> DecodeProgressKey(std::string_view key) {
-  return DecodeSequenced(key, Family::kProgress);
 }
 
 StatusOr<DecodedScheduleKey> DecodeScheduleKey(std::string_view key) {
@@ -231,14 +219,6 @@ StatusOr<DecodedScheduleKey> DecodeScheduleKey(std::string_view key) {
 
 StatusOr<DecodedScheduleKey> DecodeTurnKey(std::string_view key) {
   return DecodeTimed(key, Family::kTurn);
-}
-
-StatusOr<DecodedNameKey> DecodeNameKey(std::string_view key) {
-  SLUICE_ASSIGN_OR_RETURN(ByteReader r, Open(key, Family::kName, 1, true));
-  DecodedNameKey out;
-  out.incarnation = r.OrderedU64();
-  out.task_id = r.rest();
-  return out;
 }
 
 StatusOr<DecodedExpiryKey> DecodeExpiryKey(std::string_view key) {
@@ -252,10 +232,6 @@ StatusOr<DecodedExpiryKey> DecodeExpiryKey(std::string_view key) {
 
 StatusOr<DecodedTaskKey> DecodeDeadHeadKey(std::string_view key) {
   return DecodeSequenced(key, Family::kDeadHead);
-}
-
-StatusOr<std::uint64_t> DecodeCountersKey(std::string_view key) {
-  return DecodeIncarnationKey(Family::kCounters, key);
 }
 
 KeyRange SequenceRange(Family family, std::uint64_t incarnation, std::uint64_t first,
@@ -337,17 +313,9 @@ std::array<KeyRange, 12> IncarnationRanges(std::uint64_t incarnation) {
           IncarnationRange(Family::kFailingKey, incarnation)};
 }
 
-KeyRange QueueRange(std::string_view name_prefix) { return PrefixRange(QueueKey(name_prefix)); }
-
 KeyRange BodyRange(std::uint64_t incarnation, std::uint64_t sequence_from) {
   return {.from = BodyKey(incarnation, sequence_from),
           .to = IncarnationRange(Family::kBody, incarnation).to};
-}
-
-KeyRange ScheduleRange(std::uint64_t incarnation, std::int64_t from_us, std::uint64_t from_sequence,
-                       std::int64_t to_us) {
-  return {.from = ScheduleKey(incarnation, from_us, from_sequence),
-          .to = OfScheduleTime(incarnation, to_us)};
 }
 
 KeyRange FlowScheduleRange(std::uint64_t incarnation, std::string_view flow) {

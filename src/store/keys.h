@@ -99,29 +99,20 @@ struct DecodedScheduleKey {
   std::uint64_t sequence = 0;
   std::string_view flow = {};  // only in the family kFlowSchedule
 };
-struct DecodedNameKey {
-  std::uint64_t incarnation = 0;
-  std::string_view task_id;
-};
 struct DecodedExpiryKey {
   std::int64_t expiry_us = 0;
   std::uint64_t incarnation = 0;
   std::string_view task_id;
 };
 
-/// The queue name in a key of family kQueue or kReservation.
-[[nodiscard]] StatusOr<std::string_view> DecodeQueueKey(std::string_view key);
+/// The queue name in a key of family kReservation.
 [[nodiscard]] StatusOr<std::string_view> DecodeReservationKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedTaskKey> DecodeBodyKey(std::string_view key);
-[[nodiscard]] StatusOr<DecodedTaskKey> DecodeProgressKey(std::string_view key);
 /// Of the families kSchedule and kFlowSchedule.
 [[nodiscard]] StatusOr<DecodedScheduleKey> DecodeScheduleKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedScheduleKey> DecodeTurnKey(std::string_view key);
-[[nodiscard]] StatusOr<DecodedNameKey> DecodeNameKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedExpiryKey> DecodeExpiryKey(std::string_view key);
 [[nodiscard]] StatusOr<DecodedTaskKey> DecodeDeadHeadKey(std::string_view key);
-/// The incarnation.
-[[nodiscard]] StatusOr<std::uint64_t> DecodeCountersKey(std::string_view key);
 /// Of any key that IncarnationRange covers.
 [[nodiscard]] StatusOr<std::uint64_t> IncarnationOf(std::string_view key);
 /// Of keys made by IncarnationKey and SequenceKey.
@@ -147,13 +138,8 @@ struct KeyRange {
 /// entries, which are ordered by time and removed when due.
 [[nodiscard]] std::array<KeyRange, 12> IncarnationRanges(std::uint64_t incarnation);
 
-/// Queues whose name begins with `name_prefix`, such as "projects/p/locations/l/queues/".
-[[nodiscard]] KeyRange QueueRange(std::string_view name_prefix);
 /// Bodies of an incarnation with sequences of at least `sequence_from`.
 [[nodiscard]] KeyRange BodyRange(std::uint64_t incarnation, std::uint64_t sequence_from);
-/// Schedule entries from (from_us, from_sequence) up to, not including, the time `to_us`.
-[[nodiscard]] KeyRange ScheduleRange(std::uint64_t incarnation, std::int64_t from_us,
-                                     std::uint64_t from_sequence, std::int64_t to_us);
 /// Keys of one family and incarnation with sequences from `first` to `last`, inclusive.
 [[nodiscard]] KeyRange SequenceRange(Family family, std::uint64_t incarnation, std::uint64_t first,
                                      std::uint64_t last);

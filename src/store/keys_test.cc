@@ -90,12 +90,13 @@ TEST(Keys, OrderOfBytesIsOrderOfFields) {
 
 TEST(Keys, EveryKeyDecodesToItsFields) {
   for (const std::uint64_t incarnation : kU64s) {
-    EXPECT_EQ(DecodeCountersKey(CountersKey(incarnation)).value(), incarnation);
+    EXPECT_EQ(DecodeIncarnationKey(Family::kCounters, CountersKey(incarnation)).value(),
+              incarnation);
     for (const std::uint64_t sequence : kU64s) {
       const std::string body_key = BodyKey(incarnation, sequence);
       const std::string progress_key = ProgressKey(incarnation, sequence);
       const auto body = DecodeBodyKey(body_key);
-      const auto progress = DecodeProgressKey(progress_key);
+      const auto progress = DecodeSequenceKey(Family::kProgress, progress_key);
       ASSERT_TRUE(body.ok() && progress.ok());
       EXPECT_EQ(body->incarnation, incarnation);
       EXPECT_EQ(body->sequence, sequence);
@@ -110,11 +111,6 @@ TEST(Keys, EveryKeyDecodesToItsFields) {
       }
     }
     for (const std::string& id : kIds) {
-      const std::string name_key = NameKey(incarnation, id);
-      const auto name = DecodeNameKey(name_key);
-      ASSERT_TRUE(name.ok());
-      EXPECT_EQ(name->incarnation, incarnation);
-      EXPECT_EQ(name->task_id, id);
       for (const std::int64_t us : kI64s) {
         const std::string expiry_key = ExpiryKey(us, incarnation, id);
         const auto expiry = DecodeExpiryKey(expiry_key);
@@ -125,7 +121,6 @@ TEST(Keys, EveryKeyDecodesToItsFields) {
       }
     }
   }
-  EXPECT_EQ(DecodeQueueKey("Qprojects/p").value(), "projects/p");
   EXPECT_EQ(DecodeReservationKey("Rprojects/p").value(), "projects/p");
 }
 
@@ -138,16 +133,16 @@ struct FamilyCase {
 
 std::vector<FamilyCase> Families() {
   return {
-      {QueueKey("n"), true, [](std::string_view k) { return DecodeQueueKey(k).status(); }},
       {ReservationKey("n"), true,
        [](std::string_view k) { return DecodeReservationKey(k).status(); }},
       {BodyKey(1, 2), false, [](std::string_view k) { return DecodeBodyKey(k).status(); }},
-      {ProgressKey(1, 2), false, [](std::string_view k) { return DecodeProgressKey(k).status(); }},
+      {ProgressKey(1, 2), false,
+       [](std::string_view k) { return DecodeSequenceKey(Family::kProgress, k).status(); }},
       {ScheduleKey(1, 2, 3), false,
        [](std::string_view k) { return DecodeScheduleKey(k).status(); }},
-      {NameKey(1, "n"), true, [](std::string_view k) { return DecodeNameKey(k).status(); }},
       {ExpiryKey(1, 2, "n"), true, [](std::string_view k) { return DecodeExpiryKey(k).status(); }},
-      {CountersKey(1), false, [](std::string_view k) { return DecodeCountersKey(k).status(); }},
+      {CountersKey(1), false,
+       [](std::string_view k) { return DecodeIncarnationKey(Family::kCounters, k).status(); }},
   };
 }
 
@@ -223,15 +218,6 @@ TEST(Keys, FamilyRangeHoldsTheFamilyAlone) {
   EXPECT_FALSE(Contains(range, CountersKey(0)));
 }
 
-TEST(Keys, ScheduleRangeStartsAtItsBoundAndEndsBeforeItsTime) {
-  const KeyRange range = ScheduleRange(7, -5, 3, 100);
-  EXPECT_FALSE(Contains(range, ScheduleKey(7, -5, 2)));
-  EXPECT_TRUE(Contains(range, ScheduleKey(7, -5, 3)));
-  EXPECT_TRUE(Contains(range, ScheduleKey(7, 99, kU64Max)));
-  EXPECT_FALSE(Contains(range, ScheduleKey(7, 100, 0)));
-  EXPECT_FALSE(Contains(range, ScheduleKey(8, 0, 0)));
-}
-
 TEST(Keys, BodyRangeStartsAtItsSequenceAndStaysInTheIncarnation) {
   const KeyRange range = BodyRange(7, 3);
   EXPECT_FALSE(Contains(range, BodyKey(7, 2)));
@@ -246,13 +232,6 @@ TEST(Keys, ExpiryRangeOrdersByTimeOverAllIncarnations) {
   EXPECT_TRUE(Contains(range, ExpiryKey(-1, 0, "a")));
   EXPECT_TRUE(Contains(range, ExpiryKey(99, kU64Max, "z")));
   EXPECT_FALSE(Contains(range, ExpiryKey(100, 0, "a")));
-}
-
-TEST(Keys, QueueRangeHoldsTheQueuesOfOneLocation) {
-  const KeyRange range = QueueRange("projects/p/locations/l/queues/");
-  EXPECT_TRUE(Contains(range, QueueKey("projects/p/locations/l/queues/a")));
-  EXPECT_FALSE(Contains(range, QueueKey("projects/p/locations/l2/queues/a")));
-  EXPECT_FALSE(Contains(range, ReservationKey("projects/p/locations/l/queues/a")));
 }
 
 }  // namespace
