@@ -3,10 +3,11 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <charconv>
 #include <cstdint>
 #include <cstring>
+
+#include "base/text.h"
 
 namespace sluice::admin {
 namespace {
@@ -49,17 +50,16 @@ std::optional<std::uint32_t> TakeHexEscape(std::string_view* text) {
   return code;
 }
 
-/// Removes the first UTF-8 character from `text`, which is not empty. Invalid bytes are tolerated.
+/// Removes the first UTF-8 character from `text`, which is not empty. An invalid byte counts as
+/// one character.
 std::uint32_t TakeCharacter(std::string_view* text) {
   const auto lead = static_cast<unsigned char>(text->front());
-  text->remove_prefix(1);
-  const int length = std::countl_one(lead);
-  if (length < 2 || length > 4) return lead;
-  std::uint32_t code = lead & (0x7FU >> length);
-  for (int i = 1; i < length && !text->empty() && (text->front() & 0xC0) == 0x80; ++i) {
-    code = (code << 6) | (static_cast<unsigned char>(text->front()) & 0x3FU);
-    text->remove_prefix(1);
+  const std::size_t length = lead < 0x80 ? 1 : std::max<std::size_t>(Utf8Length(*text), 1);
+  std::uint32_t code = length == 1 ? lead : lead & (0x7FU >> length);
+  for (const char next : text->substr(1, length - 1)) {
+    code = (code << 6) | (static_cast<unsigned char>(next) & 0x3FU);
   }
+  text->remove_prefix(length);
   return code;
 }
 
