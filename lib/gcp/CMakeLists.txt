@@ -13,7 +13,7 @@ sluice_library(sluice_gcp_credentials
     src/credentials/json_request.cc src/credentials/metadata_server.cc
     src/credentials/program_runner.cc src/credentials/service_account.cc
     src/credentials/stored_subject_token.cc src/credentials/token_cache.cc
-  DEPS sluice_base sluice_env sluice_net_http_client sluice_rs256 nlohmann_json::nlohmann_json
+  DEPS sluice_base sluice_env sluice_hmac sluice_net_http_client sluice_rs256 nlohmann_json::nlohmann_json
        OpenSSL::Crypto absl::flat_hash_map)
 target_include_directories(sluice_gcp_credentials PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>")
 

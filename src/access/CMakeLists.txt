@@ -5,7 +5,7 @@ sluice_library(sluice_access
   SOURCES
     act_as.cc authenticator.cc identity.cc key_set.cc policy.cc resource_pattern.cc roles.cc
     token_table.cc web_token.cc
-  DEPS sluice_rs256 sluice_base sluice_env nlohmann_json::nlohmann_json OpenSSL::Crypto
+  DEPS sluice_hmac sluice_rs256 sluice_base sluice_env nlohmann_json::nlohmann_json OpenSSL::Crypto
        absl::flat_hash_map absl::hash absl::strings absl::time)
 
 sluice_test(access_test

@@ -1,23 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "access/token_table.h"
 
-#include <openssl/evp.h>
-#include <openssl/sha.h>
-
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
 #include "base/rs256.h"
+#include "base/sha256.h"
 #include "base/text_encoding.h"
 
 namespace sluice::access {
 namespace {
 
 constexpr std::string_view kPrefix = "sluice_";  // for scanners that look for leaked secrets
-constexpr std::size_t kHashDigits = std::size_t{2} * SHA256_DIGEST_LENGTH;
+constexpr std::size_t kHashDigits = 2 * kSha256Bytes;
 constexpr std::string_view kSpaces = " \t\r";
 
 bool IsHash(std::string_view text) {
@@ -47,14 +44,7 @@ StatusOr<std::pair<std::string, Identity>> ParseLine(std::string_view line) {
 
 }  // namespace
 
-std::string TokenHash(std::string_view token) {
-  std::array<char, SHA256_DIGEST_LENGTH> digest{};
-  std::size_t size = 0;
-  SLUICE_CHECK(EVP_Q_digest(nullptr, "SHA256", nullptr, token.data(), token.size(),
-                            reinterpret_cast<unsigned char*>(digest.data()), &size) == 1,
-               "OpenSSL has SHA-256");
-  return absl::BytesToHexString(absl::string_view(digest.data(), digest.size()));
-}
+std::string TokenHash(std::string_view token) { return Sha256Hex(token); }
 
 StatusOr<NewToken> MakeToken(std::string_view name, const std::vector<std::string>& groups,
                              const std::array<char, kTokenRandomBytes>& random) {

@@ -15,7 +15,7 @@ sluice_library(sluice_api_pubsub
     pubsub/ack_id_sealer.cc pubsub/fields.cc pubsub/message_codec.cc pubsub/schema_cache.cc
     pubsub/schema_codec.cc pubsub/subscription_codec.cc pubsub/topic_codec.cc
     pubsub/inactive_settings.cc pubsub/received_wire.cc pubsub/strict_rules.cc
-  DEPS sluice_api sluice_schemas sluice_core sluice_env sluice_proto_pubsub_messages OpenSSL::Crypto)
+  DEPS sluice_api sluice_schemas sluice_core sluice_env sluice_hmac sluice_proto_pubsub_messages OpenSSL::Crypto)
 
 sluice_test(api_test
   SOURCES

@@ -9,8 +9,8 @@ sluice_library(sluice_base
 # Apart, since most of what uses base needs no OpenSSL.
 find_package(OpenSSL REQUIRED GLOBAL)
 sluice_library(sluice_rs256 SOURCES rs256.cc DEPS sluice_base OpenSSL::Crypto)
-sluice_library(sluice_hmac SOURCES hmac.cc DEPS sluice_base OpenSSL::Crypto)
-sluice_package_libraries(sluice_base sluice_rs256)
+sluice_library(sluice_hmac SOURCES hmac.cc sha256.cc DEPS sluice_base OpenSSL::Crypto)
+sluice_package_libraries(sluice_base sluice_hmac sluice_rs256)
 sluice_package_headers("${PROJECT_SOURCE_DIR}/src")
 
 sluice_test(base_test

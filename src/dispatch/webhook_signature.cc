@@ -1,24 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "dispatch/webhook_signature.h"
 
-#include <array>
-
 #include "absl/strings/escaping.h"
 #include "base/hmac.h"
+#include "base/sha256.h"
 #include "base/sluice_headers.h"
 
 namespace sluice::dispatch {
 
 std::string DefaultWebhookId(std::string_view queue, const core::TaskOrigin& task) {
   constexpr std::size_t kIdBytes = 16;
-  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   const std::string text =
       fmt::format("{}/tasks/{} {}", queue, task.task_id, ToMicros(task.create_time));
-  std::array<char, EVP_MAX_MD_SIZE> digest{};
-  SLUICE_CHECK(EVP_Digest(text.data(), text.size(), reinterpret_cast<unsigned char*>(digest.data()),
-                          nullptr, kSha256, nullptr) == 1,
-               "OpenSSL has SHA-256");
-  return "msg_" + absl::BytesToHexString({digest.data(), kIdBytes});
+  return "msg_" + Sha256Hex(text).substr(0, 2 * kIdBytes);
 }
 
 Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secrets, Time now,

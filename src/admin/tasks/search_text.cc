@@ -1,12 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/tasks/search_text.h"
 
-#include <openssl/sha.h>
-
 #include <algorithm>
-#include <array>
 
-#include "absl/strings/escaping.h"
+#include "base/sha256.h"
 #include "base/sluice_headers.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/lifecycle/copies.h"
@@ -47,12 +44,7 @@ Status CheckSearchText(std::string_view field, std::string_view text) {
                          text.size(), kSearchTextBytesMax);
 }
 
-std::string HashedTaskId(std::string_view text) {
-  std::array<char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-         reinterpret_cast<unsigned char*>(digest.data()));
-  return absl::BytesToHexString({digest.data(), digest.size()});
-}
+std::string HashedTaskId(std::string_view text) { return Sha256Hex(text); }
 
 SearchedParts SearchedParts::Of(const core::TaskBody& task) {
   SearchedParts parts{.task_id = task.task_id,

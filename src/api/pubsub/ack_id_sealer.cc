@@ -3,13 +3,13 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
-#include <openssl/sha.h>
 
 #include <bit>
 #include <cstring>
 #include <memory>
 
 #include "base/codec.h"
+#include "base/sha256.h"
 
 namespace sluice::api {
 namespace {
@@ -94,9 +94,7 @@ const AckIdSealer::Key& AckIdSealer::DerivedKey() const {
   std::call_once(is_derived_, [this] {
     std::string text = "sluice acknowledgement ids";
     ByteWriter(&text).U64(read_key_());
-    std::array<unsigned char, SHA256_DIGEST_LENGTH> digest;
-    SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest.data());
-    std::memcpy(key_.data(), digest.data(), key_.size());
+    std::memcpy(key_.data(), Sha256(text).data(), key_.size());
   });
   return key_;
 }

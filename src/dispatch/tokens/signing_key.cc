@@ -7,14 +7,13 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
-#include <openssl/sha.h>
 #include <openssl/x509.h>
 
-#include <array>
 #include <utility>
 #include <vector>
 
 #include "base/rs256.h"
+#include "base/sha256.h"
 #include "net/tls_context.h"
 
 namespace sluice::dispatch {
@@ -37,10 +36,7 @@ std::string NumberOf(EVP_PKEY* key, const char* name) {
 std::string Thumbprint(const PublicKey& key) {
   const std::string json =
       fmt::format(R"({{"e":"{}","kty":"RSA","n":"{}"}})", key.exponent, key.modulus);
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  std::size_t size = 0;
-  EVP_Q_digest(nullptr, "SHA256", nullptr, json.data(), json.size(), digest.data(), &size);
-  return Base64Url(std::string(digest.begin(), digest.end()));
+  return Base64Url(Sha256(json));
 }
 
 std::string TextOf(BIO* memory) {

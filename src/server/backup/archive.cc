@@ -7,6 +7,7 @@
 #include <map>
 #include <utility>
 
+#include "base/sha256.h"
 #include "base/status.h"
 #include "engine/records/cluster_records.h"
 #include "env/thread_pool.h"

@@ -107,15 +107,6 @@ Status ErrorOfResponse(long http_status, std::string_view reason) {
                                             : absl::UnknownError(text);
 }
 
-std::string Sha256Hex(std::string_view bytes) {
-  std::string digest(32, '\0');
-  const int is_done =
-      EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(digest.data()),
-                 nullptr, EVP_sha256(), nullptr);
-  SLUICE_CHECK(is_done == 1, "OpenSSL computes SHA-256");
-  return absl::BytesToHexString(digest);
-}
-
 std::string Md5Base64(std::string_view bytes) {
   std::string digest(16, '\0');
   const int is_done =

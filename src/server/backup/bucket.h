@@ -88,8 +88,6 @@ StatusOr<std::string> WithRetries(const BucketOptions& options,
 /// Converts a failed HTTP response into an error, by the rules that S3 and Cloud Storage share.
 [[nodiscard]] Status ErrorOfResponse(long http_status, std::string_view reason);
 
-/// Returns the digest in lower-case hexadecimal.
-[[nodiscard]] std::string Sha256Hex(std::string_view bytes);
 /// Returns the value for the Content-MD5 header, or an empty string if OpenSSL is configured to
 /// refuse MD5.
 [[nodiscard]] std::string Md5Base64(std::string_view bytes);

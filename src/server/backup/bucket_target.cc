@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/sha256.h"
 #include "server/backup/archive.h"
 #include "server/backup/bucket_pruner.h"
 #include "server/backup/generation.h"

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "base/nesting.h"
+#include "base/sha256.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "base/value_text.h"

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/sha256.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "env/posix/file_system.h"

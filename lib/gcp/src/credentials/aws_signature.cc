@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "aws_signature.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-
 #include <algorithm>
-#include <array>
 #include <string_view>
 #include <vector>
 
@@ -13,39 +9,16 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/hmac.h"
+#include "base/sha256.h"
 #include "base/text.h"
 #include "sluice/status.h"
 
 namespace sluice::gcp {
 namespace {
 
-constexpr std::size_t kSha256Bytes = 32;
 constexpr std::string_view kRequestType = "aws4_request";
 constexpr const char* kAlgorithm = "AWS4-HMAC-SHA256";
-
-const unsigned char* Bytes(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-std::string HashBytes(const std::array<unsigned char, kSha256Bytes>& hash) {
-  return {hash.begin(), hash.end()};
-}
-
-std::string Sha256Hex(std::string_view text) {
-  std::array<unsigned char, kSha256Bytes> hash{};
-  SLUICE_CHECK(
-      EVP_Digest(text.data(), text.size(), hash.data(), nullptr, EVP_sha256(), nullptr) == 1,
-      "OpenSSL has SHA-256");
-  return absl::BytesToHexString(HashBytes(hash));
-}
-
-std::string Hmac(std::string_view key, std::string_view text) {
-  std::array<unsigned char, kSha256Bytes> hash{};
-  SLUICE_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Bytes(text),
-                    text.size(), hash.data(), nullptr) != nullptr,
-               "OpenSSL has HMAC with SHA-256");
-  return HashBytes(hash);
-}
 
 std::string Encoded(std::string_view text) {
   std::string out;
@@ -97,14 +70,15 @@ std::map<std::string, std::string> SignAwsRequest(const AwsRequest& request,
   const std::string scope = fmt::format("{}/{}/{}/{}", day, region, service, kRequestType);
   const std::string to_sign =
       absl::StrJoin({std::string(kAlgorithm), time, scope, Sha256Hex(canonical)}, "\n");
+  Hmac hmac;
   std::string key = "AWS4" + keys.secret;
   for (const std::string_view part :
        {std::string_view(day), std::string_view(region), std::string_view(service), kRequestType}) {
-    key = Hmac(key, part);
+    key = hmac.Of(key, {part});
   }
   headers["Authorization"] =
       fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", kAlgorithm, keys.id, scope,
-                  signed_names, absl::BytesToHexString(Hmac(key, to_sign)));
+                  signed_names, absl::BytesToHexString(hmac.Of(key, {to_sign})));
   return headers;
 }
 
