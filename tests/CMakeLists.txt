@@ -229,6 +229,7 @@ endforeach()
 sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800)
 sluice_pytest(disposable_disk admin/disposable_disk_test.py LABELS server TIMEOUT 600)
 sluice_pytest(damage crash/damage_test.py LABELS server)
+sluice_pytest(refused_start crash/refused_start_test.py LABELS server)
 sluice_pytest(released_buckets released/bucket_test.py LABELS server)
 sluice_pytest(work_queue_cloud workqueue/cloud_test.py LABELS libraries PROGRAMS workqueue_cloud_server)
 sluice_pytest(work_queue_kill_rounds_cloud workqueue/kill_test.py -k cloud

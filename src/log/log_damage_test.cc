@@ -144,7 +144,7 @@ TEST(LogDamage, TheMessageNamesPositionLossProofAndWaysToContinue) {
                                  " up to position " + position));
   EXPECT_THAT(message,
               HasSubstr("intact frame at position " + std::to_string(log.frames[2].position)));
-  EXPECT_THAT(message, HasSubstr("restore the last backup"));
+  EXPECT_THAT(message, HasSubstr("0000000001.log is damaged"));
   EXPECT_THAT(message, HasSubstr("--accept-log-loss " + position));
 }
 
@@ -286,7 +286,7 @@ TEST(LogDamage, ForeignAndRenamedSegmentsAreRefused) {
   files["0000000003.log"] = log.files.at(std::string(kSecond));
   const Status status = OpenLog(*DiskWith(files), kBeginning, log.options).status;
   EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
-  EXPECT_THAT(std::string(Message(status)), HasSubstr("holds segment 2"));
+  EXPECT_THAT(std::string(Message(status)), HasSubstr("renamed or copied from 0000000002.log"));
 }
 
 TEST(LogDamage, AnUnknownFormatVersionIsRefusedNotRepaired) {
@@ -354,7 +354,7 @@ TEST(LogDamage, AnIntactFrameThatNamesTheWrongPredecessorIsRefused) {
   const Status status = OpenLog(*DiskWith(files), kBeginning, log.options).status;
   ASSERT_EQ(status.code(), absl::StatusCode::kDataLoss) << status;
   EXPECT_THAT(std::string(Message(status)),
-              HasSubstr("names position " + std::to_string(log.frames[2].position)));
+              HasSubstr("after a frame at position " + std::to_string(log.frames[2].position)));
 }
 
 TEST(LogDamage, AnIncompleteFrameProvesTheDamagedOneBeforeIt) {

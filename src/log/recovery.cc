@@ -15,10 +15,12 @@ StatusOr<RecoveredLog> Recovery::Run(const FrameVisitor& replay) {
   SLUICE_RETURN_IF_ERROR(ListSegments());
   if (found_.empty()) {
     if (applied_ != kBeginning) {
-      return UnrecoverableLoss(
-          fmt::format("the folder holds no segment, but the store has applied frames up to "
-                      "position {}; is it the right folder?",
-                      applied_));
+      return DataLoss(
+          "the log files in {} are missing. They hold all messages and the newest changes to "
+          "tasks. "
+          "Put them back if you still have them. Details: the store has applied frames up to "
+          "position {}",
+          dir_, applied_);
     }
     return RecoveredLog{.log_id = options_.new_log_id};
   }
@@ -65,20 +67,30 @@ Status Recovery::CheckHeader(Found& found) {
     second = DecodeSegmentHeader(view.substr(kSegmentHeaderCopyOffset));
   }
   if (!first.has_value() && !second.has_value()) {
-    return UnrecoverableLoss(
-        fmt::format("{}: neither copy of the segment's header can be read", path));
+    return DataLoss(
+        "the log file {} is damaged at its beginning, so the messages and changes in it cannot be "
+        "read. To give them up, move the file out of its folder. Details: neither copy of its "
+        "header can be read",
+        path);
   }
   const SegmentHeader header = first.has_value() ? *first : *second;
   if (header.version != kFormatVersion) {
-    return FailedPrecondition("{} has log format version {}, this build knows version {}", path,
-                              header.version, kFormatVersion);
+    return FailedPrecondition(
+        "the log file {} was written by a newer version of Sluice, so start that version instead. "
+        "Details: it has log format version {}, this build knows version {}",
+        path, header.version, kFormatVersion);
   }
   if (header.segment != found.number) {
-    return UnrecoverableLoss(
-        fmt::format("{} holds segment {}; was it renamed?", path, header.segment));
+    return DataLoss(
+        "the log file {} was renamed or copied from {}. Give it that name again, or remove it if "
+        "it is only a copy",
+        path, SegmentFileName(header.segment));
   }
   if (header.log_id != log_id_.value_or(header.log_id)) {
-    return UnrecoverableLoss(fmt::format("{} belongs to another log", path));
+    return DataLoss(
+        "the log files {} and {} come from different data directories. Replace the one that does "
+        "not belong here with this server's own file",
+        PathOf(found_.front().number), path);
   }
   log_id_ = header.log_id;
   found.bytes_declared = header.bytes;
@@ -95,12 +107,13 @@ Status Recovery::CheckOlderSegments() {
     Found& older = found_[i - 1];
     older.last = PositionOf(found_[i].number, 0);  // at or after its last frame
     const Location location{i, kSegmentHeaderBytes};
+    const Position at = PositionAt(location);
     SLUICE_ASSIGN_OR_RETURN(const std::optional<FoundFrame> first, ReadFrame(location));
     if (!first.has_value()) {
       if (i == start_) continue;  // the scan begins here and checks it
-      const std::string what = "the first frame of the segment is damaged";
-      if (!IsAccepted(PositionAt(location))) return Loss(PositionAt(location), what);
-      Warn(fmt::format("{}: {}, discarded as requested", PathOf(found_[i].number), what));
+      const Damage damage{DamagedFile(at), "the first frame of the segment is damaged"};
+      if (!IsAccepted(at)) return Loss(at, damage);
+      WarnOfLoss(at, damage);
       continue;
     }
     const Position previous = first->header.previous;
@@ -116,11 +129,13 @@ Status Recovery::CheckOlderSegments() {
       continue;  // reclaimed
     SLUICE_ASSIGN_OR_RETURN(const bool is_known, EndsInLostMark(i - 1));
     if (is_known) continue;
-    const std::string what = fmt::format(
-        "the segments between {} and {} are missing, which held frames up to position {}",
-        older.number, found_[i].number, previous);
-    if (!IsAccepted(PositionAt(location))) return Loss(PositionAt(location), what);
-    Warn(fmt::format("{}: {}, discarded as requested", dir_, what));
+    const Damage damage{
+        fmt::format("a log file is missing between {} and {}. It may hold messages that are "
+                    "still needed",
+                    PathOf(older.number), SegmentFileName(found_[i].number)),
+        fmt::format("the missing frames reach to position {}", previous)};
+    if (!IsAccepted(at)) return Loss(at, damage);
+    WarnOfLoss(at, damage);
     report_->lost.push_back({PositionOf(older.number + 1, 0), PositionOf(found_[i].number, 0)});
   }
   return absl::OkStatus();
@@ -183,16 +198,34 @@ bool Recovery::IsAccepted(Position lost) const {
   return std::find(accepted.begin(), accepted.end(), lost) != accepted.end();
 }
 
-Status Recovery::Loss(Position at, const std::string& what) const {
-  return DataLoss(
-      "log {}, offset {}: {}. To go on, restore the last backup; or start with "
-      "--accept-log-loss {} to discard what is named here and keep everything else",
-      PathOf(SegmentOf(at)), OffsetOf(at), what, at);
+std::string Recovery::DamagedFile(Position at) const {
+  return fmt::format("the log file {} is damaged. {}", PathOf(SegmentOf(at)), kLossEffect);
 }
 
-Status Recovery::UnrecoverableLoss(const std::string& what) const {
-  return DataLoss("log {}: {}. To go on, put the right files back or restore the last backup", dir_,
-                  what);
+std::string Recovery::MissingBeginning(Position oldest) const {
+  const std::string path = PathOf(SegmentOf(oldest));
+  if (applied_ == kBeginning) {
+    return fmt::format(
+        "the store beside {} is missing or empty, or the first log files are missing. Everything "
+        "that was created before {} is gone, which may be nearly all of your data",
+        dir_, path);
+  }
+  return fmt::format(
+      "the log file before {} is missing, or the store was replaced by an older copy. All changes "
+      "in between are gone, so tasks or messages may be missing, and finished work may be repeated",
+      path);
+}
+
+Status Recovery::Loss(Position at, const Damage& damage) const {
+  return DataLoss(
+      "{}. To give up what is lost and keep the rest, add --accept-log-loss {} for one start. "
+      "Details: {}, offset {}: {}",
+      damage.summary, at, PathOf(SegmentOf(at)), OffsetOf(at), damage.details);
+}
+
+void Recovery::WarnOfLoss(Position at, const Damage& damage) {
+  Warn(fmt::format("{}. The server has discarded what is lost. Details: {}, offset {}: {}",
+                   damage.summary, PathOf(SegmentOf(at)), OffsetOf(at), damage.details));
 }
 
 }  // namespace sluice::log

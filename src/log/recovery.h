@@ -29,6 +29,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "env/file_system.h"
@@ -95,6 +96,14 @@ class Recovery {
     Position previous = kBeginning;
     Position synced = kBeginning;  // of kLost: the frame at which the log continues
   };
+  static constexpr std::string_view kLossEffect =
+      "Some saved changes cannot be read, so tasks or messages may be missing, and finished work "
+      "may be repeated";
+  /// Describes lost frames to an operator.
+  struct Damage {
+    std::string summary;  // which file is damaged, and what that means for the data
+    std::string details;  // the evidence, in frames and positions
+  };
 
   // 1. Lists the files and checks their headers. (recovery.cc)
   Status ListSegments();
@@ -115,10 +124,10 @@ class Recovery {
   /// The last location in [from, to) with a byte that is not zero.
   StatusOr<std::optional<Location>> LastGarbage(Location from, Location to);
   StatusOr<std::string> ProofOfTornFrame(Location tear, Location garbage_end);
-  void GiveUp(Location location, std::uint64_t end, Position resume, const std::string& what);
+  void GiveUp(Location location, std::uint64_t end, Position resume, const Damage& damage);
   /// Adds to the report that the frames from `from` up to the next intact one are lost.
   void RecordLossFrom(Position from);
-  void EndBelowApplied(Location location, const std::string& what);
+  void EndBelowApplied(Location location, const Damage& damage);
   Status CutAt(Location location);
 
   // 3. Repairs the end of the log on disk. 4. Replays the frames. (recovery_repair.cc)
@@ -139,9 +148,13 @@ class Recovery {
   [[nodiscard]] Location EndOfLog() const;
   [[nodiscard]] std::string PathOf(std::uint32_t number) const;
   [[nodiscard]] bool IsAccepted(Position lost) const;
-  /// DATA_LOSS with a message that names position, loss and ways to continue.
-  [[nodiscard]] Status Loss(Position at, const std::string& what) const;
-  [[nodiscard]] Status UnrecoverableLoss(const std::string& what) const;
+  /// The summary for unreadable frames in the segment that contains `at`.
+  [[nodiscard]] std::string DamagedFile(Position at) const;
+  /// The summary for a log that lacks frames between the applied position and its oldest frame.
+  [[nodiscard]] std::string MissingBeginning(Position oldest) const;
+  /// DATA_LOSS with a message that tells the operator how to accept the loss.
+  [[nodiscard]] Status Loss(Position at, const Damage& damage) const;
+  void WarnOfLoss(Position at, const Damage& damage);
   void Warn(std::string text) { report_->warnings.push_back(std::move(text)); }
 
   env::FileSystem& fs_;

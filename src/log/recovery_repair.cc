@@ -23,8 +23,9 @@ Status Recovery::Repair() {
   return fs_.SyncDirectory(dir_);
 }
 
-/// Writes the frames again that no later frame proves to be on disk: the last one, or under kOs all
-/// since the last sync to disk. Earlier segments were synced before the writer left them.
+/// Rewrites and syncs the frames that may exist only in the page cache. That is the last frame, or
+/// with Durability::kOs, every frame since the last sync. Earlier segments need no rewrite, because
+/// the writer synced them before it left them.
 Status Recovery::RewriteTail() {
   if (!first_.has_value()) return absl::OkStatus();
   SLUICE_ASSIGN_OR_RETURN(SegmentReader* const reader, ReaderOf(end_.index));
@@ -57,8 +58,8 @@ Status Recovery::WriteMarks() {
   return absl::OkStatus();
 }
 
-/// Needed only if the mark is damaged later: a search for frames must not find the rest of a torn
-/// one.
+/// Overwrites the rest of each torn frame with zeros. Its mark already hides these bytes, but if
+/// the mark is damaged later, recovery will search them and must not mistake them for a frame.
 Status Recovery::ZeroTornBytes() {
   for (const Mark& mark : marks_) {
     if (mark.kind != FrameKind::kTorn) continue;
@@ -70,9 +71,9 @@ Status Recovery::ZeroTornBytes() {
   return absl::OkStatus();
 }
 
-/// Removes segments after the last one that contain parts of a cut frame. Those with only zeros
-/// stay as prepared segments; they are after the applied position, since the scan began at or after
-/// it.
+/// Looks at the segments after the end of the log. It removes a segment that contains parts of a
+/// cut frame, and keeps a segment with only zeros for the writer. Such a segment is safe to use: it
+/// lies after the applied position, since the scan began at or after that position.
 Status Recovery::RemoveUselessSegments() {
   for (std::size_t i = end_.index + 1; i < found_.size(); ++i) {
     Found& found = found_[i];

@@ -52,21 +52,24 @@ Status Recovery::Scan() {
 Status Recovery::TakeFrame(const FoundFrame& frame) {
   const FrameHeader& header = frame.header;
   const Position position = header.position;
-  std::string broken;
+  std::optional<Damage> broken;
   if (resume_ != kBeginning && position >= resume_ && header.previous < resume_) {
     last_ = header.previous;  // its predecessors are lost
   } else if (!first_.has_value() && header.previous > applied_) {
-    broken = fmt::format(
-        "this is the oldest frame of the log, but the store has applied only position {} of the "
-        "frames before it, which reach to position {}",
-        applied_, header.previous);
+    broken =
+        Damage{MissingBeginning(position),
+               fmt::format("this is the oldest frame of the log, but the store has applied only "
+                           "position {} of the frames before it, which reach to position {}",
+                           applied_, header.previous)};
   } else if (last_.has_value() && header.kind != FrameKind::kLost && header.previous != *last_) {
-    broken = fmt::format("the frame names position {} as the one before it, but that is {}",
-                         header.previous, *last_);
+    broken = Damage{DamagedFile(position),
+                    fmt::format("this frame was written after a frame at position {}, but in the "
+                                "log it follows position {}",
+                                header.previous, *last_)};
   }
-  if (!broken.empty()) {
-    if (!IsAccepted(position)) return Loss(position, broken);
-    Warn(fmt::format("log position {}: {}; discarded as requested", position, broken));
+  if (broken.has_value()) {
+    if (!IsAccepted(position)) return Loss(position, *broken);
+    WarnOfLoss(position, *broken);
     RecordLossFrom(last_.value_or(applied_) + 1);
   }
   if (!report_->lost.empty()) {
@@ -94,8 +97,8 @@ Status Recovery::TakeFrame(const FoundFrame& frame) {
       is_sealed_ = false;
       resume_ = header.synced;
       RecordLossFrom(position);
-      Warn(fmt::format("log position {}: {} bytes were discarded at an earlier start", position,
-                       header.payload_bytes));
+      Warn(fmt::format("{}, offset {}: {} damaged bytes were discarded at an earlier start",
+                       PathOf(found.number), frame.location.offset, header.payload_bytes));
       // Written again, since it may exist only in the page cache: as older frames follow it, it is
       // not among the last frames.
       marks_.push_back(
@@ -133,10 +136,15 @@ Status Recovery::HandleGap(Location location, const FoundFrame& next, bool* is_c
   }
 
   SLUICE_ASSIGN_OR_RETURN(const bool is_proven, IsProvenAfter(next, at));
-  const std::string what = fmt::format(
-      "a frame that had been written to disk is damaged or missing, as the intact frame at "
-      "position {} proves; lost are the frames after position {} up to position {}",
-      next.header.position, last_.value_or(applied_), next.header.previous);
+  Damage what{DamagedFile(at),
+              fmt::format("the frames after position {} up to position {} are unreadable, and the "
+                          "intact frame at position {} proves that they had been written to disk",
+                          last_.value_or(applied_), next.header.previous, next.header.position)};
+  if (const std::uint32_t following = SegmentOf(at) + 1;
+      location.index < next.location.index && found_[location.index + 1].number != following &&
+      SegmentOf(next.header.previous) >= following) {
+    what.summary = fmt::format("the log file {} is missing. {}", PathOf(following), kLossEffect);
+  }
   if (is_proven && !IsAccepted(at)) return Loss(at, what);
   if (!is_proven) {
     // Written without waiting for syncs (Durability::kOs): a power failure may lose one frame and
@@ -148,7 +156,7 @@ Status Recovery::HandleGap(Location location, const FoundFrame& next, bool* is_c
     *is_cut = true;
     if (applied_ < at) return CutAt(location);
     if (options_.has_all_applied) return Loss(at, what);
-    EndBelowApplied(location, report_->cut_reason);
+    EndBelowApplied(location, {what.summary, "these writes had not been synced to disk"});
     return absl::OkStatus();
   }
   const bool is_same = location.index == next.location.index;
@@ -179,27 +187,27 @@ Status Recovery::HandleEnd(Location location) {
   const Position at = PositionAt(location);
   SLUICE_ASSIGN_OR_RETURN(const std::optional<Location> garbage, LastGarbage(location, EndOfLog()));
 
-  std::string lost;
+  Damage lost;
   bool is_expected = false;
   if (applied_ >= at) {
-    lost = fmt::format(
-        "the readable log ends here, but the store has applied frames up to position {}; lost are "
-        "the frames from position {} on, of which the store holds what it applied",
-        applied_, at);
+    lost = {fmt::format("the log file {} is damaged or cut short, or a newer one is missing. {}",
+                        PathOf(SegmentOf(at)), kLossEffect),
+            fmt::format("the readable log ends here, but the store has applied frames up to "
+                        "position {}",
+                        applied_)};
     // Under kOs the store may be ahead after a power failure; its own content is consistent.
     is_expected =
         !options_.has_all_applied && (!is_last_strict_ || options_.durability == Durability::kOs);
   } else if (!first_.has_value() && found_[start_].number > 1) {
-    lost = fmt::format(
-        "no frame of the oldest segment can be read, though older segments are dropped only when "
-        "it has one on disk; lost are the frames from position {} on",
-        at);
+    lost = {fmt::format("the log file before {} is missing, or that file itself is damaged. {}",
+                        PathOf(SegmentOf(at)), kLossEffect),
+            "the oldest segment has no readable frame, but the server deletes the segments before "
+            "it only when it has one"};
   } else if (resume_ != kBeginning) {
-    lost = fmt::format(
-        "an earlier start discarded bytes and continued at position {}, but no frame is there; "
-        "lost "
-        "are the frames from there on",
-        resume_);
+    lost = {DamagedFile(resume_),
+            fmt::format("an earlier start discarded bytes and continued at position {}, but no "
+                        "frame is there",
+                        resume_)};
   } else if (garbage.has_value()) {
     // The torn frame begins here or at the start of the next segment.
     Location tear = location;
@@ -207,8 +215,8 @@ Status Recovery::HandleEnd(Location location) {
         const std::optional<Location> here,
         LastGarbage(location, Location{location.index, found_[location.index].bytes}));
     if (!here.has_value()) tear = Location{garbage->index, kSegmentHeaderBytes};
-    SLUICE_ASSIGN_OR_RETURN(lost, ProofOfTornFrame(tear, *garbage));
-    if (lost.empty()) {
+    SLUICE_ASSIGN_OR_RETURN(lost.details, ProofOfTornFrame(tear, *garbage));
+    if (lost.details.empty()) {
       report_->cut_reason = fmt::format(
           "log {}, offset {}: the last write was not completed, so it was never acknowledged",
           PathOf(found_[tear.index].number), tear.offset);
@@ -216,6 +224,7 @@ Status Recovery::HandleEnd(Location location) {
     }
     if (tear != location) jumps_[at] = tear;
     location = tear;
+    lost.summary = DamagedFile(PositionAt(tear));
   } else {
     return absl::OkStatus();
   }
@@ -251,11 +260,9 @@ void Recovery::RecordLossFrom(Position from) {
   report_->lost.push_back({from, std::numeric_limits<Position>::max()});
 }
 
-void Recovery::GiveUp(Location location, std::uint64_t end, Position resume,
-                      const std::string& what) {
+void Recovery::GiveUp(Location location, std::uint64_t end, Position resume, const Damage& damage) {
   const Position at = PositionAt(location);
-  Warn(fmt::format("log {}, offset {}: {}; discarded", PathOf(SegmentOf(at)), location.offset,
-                   what));
+  WarnOfLoss(at, damage);
   RecordLossFrom(at);
   if (end - location.offset >= kFrameHeaderBytes) {
     marks_.push_back(Mark{FrameKind::kLost, location, end, last_.value_or(kBeginning), resume});
@@ -268,8 +275,8 @@ void Recovery::GiveUp(Location location, std::uint64_t end, Position resume,
 
 /// Ends the log at `location`, although the store has applied later positions. The next frame needs
 /// a position after those, so it goes into a new segment.
-void Recovery::EndBelowApplied(Location location, const std::string& what) {
-  GiveUp(location, found_[location.index].bytes, kBeginning, what);
+void Recovery::EndBelowApplied(Location location, const Damage& damage) {
+  GiveUp(location, found_[location.index].bytes, kBeginning, damage);
   end_ = location;
   needs_new_segment_ = true;
 }
@@ -296,10 +303,11 @@ Status Recovery::CutAt(Location location) {
 Status Recovery::CheckAppliedIsAFrame() const {
   const bool is_in_range = first_.has_value() && applied_ >= *first_;
   if (!is_in_range || has_applied_ || !report_->lost.empty()) return absl::OkStatus();
-  return UnrecoverableLoss(
-      fmt::format("the store has applied up to position {}, where the log has no frame; store and "
-                  "log do not belong together",
-                  applied_));
+  return DataLoss(
+      "the log in {} and the store beside it do not belong together, so the server cannot tell "
+      "which work is still to do. Use both folders from the same copy of the data. Details: the "
+      "store has applied frames up to position {}, where the log has no frame",
+      dir_, applied_);
 }
 
 StatusOr<std::optional<Recovery::FoundFrame>> Recovery::ReadFrame(Location location) {

@@ -65,12 +65,21 @@ bool NoteDamage(Context& context, const Status& error) {
   return true;
 }
 
+/// Without the file CURRENT, RocksDB would create an empty store and then delete the old tables.
+Status CheckCurrentExists(const env::FileSystem& files, const std::string& dir) {
+  const std::vector<std::string> names = files.List(dir).value_or(std::vector<std::string>());
+  const auto is_table = [](const std::string& name) { return name.ends_with(".sst"); };
+  if (std::ranges::count(names, "CURRENT") > 0 || std::ranges::none_of(names, is_table)) return {};
+  return DataLoss("store {}: the file CURRENT is missing", dir);
+}
+
 /// Most damage to a store appears only when a block is read, and ends the process. A node then
 /// reads the whole store at its next start, instead of failing in the same way again.
 StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
   store::RocksDbOptions options{.path = context.data->store_dir()};
-  if (!context.options.cluster.is_on()) return store::OpenRocksDb(options);
   env::FileSystem& files = *context.host.files;
+  SLUICE_RETURN_IF_ERROR(CheckCurrentExists(files, options.path));
+  if (!context.options.cluster.is_on()) return store::OpenRocksDb(options);
   const std::string mark = env::JoinPath(options.path, "SUSPECT");
   options.on_damage = [&files, mark] {
     IgnoreError(env::WriteFileAtomically(files, mark, ""), "the damage itself is reported");
@@ -128,9 +137,9 @@ std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
               "it exists only after a crash");
   StatusOr<std::unique_ptr<store::Store>> store = OpenStore(context);
   if (!store.ok() && !NoteDamage(context, store.status())) {
-    return Failure{absl::IsFailedPrecondition(store.status()) ? Failure::Kind::kDataInUse
-                                                              : DataFailure(store.status()).kind,
-                   fmt::format("store {}: {}", data.store_dir(), Message(store.status()))};
+    if (!absl::IsFailedPrecondition(store.status()))
+      return RecoveryFailure(data.path(), store.status());
+    return Failure{Failure::Kind::kDataInUse, std::string(Message(store.status()))};
   }
   auto* engine = context.engine_dependencies = objects.Make<engine::Engine::Dependencies>();
   engine->files = context.host.files;
@@ -385,7 +394,7 @@ std::optional<Failure> OpenEngine(Context& context, PartObjects& objects) {
             ? engine::OpenDetached(engine, TakeEngineDependencies(context), &context.recovery,
                                    std::bind_front(KeepSharedValues, std::cref(context)))
             : engine::Engine::Open(engine, TakeEngineDependencies(context), &context.recovery);
-    if (!opened.ok()) return DataFailure(options.data_dir, opened.status());
+    if (!opened.ok()) return RecoveryFailure(options.data_dir, opened.status());
     context.engine = objects.Own(*std::move(opened));
     if (const Status status = WriteClusterMark(*context.host.files, options.data_dir, {});
         !status.ok()) {

@@ -33,6 +33,26 @@ struct Failure {
   return {DataFailure(status).kind, fmt::format("data in {}: {}", where, Message(status))};
 }
 
+/// Returns the Failure for a single server whose log or store in `dir` could not be opened. For
+/// damage, it adds the remedies that involve a backup.
+[[nodiscard]] inline Failure RecoveryFailure(std::string_view dir, const Status& status) {
+  if (!absl::IsDataLoss(status)) return DataFailure(dir, status);
+  // The log words its errors for an operator, but the store's errors are those of RocksDB.
+  const std::string cause =
+      Message(status).starts_with("store ")
+          ? fmt::format(
+                "a file in {}/store is damaged or missing. That folder holds all queues, "
+                "tasks and subscriptions, and Sluice cannot repair it. Details: {}",
+                dir, Message(status))
+          : std::string(Message(status));
+  return {Failure::Kind::kDataDamaged,
+          fmt::format("{0}\nTo go back to a backup, move everything out of {1} and run `sluice "
+                      "restore SOURCE {1}`. You lose the work that was accepted after that backup. "
+                      "Before you give up any data, read \"When the server refuses to start\" in "
+                      "the manual.",
+                      cause, dir)};
+}
+
 /// Returns the Failure for an unusable file, address or other resource from the settings.
 [[nodiscard]] inline Failure SettingsFailure(const Status& status) {
   const bool is_invalid = absl::IsInvalidArgument(status) || absl::IsFailedPrecondition(status);

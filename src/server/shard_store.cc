@@ -31,10 +31,12 @@ StatusOr<std::optional<shards::ShardState>> ShardStore::Load() const {
   StatusOr<shards::ShardState> state = shards::DecodeState(*text);
   if (state.ok()) return *std::move(state);
   if (node != nullptr) return state.status();
-  return Status(state.status().code(),
-                fmt::format("{}: {}. If you delete this file, the shard will serve again once all "
-                            "shards have confirmed its list",
-                            path, Message(state.status())));
+  return Status(
+      state.status().code(),
+      fmt::format("{} cannot be read. It holds only the list of shards, and no tasks or "
+                  "messages. If you delete this file, the shard will serve again once all "
+                  "shards have confirmed its list. Details: {}",
+                  path, Message(state.status())));
 }
 
 Status ShardStore::Save(const shards::ShardState& state) const {

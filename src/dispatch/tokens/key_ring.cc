@@ -17,8 +17,9 @@ constexpr int kVersion = 1;
 
 Status Damaged(const std::string& path, std::string_view why) {
   return DataLoss(
-      "signing keys {}: {}; remove the file to generate new keys; tokens "
-      "signed with the old ones become invalid",
+      "{} is damaged. It holds only the keys that sign OIDC tokens, and no tasks or messages. Copy "
+      "it from a backup, or delete it so that the server generates new keys. Tokens that were "
+      "signed with the old keys then become invalid. Details: {}",
       path, why);
 }
 
