@@ -113,19 +113,32 @@ Status CheckEmulatorCall(const Context& api, const Request& request, bool is_ava
   return {};
 }
 
-/// For a request whose body names its queue or project, as the guard reads it.
-ResponseAccess ResponseAccessByBody(const Context& api, const Request& request,
-                                    std::string_view field) {
+/// Returns the queue or project that the body names in `field`, as the guard reads it.
+std::string ResourceInBody(const Request& request, std::string_view field) {
   using enum access::RouteRule::Resource;
   const access::RouteRule rule{"", "", {}, field == "project" ? kProject : kBody, field};
-  return ResponseAccessOf(api, request, front::ResourceOfRoute(request, rule));
+  return front::ResourceOfRoute(request, rule);
 }
 
-void ExplainJob(Context& api, const std::string& name, ResponseAccess access,
+// The URL of a push endpoint or a job can contain a secret, and error pages often quote the URL. A
+// caller who may not get the subscription or job therefore sees neither the URL nor the responses.
+
+MessageAccess SubscriptionAccessOf(const Context& api, const Request& request,
+                                   std::string_view resource) {
+  if (!Allows(api, request, "pubsub.subscriptions.get", resource)) return {};
+  return {.responses = ResponseAccessOf(api, request, resource), .may_read_endpoint = true};
+}
+
+void ExplainJob(Context& api, const Request& request, const std::string& name,
                 const Respond& respond) {
+  const bool may_get = Allows(api, request, "cloudscheduler.jobs.get", name);
+  const ResponseAccess access =
+      may_get ? ResponseAccessOf(api, request, name) : ResponseAccess::kDenied;
   SubmitOne<core::Job>(api, engine::JobCommand(engine::GetJob{name, /*needs_warnings=*/true}),
-                       respond, [access, respond](const core::Job& job) {
-                         respond(OkResponse(JobExplanation(job, access)));
+                       respond, [may_get, access, respond](const core::Job& job) {
+                         responses::Job explanation = JobExplanation(job, access);
+                         if (!may_get) explanation.url.reset();
+                         respond(OkResponse(explanation));
                        });
 }
 
@@ -236,12 +249,11 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
   const std::string_view name = PathAfter("/explain/", request);
   const StatusOr<std::string> decoded = DecodeName(name);
   if (!decoded.ok()) return respond(ErrorResponse(decoded.status()));
-  if (JobName::Parse(*decoded).ok())
-    return ExplainJob(api, *decoded, ResponseAccessOf(api, request, *decoded), respond);
+  if (JobName::Parse(*decoded).ok()) return ExplainJob(api, request, *decoded, respond);
   if (MessageExplainer::IsFor(name)) {
     const std::string_view resource = MessageExplainer::ResourceOf(*decoded);
-    const MessageAccess readable{ResponseAccessOf(api, request, resource),
-                                 Allows(api, request, "sluice.messages.peek", resource)};
+    MessageAccess readable = SubscriptionAccessOf(api, request, resource);
+    readable.may_peek = Allows(api, request, "sluice.messages.peek", resource);
     return api.messages.Explain(name, readable, respond);
   }
   const ResponseAccess responses = ResponseAccessOf(api, request, *decoded);
@@ -255,13 +267,15 @@ void GetExplanation(Context& api, const Request& request, const Respond& respond
 }
 
 void GetOverview(Context& api, const Request& request, const Respond& respond) {
-  api.overview.Show(request.body, respond, ResponseAccessByBody(api, request, "project"),
+  const std::string project = ResourceInBody(request, "project");
+  api.overview.Show(request.body, respond, ResponseAccessOf(api, request, project),
+                    SubscriptionAccessOf(api, request, project),
                     /*has_ranks=*/api.parts.shards != nullptr);
 }
 
 void GetTasks(Context& api, const Request& request, const Respond& respond) {
   ListTasks(request.body, *api.parts.engine, *api.parts.worker, respond,
-            ResponseAccessByBody(api, request, "queue"));
+            ResponseAccessOf(api, request, ResourceInBody(request, "queue")));
 }
 
 void PeekMessages(Context& api, const Request& request, const Respond& respond) {
@@ -337,8 +351,9 @@ void AddQueueFault(Context& api, const Request& request, const Respond& respond)
 // --- Waiting, reset and shutdown ---
 
 void WaitUntilIdle(Context& api, const Request& request, net::HttpResponder responder) {
-  api.waits.Begin(request.body, std::move(responder),
-                  ResponseAccessByBody(api, request, "project"));
+  const std::string project = ResourceInBody(request, "project");
+  api.waits.Begin(request.body, std::move(responder), ResponseAccessOf(api, request, project),
+                  SubscriptionAccessOf(api, request, project));
 }
 
 void ResetData(Context& api, const Request& request, const Respond& respond) {

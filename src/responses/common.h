@@ -61,7 +61,8 @@ struct TargetResponse {
   /// The response's Location header.
   std::optional<std::string> location;
   /// Why the response is not shown:
-  /// - PERMISSION: the caller lacks the permission sluice.responses.get.
+  /// - PERMISSION: the caller lacks the permission sluice.responses.get, or may not get the job or
+  ///   subscription.
   /// - PRIVATE_TARGET: the server did not keep it, because the target has a private address and any
   ///   client may read this server.
   std::optional<std::string> withheld;

@@ -89,6 +89,7 @@ struct DeliveryCounts {
 };
 
 struct PushState {
+  /// It is empty if the caller lacks the permission pubsub.subscriptions.get.
   std::string endpoint;
   std::int64_t requests_open = 0;
   std::int64_t requests_allowed = 0;

@@ -70,6 +70,16 @@ struct SubscriptionOverview {
                          next_page_token, unavailable_shards);
 };
 
+/// Tells a test how to go on when the server runs on virtual time.
+struct StoppedClock {
+  /// The advice in words.
+  std::string text;
+  /// How far to advance the clock so that more work can start. It is missing if none of the listed
+  /// work waits for a known time.
+  std::optional<std::int64_t> advance_seconds;
+  SLUICE_RESPONSE_FIELDS(text, advance_seconds);
+};
+
 /// `wait`
 struct IdleReport {
   bool idle = false;
@@ -77,7 +87,9 @@ struct IdleReport {
   std::vector<Subscription> subscriptions;
   std::optional<std::uint64_t> dead_letters;
   std::optional<std::vector<std::string>> jobs;
-  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions, dead_letters, jobs);
+  /// It is present if work remains and the server runs on virtual time.
+  std::optional<StoppedClock> stopped_clock;
+  SLUICE_RESPONSE_FIELDS(idle, queues, subscriptions, dead_letters, jobs, stopped_clock);
 };
 
 struct ResourceSeries {

@@ -99,9 +99,11 @@ struct DeadLetter {
   std::optional<std::string> sent_url;
   /// True if the task ended because the queue's option no-retry lists the status of its response.
   std::optional<bool> no_retry;
+  /// The webhook-id header with which the task was created, if it has one.
+  std::optional<std::string> own_webhook_id;
   SLUICE_RESPONSE_FIELDS(id, name, create_time, end_time, dispatch_count, response_count, method,
                          url, attempts, cause, text, last_message, key, headers, has_token,
-                         dispatch_deadline, body, sent_url, no_retry);
+                         dispatch_deadline, body, sent_url, no_retry, own_webhook_id);
 };
 
 struct KeySettings {
@@ -272,7 +274,7 @@ struct TextMatch {
   /// - ID: it is the id or the name of the task, or the id of the task that this one is a copy of.
   /// - HASHED_ID: it is the task-id from which the sink has computed that id.
   /// - WEBHOOK_ID: it is the task's webhook-id.
-  /// - NAME: it is a part of the task's id.
+  /// - NAME: it is a part of the task's id, or the start of an id that is generated or hashed.
   /// - URL: it is a part of the task's URL.
   /// - BODY: it is a part of the task's body.
   std::string field;
@@ -360,11 +362,14 @@ struct Task {
   std::optional<std::string> sent_url;
   /// True if the task ended because the queue's option no-retry lists the status of its response.
   std::optional<bool> no_retry;
+  /// The webhook-id header with which the task was created, if it has one.
+  std::optional<std::string> own_webhook_id;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
-                         purged_tasks, webhook_id, request, match, sent_url, no_retry);
+                         purged_tasks, webhook_id, request, match, sent_url, no_retry,
+                         own_webhook_id);
 };
 
 /// `tasks:list`

@@ -106,6 +106,13 @@ class NarrowRoles(RoleTest):
         self.assertEqual(self.admin("support", "keys:retry", key="acme")["made_due"], 0)
         self.assertNotIn("dispatchCount", self.expect(200, "support", "GET", f"/v2/{HOOKS}/tasks/later"))
 
+    def test_support_cannot_replay_a_deleted_task(self):
+        self.create(HOOKS, "cancelled", scheduleTime=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() + 86400)))
+        self.expect(200, "root", "DELETE", f"/v2/{HOOKS}/tasks/cancelled")
+        replay = {"replay_id": "1", "ids": self.selected("support", "replay", replay_id="1", outcome="DELETED")}
+        self.assertIn("cloudtasks.tasks.create", self.admin("support", "tasks:replay", 403, **replay)["error"]["message"])
+        self.assertEqual(self.admin("root", "tasks:replay", **replay)["changed"], 1)
+
     def test_support_can_neither_publish_nor_remove_a_message_by_a_redrive(self):
         source = {"CloudPubSubDeadLetterSourceSubscription": "worker", "CloudPubSubDeadLetterSourceSubscriptionProject": "local"}
         published = self.expect(200, "root", "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA==", "attributes": source}]})
@@ -124,6 +131,26 @@ class NarrowRoles(RoleTest):
         self.admin("app", "keys:update", 403, queue=OTHER, key="acme", rate="5/s")
         for route in "keys:retry", "keys:erase", "tasks:history":
             self.admin("app", route, 403, key="acme")
+
+
+class SecretUrls(RoleTest):
+    def test_only_roles_that_may_get_a_job_or_subscription_see_its_url(self):
+        target = self.enterContext(Target(lambda request: (404, {}, f"Cannot POST {request.path}".encode())))
+        url, job = f"{target.url}/hook?token=s3cret", "projects/local/locations/local/jobs/report"
+        self.start({"topics": [{"name": TOPIC}], "subscriptions": [{"name": SUBSCRIPTION, "topic": TOPIC, "push_config": {"push_endpoint": url}}],
+                    "access": {"tokens": self.make_tokens("admin", "support", "reader"), "bindings": [
+                        {"role": role, "members": f"serviceAccount:{role}"} for role in ("admin", "support", "reader")]}})
+        self.sluice_as("admin", "jobs", "create", "report", "--schedule", "0 3 1 7 *", "--url", url)
+        self.sluice_as("admin", "jobs", "run", "report")
+        [message] = json.loads(self.expect(200, "admin", "POST", f"/v1/{TOPIC}:publish", {"messages": [{"data": "eA=="}]}))["messageIds"]
+        for name in job, SUBSCRIPTION:
+            wait_until(lambda name=name: "Cannot POST" in self.expect(200, "reader", "GET", f"/admin/v1/explain/{name}"), SOON, self.server.output)
+        calls = [("GET", f"/admin/v1/explain/{name}") for name in (job, SUBSCRIPTION, f"{SUBSCRIPTION}/messages/{message}")]
+        calls += [("POST", "/admin/v1/overview", {"kind": "subscriptions"}), ("POST", "/admin/v1/wait", {"timeout": "0s"})]
+        for call in calls:
+            with self.subTest(call):
+                self.assertIn(url, self.expect(200, "reader", *call))
+                self.assertNotIn("s3cret", self.expect(200, "support", *call))
 
 
 class Receivers(RoleTest):

@@ -183,6 +183,29 @@ class Search(HistoryCase):
         self.sluice("tasks", "dead-letters", "delete", "hooks", "--all")
         self.assertEqual([row[1:] for row in self.find("order:2")], [("EXHAUSTED", "HASHED_ID")])
 
+    def test_a_digest_matches_only_from_its_start_and_its_task_has_its_own_webhook_id(self):
+        self.begin()
+        ids = [f"{state}4711".ljust(64, "0") for state in ("aa", "bb", "cc")]
+        for name, path, flags in zip(ids, ("/", "/bad", "/"), ([], [], ["--delay", "1h"])):
+            self.sluice("tasks", "create", "hooks", self.receiver.url + path, "--id", name, "--header", f"webhook-id: evt_{name[0]}", *flags)
+        self.sluice("wait", "--ignore-scheduled")
+        self.assert_not_found("4711000")
+        for name in ids:
+            [row] = self.rows("tasks", "find", name[:6], "--queue", "hooks")
+            self.assertEqual(row["own_webhook_id"], f"evt_{name[0]}")
+        # The filters of lists preview a delete, so they still match any part.
+        for command, name in (["list"], ids[2]), (["dead-letters", "list"], ids[1]):
+            [row] = self.rows("tasks", *command, "hooks", "--search", "4711000")
+            self.assertEqual((row["name"], row["own_webhook_id"]), (f"{HOOKS}/tasks/{name}", f"evt_{name[0]}"))
+
+    def test_an_empty_list_says_that_it_has_not_searched_the_bodies(self):
+        self.begin()
+        self.create(["later"], padding=" amount-zero", **FUTURE)
+        empty = self.sluice("tasks", "list", "hooks", "--search", "amount-zero", "--json")
+        self.assertEqual(empty.stdout, "")
+        self.assertRegex(empty.stderr, f"Bodies were not searched; `sluice tasks find TEXT --queue {HOOKS}`")
+        self.assertEqual(self.sluice("tasks", "list", "hooks", "--search", "later").stderr, "")
+
     def test_a_search_says_what_it_has_covered_and_can_be_continued(self):
         self.begin(options="history=basic", flow="ordered")
         self.create(["a1", "a2", "a3"], padding=" invoice")

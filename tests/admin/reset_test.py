@@ -3,6 +3,7 @@
 
 import base64
 import concurrent.futures
+import datetime
 import http.client
 import json
 import os
@@ -333,6 +334,41 @@ class Wait(Case):
         self.server.wait(timeout=SOON, ignore_scheduled=True)
         self.assertEqual(target.count(), 4)
         self.server.wait(timeout=0)
+
+    def test_a_timeout_in_virtual_time_says_how_far_to_advance(self):
+        self.start("--virtual-time")
+        target = self.target()
+
+        def advice(queue):
+            """Returns the advice once the queue has sent all that it can."""
+            wait_until(lambda: (row := self.explain(queue))["waits"] and not row["in_flight"], SOON, self.log)
+            return self.ok("POST", "/admin/v1/wait", {"timeout": "0s"})["stopped_clock"]
+
+        now = datetime.datetime.fromisoformat(self.ok("GET", "/admin/v1/time")["now"])
+        self.create_task(target.url, scheduleTime=(now + datetime.timedelta(hours=2)).isoformat())
+        self.assertEqual(advice(MAIL)["advance_seconds"], 7200)
+        self.assertRegex(self.command("wait", "--timeout", "0s", code=1).stderr, "clock is stopped; advance it by 2h")
+        with self.assertRaisesRegex(TimeoutError, "clock is stopped; advance it by 2h"):
+            self.server.wait(timeout=0)
+        self.server.advance(7200)
+        self.server.wait(timeout=SOON)
+
+        # Following the advice gets through a rate limit, whether it is the queue's or a key's.
+        for queue, flags in (("slow", ["--max-dispatches-per-second", "0.1", "--max-burst-size", "1"]),
+                             ("keyed", ["--key-rate", "6/m", "--key-burst", "1"])):
+            self.command("queues", "create", queue, *flags)
+            for _ in range(3):
+                self.command("tasks", "create", queue, target.url)
+            for _ in range(2):
+                seconds = advice(f"{LOCATION}/queues/{queue}")["advance_seconds"]
+                self.assertIn(seconds, (10, 11))
+                self.server.advance(seconds)
+            self.server.wait(timeout=SOON)
+        self.assertEqual(target.count(), 7)
+
+        self.command("queues", "pause", "mail")
+        self.create_task(target.url)
+        self.assertNotIn("advance_seconds", advice(MAIL))
 
     def test_calls_are_limited_and_end_with_their_clients(self):
         self.start()

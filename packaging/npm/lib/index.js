@@ -53,12 +53,13 @@ function checkOptions(method, types, options) {
 
 /**
  * @typedef {{name: string, summary: string, tasks?: number, backlog?: number}} Busy
- * @param {{queues: Busy[], subscriptions: Busy[]}} report
+ * @param {{queues: Busy[], subscriptions: Busy[], stopped_clock?: {text: string}}} report
  */
-function remainingWork({queues, subscriptions}) {
+function remainingWork({queues, subscriptions, stopped_clock: clock}) {
   return [
     ...queues.map((row) => `${row.name} has ${row.tasks} task(s): ${row.summary}`),
     ...subscriptions.map((row) => `${row.name} has ${row.backlog} message(s): ${row.summary}`),
+    ...(clock ? [clock.text] : []),
   ];
 }
 

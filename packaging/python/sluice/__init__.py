@@ -88,6 +88,8 @@ class Server:
             lines = [f"{row['name']} has {row[count]} {noun}: {row['summary']}"
                      for kind, count, noun in (("queues", "tasks", "task(s)"), ("subscriptions", "backlog", "message(s)"))
                      for row in report[kind]]
+            if "stopped_clock" in report:
+                lines.append(report["stopped_clock"]["text"])
             raise TimeoutError("\n  ".join([f"not idle after {timeout:g} s", *lines]))
 
     def _post(self, path: str, body: dict[str, Any], timeout: float = _READY_SECONDS) -> Any:

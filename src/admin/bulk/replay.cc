@@ -25,6 +25,7 @@ struct ReplayRequest {
   QueueName queue;
   std::string replay_id;
   std::set<engine::HistoryNumber> numbers;
+  bool may_undo_deletions = true;
 };
 
 StatusOr<ReplayRequest> CheckReplayRequest(const requests::ReplayTasks& fields) {
@@ -85,6 +86,11 @@ class Replay : public std::enable_shared_from_this<Replay> {
     engine::HistoryQuery earlier{.queues = {request_.queue}};
     for (const engine::HistoryRow& row : page.rows) {
       if (row.entry.body == nullptr) continue;
+      if (row.entry.end == core::TaskEnd::kDeleted && !request_.may_undo_deletions) {
+        return Finish(ErrorResponse(absl::PermissionDeniedError(fmt::format(
+            "task {} was deleted, so replaying it needs the permission cloudtasks.tasks.create",
+            TaskName{request_.queue, row.entry.task_id}.ToString()))));
+      }
       tasks_.push_back({.task = ReplayedTask(*row.entry.body, request_.replay_id)});
       earlier.task_ids.push_back(tasks_.back().task.task_id);
       originals_.emplace(tasks_.back().task.task_id, row.number);
@@ -155,6 +161,8 @@ void ReplayTasks(Context& api, const Request& request, const Respond& respond) {
   const Status status = ParseRequest(request.body, &fields);
   StatusOr<ReplayRequest> parsed = status.ok() ? CheckReplayRequest(fields) : status;
   if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  parsed->may_undo_deletions =
+      Allows(api, request, "cloudtasks.tasks.create", parsed->queue.ToString());
   std::make_shared<Replay>(api, *std::move(parsed), respond)->Step();
 }
 

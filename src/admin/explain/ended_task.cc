@@ -56,15 +56,20 @@ std::optional<std::string> SentUrlOf(const core::HistoryEntry& entry) {
   return entry.sent_url;
 }
 
-std::optional<std::string> WebhookIdOf(const engine::HistoryRow& row) {
-  const core::HistoryEntry& entry = row.entry;
+std::optional<std::string> OwnWebhookIdIn(const core::HistoryEntry& entry) {
   if (!entry.own_webhook_id.empty()) return entry.own_webhook_id;
-  // An entry of an earlier release has these two only in its request.
-  const auto find_kept = [&entry](std::string_view name) {
-    return entry.body == nullptr ? nullptr : core::FindHeader(entry.body->request.headers, name);
-  };
-  if (const core::Header* own = find_kept(kWebhookIdHeader)) return own->value;
-  if (!entry.is_signed && find_kept(kSignHeader) == nullptr) return std::nullopt;
+  // An entry of an earlier release has it only in its request.
+  return entry.body == nullptr ? std::nullopt : OwnWebhookIdOf(*entry.body);
+}
+
+/// Returns nothing if the task was not signed.
+std::optional<std::string> DefaultWebhookIdOf(const engine::HistoryRow& row) {
+  const core::HistoryEntry& entry = row.entry;
+  // An entry of an earlier release says only in its request that it was signed.
+  const bool asks_for_signature =
+      entry.body != nullptr &&
+      core::FindHeader(entry.body->request.headers, kSignHeader) != nullptr;
+  if (!entry.is_signed && !asks_for_signature) return std::nullopt;
   return dispatch::DefaultWebhookId(row.queue.ToString(), entry.origin.value_or(core::TaskOrigin{
                                                               entry.task_id, entry.create_time}));
 }
@@ -88,6 +93,7 @@ responses::DeadLetter DeadLetterResponse(const QueueName& queue, const core::Dea
   result.attempts = FailedAttemptsOf(progress.past, responses);
   result.key = letter.key.empty() ? core::NamedKeyOf(body.request, {}) : letter.key;
   result.sent_url = LastUrlOf(progress.past);
+  result.own_webhook_id = OwnWebhookIdOf(body);
   if (progress.has_final_status) result.no_retry = true;
   result.cause = failure.CauseKey(responses);
   result.text = failure.Describe(responses);
@@ -169,7 +175,8 @@ responses::Task FinishedTaskResponse(const engine::HistoryRow& row, bool is_full
   if (entry.http_status != 0) result.http_status = entry.http_status;
   if (entry.http_status != 0 || entry.code != 0)
     result.latency_seconds = absl::ToDoubleSeconds(entry.latency);
-  result.webhook_id = WebhookIdOf(row);
+  result.own_webhook_id = OwnWebhookIdIn(entry);
+  result.webhook_id = result.own_webhook_id ? result.own_webhook_id : DefaultWebhookIdOf(row);
   if (!is_full || entry.body == nullptr) return result;
   result.request = {.body = absl::Base64Escape(entry.body->request.body)};
   for (const core::Header& header : entry.body->request.headers)

@@ -23,6 +23,8 @@ struct MessageAccess {
   /// Whether the caller may see the data and attributes of messages, and the ordering keys of
   /// messages other than the one that it asked about.
   bool may_peek = false;
+  /// Whether the caller may see the push endpoint, whose URL can contain a secret.
+  bool may_read_endpoint = false;
 };
 
 /// Returns the message's id, publish time, ordering key, data and attributes.

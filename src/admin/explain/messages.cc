@@ -34,12 +34,12 @@ responses::Retention RetentionOf(const std::optional<Duration>& asked,
   return result;
 }
 
-responses::PushState PushStateOf(const core::SubscriptionExplanation& e, ResponseAccess access) {
+responses::PushState PushStateOf(const core::SubscriptionExplanation& e, MessageAccess access) {
   responses::PushState result;
-  result.endpoint = e.resource.config.push->endpoint;
+  if (access.may_read_endpoint) result.endpoint = e.resource.config.push->endpoint;
   result.requests_open = e.pushes_open;
   result.requests_allowed = e.pushes_allowed;
-  if (e.push_failure) result.last_failure = FailedPushOf(*e.push_failure, access);
+  if (e.push_failure) result.last_failure = FailedPushOf(*e.push_failure, access.responses);
   return result;
 }
 
@@ -151,11 +151,6 @@ StatusOr<engine::MessageCommand> ParseExplain(std::string_view name) {
 }  // namespace
 
 responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e, Time now,
-                                             ResponseAccess access) {
-  return SubscriptionResponse(e, now, MessageAccess{access, false});
-}
-
-responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e, Time now,
                                              MessageAccess access) {
   const core::SubscriptionStats& stats = e.stats;
   responses::Subscription result;
@@ -177,7 +172,7 @@ responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation
   for (const core::ReceiverStats& receiver : e.receivers) {
     result.receivers->push_back(ReceiverResponse(receiver));
   }
-  if (e.resource.config.push) result.push = PushStateOf(e, access.responses);
+  if (e.resource.config.push) result.push = PushStateOf(e, access);
   if (const auto& policy = e.resource.config.dead_letters) {
     result.dead_letters = {.topic = policy->topic.ToString(),
                            .delivery_attempts_max = policy->delivery_attempts_max,

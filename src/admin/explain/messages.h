@@ -48,9 +48,5 @@ class MessageExplainer {
 
 [[nodiscard]] responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation& e,
                                                            Time now, MessageAccess access);
-/// Explains a subscription to a caller who may not read the content of messages.
-[[nodiscard]] responses::Subscription SubscriptionResponse(
-    const core::SubscriptionExplanation& e, Time now,
-    ResponseAccess access = ResponseAccess::kDenied);
 
 }  // namespace sluice::admin

@@ -86,7 +86,7 @@ TEST_F(ExplainMessages, ATopicWithoutSubscriptionsExplainsWhatHappensToItsMessag
   EXPECT_EQ(kept["retention"]["effective"], "1h");
 }
 
-constexpr MessageAccess kMayReadAll{ResponseAccess::kAllowed, true};
+constexpr MessageAccess kMayReadAll{ResponseAccess::kAllowed, true, true};
 
 TEST_F(ExplainMessages, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
   world().MakeTopic("top");

@@ -64,7 +64,9 @@ std::optional<responses::TargetResponse> TargetResponseOf(const core::SharedResp
   responses::TargetResponse result;
   if (access == ResponseAccess::kDenied) {
     result.withheld = "PERMISSION";
-    result.explanation = "reading responses requires the permission sluice.responses.get";
+    result.explanation =
+        "reading responses requires the permission sluice.responses.get, and for a job or "
+        "subscription the permission to get it";
   } else if (response->is_withheld) {
     result.withheld = "PRIVATE_TARGET";
     result.explanation =

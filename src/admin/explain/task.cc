@@ -6,7 +6,9 @@
 
 #include "admin/explain/brief.h"
 #include "admin/explain/failure.h"
+#include "base/sluice_headers.h"
 #include "base/value_text.h"
+#include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/keys/key_request.h"
 
@@ -258,6 +260,12 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
   return "";
 }
 
+std::optional<std::string> OwnWebhookIdOf(const core::TaskBody& task) {
+  const core::Header* const own = core::FindHeader(task.request.headers, kWebhookIdHeader);
+  if (own == nullptr) return std::nullopt;
+  return own->value;
+}
+
 responses::Task TaskResponse(const TaskName& name, const core::Explanation& explanation, Time now,
                              ResponseAccess responses) {
   const core::TaskProgress& progress = explanation.task.progress;
@@ -276,6 +284,7 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
     result.url = core::CurrentUrl(explanation.task.body->request,
                                   explanation.key.value_or(core::KeyStatus{}).settings);
     result.key = core::NamedKeyOf(explanation.task.body->request, explanation.task.queue_targets);
+    result.own_webhook_id = OwnWebhookIdOf(*explanation.task.body);
     result.create_time = TimeText(explanation.task.body->create_time);
     result.dispatch_deadline = DurationText(explanation.task.body->dispatch_deadline);
   }

@@ -79,4 +79,7 @@ inline constexpr std::string_view kTaskStates = "SCHEDULED|DUE|RETRYING|IN_FLIGH
 /// Returns a phrase such as `3 attempts have been open for 12s on average`.
 [[nodiscard]] std::string DescribeOpenAttempts(std::int32_t count, Duration age);
 
+/// Returns the `webhook-id` header with which the task was created, if it has one.
+[[nodiscard]] std::optional<std::string> OwnWebhookIdOf(const core::TaskBody& task);
+
 }  // namespace sluice::admin

@@ -65,6 +65,43 @@ bool IsBacklogIdle(const core::MessagePage& first, const core::SubscriptionExpla
          std::ranges::all_of(explanation.waits, is_backoff);
 }
 
+/// Returns the time until the first of `waits` ends, or infinity if none has a known end.
+Duration TimeUntilFirstEnd(const std::vector<responses::Reason>& waits, Time now) {
+  Duration first = absl::InfiniteDuration();
+  for (const responses::Reason& wait : waits) {
+    if (!wait.until) continue;
+    const Time end = ParseTime(*wait.until).value_or(now);
+    if (end > now) first = std::min(first, end - now);
+  }
+  return first;
+}
+
+/// Returns how far the clock must advance before the queue can go on, or infinity if the queue
+/// waits for something else.
+Duration AdvanceForQueue(const responses::Queue& row, const core::QueueConfig& config, Time now) {
+  if (row.state != "RUNNING") return absl::InfiniteDuration();
+  Duration advance = TimeUntilFirstEnd(row.waits, now);
+  if (!row.waits.empty() && row.waits.front().reason == "RATE") {
+    // The wait ends with the first token, but the queue can use a whole burst.
+    const double tokens =
+        std::min<double>(static_cast<double>(row.tasks), config.rate.max_burst_size);
+    advance = absl::Seconds(tokens / row.effective_rate);
+  }
+  for (const responses::Key& key : responses::OrEmpty(row.limited_keys)) {
+    advance = std::min(advance, TimeUntilFirstEnd(key.waits, now));
+  }
+  return advance;
+}
+
+responses::StoppedClock StoppedClockOf(Duration advance) {
+  constexpr std::string_view kStopped = "the server runs on virtual time, so its clock is stopped";
+  if (advance == absl::InfiniteDuration()) return {.text = std::string(kStopped)};
+  const Duration rounded = absl::Ceil(advance, absl::Seconds(1));
+  return {.text = fmt::format("{}; advance it by {} so that more work can start, and wait again",
+                              kStopped, DurationText(rounded)),
+          .advance_seconds = absl::ToInt64Seconds(rounded)};
+}
+
 auto ActivityOf(const core::SubscriptionStats& stats) {
   return std::tie(stats.backlog, stats.leased, stats.delivered, stats.acknowledged, stats.failed,
                   stats.dead_lettered);
@@ -185,7 +222,12 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     using Jobs = std::vector<core::Job>;
     has_jobs_ = !std::get<Jobs>(*replies[0]).empty();
     for (const engine::Reply* reply : {&replies[1], &replies[3]}) {
-      for (const core::Job& job : std::get<Jobs>(**reply)) busy_jobs_.insert(job.name);
+      for (const core::Job& job : std::get<Jobs>(**reply)) {
+        busy_jobs_.insert(job.name);
+        const Duration left = job.DueTimeOnClock(job.copied_at) - job.copied_at.clock;
+        if (left > absl::ZeroDuration() && !job.has_open_attempt())
+          advance_ = std::min(advance_, left);
+      }
     }
     OnQueues({replies[2]});
   }
@@ -226,7 +268,7 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
 
   void ExplainBusy() {
     if (!lists_busy_ || (busy_queues_.empty() && busy_subscriptions_.empty()))
-      return done_(Report(false));
+      return EndBusy(Report(false));
     std::vector<engine::Command> commands;
     commands.reserve(busy_queues_.size() + busy_subscriptions_.size());
     for (const engine::NamedStats& row : busy_queues_) {
@@ -245,15 +287,24 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
     for (std::size_t i = 0; i < replies.size(); ++i) {
       if (!replies[i].ok()) continue;  // deleted meanwhile
       if (i < busy_queues_.size()) {
-        report.queues.push_back(QueueResponse(std::get<core::Queue>(*replies[i]),
-                                              busy_queues_[i].stats, now, query_->responses));
+        const auto& queue = std::get<core::Queue>(*replies[i]);
+        report.queues.push_back(
+            QueueResponse(queue, busy_queues_[i].stats, now, query_->responses));
+        advance_ = std::min(advance_, AdvanceForQueue(report.queues.back(), queue.config, now));
         continue;
       }
-      responses::Subscription row = SubscriptionResponse(
-          MessageResultIn<core::SubscriptionExplanation>(replies[i]), now, query_->responses);
+      responses::Subscription row =
+          SubscriptionResponse(MessageResultIn<core::SubscriptionExplanation>(replies[i]), now,
+                               query_->subscription_access);
       row.receivers.reset();
+      advance_ = std::min(advance_, TimeUntilFirstEnd(row.waits, now));
       report.subscriptions.push_back(std::move(row));
     }
+    EndBusy(std::move(report));
+  }
+
+  void EndBusy(responses::IdleReport report) const {
+    if (checker_.is_time_virtual_) report.stopped_clock = StoppedClockOf(advance_);
     done_(report);
   }
 
@@ -315,6 +366,8 @@ class IdleChecker::Run : public std::enable_shared_from_this<Run> {
   std::set<SubscriptionName> busy_subscriptions_;
   bool has_jobs_ = false;
   std::set<std::string> busy_jobs_;
+  /// How long it takes until the first of the listed work can go on.
+  Duration advance_ = absl::InfiniteDuration();
 };
 
 void IdleChecker::Check(std::shared_ptr<const IdleQuery> query, bool lists_busy, Done done) {

@@ -22,6 +22,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/explain/message_details.h"
 #include "admin/explain/response.h"
 #include "admin/overview/stats_scan.h"
 #include "base/message_names.h"
@@ -56,14 +57,16 @@ struct IdleQuery {
   std::string project;  // Empty means all projects.
   bool ignores_scheduled = false;
   Duration timeout = kIdleTimeoutDefault;
-  ResponseAccess responses = ResponseAccess::kDenied;
+  ResponseAccess responses = ResponseAccess::kDenied;  // of queues
+  MessageAccess subscription_access;
 };
 
 class IdleChecker {
  public:
   using Done = std::function<void(const StatusOr<responses::IdleReport>&)>;
 
-  IdleChecker(engine::Engine& engine, env::Executor& worker) : engine_(engine), worker_(worker) {}
+  IdleChecker(engine::Engine& engine, env::Executor& worker, bool is_time_virtual)
+      : engine_(engine), worker_(worker), is_time_virtual_(is_time_virtual) {}
 
   /// Checks once, and passes the report to `done`. If `lists_busy` is false, the check stops at the
   /// first sign of work and leaves the report's lists empty.
@@ -74,6 +77,7 @@ class IdleChecker {
 
   engine::Engine& engine_;
   env::Executor& worker_;
+  const bool is_time_virtual_;
   StatsScan<core::SubscriptionStats> subscriptions_{engine_, worker_};
 };
 

@@ -29,11 +29,12 @@ Duration IdlePollDelay(Duration waited, Duration last_check) {
 
 }  // namespace
 
-void IdleWaits::Begin(std::string_view body, net::HttpResponder responder,
-                      ResponseAccess responses) {
+void IdleWaits::Begin(std::string_view body, net::HttpResponder responder, ResponseAccess responses,
+                      MessageAccess subscription_access) {
   StatusOr<IdleQuery> query = IdleQuery::Parse(body);
   if (!query.ok()) return responder.Send(ErrorResponse(query.status()));
   query->responses = responses;
+  query->subscription_access = subscription_access;
   const Wait wait{next_id_++, std::make_shared<const IdleQuery>(*std::move(query)),
                   std::chrono::steady_clock::now()};
   responder.WhenClientLeaves([this, id = wait.id] {

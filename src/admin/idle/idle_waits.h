@@ -17,6 +17,7 @@
 #include <memory>
 #include <string_view>
 
+#include "admin/explain/message_details.h"
 #include "admin/explain/response.h"
 #include "admin/idle/idle_check.h"
 #include "engine/engine.h"
@@ -34,11 +35,13 @@ inline constexpr std::size_t kIdleWaitsMax = 256;
 
 class IdleWaits {
  public:
-  IdleWaits(engine::Engine& engine, env::Executor& worker) : checker_(engine, worker) {}
+  IdleWaits(engine::Engine& engine, env::Executor& worker, bool is_time_virtual)
+      : checker_(engine, worker, is_time_virtual) {}
 
   /// Requires: the call is made from within HttpHandler::Handle.
   void Begin(std::string_view body, net::HttpResponder responder,
-             ResponseAccess responses = ResponseAccess::kDenied);
+             ResponseAccess responses = ResponseAccess::kDenied,
+             MessageAccess subscription_access = {});
   /// Ends all waits with UNAVAILABLE. Waits that begin later fail in the same way.
   void Stop();
 

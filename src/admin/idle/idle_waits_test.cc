@@ -65,7 +65,7 @@ class IdleWaitsTest : public ::testing::Test {
 
   engine::testing::FakeEngine engine_;
   SteppingWorker worker_;
-  IdleWaits waits_{engine_, worker_};
+  IdleWaits waits_{engine_, worker_, /*is_time_virtual=*/false};
 };
 
 TEST_F(IdleWaitsTest, AQueueIsIdleWithoutTasksOrOnRequestWithLaterOnes) {

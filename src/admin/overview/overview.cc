@@ -251,10 +251,11 @@ StatusOr<OverviewRequest> OverviewRequest::FromFields(const requests::GetOvervie
 }
 
 void Overview::Show(std::string_view body, const Respond& respond, ResponseAccess responses,
-                    bool has_ranks) {
+                    MessageAccess subscription_access, bool has_ranks) {
   StatusOr<OverviewRequest> request = OverviewRequest::Parse(body);
   if (!request.ok()) return respond(ErrorResponse(request.status()));
   request->responses = responses;
+  request->subscription_access = subscription_access;
   request->has_ranks = has_ranks;
   if (request->kind == RowKind::kQueues) {
     queues_.Run([this, request = *std::move(request),
@@ -363,7 +364,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
                 const auto& explanation = std::get<core::SubscriptionExplanation>(
                     std::get<engine::MessageResult>(*replies[i]));
                 responses::Subscription row =
-                    SubscriptionResponse(explanation, engine_.now(), request.responses);
+                    SubscriptionResponse(explanation, engine_.now(), request.subscription_access);
                 row.receivers.reset();
                 const auto source = sources.find(topics[i]);
                 if (source != sources.end()) row.dead_letters_of = source->second;

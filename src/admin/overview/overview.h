@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "admin/explain/message_details.h"
 #include "admin/explain/response.h"
 #include "admin/json_response.h"
 #include "admin/overview/stats_scan.h"
@@ -46,7 +47,8 @@ struct OverviewRequest {
   /// Whether each row includes the fields `rank` and `position`, which say where the row belongs in
   /// the requested order. They are needed to merge the pages of several shards.
   bool has_ranks = false;
-  ResponseAccess responses = ResponseAccess::kDenied;
+  ResponseAccess responses = ResponseAccess::kDenied;  // of queues
+  MessageAccess subscription_access;
 
   /// Errors: INVALID_ARGUMENT.
   static StatusOr<OverviewRequest> Parse(std::string_view body);
@@ -64,7 +66,8 @@ class Overview {
         subscriptions_(engine, worker) {}
 
   void Show(std::string_view body, const Respond& respond,
-            ResponseAccess responses = ResponseAccess::kDenied, bool has_ranks = false);
+            ResponseAccess responses = ResponseAccess::kDenied,
+            MessageAccess subscription_access = {}, bool has_ranks = false);
   /// Passes to `done` the ids of all projects that have queues, subscriptions, topics or jobs.
   /// `done` runs on the worker.
   void ListProjects(const std::function<void(const StatusOr<std::set<std::string>>&)>& done);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <limits>
 #include <set>
 #include <utility>
 #include <vector>
@@ -153,12 +154,19 @@ responses::IdleReport MergeIdleReports(const ByShard<responses::IdleReport>& rep
       if (all->size() < kBusyListedMax) all->push_back(row);
     }
   };
+  const auto advance_of = [](const responses::StoppedClock& clock) {
+    return clock.advance_seconds.value_or(std::numeric_limits<std::int64_t>::max());
+  };
   responses::IdleReport merged{.idle = true};
   for (const auto& [shard, report] : reports) {
     merged.idle = merged.idle && report.idle;
     if (report.dead_letters)
       merged.dead_letters = merged.dead_letters.value_or(0) + report.dead_letters.value_or(0);
     if (report.jobs) append(*report.jobs, merged.jobs ? &*merged.jobs : &merged.jobs.emplace());
+    if (report.stopped_clock && (!merged.stopped_clock || advance_of(*report.stopped_clock) <
+                                                              advance_of(*merged.stopped_clock))) {
+      merged.stopped_clock = report.stopped_clock;
+    }
     append(report.queues, &merged.queues);
     append(report.subscriptions, &merged.subscriptions);
   }

@@ -26,6 +26,8 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using Json = nlohmann::json;
 
+constexpr const char* kGeneratedId = "9876504711000000000";
+
 class QueueSearchTest : public ::testing::Test {
  protected:
   QueueSearchTest() { engine_.queues[queue_].name = queue_; }
@@ -34,6 +36,7 @@ class QueueSearchTest : public ::testing::Test {
     auto body = std::make_shared<core::TaskBody>();
     body->sequence = ++last_sequence_;
     body->task_id = id;
+    body->is_generated_id = id == kGeneratedId;
     body->request.url = "http://target.example/";
     body->request.body = text;
     return {std::move(body), {}};
@@ -108,6 +111,25 @@ TEST_F(QueueSearchTest, BodiesAndDeadLettersMatchOnlyForCallersWhoMayReadThem) {
   const Json first = Search({{"text", "task-"}, {"page_size", 1}}, kDeadLetters);
   EXPECT_THAT(Ids(Search({{"text", "task-"}, {"page_token", first["next_page_token"]}}, kFullView)),
               ElementsAre("task-done"));
+}
+
+TEST_F(QueueSearchTest, AGeneratedOrHashedIdMatchesOnlyFromItsStart) {
+  const std::string hashed = "abcdef4711" + std::string(54, '0');
+  const std::string copy = std::string(kGeneratedId) + "-sluice-replay-fix-14711";
+  const std::string chosen = "1111114711000000000";  // only looks like a generated id
+  AddWaiting(kGeneratedId, "");
+  AddWaiting(hashed, "");
+  AddWaiting(copy, "");
+  AddWaiting(chosen, "");
+  AddWaiting("order-4711", "");
+  // Without its request, an entry does not say who chose the id.
+  engine_.history.push_back({queue_, 1, {.task_id = "2222224711000000000"}});
+  const auto found = [this](const char* text) { return Ids(Search({{"text", text}}, kFullView)); };
+
+  EXPECT_THAT(found("4711"), ElementsAre(chosen, "order-4711"));
+  EXPECT_THAT(found("98765"), ElementsAre(kGeneratedId, copy));
+  EXPECT_THAT(found("ABCDEF47"), ElementsAre(hashed));
+  EXPECT_THAT(found("replay-fix"), ElementsAre(copy));
 }
 
 TEST_F(QueueSearchTest, OneCallIsBoundedAndALateExactMatchStillComesFirst) {

@@ -43,6 +43,7 @@ struct SearchedParts {
   std::string_view origin_id;
   Time origin_time;
   std::string_view own_webhook_id;
+  bool is_named = false;  // Whether the task is known to have an id that a client chose.
   std::string_view url;
   std::string_view destination;  // The history keeps this even if it does not keep the URL.
   std::string_view body;
@@ -56,7 +57,9 @@ class SearchText {
   /// A match is exact if the text is the task's id or name, its id before the sink hashed it, or
   /// its `webhook-id`. A copy also matches the id of its original.
   [[nodiscard]] std::optional<responses::TextMatch> ExactMatch(const SearchedParts& task) const;
-  /// A match is partial if the text occurs in the task's id, URL or body, ignoring case.
+  /// A match is partial if the text occurs in the task's id, URL or body, ignoring case. An id
+  /// that is generated or hashed matches only from its start, because it contains any short number
+  /// by accident too often.
   [[nodiscard]] std::optional<responses::TextMatch> PartialMatch(const SearchedParts& task) const;
 
   [[nodiscard]] const std::string& text() const { return filter_.text(); }
@@ -65,6 +68,7 @@ class SearchText {
  private:
   /// Returns the part of `text` that is the first partial match.
   [[nodiscard]] std::optional<std::string_view> FindIn(std::string_view text) const;
+  [[nodiscard]] bool MatchesId(const SearchedParts& task) const;
   [[nodiscard]] bool IsWebhookIdOf(const SearchedParts& task) const;
 
   std::string queue_;

@@ -101,13 +101,23 @@ Status TaskListing::Print(const std::string& server, const std::string& queue, b
         "tasks find ID` and `sluice tasks history` cover the history");
   }
   Listing listing(is_json, headings, &PrintSelectedTask);
-  return listing.End(ListAdmin(server, kListTasks, body, &left, [&](const responses::Task& task) {
-    if (!is_json || task.end_time) return listing.Add(task);
-    // With --json, a task that still exists also gets the fields that it has in a plain listing.
-    Json both = service.Get(task.name, "").value_or(Json::object());
-    both.update(responses::ToJson(task));
-    PrintJson(both);
-  }));
+  const Status status =
+      listing.End(ListAdmin(server, kListTasks, body, &left, [&](const responses::Task& task) {
+        if (!is_json || task.end_time) return listing.Add(task);
+        // With --json, a task that still exists also gets the fields that it has in a plain
+        // listing.
+        Json both = service.Get(task.name, "").value_or(Json::object());
+        both.update(responses::ToJson(task));
+        PrintJson(both);
+      }));
+  if (status.ok() && body.filter && left == limit_) {
+    FlushOutput();
+    PrintError(
+        "no task has this text in its ID or URL. Bodies were not searched; `sluice tasks find TEXT "
+        "--queue {}` searches them too",
+        queue);
+  }
+  return status;
 }
 
 }  // namespace sluice::cli

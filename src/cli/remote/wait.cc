@@ -132,6 +132,7 @@ CommandResult WaitCommand::Run() const {
   if (report.idle) return ExitCode::kOk;
   if (!is_json_) PrintBusy(report);
   PrintError("not idle after {}", DurationText(*timeout));
+  if (report.stopped_clock) PrintError("{}", report.stopped_clock->text);
   return ExitCode::kFailure;
 }
 
