@@ -97,7 +97,7 @@ test('the pages are used by keyboard, on a phone, in the dark', async () => {
   assert.notEqual(await background(), dark);
   await tab.page.keyboard.press('Space');
   await tab.page.getByRole('img', {name: /^Backlog: at most 2 /}).press('ArrowLeft');
-  await tab.says(/^at \d\d:\d\d:\d\d$/);
+  await tab.says(/^at \d\d:\d\d:\d\d \S+$/);
   await tab.checkAccessibility();
   for (const hash of [pageOf('task', `${data.queue('retried')}/tasks/json`), '#/dead-letters', pageOf('subscription', data.subscription('billing')),
     pageOf('dead-letters', data.queue('failed')), pageOf('queue', data.queue('retried')), '#/']) {

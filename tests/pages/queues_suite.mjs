@@ -22,15 +22,16 @@ test('any of 100,000 tasks is found by text and state, with why it waits', async
   const row = tab.row('orders', tab.table('Queues'));
   assert.match(await row.innerText(), /^orders\s+shop \/ local\s+Paused\s+The queue is paused\s+100,000/);
   await tab.follow('orders');
-  await tab.click(tab.page.getByLabel('Find tasks'));
-  await tab.page.keyboard.type(`order-${TASKS - 2}`);
+  await tab.heading('orders');
+  await tab.click(tab.page.getByRole('textbox', {name: 'Find a task'}));
+  await tab.page.keyboard.type(`order-${TASKS - 2}\n`);
   await tab.follow(`order-${TASKS - 2}`);
   await tab.says('Nothing is sent until the queue is resumed.');
   assert.equal(tab.clicks, 3);
 
   await tab.page.goBack();
-  assert.equal(await tab.page.getByLabel('Find tasks').inputValue(), `order-${TASKS - 2}`);
-  await tab.find('');
+  assert.equal(await tab.page.getByLabel('Text to find').inputValue(), `order-${TASKS - 2}`);
+  await tab.page.goBack();
   await tab.press('Scheduled');
   await tab.link('order-9').waitFor();
   await tab.link('order-0').waitFor({state: 'detached'});

@@ -83,7 +83,7 @@ test('with only the role support, an order from the outbox is found, its failed 
   fs.writeFileSync(tokenFile, tokens.admin);
   fs.writeFileSync(sink, JSON.stringify({
     'from': 'postgres:outbox', 'postgres': {'url': database, 'delete-rows': true}, 'server': server.address, 'queue': QUEUE, 'task-id': `\${id}`,
-    'http': {url: `${target.url}/outbox/\${customer}`, headers: {'Sluice-Key': `\${customer}`, 'Content-Type': 'application/json'}},
+    'http': {url: `${target.url}/outbox/\${customer}`, headers: {'Sluice-Key': `\${customer}`, 'webhook-id': `evt-\${id}`, 'Content-Type': 'application/json'}},
     'body': {format: 'template', template: `\${payload|raw}`},
   }));
   const sluice = (...words) => promisify(execFile)(options.server, words, {env: {...process.env, SLUICE_TOKEN_FILE: tokenFile}});
@@ -94,16 +94,19 @@ test('with only the role support, an order from the outbox is found, its failed 
   // Any request that the role does not allow would be an error in the browser's console, and fail the test.
   const tab = await logIn(server, tokens.support);
   await search(tab, 'A-4711');
+  const row = tab.row('A-4711');
+  await row.waitFor(); // the only queue is the default
+  await tab.choice('Queue').selectOption('');
   await tab.says('No task has this id');
   await look(tab, 'support-no-id');
   await tab.press('Search hooks');
-  const row = tab.row('A-4711');
   await row.getByText('Dead letter', {exact: true}).waitFor();
-  assert.match(await row.textContent(), /globex.*Part of the body/s);
+  assert.match(await row.textContent(), /^evt-order:4711.*globex.*Part of the body/s);
   await tab.checkAccessibility();
   await look(tab, 'support-search');
   await tab.click(row.getByRole('link').first());
   await tab.heading('Failed after 3 attempts');
+  await tab.heading('evt-order:4711');
   await tab.says('the order table is locked');
   const failed = await attemptsOf(tab);
   assert.deepEqual(failed.map((text) => text.match(/^Attempt (\d) 500 took .* (\S+)$/)?.slice(1)), ['3', '2', '1'].map((n) => [n, `${target.url}/outbox/globex`]));
@@ -142,12 +145,19 @@ test('with only the role support, an order from the outbox is found, its failed 
   await look(tab, 'support-keys', 3);
   await tab.follow('acme');
   await tab.heading('Nothing to send');
+  assert.match(await tab.text(), /Last success\s+\d+ \w+ \d{4}, [\d:]{8} [A-Z]/); // with the time zone
+  assert.doesNotMatch(await tab.text(), /None recorded/);
   assert.deepEqual(await offered(tab), ['Retry', 'Pause']);
   await tab.press('Pause');
   await tab.heading('The key is paused');
   await tab.go(pageOf('key', QUEUE, '&key=acne'));
   await tab.page.getByRole('heading', {name: /^Nothing is recorded for this key since \d/}).waitFor();
   await look(tab, 'support-unknown-key');
+  await sluice('tasks', 'create', QUEUE, target.url, '--id', 'cancelled', '--delay', '1h', '--server', server.address);
+  await sluice('tasks', 'delete', `${QUEUE}/tasks/cancelled`, '--server', server.address);
+  await tab.go(pageOf('task', `${QUEUE}/tasks/cancelled`));
+  await tab.heading('Not delivered');
+  assert.deepEqual(await offered(tab), []);
   assert.deepEqual(await tab.page.getByRole('navigation', {name: 'Pages'}).getByRole('link').allInnerTexts(), ['Overview', 'Queues', 'Subscriptions', 'Dead letters']);
 });
 

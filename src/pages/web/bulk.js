@@ -4,6 +4,7 @@
 
 import {command, explainQueue, query} from './api.js';
 import {ask} from './dialogs.js';
+import {may} from './permissions.js';
 import {count, counted, date, later, parseDuration, Problem} from './text.js';
 import {action} from './widgets.js';
 
@@ -158,9 +159,11 @@ function confirmAndApply(kind, queue, {batches, total, notes, key, replayId}) {
 /** @param {Kind} kind @param {string} queue @param {Values} preset @param {string} key */
 async function runBulkAction(kind, queue, preset, key) {
   const {verb, noun, event} = ACTIONS[kind];
+  const {DELETED: _, ...notDeleted} = OUTCOMES;
+  const outcomes = may(['cloudtasks.tasks.create', queue]) ? OUTCOMES : notDeleted;
   /** @type {import('./dialogs.js').Field[]} */
   const replayFields = [
-    {name: 'outcome', label: 'Outcome', choices: OUTCOMES, value: preset.outcome in OUTCOMES ? preset.outcome : 'COMPLETED', isHalf: true},
+    {name: 'outcome', label: 'Outcome', choices: outcomes, value: preset.outcome in outcomes ? preset.outcome : 'COMPLETED', isHalf: true},
     {name: 'replay_id', label: 'Replay id', value: '1', required: true, hint: 'Tasks already replayed with this id are skipped. Choose a new id to send them again.', isHalf: true},
   ];
   /** @type {Awaited<ReturnType<typeof select>> | undefined} */

@@ -7,7 +7,7 @@ import {bulkButton, OUTCOMES, rangeFields, rangeOf} from './bulk.js';
 import {Choice, Pager, Search} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
-import {count, counted, date, latency, parentOf} from './text.js';
+import {count, counted, date, latency, parentOf, titleOf} from './text.js';
 import {statusBadge} from './why.js';
 import {ago, button, clipped, empty, keyLink, link, refused, table} from './widgets.js';
 
@@ -24,7 +24,7 @@ const columnsOf = (showsKey) => [
 
 /** @param {Admin.Task} task @param {string} now @param {boolean} showsKey or else its destination */
 const cellsOf = (task, now, showsKey) => [
-  task.purged_tasks ? counted(task.purged_tasks, 'task') : link('task', task.name),
+  task.purged_tasks ? counted(task.purged_tasks, 'task') : link('task', task.name, titleOf(task)),
   statusBadge(task.state),
   !task.key ? '–' : showsKey ? keyLink(parentOf(task.name), task.key) : clipped(task.destination ?? ''),
   task.latency_seconds === undefined ? '–' : httpBadge(task.http_status),

@@ -105,7 +105,7 @@ const jobView = (job) => [
     null,
     facts([
       ['Schedule', `${job.schedule} (${job.time_zone})`],
-      ['Target', job.topic ? link('topic', job.topic) : requestLine(job.method ?? '', job.url ?? '')],
+      ['Target', job.topic ? link('topic', job.topic) : job.url && requestLine(job.method ?? '', job.url)],
       ['Runs', `${count(job.runs_succeeded)} succeeded, ${count(job.runs_failed)} failed, ${count(job.runs_skipped)} skipped`],
       ['Last success', ago(job.last_success_time, job.now)],
     ]),

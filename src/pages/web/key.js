@@ -104,7 +104,7 @@ class KeyPage {
     const when = (time) => time && dateAndAge(time, this.now);
     return strip('Health', null, [
       ['Last success', when(health.last_success) ?? 'None recorded'],
-      ['Last failure', error ? h('span', {title: error.text}, when(error.time)) : 'None recorded'],
+      ['Last failure', error && h('span', {title: error.text}, when(error.time))], // an idle key forgets its failures
       ['Backlog', `${counted(key.tasks, 'task')}, ${count(key.in_flight)} in flight`],
       ['Current rate limit', keyRate(key)],
     ]);

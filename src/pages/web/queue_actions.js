@@ -8,7 +8,7 @@ import {QUEUE_OPTIONS} from './queue_options.js';
 import {presetField} from './queue_presets.js';
 import {defaultProject} from './session.js';
 import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, projectField} from './settings.js';
-import {counted, idOf, later, originalId, pairsText, parentOf, parseDuration, parsePairs, placeOf, Problem, toBase64} from './text.js';
+import {counted, idOf, later, originalId, pairsText, parentOf, parseDuration, parsePairs, placeOf, Problem, titleOf, toBase64} from './text.js';
 
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_SETTINGS = [
@@ -168,34 +168,36 @@ export async function runTask(name) {
 }
 
 /** Replays one finished task, and opens the search, which shows it with its copies.
- * @param {string} name @param {string} historyId */
-export function replayTask(name, historyId) {
-  const id = idOf(name);
+ * @param {Admin.Task} task */
+export function replayTask(task) {
+  const {name, history_id: historyId = ''} = task;
+  const id = titleOf(task);
+  const warning = task.state === 'DELETED' ? 'Someone deleted this task so that it would not be sent. ' : '';
   // One id for the dialog, so that submitting it again after an error creates no second copy.
   const request = {queue: parentOf(name), ids: [historyId], replay_id: Date.now().toString(36)};
   return ask({
     title: `Replay ${id}?`,
     action: 'Replay task',
-    text: 'This sends the same request again, as a new task. The copy gets a new webhook-id unless the request sets its own, so the receiver may process it a second time.',
+    text: `${warning}This sends the same request again, as a new task. The copy gets a new webhook-id unless the request sets its own, so the receiver may process it a second time.`,
     async submit() {
       const {missing} = await command('tasks:replay', request);
       if (missing) throw new Problem('The history no longer has this request, so it cannot be replayed.');
-      go('find-task', {find: originalId(id)});
+      go('find-task', {find: originalId(idOf(name)), all: '1'});
       return `Created a copy of ${id}.`;
     },
   });
 }
 
-/** @param {string} name @param {() => void} [then] */
-export const deleteTask = (name, then) =>
+/** @param {Admin.Task} task @param {() => void} [then] */
+export const deleteTask = (task, then) =>
   ask({
-    title: `Delete ${idOf(name)}?`,
+    title: `Delete ${titleOf(task)}?`,
     action: 'Delete task',
     isDangerous: true,
-    text: `This permanently deletes the task ${idOf(name)}.`,
+    text: `This permanently deletes the task ${titleOf(task)}.`,
     async submit() {
-      await call('DELETE', tasksPath(name));
+      await call('DELETE', tasksPath(task.name));
       then?.();
-      return `Deleted the task ${idOf(name)}.`;
+      return `Deleted the task ${titleOf(task)}.`;
     },
   });

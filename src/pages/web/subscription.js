@@ -30,7 +30,7 @@ function receiversView({name, now, push, push_failures: failures, receivers}) {
     return card(
       'Failed pushes',
       h('span', {class: 'soft'}, `${count(push.requests_open)} of ${count(push.requests_allowed)} requests in flight`),
-      h('div', {class: 'body'}, requestLine('POST', push.endpoint)),
+      push.endpoint && h('div', {class: 'body'}, requestLine('POST', push.endpoint)),
       attemptsView(
         rows(failures).map((each) => ({
           ...each,

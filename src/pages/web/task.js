@@ -11,7 +11,7 @@ import {may} from './permissions.js';
 import {deleteTask, replayTask, runTask} from './queue_actions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {taskLetters} from './task_letters.js';
-import {count, counted, dateAndAge, idOf, later, latency, originalId, parentOf, sentence} from './text.js';
+import {count, counted, dateAndAge, idOf, later, latency, originalId, parentOf, sentence, titleOf} from './text.js';
 import {evidence, reasonsOf, statusBadge, toneOf, waitOf, whyPanel} from './why.js';
 import {action, card, empty, facts, heading, keyLink, link, refused} from './widgets.js';
 
@@ -131,23 +131,23 @@ class Task {
       ? {...task.request}
       : await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
     this.task = task;
+    this.title = titleOf(task);
   }
 
   actions() {
     const {name, queue, task} = this;
-    const {history_id: historyId = ''} = task;
-    const copies = h('a', {class: 'button', href: address('find-task', {find: originalId(this.title)})}, 'Find its copies');
+    const copies = h('a', {class: 'button', href: address('find-task', {find: originalId(idOf(name)), all: '1'})}, 'Find its copies');
     if (task.isSuperseded) return h('a', {class: 'button', href: address('task', {name})}, 'Show what happened next');
     if (isFinished(task)) {
-      return [
-        copies,
-        task.replayable && action(['sluice.history.replay', queue], 'Replay', () => replayTask(name, historyId), {icon: 'send', style: 'primary'}),
-      ];
+      const isDeleted = task.state === 'DELETED';
+      const needs = ['sluice.history.replay', ...(isDeleted ? ['cloudtasks.tasks.create'] : [])];
+      const style = isDeleted ? undefined : 'primary';
+      return [copies, task.replayable && action([needs, queue], 'Replay', () => replayTask(task), {icon: 'send', style})];
     }
     if (task.state !== 'DEAD_LETTER') {
       return [
         action(['cloudtasks.tasks.run', name], 'Run now', () => runTask(name), {icon: 'play', style: 'primary'}),
-        action(['cloudtasks.tasks.delete', name], 'Delete', () => deleteTask(name, () => go('queue', {name: queue})), {style: 'danger'}),
+        action(['cloudtasks.tasks.delete', name], 'Delete', () => deleteTask(task, () => go('queue', {name: queue})), {style: 'danger'}),
       ];
     }
     const source = taskLetters(queue, (successor) =>
@@ -231,6 +231,7 @@ class Task {
     const {task} = this;
     const attempts = attemptsOf(task);
     const key = task.key ?? this.request.key;
+    const webhookId = task.webhook_id ?? task.own_webhook_id;
     const deadline = task.dispatch_deadline ?? this.request.dispatch_deadline;
     /** @param {string | undefined} time */
     const when = (time) => time && dateAndAge(time, task.now);
@@ -263,7 +264,7 @@ class Task {
               ['Ended', when(task.end_time)],
               ['Attempts', count(task.dispatch_count)],
               ['Key', key && keyLink(this.queue, key)],
-              ['webhook-id', task.webhook_id && h('code', {}, task.webhook_id)],
+              ['webhook-id', webhookId && h('code', {}, webhookId)],
               task.sent_url ? ['Last sent to', h('code', {}, shownUrl(task.sent_url))] : ['Destination', task.destination],
               ['Dispatch deadline', deadline !== '0s' && deadline],
               ['Dead letter id', task.id],

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page "Find a task". In one queue, it searches for any text. In all queues, it looks up an id and its copies, which is
-// instant. The parameter `name` is the queue, and `key` restricts the search to one of its keys.
+// instant. The parameter `name` is the queue, and `key` restricts the search to one of its keys. Without a name, the page
+// chooses the only queue, unless the parameter `all` is set.
 
 import {notLoaded, optional, query, queryOverview, rows} from './api.js';
 import {KEY_COLUMN, keyCell} from './attempts.js';
@@ -11,7 +12,7 @@ import {address, cache, live, parameter, remember} from './live.js';
 import {shownUrl} from './secrets.js';
 import {session} from './session.js';
 import {TaskSearch} from './task_search.js';
-import {capitalised, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence} from './text.js';
+import {capitalised, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence, titleOf} from './text.js';
 import {statusBadge} from './why.js';
 import {ago, button, clipped, empty, heading, nameCell, table, tooltipOf} from './widgets.js';
 
@@ -32,9 +33,10 @@ const MATCHES = {
 };
 
 /** A name can occur several times, so the link says which dead letter or entry of the history is meant. @param {Admin.Task} task */
-function taskLink({name, dead_letter: letter, history_id: entry, end_time: ended}) {
+function taskLink(task) {
+  const {name, dead_letter: letter, history_id: entry, end_time: ended} = task;
   const which = {letter: letter?.id ?? '', entry: entry ?? '', ended: entry ? ended : ''};
-  return h('a', {href: address('task', {name, ...which}), title: tooltipOf(idOf(name))}, idOf(name));
+  return h('a', {href: address('task', {name, ...which}), title: tooltipOf(titleOf(task))}, titleOf(task));
 }
 
 /** @param {Admin.Task} task */
@@ -137,13 +139,14 @@ class TaskFinder {
   /** @param {string} queue */
   choose(queue) {
     this.queue = queue;
-    remember({name: queue});
+    remember({name: queue, all: queue ? '' : '1'});
     this.restart();
   }
 
   async load() {
     const {queues} = await this.cachedQueues('', () => optional(queryOverview({project: session.project, order_by: 'rate', page_size: QUEUES_LISTED})));
     this.queues = rows(queues).map(({name}) => name);
+    if (!this.queue && this.queues.length === 1 && !parameter('all')) this.queue = this.queues[0];
     // People paste full names, too.
     const text = this.text.value.replace(/^projects\/\S+\/tasks\//, '');
     if (!text || this.isTooLong) return;

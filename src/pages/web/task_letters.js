@@ -6,7 +6,7 @@ import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask} from './dialogs.js';
 import {address} from './live.js';
 import {requestFields, requestOf} from './queue_actions.js';
-import {count, counted, fromBase64, idOf, later, Problem} from './text.js';
+import {count, counted, fromBase64, idOf, later, Problem, titleOf} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -39,7 +39,7 @@ async function edit(queue, id, then) {
   /** Kept, so that submitting again after a failed deletion creates no second task. @type {import('./api.js').Json | undefined} */
   let created;
   return ask({
-    title: `Edit and redrive ${idOf(letter.name)}`,
+    title: `Edit and redrive ${titleOf(letter)}`,
     action: 'Redrive',
     text: 'This replaces the dead letter with a new task. It keeps a name that its sender chose, and otherwise gets a new one.',
     fields: requestFields({...letter, text}),
@@ -84,7 +84,7 @@ export const taskLetters = (queue, then, key = '') => ({
       next: found.next_page_token,
       letters: rows(found.dead_letters).map((letter) => ({
         id: letter.id,
-        name: idOf(letter.name),
+        name: titleOf(letter),
         href: address('task', {name: letter.name, letter: letter.id}),
         detail: targetLine(letter),
         cells: [

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tasks of a queue, or of one of its keys, by state and text, and why each waits.
+// The tasks of a queue, or of one of its keys, by state, and why each waits.
 
 import {notLoaded, optional, query, rows} from './api.js';
 import {httpBadge, KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
-import {Choice, Pager, Search} from './controls.js';
+import {Choice, Pager} from './controls.js';
 import {h} from './dom.js';
 import {address, cache, here} from './live.js';
 import {commandView} from './payload.js';
 import {deleteTask, runTask} from './queue_actions.js';
-import {count, idOf, latency} from './text.js';
+import {count, latency, titleOf} from './text.js';
 import {taskCommand} from './welcome.js';
 import {statusBadge, waitOf} from './why.js';
-import {action, ago, button, empty, link, refused, searchLink, table} from './widgets.js';
+import {action, ago, button, empty, link, refused, table} from './widgets.js';
 
 const STATES = {
   '': 'Backlog',
@@ -41,14 +41,14 @@ function backlogTable(tasks, now, showsKey, otherwise) {
     tasks.map((row) => ({
       key: row.name,
       cells: [
-        [link('task', row.name), targetLine(row)],
+        [link('task', row.name, titleOf(row)), targetLine(row)],
         ...(showsKey ? [keyCell(row)] : []),
         h('div', {}, statusBadge(row.state), h('small', {}, waitOf(row, now))),
         count(row.dispatch_count),
         responseCell(row.attempts.at(-1)),
         [
-          action(['cloudtasks.tasks.run', row.name], '', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${idOf(row.name)}`}),
-          action(['cloudtasks.tasks.delete', row.name], '', () => deleteTask(row.name), {icon: 'trash', style: 'quiet', label: `Delete ${idOf(row.name)}`}),
+          action(['cloudtasks.tasks.run', row.name], '', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${titleOf(row)}`}),
+          action(['cloudtasks.tasks.delete', row.name], '', () => deleteTask(row), {icon: 'trash', style: 'quiet', label: `Delete ${titleOf(row)}`}),
         ],
       ],
     })),
@@ -82,9 +82,8 @@ const completedTable = (tasks, now, otherwise) =>
 
 export class TaskList {
   pager = new Pager();
-  search = new Search('Find tasks', 'Find by name or URL', this.pager.restart);
   state = new Choice('State', STATES, this.pager.restart);
-  /** @type {import('./api.js').Optional<Admin.TaskPage> & {filter: string, state: string, page_token: string, isSearching: unknown}} */
+  /** @type {import('./api.js').Optional<Admin.TaskPage> & {state: string, page_token: string}} */
   found = notLoaded();
   hasHistory = false;
   /** @type {ReturnType<typeof cache<import('./api.js').Optional<Admin.TaskHistory>>>} */
@@ -108,19 +107,16 @@ export class TaskList {
     this.state.options = this.hasHistory ? WAITING_STATES : STATES;
     // A bookmark may still name the completed tasks.
     if (this.hasHistory && here().parameters.state === 'COMPLETED') return location.replace(this.historyAddress);
-    const request = {queue, key, filter: this.search.value, state: this.state.value, page_token: this.pager.token};
+    const request = {queue, key, state: this.state.value, page_token: this.pager.token};
     const list = await optional(query('tasks:list', request));
-    if (request.filter !== this.search.value || request.state !== this.state.value) return; // the next refresh has the new request
+    if (request.state !== this.state.value) return; // the next refresh has the new request
     this.pager.loaded(request.page_token, list.next_page_token);
-    // One call reads a part of the queue. A part without the text is never read again; states change, so it would have to be.
-    const isSearching = list.next_page_token && !list.tasks.length && request.filter && !request.state;
-    if (isSearching) this.pager.skip();
-    this.found = {...list, ...request, isSearching};
+    this.found = {...list, ...request};
   }
 
   noCompletedTask() {
     const about = "This server keeps no history, so it remembers only the queue's last 100 completed tasks.";
-    return this.found.filter || this.key
+    return this.key
       ? empty('search', 'No completed task matches', about)
       : empty('check', 'No task has completed since the server started', about);
   }
@@ -128,12 +124,7 @@ export class TaskList {
   nothing() {
     const {found} = this;
     if (found.refusal) return refused(found);
-    if (found.isSearching) return empty('search', 'Searching…');
     if (found.state === 'COMPLETED') return this.noCompletedTask();
-    if (found.filter) {
-      const everywhere = searchLink({name: this.queue, key: this.key, find: found.filter}, 'Search bodies, dead letters and the history too');
-      return empty('search', 'No waiting task matches', null, everywhere);
-    }
     if (found.state || found.page_token || found.next_page_token) return empty('search', found.next_page_token ? 'No task matches so far' : 'No waiting task matches');
     return this.hasRun()
       ? empty(
@@ -158,7 +149,7 @@ export class TaskList {
     return h(
       'div',
       {class: 'card'},
-      h('div', {class: 'head'}, this.state.buttons(), this.search.view()),
+      h('div', {class: 'head'}, this.state.buttons()),
       state === 'COMPLETED' ? completedTable(tasks, now, this.nothing()) : backlogTable(tasks, now, !this.key, this.nothing()),
       this.pager.view(
         state === 'COMPLETED' && tasks.length > 0 && "This list has only the queue's last 100 completed tasks since the server started.",

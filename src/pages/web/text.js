@@ -31,8 +31,9 @@ export const visibleLines = (text) =>
 const WHOLE = new Intl.NumberFormat('en-GB');
 const ROUGH = new Intl.NumberFormat('en-GB', {maximumSignificantDigits: 2});
 const COMPACT = new Intl.NumberFormat('en-US', {notation: 'compact', maximumSignificantDigits: 3});
-const CLOCK = new Intl.DateTimeFormat('en-GB', {timeStyle: 'medium'});
-const DATE = new Intl.DateTimeFormat('en-GB', {dateStyle: 'medium', timeStyle: 'medium'});
+// The style `long` includes the time zone.
+const CLOCK = new Intl.DateTimeFormat('en-GB', {timeStyle: 'long'});
+const DATE = new Intl.DateTimeFormat('en-GB', {dateStyle: 'medium', timeStyle: 'long'});
 
 /** @param {number | undefined} n */
 export const count = (n) => WHOLE.format(n ?? 0);
@@ -130,13 +131,17 @@ export function relative(time, now) {
   return seconds > 0 ? `in ${span(seconds)}` : `${span(seconds)} ago`;
 }
 
-/** `31 Jan 2030, 10:00:00 (3 min ago)` @param {string} time @param {string} now */
+/** `31 Jan 2030, 10:00:00 CET (3 min ago)` @param {string} time @param {string} now */
 export const dateAndAge = (time, now) => `${date(time)} (${relative(time, now)})`;
 
 /** The last part of a resource name. @param {string} name */
 export const idOf = (name) => name.slice(name.lastIndexOf('/') + 1);
 /** The id of the task with which a series of copies began (src/core/tasks/lifecycle/copies.h). @param {string} id */
 export const originalId = (id) => id.replace(/-sluice-(replay|edit)-.*/, '');
+/** The id of a task, but with its own webhook-id in place of a digest, which tells a reader nothing.
+ * @param {{name: string, own_webhook_id?: string}} task */
+export const titleOf = ({name, own_webhook_id: webhookId}) =>
+  idOf(name).replace(/^[0-9a-f]{64}(?=$|-sluice-(replay|edit)-)/i, (digest) => webhookId || digest);
 /** @param {string} name */
 export const projectOf = (name) => name.split('/')[1] ?? '';
 /** The queue of a task, or the location of a queue. @param {string} name */
