@@ -109,6 +109,7 @@ class Reader:
         for file in filter(pathlib.Path.is_file, examples.rglob("*")):
             file.write_text(self._with_ports(file.read_text()))
         shutil.copy(ROOT / "Makefile", self._clone)
+        shutil.copytree(ROOT / "packaging/npm", self._clone / "packaging/npm")
         (self._clone / "build").mkdir()
         shutil.copy(HERE / "sluice", self._clone / "build")
 

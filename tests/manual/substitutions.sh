@@ -12,27 +12,12 @@ export NO_GCE_CHECK=true METADATA_SERVER_DETECTION=none CLOUDSDK_CORE_CHECK_GCE_
   CLOUDSDK_COMPONENT_MANAGER_DISABLE_UPDATE_CHECK=true CLOUDSDK_CORE_DISABLE_USAGE_REPORTING=true \
   CHECKPOINT_DISABLE=1 npm_config_update_notifier=false
 
-# The wheel and the npm packages, of the binary under test and without its libraries. tests/packaging has the rest.
-manual_packages() {
-  local bundle=$HOME/bundle dist=$MANUAL_CLONE/dist machine architecture version
-  machine=$(uname -m)
-  if [ "$machine" = x86_64 ]; then architecture=amd64; else architecture=arm64; fi
-  version=$("$MANUAL_SERVER" version | cut -d' ' -f2)
-  mkdir -p "$bundle"/{bin,lib,share}
-  strip -o "$bundle/bin/sluice" "$MANUAL_SERVER"
-  "$MANUAL_PYTHON" "$MANUAL_SOURCE/packaging/npm/build" "$version" "$dist" "$architecture=$bundle"
-  cp "$MANUAL_CLONE/build/sluice" "$bundle/bin" # the wheel puts it first on the PATH
-  SLUICE_BUNDLE=$bundle SLUICE_BUNDLE_PLATFORM="$machine $architecture 2.28" \
-    "$MANUAL_PYTHON" -m pip wheel --quiet --no-index --no-deps --no-build-isolation -w "$dist" "$MANUAL_SOURCE"
-}
-
 make() {
   if [ "$1" = -C ] && [ "$2" = "$MANUAL_CLONE" ]; then shift 2; else [ "$PWD" = "$MANUAL_CLONE" ]; fi
   grep -q "^$1:" "$MANUAL_CLONE/Makefile"
   case $1 in
     server | test) ;; # the first is done, and the second runs this test
     run) command make -C "$MANUAL_CLONE" --assume-old=server "$@" ;;
-    packages) manual_packages ;;
     flink-example)
       "$MANUAL_SOURCE/flink/run" example "${2#ARGS=}" --build "$MANUAL_BUILD" --repository "$MANUAL_DEPS/flink/repository"
       ;;
@@ -65,14 +50,19 @@ pip() {
   echo "${installed[0]}" >"${site[0]}/deps.pth"
   [ -e "$VIRTUAL_ENV/bin/pytest" ] || sed "1s,.*,#!$VIRTUAL_ENV/bin/python," "$MANUAL_DEPS/venv/bin/pytest" |
     install /dev/stdin "$VIRTUAL_ENV/bin/pytest"
+  if [ "$*" = "install $MANUAL_CLONE" ]; then # the temporary clone has no sources, and its server is a script
+    [ "$SLUICE_BINARY" = "$MANUAL_CLONE/build/sluice" ]
+    local -x SLUICE_BINARY=$MANUAL_SERVER
+    set -- install --no-build-isolation "$MANUAL_SOURCE"
+  fi
   "$VIRTUAL_ENV/bin/python" -m pip "$@" --no-index --quiet --disable-pip-version-check
 }
 
 # Packages of the registry become links into .deps.
 npm() {
   local package folder
-  if [[ $1 != install || " $* " == *" --offline "* ]]; then
-    command npm "$@"
+  if [[ $1 != install || $* == *"$MANUAL_CLONE"* ]]; then
+    npm_config_offline=true command npm "$@"
     return
   fi
   for package in "${@:2}"; do

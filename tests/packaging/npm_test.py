@@ -133,6 +133,16 @@ class Npm(unittest.TestCase):
         self.tool("pages", "tsc", "--noEmit", "--strict", "--skipLibCheck", "--module", "node16", "--target", "es2022",
                   "--lib", "es2022", "--types", "node", "consumer.mts", "scoped.mts")
 
+    def test_the_package_of_a_clone_uses_its_server_or_the_one_that_is_named(self):
+        clone = self.folder / "clone"
+        command = shutil.copytree(ROOT / "packaging" / "npm", clone / "packaging" / "npm") / "bin" / "sluice.js"
+        self.assertIn("make server", self.run_command(command, "version", code=1))
+        version = self.run_command(BINARY, "version")
+        self.assertEqual(self.run_command("env", f"SLUICE_BINARY={BINARY}", command, "version"), version)
+        (clone / "build").mkdir()
+        (clone / "build" / "sluice").symlink_to(BINARY)
+        self.assertEqual(self.run_command(command, "version"), version)
+
     def test_the_build_rejects_wrong_bundles(self):
         bundle = self.project / "node_modules" / f"sluice-linux-{CPU}"
         other = "arm64" if ARCHITECTURE == "amd64" else "amd64"

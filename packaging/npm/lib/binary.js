@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Locates the native binary in the package for this platform.
+// Locates the native binary in the package for this platform, or in the clone from which this
+// package was installed.
 'use strict';
 
 const fs = require('node:fs');
@@ -8,6 +9,8 @@ const path = require('node:path');
 const {name, version} = require('../package.json');
 
 const ARCHITECTURES = ['x64', 'arm64'];
+/** packaging/npm/build replaces this version. */
+const VERSION_IN_CLONE = '0.0.0-set-by-build';
 /** @type {Record<string, string | undefined>} */
 const SYSTEM_NAMES = {darwin: 'macOS', win32: 'Windows', linux: 'Linux'};
 
@@ -27,6 +30,15 @@ function unsupportedPlatform() {
   return isMusl() ? 'Linux with musl, such as Alpine' : undefined;
 }
 
+/** `npm install FOLDER` links to the folder, so this file is still in the clone. */
+function binaryOfClone() {
+  const file = path.resolve(process.env.SLUICE_BINARY || path.join(__dirname, '../../../build/sluice'));
+  if (fs.existsSync(file)) return file;
+  throw new Error(
+      `there is no Sluice binary at ${file}. Build it with \`make server\` in your clone, or set ` +
+      'SLUICE_BINARY to its path.');
+}
+
 /** @returns {string} */
 function binary() {
   const unsupported = unsupportedPlatform();
@@ -35,6 +47,7 @@ function binary() {
         `there is no Sluice binary for ${unsupported}; it needs Linux with glibc on x64 or arm64. ` +
         'Use the container image instead: see "Other platforms" in the README of this package.');
   }
+  if (version === VERSION_IN_CLONE) return binaryOfClone();
   const platformPackage = `${name}-linux-${process.arch}`;
   const advice = `Install version ${version} of it, or reinstall ${name} on this platform ` +
       'without omitting optional dependencies.';
