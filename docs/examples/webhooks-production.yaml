@@ -46,6 +46,7 @@ queues:
     preset: webhooks
     no_retry: [410]                    # give up at once if the customer responds with 410 Gone
     user_agent: Shop-Webhooks/1
+    tombstone_ttl: 9d                  # refuse a second task for the same event for this long
 
 backup:
   to: ./backups                        # CHANGE to s3://BUCKET/sluice or gs://BUCKET/sluice
