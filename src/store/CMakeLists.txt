@@ -18,11 +18,13 @@ if(NOT SLUICE_CORE_ONLY)
   sluice_library(sluice_store_rocksdb
     SOURCES
       rocksdb_options.cc rocksdb_status.cc rocksdb_store.cc compaction_space.cc stalled_compactions.cc
-      bulk_deletion.cc key_samples.cc space_reclaimer.cc sparse_tables.cc
+      bulk_deletion.cc key_samples.cc small_tables.cc space_reclaimer.cc sparse_tables.cc
     DEPS sluice_env sluice_store sluice_rocksdb_import Threads::Threads)
 
   sluice_test(store_rocksdb_test
-    SOURCES rocksdb_store_test.cc compaction_space_test.cc space_reclaimer_test.cc
+    SOURCES
+      rocksdb_store_test.cc compaction_space_test.cc manifest_test.cc small_tables_test.cc
+      space_reclaimer_test.cc
     DEPS sluice_store_rocksdb)
 
   # SLUICE_SOAK_ROUNDS asks these two for more rounds than the few of a normal run.

@@ -157,6 +157,7 @@ std::unique_ptr<rocksdb::Env> LimitCompactionSpace(std::uint64_t free_bytes_min,
 
 SmallCompaction::SmallCompaction() { is_small_compaction = true; }
 SmallCompaction::~SmallCompaction() { is_small_compaction = false; }
+bool SmallCompaction::IsOnThisThread() { return is_small_compaction; }
 
 ShrinkingCompaction::ShrinkingCompaction() { is_shrinking_compaction = true; }
 ShrinkingCompaction::~ShrinkingCompaction() { is_shrinking_compaction = false; }

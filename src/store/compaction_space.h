@@ -32,6 +32,8 @@ class SmallCompaction {
   SmallCompaction(const SmallCompaction&) = delete;
   SmallCompaction& operator=(const SmallCompaction&) = delete;
   ~SmallCompaction();
+
+  [[nodiscard]] static bool IsOnThisThread();
 };
 
 /// The same for compactions whose output is much smaller than their input. They start even if the

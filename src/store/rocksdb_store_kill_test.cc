@@ -40,7 +40,8 @@ struct Report {
 };
 
 std::unique_ptr<Store> MustOpen(const std::string& path) {
-  // Small memtables, so that background flushes and compactions are killed, too.
+  // Small memtables, so that background flushes, compactions and replacements of the manifest are
+  // killed, too.
   auto store = OpenRocksDb({.path = path, .write_buffer_bytes = 128u << 10});
   SLUICE_CHECK(store.ok(), Message(store.status()));
   return *std::move(store);

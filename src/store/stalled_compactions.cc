@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "store/stalled_compactions.h"
 
+#include <cstdint>
 #include <limits>
-#include <vector>
 
 #include "base/text.h"
 #include "env/sleep.h"
-#include "store/compaction_space.h"
 
 namespace sluice::store {
 namespace {
-
-/// Small files are merged from this number of files in level 0 on, and at least so many of them.
-constexpr std::size_t kFilesMax = 16;
-constexpr std::size_t kMergedFilesMin = 8;
 
 constexpr char kSlowAtFiles[] = "level0_slowdown_writes_trigger";
 constexpr char kSlowAtBytes[] = "soft_pending_compaction_bytes_limit";
@@ -34,8 +29,8 @@ bool IsCompactionWithoutRoom(rocksdb::BackgroundErrorReason reason, const rocksd
 
 StalledCompactions::StalledCompactions(const rocksdb::Options& options)
     : default_limits_{{kSlowAtFiles, std::to_string(options.level0_slowdown_writes_trigger)},
-                      {kSlowAtBytes, std::to_string(options.soft_pending_compaction_bytes_limit)}},
-      merged_bytes_max_(options.write_buffer_size) {}
+                      {kSlowAtBytes, std::to_string(options.soft_pending_compaction_bytes_limit)}} {
+}
 
 void StalledCompactions::OnBackgroundError(rocksdb::BackgroundErrorReason reason,
                                            rocksdb::Status* error) {
@@ -74,27 +69,6 @@ void StalledCompactions::SetWriteLimits(rocksdb::DB& db, bool are_lifted) {
   // A failure of the disk is a background error, which the next write reports.
   db.SetOptions(are_lifted ? lifted : default_limits_).PermitUncheckedError();
   are_limits_lifted_ = are_lifted;
-}
-
-void StalledCompactions::MergeSmallFiles(rocksdb::DB& db) const {
-  if (!is_waiting_) return;
-  rocksdb::ColumnFamilyMetaData meta;
-  db.GetColumnFamilyMetaData(&meta);
-  const std::vector<rocksdb::SstFileMetaData>& files = meta.levels.front().files;
-  if (files.size() < kFilesMax) return;
-  std::vector<std::string> merged;
-  std::uint64_t bytes = 0;
-  for (const rocksdb::SstFileMetaData& file : files) {  // the newest first
-    bytes += file.size;
-    if (bytes > merged_bytes_max_) break;
-    merged.push_back(file.name);
-  }
-  if (merged.size() < kMergedFilesMin) return;
-  rocksdb::CompactionOptions options;
-  options.compression = rocksdb::kDisableCompressionOption;  // as the database has it
-  const SmallCompaction small;
-  // Fails without space or while another compaction has these files; the next flush tries again.
-  db.CompactFiles(options, merged, /*output_level=*/0).PermitUncheckedError();
 }
 
 }  // namespace sluice::store

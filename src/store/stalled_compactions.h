@@ -8,17 +8,14 @@
 // stop is implemented here: from version 8 on, a write that RocksDB has stopped keeps waiting even
 // after the compaction has failed. On a full disk they cannot catch up, and the writes are the
 // acknowledgements and deletions that free the disk. So the limits on writes are lifted, and the
-// small files that flushes leave are merged with each other, which needs little space and keeps
-// their number small.
+// small files that flushes leave are merged with each other (small_tables.h).
 //
 // Threading: any thread.
-// Failure: a merge that fails for another reason than space is a background error of the database.
 
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
 
 #include <atomic>
-#include <cstdint>
 #include <string>
 #include <unordered_map>
 
@@ -40,8 +37,8 @@ class StalledCompactions final : public rocksdb::EventListener {
   void AdjustWriteLimits(rocksdb::DB& db);
   /// Call it when RocksDB refused a write as INCOMPLETE, and repeat the write.
   void LiftWriteLimits(rocksdb::DB& db) { SetWriteLimits(db, true); }
-  /// Call it after each flush.
-  void MergeSmallFiles(rocksdb::DB& db) const;
+  /// Whether a compaction is waiting for space.
+  [[nodiscard]] bool is_waiting() const { return is_waiting_; }
 
   // --- rocksdb::EventListener ---
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override;
@@ -54,7 +51,6 @@ class StalledCompactions final : public rocksdb::EventListener {
   void SetWriteLimits(rocksdb::DB& db, bool are_lifted);
 
   const Settings default_limits_;
-  const std::uint64_t merged_bytes_max_;
   std::atomic<bool> is_waiting_ = false;
   std::atomic<bool> has_failed_ = false;
   std::atomic<bool> are_limits_lifted_ = false;  // in the database's current options
