@@ -19,8 +19,10 @@ void AddTaskLimits(std::vector<Option>* table) {
   add(IntegerOption("limits.concurrent_dispatches_max", 1, 1'000'000,
                     "Maximum concurrency limit of a queue.", &O::limits,
                     &L::concurrent_dispatches_max));
-  add(DurationOption("limits.schedule_ahead_max", absl::Seconds(1), absl::Hours(24 * 3650),
-                     "How far ahead a task may be scheduled.", &O::limits, &L::schedule_ahead_max));
+  add(OptionalDurationOption("limits.schedule_ahead_max", absl::Seconds(1), absl::Hours(24 * 3650),
+                             "How far ahead a task may be scheduled. By default, the limit is its "
+                             "queue's task_ttl minus one day, and at least 30d.",
+                             &O::limits, &L::schedule_ahead_max));
   add(DurationOption("limits.queue_name_reservation", absl::ZeroDuration(), absl::Hours(24 * 365),
                      "How long after you delete a queue its name cannot be reused.", &O::limits,
                      &L::queue_name_reservation));

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """What a stop, a restart or a reload may change, and a start with held deliveries."""
 
+import datetime
 import json
 import re
 import signal
 import subprocess
 import threading
 
-from commands import CommandTest
+from commands import NOWHERE, CommandTest
 from pubsub import SOON
 from server import Target, wait_until
 
@@ -179,3 +180,35 @@ class HeldDeliveries(CommandTest):
         self.assertEqual(target.bodies(), [b"forced"])
         self.serve()
         wait_until(lambda: target.count() == 3, SOON, self.server.output)
+
+
+class Reminders(CommandTest):
+    def advance(self, by):
+        return datetime.datetime.fromisoformat(self.call("POST", "/admin/v1/time:advance", {"by": by})["now"])
+
+    def test_a_reminder_for_300_days_ahead_survives_a_restart_and_arrives_on_time(self):
+        target = self.enterContext(Target())
+        self.serve("--virtual-time", "--queues", "reminders")
+        due = self.advance("1s") + datetime.timedelta(days=300)
+        create = "tasks", "create", "reminders", target.url, "--schedule-time", due.isoformat()
+        self.assertIn("--task-ttl 301d", self.sluice(*create, code=2).stderr)
+        self.sluice("queues", "update", "reminders", "--task-ttl", "301d")
+        self.sluice(*create)
+        self.advance("100d")
+        self.server.kill()
+        self.environment["SLUICE_SERVER"] = self.server.start().address
+        left = due - self.advance("1s")
+        for seconds, arrived in (int(left.total_seconds()) - 1, 0), (2, 1):
+            self.advance(f"{seconds}s")
+            self.sluice("wait", "--ignore-scheduled")
+            self.assertEqual(target.count(), arrived)
+        self.assertNotIn("task_expires_before_due", self.server.whole_output())
+
+    def test_tasks_that_will_expire_before_they_are_due_get_one_warning_a_minute(self):
+        self.serve("--virtual-time", "--queues", "reminders", "--limits-schedule-ahead-max", "400d")
+        for task, delay in ("fits", "30d"), ("first", "90d"), ("second", "90d"):
+            self.sluice("tasks", "create", "reminders", NOWHERE, "--id", task, "--delay", delay)
+        self.advance("1m")
+        self.sluice("tasks", "create", "reminders", NOWHERE, "--id", "third", "--delay", "90d")
+        self.server.stop()
+        self.assertEqual(re.findall(r"task_expires_before_due .*task (\w+) is due.*--task-ttl", self.server.whole_output()), ["first", "third"])

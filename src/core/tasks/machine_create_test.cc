@@ -72,7 +72,33 @@ TEST_F(MachineCreate, AScheduleTimeTooFarAheadIsRefusedWithTheLimit) {
   EXPECT_TRUE(h.CreateTask("q", {.schedule_time = h.now() + absl::Hours(720)}).ok());
   const Status refused = h.CreateTask("q", {.schedule_time = h.now() + absl::Hours(721)}).status();
   EXPECT_EQ(refused.code(), absl::StatusCode::kInvalidArgument);
-  EXPECT_TRUE(Mentions(refused, "720h")) << Message(refused);
+  EXPECT_TRUE(Mentions(refused, "at most 30 days")) << Message(refused);
+  EXPECT_TRUE(Mentions(refused, "--task-ttl 32d")) << Message(refused);
+}
+
+TEST(MachineScheduleAhead, TheLimitFollowsTheTaskTtlUnlessTheServerIsStrictOrSetsIt) {
+  const Duration day = absl::Hours(24);
+  const auto expect_limit = [](const TaskLimits& limits, Duration task_ttl, Duration limit) {
+    MachineHarness harness(limits);
+    QueuePatch settings;
+    settings.task_ttl = task_ttl;
+    ASSERT_TRUE(harness.CreateQueue("q", settings).ok());
+    const Time last = harness.now() + limit + kScheduleAheadSlack;
+    EXPECT_TRUE(harness.CreateTask("q", {.schedule_time = last}).ok()) << limit;
+    EXPECT_FALSE(harness.CreateTask("q", {.schedule_time = last + absl::Seconds(1)}).ok()) << limit;
+  };
+  TaskLimits limits;
+  expect_limit(limits, 10 * day, 30 * day);
+  expect_limit(limits, 400 * day, 399 * day);
+  limits.compatibility = Compatibility(/*is_strict=*/true);
+  expect_limit(limits, 400 * day, 30 * day);
+  for (const bool is_strict : {false, true}) {
+    limits.compatibility = Compatibility(is_strict);
+    for (const Duration chosen : {day, 30 * day, 500 * day}) {
+      limits.schedule_ahead_max = chosen;
+      expect_limit(limits, 400 * day, chosen);
+    }
+  }
 }
 
 TEST_F(MachineCreate, RetrySettingsOfATaskAreValidated) {

@@ -38,8 +38,9 @@ class SecretDirectory;
 struct TaskLimits {
   double dispatches_per_second_max = 500;         // highest rate a queue may ask for
   std::int32_t concurrent_dispatches_max = 5000;  // highest concurrency a queue may ask for
-  /// How far ahead a task may be scheduled, not counting kScheduleAheadSlack.
-  Duration schedule_ahead_max = absl::Hours(720);
+  /// How far ahead a task may be scheduled, not counting kScheduleAheadSlack. If this is unset, the
+  /// limit follows from the queue's task_ttl.
+  std::optional<Duration> schedule_ahead_max = std::nullopt;
   /// How long the name of a deleted queue stays reserved.
   Duration queue_name_reservation = absl::ZeroDuration();
   /// How long the name of an ended task stays reserved, in a queue that sets no tombstone_ttl.

@@ -5,7 +5,9 @@
 #include <memory>
 #include <utility>
 
+#include "base/counted.h"
 #include "base/url_host.h"
+#include "base/value_text.h"
 #include "core/tasks/commands/queue_config.h"
 #include "core/tasks/commands/signing.h"
 #include "core/tasks/flows/flow_control.h"
@@ -22,18 +24,61 @@ std::string Describe(const QueueName& queue, const NewTask& task) {
                               : fmt::format("task {}/tasks/{}", queue.ToString(), task.task_id);
 }
 
+constexpr Duration kOneDay = absl::Hours(24);
+constexpr Duration kGoogleScheduleAheadMax = absl::Hours(24 * 30);
+
+std::string InDaysIfWhole(Duration span) {
+  return span % kOneDay == absl::ZeroDuration() ? Counted(span / kOneDay, "day")
+                                                : DurationText(span);
+}
+
+/// The command that lets a task wait for `delay`, and leaves it a day for its attempts.
+std::string CommandToRaiseTtl(const QueueName& queue, Duration delay) {
+  return fmt::format("`sluice queues update {} --task-ttl {}d`", queue.ToString(),
+                     absl::Ceil(delay, kOneDay) / kOneDay + 1);
+}
+
 /// Errors: INVALID_ARGUMENT.
-StatusOr<Time> FirstScheduleTime(const MachineState& state, const QueueName& queue,
-                                 const NewTask& task, Time now) {
+StatusOr<Time> FirstScheduleTime(const MachineState& state, const Queue& queue, const NewTask& task,
+                                 Time now) {
   if (!task.schedule_time.has_value()) return now;
   const Time wanted = FloorToMicros(*task.schedule_time);
-  if (wanted > now + state.limits.schedule_ahead_max + kScheduleAheadSlack) {
-    return InvalidArgument("{}: schedule_time {} must be at most {} ahead of now, {}",
-                           Describe(queue, task), absl::FormatTime(wanted, absl::UTCTimeZone()),
-                           absl::FormatDuration(state.limits.schedule_ahead_max),
-                           absl::FormatTime(now, absl::UTCTimeZone()));
+  const Duration delay = wanted - now - kScheduleAheadSlack;
+  const auto refuse = [&](Duration limit, std::string_view advice) {
+    return InvalidArgument("{}: schedule_time {} must be at most {} ahead of now, {}; {}",
+                           Describe(queue.name, task), TimeText(wanted), InDaysIfWhole(limit),
+                           TimeText(now), advice);
+  };
+  if (const std::optional<Duration>& limit = state.limits.schedule_ahead_max) {
+    if (delay > *limit) {
+      return refuse(*limit,
+                    "to go further, raise the server's limits.schedule_ahead_max, and keep the "
+                    "queue's task_ttl above it");
+    }
+  } else if (delay > kGoogleScheduleAheadMax) {
+    const Duration of_queue = std::max(kGoogleScheduleAheadMax, queue.config.task_ttl - kOneDay);
+    if (delay > of_queue && !state.limits.compatibility.is_strict()) {
+      return refuse(of_queue, "to go further, raise the queue's task_ttl with " +
+                                  CommandToRaiseTtl(queue.name, delay));
+    }
+    SLUICE_RETURN_IF_ERROR(state.limits.compatibility.Refuse(
+        "schedule-ahead",
+        refuse(kGoogleScheduleAheadMax, "this is Google's limit, which only strict mode keeps")));
   }
   return std::max(wanted, now);
+}
+
+/// Such a task is accepted, because raising the queue's task_ttl can still save it.
+void WarnOfEarlyExpiry(MachineState& state, QueueRuntime& queue, const TaskBody& task) {
+  if (!queue.IsExpired(task, task.schedule_time) || state.now < queue.next_expiry_warning) return;
+  queue.next_expiry_warning = state.now + absl::Minutes(1);
+  state.effects.warnings.push_back(
+      {"task_expires_before_due", queue.queue.name,
+       fmt::format("task {} is due at {}, but will expire unsent after the queue's task_ttl of {}; "
+                   "to keep it, run {}",
+                   task.task_id, TimeText(task.schedule_time),
+                   InDaysIfWhole(queue.queue.config.task_ttl),
+                   CommandToRaiseTtl(queue.queue.name, task.schedule_time - task.create_time))});
 }
 
 /// Like Google, Sluice accepts such a task, and a URI override can still repair it.
@@ -65,7 +110,7 @@ StatusOr<TaskPlan> PlanTask(MachineState& state, QueueRuntime& queue, const NewT
     SLUICE_ASSIGN_OR_RETURN(plan.retry, CompleteRetryConfig(Describe(queue_name, task), *task.retry,
                                                             queue.queue.config.retry));
   }
-  SLUICE_ASSIGN_OR_RETURN(plan.schedule_time, FirstScheduleTime(state, queue_name, task, now));
+  SLUICE_ASSIGN_OR_RETURN(plan.schedule_time, FirstScheduleTime(state, queue.queue, task, now));
   SLUICE_ASSIGN_OR_RETURN(plan.name, FindFreeName(state, queue, task.task_id));
   SLUICE_ASSIGN_OR_RETURN(plan.key, PlanKey(state, queue, task.request));
   SLUICE_RETURN_IF_ERROR(CheckTaskSigning(state, queue, plan.key.key, task.request));
@@ -99,6 +144,7 @@ Task AddPlanned(MachineState& state, QueueRuntime& queue, TaskPlan plan, HttpReq
     if (name.lookalike != 0 && (floor == 0 || name.lookalike < floor)) floor = name.lookalike;
   }
   WarnOfUnusableUrl(state, queue, *body);
+  WarnOfEarlyExpiry(state, queue, *body);
   if (!name.is_generated) RecordCopy(state, queue, IdBeforeMark(body->task_id), body->task_id);
   Task created{.body = body,
                .progress = TaskProgress{.schedule_time = plan.schedule_time},

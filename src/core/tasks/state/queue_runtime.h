@@ -113,6 +113,7 @@ struct QueueRuntime {
   bool has_warned_of_headers = false;
   Time next_unknown_header_warning = absl::InfinitePast();
   Time next_url_warning = absl::InfinitePast();
+  Time next_expiry_warning = absl::InfinitePast();
 
   [[nodiscard]] Incarnation incarnation() const { return queue.incarnation; }
   [[nodiscard]] bool IsPurged(Sequence sequence) const { return sequence <= queue.purged_through; }
