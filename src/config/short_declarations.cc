@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "base/url_host.h"
 #include "config/full_name.h"
 #include "config/option_types.h"
 #include "config/queue_settings.h"
@@ -20,6 +21,9 @@ constexpr std::string_view kQueueSource = "--queues or SLUICE_QUEUES";
 constexpr std::string_view kQueueCollection = "/queues/";
 // Only to check the syntax of an entry before the project is known.
 constexpr std::string_view kAnyProject = "local";
+constexpr std::string_view kEndpointAdvice =
+    "cannot read the push endpoint; write | for each colon, as in app|8080/push or "
+    "https|//app/push";
 
 std::string Dump(const Json& resource) {
   return resource.dump(-1, ' ', false, Json::error_handler_t::replace);  // of bytes not UTF-8
@@ -48,6 +52,22 @@ bool IsDeclared(const std::vector<Declaration>& declared, const auto& name) {
   return std::ranges::any_of(declared, [&](const Declaration& each) { return each.name == name; });
 }
 
+/// In an endpoint, `|` stands for a colon, because colons separate the subscriptions.
+StatusOr<std::string> PushEndpointUrl(std::string_view endpoint) {
+  std::string url(endpoint);
+  std::ranges::replace(url, '|', ':');
+  const std::size_t slash = url.find('/');
+  if (slash == std::string::npos || url.find("://") + 1 != slash) url.insert(0, "http://");
+  const UrlParts parts = SplitUrl(url);
+  const bool is_http = parts.prefix == "http://" || parts.prefix == "https://";
+  // Some emulators write a port as `app#8080`. As part of a URL, that would mean port 80.
+  if (is_http && WhyUrlIsUnusable(parts).empty() && !parts.authority.ends_with(':') &&
+      !parts.rest.starts_with('#')) {
+    return url;
+  }
+  return InvalidArgument("{}", kEndpointAdvice);
+}
+
 /// The resource of a subscription `SUBSCRIPTION[~SECONDS][+ENDPOINT]`, as JSON.
 StatusOr<Json> SubscriptionJson(std::string_view project, const TopicName& topic,
                                 std::string_view text) {
@@ -62,9 +82,7 @@ StatusOr<Json> SubscriptionJson(std::string_view project, const TopicName& topic
     SLUICE_ASSIGN_OR_RETURN(resource["ackDeadlineSeconds"], ParseInteger(deadline, 10, 600));
   }
   if (is_push) {
-    std::string url = fmt::format("http://{}", endpoint);
-    if (const std::size_t bar = url.find('|'); bar != std::string::npos) url[bar] = ':';
-    resource["pushConfig"]["pushEndpoint"] = std::move(url);
+    SLUICE_ASSIGN_OR_RETURN(resource["pushConfig"]["pushEndpoint"], PushEndpointUrl(endpoint));
   }
   return resource;
 }
@@ -79,6 +97,7 @@ Status AddTopic(std::string_view project, std::string_view entry, MessagingDecla
   const TopicName name = topic.name;
   if (!IsDeclared(declared->topics, name)) declared->topics.push_back(std::move(topic));
   if (entry.ends_with(':')) return InvalidArgument("the name of a subscription is missing");
+  if (entry.find("://") != std::string_view::npos) return InvalidArgument("{}", kEndpointAdvice);
   while (!rest.empty()) {
     SLUICE_ASSIGN_OR_RETURN(const Json json,
                             SubscriptionJson(project, name, TakeUntil(':', &rest)));

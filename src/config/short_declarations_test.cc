@@ -66,6 +66,19 @@ TEST(ShortDeclarations, SubscriptionsMayHaveADeadlineAndAPushEndpoint) {
   EXPECT_EQ(subscriptions[2].config.push->endpoint, "http://app/hook");
 }
 
+TEST(ShortDeclarations, APushEndpointMayHaveAScheme) {
+  const std::map<std::string, std::string> urls = {
+      {"http|//app|8080/push", "http://app:8080/push"},
+      {"https|//app/push", "https://app/push"},
+      {"[||1]|8080", "http://[::1]:8080"},
+      {"app|8080/push?next=https|//other", "http://app:8080/push?next=https://other"}};
+  for (const auto& [endpoint, url] : urls) {
+    const auto config = DeclareByVariables({{"PUBSUB_PROJECT1", "shop,orders:sub+" + endpoint}});
+    ASSERT_TRUE(config.ok()) << config.status();
+    EXPECT_EQ(config->messaging.subscriptions.at(0).config.push->endpoint, url);
+  }
+}
+
 TEST(ShortDeclarations, QueuesMayHaveARateAndAFullName) {
   const auto config =
       Declare("", "mail, slow:30/m, fast:100, off:0/s, projects/a.b:c/locations/l/queues/q:5/s");
@@ -101,7 +114,11 @@ TEST(ShortDeclarations, WrongTextIsRefusedWithTheReason) {
   EXPECT_THAT(topics("orders:"), HasSubstr("the name of a subscription is missing"));
   EXPECT_THAT(topics("orders::sub"), HasSubstr("the subscription id has 0 characters"));
   EXPECT_THAT(topics("orders:sub~9"), HasSubstr("9 is outside 10 to 600"));
-  EXPECT_THAT(topics("orders:sub+"), HasSubstr("push_endpoint"));
+  for (const char* endpoint : {"", "app#8080/push", "http://app/push", "ftp|//app", "http|/app",
+                               "app|80|80", "app|port", "/push", "//app/push"}) {
+    EXPECT_THAT(topics(std::string("orders:sub+") + endpoint), HasSubstr("write | for each colon"))
+        << endpoint;
+  }
   EXPECT_THAT(topics("orders:sub,bills:sub"), HasSubstr("subscriptions/sub is already declared"));
   EXPECT_THAT(topics("or\xff"
                      "ders"),
