@@ -25,7 +25,8 @@ struct IdRule {
   std::string_view reserved_prefix = "";
 };
 
-inline constexpr IdRule kProjectRule{"projects", "project id", "-:.", 128};
+/// Not every server creates resources in a project with `_` (see server/project_ids.h).
+inline constexpr IdRule kProjectRule{"projects", "project id", "-_:.", 128};
 inline constexpr IdRule kLocationRule{"locations", "location id", "-", 63};
 
 /// Splits `name` into `ids`, one for each of `rules`. Errors: INVALID_ARGUMENT.

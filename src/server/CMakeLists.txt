@@ -21,11 +21,14 @@ sluice_library(sluice_server
     delivery_settings.cc
     descriptor_limit.cc
     engine_parts.cc
+    failure_log.cc
     front_parts.cc
     http_fetch.cc
     membership.cc
     memory_engine.cc
+    near_misses.cc
     process_stats.cc
+    project_ids.cc
     readiness.cc
     reset.cc
     restart.cc

@@ -24,6 +24,7 @@
 #include "pages/pages.h"
 #include "server/parts.h"
 #include "server/process_stats.h"
+#include "server/project_ids.h"
 #include "server/reset.h"
 #include "server/shared_issuer.h"
 #include "server/upkeep.h"
@@ -90,7 +91,7 @@ struct ApiServices {
 ApiServices MakeServices(const Context& context, PartObjects& objects) {
   const config::ServerOptions& options = context.options;
   front::CallAccess* const access = context.access == nullptr ? nullptr : context.access->calls();
-  const front::TasksDependencies tasks{context.client_engine,
+  const front::TasksDependencies tasks{context.near_misses,
                                        context.clock,
                                        context.faults,
                                        context.audit_log,
@@ -112,8 +113,8 @@ ApiServices MakeServices(const Context& context, PartObjects& objects) {
   services.locations = objects.Make<front::LocationsService>(tasks, options.locations);
   services.operations = objects.Make<front::OperationsService>(tasks);
   services.pubsub = objects.Make<front::PubsubServices>(front::PubsubDependencies{
-      context.client_engine, context.clock, context.schema_worker, context.faults,
-      context.audit_log, ack_ids, pubsub, access, options.tokens_service_accounts});
+      context.near_misses, context.clock, context.schema_worker, context.faults, context.audit_log,
+      ack_ids, pubsub, access, options.tokens_service_accounts});
   services.jobs = objects.Make<front::JobsService>(tasks, context.schema_worker);
   services.projects = objects.Make<front::ProjectsService>(access);
   services.firebase =
@@ -155,6 +156,18 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
 }
 
 }  // namespace
+
+std::optional<Failure> GuardProjectIds(Context& context, PartObjects& objects) {
+  const config::ClusterOptions& cluster = context.options.cluster;
+  if (cluster.adopt && context.store != nullptr) {
+    const Status status = CheckStoredProjectIds(*context.store);
+    if (absl::IsFailedPrecondition(status)) return SettingsFailure(status);
+    if (!status.ok()) return DataFailure(context.options.data_dir, status);
+  }
+  context.engine =
+      objects.Make<ProjectIdGuard>(context.engine, context.compatibility, cluster.is_on());
+  return std::nullopt;
+}
 
 std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   context.history = objects.Make<telemetry::History>(*context.engine, *context.host.clock);
@@ -203,6 +216,11 @@ std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects
 
 std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
   const config::ServerOptions& options = context.options;
+  // A caller may have no right to see the declared resource, and Google's errors have no hints.
+  const bool tells_callers = context.access == nullptr && !options.strict;
+  context.near_misses = objects.Make<NearMisses>(context.client_engine, tells_callers,
+                                                 context.host.log, context.log_writer);
+  context.near_misses->Declare(context.settings.config);
   const ApiServices services = MakeServices(context, objects);
   admin::IssuerApi::ReadShared read_shared;
   if (context.router != nullptr) {

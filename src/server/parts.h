@@ -39,6 +39,7 @@
 #include "server/http_routes.h"
 #include "server/membership.h"
 #include "server/memory_engine.h"
+#include "server/near_misses.h"
 #include "server/part_list.h"
 #include "server/readiness.h"
 #include "server/settings.h"
@@ -46,6 +47,7 @@
 #include "server/signing_file.h"
 #include "sluice/env/mutex.h"
 #include "telemetry/audit_log.h"
+#include "telemetry/compatibility_log.h"
 #include "telemetry/history.h"
 #include "telemetry/rpc_recorder.h"
 
@@ -130,6 +132,7 @@ struct Context {
   Readiness* readiness = nullptr;
   /// Handles the cases in which Sluice differs from Google. It logs them once `log_writer` exists.
   Compatibility compatibility{options.strict};
+  telemetry::CompatibilityLog* compatibility_log = nullptr;
 
   env::ThreadPool* worker = nullptr;  // shared by all services
   /// The thread for slow checks. Validating a large publish against a schema can take seconds.
@@ -152,7 +155,8 @@ struct Context {
   telemetry::History* history = nullptr;
   admin::ResourceHistory* resource_history = nullptr;
   admin::HttpApi* admin_api = nullptr;
-  AccessControl* access = nullptr;  // null if all requests are allowed
+  AccessControl* access = nullptr;    // null if all requests are allowed
+  NearMisses* near_misses = nullptr;  // stands between Google's APIs and `client_engine`
   HttpRoutes* routes = nullptr;
   net::GrpcMethods* methods = nullptr;  // valid until OpenPort moves them to the port
   listener::PortServer* port = nullptr;
@@ -193,6 +197,7 @@ std::optional<Failure> OpenShardState(Context& context);
 [[nodiscard]] config::Config OwnDeclarations(const Context& context);
 
 // --- front_parts.cc ---
+std::optional<Failure> GuardProjectIds(Context& context, PartObjects& objects);
 std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects);
 std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects);
 std::optional<Failure> MakeApis(Context& context, PartObjects& objects);

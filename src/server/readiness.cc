@@ -200,6 +200,7 @@ void Readiness::OnPushFailed(const core::FailedPush& push) {
 }
 
 void Readiness::EndWarnings() {
+  attempts_.Stop();
   tasks_.Stop();
   expiries_.Stop();
   pushes_.Stop();

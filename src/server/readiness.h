@@ -26,6 +26,7 @@ class Readiness final : public engine::EngineListener {
   Readiness(telemetry::Logger& log, env::Executor& writer, const env::Clock& clock)
       : log_(log),
         writer_(writer),
+        attempts_("attempts_failed", "queue", &log, &writer),
         tasks_("tasks_gave_up", "queue", &log, &writer),
         expiries_("tasks_expired", "queue", &log, &writer),
         pushes_("pushes_failed", "subscription", &log, &writer),
@@ -36,6 +37,8 @@ class Readiness final : public engine::EngineListener {
         removals_(&log, &writer, &clock) {}
 
   [[nodiscard]] telemetry::RemovalLog& removals() { return removals_; }
+  /// Limits the warnings of FailureLog.
+  [[nodiscard]] telemetry::WarningLimiter& attempts() { return attempts_; }
 
   /// Sets a callback that runs on the lane when stored messages turn out to be damaged. Call this
   /// before the engine opens.
@@ -78,6 +81,7 @@ class Readiness final : public engine::EngineListener {
 
   telemetry::Logger& log_;
   env::Executor& writer_;
+  telemetry::WarningLimiter attempts_;
   telemetry::WarningLimiter tasks_;
   telemetry::WarningLimiter expiries_;
   telemetry::WarningLimiter pushes_;

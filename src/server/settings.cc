@@ -2,14 +2,17 @@
 #include "server/settings.h"
 
 #include "api/pubsub/subscription_codec.h"
+#include "config/header_options.h"
 #include "config/messaging_rules.h"
 #include "config/option_table.h"
 #include "config/shard_rules.h"
 #include "config/short_declarations.h"
+#include "core/tasks/flows/queue_options.h"
 #include "env/file_system.h"
 #include "listener/memory_limit.h"
 #include "server/delivery_settings.h"
 #include "server/node_tls.h"
+#include "server/project_ids.h"
 
 namespace sluice::server {
 namespace {
@@ -111,6 +114,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   SLUICE_ASSIGN_OR_RETURN(settings.delivery, LoadDeliverySettings(settings.options, read_variable));
   if (settings.is_access_controlled()) settings.delivery.transfer.keeps_private_responses = true;
   SLUICE_RETURN_IF_ERROR(config::CheckAccessOptions(settings.options.access));
+  SLUICE_RETURN_IF_ERROR(CheckDeclaredProjectIds(config, settings.options));
   SLUICE_RETURN_IF_ERROR(config::CheckQueues(settings.config, settings.options.limits));
   SLUICE_RETURN_IF_ERROR(config::CheckMessaging(settings.config.messaging, settings.options.pubsub,
                                                 Compatibility(settings.options.strict)));
@@ -130,6 +134,14 @@ std::vector<std::string> Differences(const config::ServerOptions& running,
     if (option.show(running) != option.show(wanted)) keys.emplace_back(option.key);
   }
   return keys;
+}
+
+void OmitChosenDifferences(const Settings& settings, telemetry::CompatibilityLog* log) {
+  if (!settings.options.delivery.signing_secrets.empty()) log->Omit("signature");
+  for (const config::QueueDeclaration& queue : settings.config.queues) {
+    if (core::HasOptionHeader(config::WithHeaderOptions(queue.header_overrides(), queue.options)))
+      log->Omit("sluice-headers");
+  }
 }
 
 void LogNotes(const config::Config& file, const Compatibility& compatibility,

@@ -19,6 +19,7 @@
 #include "dispatch/http_client.h"
 #include "front/sharding/shard_secrets.h"
 #include "sluice/status.h"
+#include "telemetry/compatibility_log.h"
 #include "telemetry/logging.h"
 
 namespace sluice::env {
@@ -60,5 +61,8 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
 /// difference only once.
 void LogNotes(const config::Config& file, const Compatibility& compatibility,
               telemetry::Logger& log);
+
+/// Keeps `log` from warning that Google lacks a feature which the settings themselves turn on.
+void OmitChosenDifferences(const Settings& settings, telemetry::CompatibilityLog* log);
 
 }  // namespace sluice::server

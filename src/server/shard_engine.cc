@@ -120,9 +120,9 @@ void ShardEngine::Submit(engine::Command command, engine::Done done) {
   const StatusOr<std::string> created =
       std::visit(CommandInspector(ownership_), static_cast<engine::AnyCommand&>(command));
   if (!created.ok()) return done(created.status());
-  if (created->empty()) return engine_.Submit(std::move(command), std::move(done));
+  if (created->empty()) return inner().Submit(std::move(command), std::move(done));
   if (const Status status = ownership_.BeginCreation(*created); !status.ok()) return done(status);
-  engine_.Submit(std::move(command),
+  inner().Submit(std::move(command),
                  [this, name = *created, done = std::move(done)](engine::Reply reply) mutable {
                    ownership_.EndCreation(name);
                    done(std::move(reply));
@@ -136,7 +136,7 @@ void ShardEngine::StartDispatch() {
 
 void ShardEngine::OnStateChanged() {
   if (ownership_.state()->has_resources() && is_dispatch_pending_.exchange(false)) {
-    engine_.StartDispatch();
+    inner().StartDispatch();
   }
 }
 

@@ -11,18 +11,17 @@
 // Ownership: `engine` and `ownership` must outlive the commands that are submitted here.
 
 #include <atomic>
-#include <cstdint>
-#include <string>
 
 #include "engine/engine.h"
+#include "server/forwarding_engine.h"
 #include "shards/ownership.h"
 
 namespace sluice::server {
 
-class ShardEngine final : public engine::Engine {
+class ShardEngine final : public ForwardingEngine {
  public:
   ShardEngine(engine::Engine* engine, shards::Ownership* ownership)
-      : engine_(*engine), ownership_(*ownership) {}
+      : ForwardingEngine(engine), ownership_(*ownership) {}
 
   /// Errors: besides the engine's errors, UNAVAILABLE if this shard may not create the resource,
   /// and FAILED_PRECONDITION for a reference to another shard.
@@ -32,18 +31,8 @@ class ShardEngine final : public engine::Engine {
   /// Call this after the shard's state has changed. It starts dispatching if StartDispatch was
   /// waiting for the shard list to be confirmed.
   void OnStateChanged();
-  void FlushSoon() override { engine_.FlushSoon(); }
-  void ClockMoved() override { engine_.ClockMoved(); }
-  void Stop(Duration grace) override { engine_.Stop(grace); }
-  Status Backup(const std::string& dir) override { return engine_.Backup(dir); }
-  Status StageBackup(const std::string& dir) override { return engine_.StageBackup(dir); }
-  Status CheckLogOpens() override { return engine_.CheckLogOpens(); }
-  [[nodiscard]] engine::EngineMetrics Metrics() const override { return engine_.Metrics(); }
-  [[nodiscard]] std::uint64_t identity_key() const override { return engine_.identity_key(); }
-  [[nodiscard]] Time now() const override { return engine_.now(); }
 
  private:
-  engine::Engine& engine_;
   shards::Ownership& ownership_;
   std::atomic<bool> is_dispatch_pending_ = false;
 };

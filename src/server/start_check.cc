@@ -158,6 +158,7 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
   const config::ServerOptions& options = settings.options;
   env::InlineExecutor at_once;
   telemetry::CompatibilityLog differences(log, at_once);
+  OmitChosenDifferences(settings, &differences);
   const Compatibility compatibility(options.strict, &differences);
   SigningFile signing(options.delivery.signing_secrets, files, log);
   if (const Status status = signing.Load(); !status.ok()) return {SettingsFailure(status)};

@@ -5,6 +5,11 @@
 
 namespace sluice::telemetry {
 
+void CompatibilityLog::Omit(std::string_view rule) {
+  const env::MutexLock lock(mutex_);
+  logged_.insert(rule);
+}
+
 void CompatibilityLog::OnWouldRefuse(std::string_view rule, std::string_view reason) {
   LogOnce("google_would_refuse", "Google would refuse this, and so does --strict", rule, reason);
 }

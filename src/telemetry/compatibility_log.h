@@ -20,6 +20,9 @@ class CompatibilityLog final : public Compatibility::Observer {
   /// `writer` writes the log lines, which may block.
   CompatibilityLog(Logger& log, env::Executor& writer) : log_(log), writer_(writer) {}
 
+  /// Never logs `rule`, which must be a string literal.
+  void Omit(std::string_view rule);
+
   void OnWouldRefuse(std::string_view rule, std::string_view reason) override;
   void OnWouldDiffer(std::string_view rule, std::string_view reason) override;
 

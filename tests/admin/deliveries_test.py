@@ -254,6 +254,18 @@ class Responses(DeliveryTest):
         for event in ("task_gave_up", "push_failed"):
             wait_until(lambda: re.search(f"{event} .*unsupported currency CHF", server.output()), SOON, server.output)  # noqa: B023
 
+    def test_failed_attempts_are_logged_once_a_minute_for_each_queue(self):
+        server = self.start()
+        _, target = self.failed_task(server)
+        for _ in range(4):
+            name = self.create_task(server, f"{target.url}/private-path")
+            wait_until(lambda: self.attempts(server, name), SOON, server.output)  # noqa: B023
+        server.stop()
+        log = server.whole_output()
+        [line] = re.findall(r"WARN attempt_failed .*", log)
+        self.assertRegex(line, f"queue={QUEUE} task=.* attempt=1 url={target.url} status=422 .*unsupported currency CHF")
+        self.assertIn(f"attempts_failed queue={QUEUE} left_out=4", log)
+
     def test_the_setting_shortens_responses_or_turns_them_off(self):
         server = self.start("--dispatch-response-bytes-max", "9")
         response = self.attempts(server, self.failed_task(server)[0])[0]["response"]

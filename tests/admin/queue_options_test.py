@@ -26,6 +26,17 @@ class QueueOptions(CommandTest):
     def update(self, *flags, code=0):
         return self.sluice("queues", "update", "hooks", *flags, code=code).stderr
 
+    def test_features_of_the_configuration_file_are_no_difference_to_warn_of(self):
+        secrets = self.write("secrets", "default * " + self.sluice("secret", "create").stdout)
+        queue = {"name": "hooks", "preset": "webhooks", "state": "PAUSED"}
+        config = self.write("c.yaml", json.dumps({"dispatch": {"signing_secrets": str(secrets)}, "queues": [queue]}))
+        self.assertNotIn("google_would", self.sluice("serve", "--check", "--config", config).stderr)
+        self.serve("--config", config)
+        for header in "Sluice-Key: acme", "Sluice-Sign: default":
+            self.sluice("tasks", "create", "hooks", NOWHERE, "--header", header)
+        self.server.stop()
+        self.assertEqual(re.findall(r"google_would_differ .* rule=(\S+)", self.server.whole_output()), [])
+
     def test_each_flag_changes_one_option(self):
         secrets = self.write("secrets", "default * " + self.sluice("secret", "create").stdout)
         self.serve("--dispatch-signing-secrets", secrets, "--topics", "hook-events")

@@ -3,6 +3,7 @@
 
 import shutil
 
+from calls import send_request
 from cluster_case import ClusterCase, NodeClients
 from server import Server
 
@@ -59,6 +60,18 @@ class RefusalsTest(ClusterCase):
         rebuilt.start()
         founder.stop()
         self.assertEqual(NodeClients(rebuilt.owner()).task_bodies(), [b"first", b"second"])
+
+    def test_a_project_id_with_an_underscore_stays_out_of_a_cluster(self):
+        cluster, why = self.start_cluster(0), "older version of Sluice"
+        node, topic = cluster.add("--cluster-adopt"), "/v1/projects/test_project/topics/orders"
+        alone = Server(self.binary, node.data_dir).start()
+        send_request(alone.address, "PUT", topic, {})
+        alone.kill()  # so the topic is only in the log
+        self.assert_refused(node, "projects/test_project/topics/orders", why, "without a journal", code=2)
+        send_request(alone.start().address, "DELETE", topic)
+        alone.stop()
+        self.assertIn(why, send_request(cluster.start().owner().address, "PUT", topic, {}, status=400).text)
+        self.assert_refused(cluster.add("--project", "test_project", "--queues", "mail"), why, code=2)
 
     def test_node_runs_alone_only_on_request_and_cannot_return(self):
         node = self.stopped_node()

@@ -44,8 +44,8 @@ bool OnlyReads(const engine::Command& command) {
 
 void HeldEngine::Submit(engine::Command command, engine::Done done) {
   if (has_taken_over_ || OnlyReads(command))
-    return engine_.Submit(std::move(command), std::move(done));
-  engine_.Submit(std::move(command), [this, done = std::move(done)](engine::Reply reply) mutable {
+    return inner().Submit(std::move(command), std::move(done));
+  inner().Submit(std::move(command), [this, done = std::move(done)](engine::Reply reply) mutable {
     OnReply(std::move(done), std::move(reply));
   });
 }

@@ -8,6 +8,7 @@ Like differences_test.py, this file is a source of docs/reference/differences-ta
 
 import contextlib
 import dataclasses
+import datetime
 import pathlib
 import unittest
 
@@ -18,6 +19,7 @@ from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpc
 from google.iam.v1 import policy_pb2
 from google.protobuf import field_mask_pb2
 
+from calls import send_request
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 
@@ -112,6 +114,25 @@ class Strict(BothModes):
             mode.client.delete_queue(name=mode.queue)
             mode.client.create_queue(parent=PARENT, queue={"name": mode.queue})
         self.refused("deleted-queue-name", recreate, error=exceptions.FailedPrecondition)
+
+    def test_project_id_with_an_underscore(self):
+        """A queue in a project whose id has `_`
+        Google: is refused.
+        Sluice: is accepted, except in a cluster.
+        """
+        parent = "projects/test_project/locations/l"
+        self.refused("project-id", lambda mode: mode.client.create_queue(parent=parent, queue={"name": f"{parent}/queues/q"}))
+
+    def test_far_schedule_time(self):
+        """A task that is scheduled more than 30 days ahead
+        Google: is refused.
+        Sluice: is accepted if the queue's `task_ttl` is at least one day longer than the delay.
+        """
+        def create(mode):
+            send_request(mode.server.address, "PATCH", f"/v2beta3/{mode.queue}?updateMask=taskTtl", {"taskTtl": f"{40 * 86400}s"})
+            due = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=35)
+            mode.client.create_task(parent=mode.queue, task={"http_request": {"url": URL}, "schedule_time": due})
+        self.refused("schedule-ahead", create)
 
     def test_empty_mask(self):
         """An update mask that is present but empty

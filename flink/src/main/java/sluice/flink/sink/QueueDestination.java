@@ -16,7 +16,7 @@ import sluice.flink.options.OptionChecks;
 public final class QueueDestination implements Serializable {
   private static final long serialVersionUID = 1L;
 
-  private static final Pattern PROJECT = Pattern.compile("[A-Za-z0-9:.-]{1,128}");
+  private static final Pattern PROJECT = Pattern.compile("[A-Za-z0-9_:.-]{1,128}");
   private static final Pattern LOCATION = Pattern.compile("[A-Za-z0-9-]{1,63}");
   private static final Pattern QUEUE = Pattern.compile("[A-Za-z0-9-]{1,100}");
 
@@ -51,7 +51,8 @@ public final class QueueDestination implements Serializable {
    * on the record, so the service's refusal is a failure of that record.
    */
   void checkName() {
-    checkId("project", project, PROJECT, "128 letters, digits, hyphens, colons and dots");
+    checkId(
+        "project", project, PROJECT, "128 letters, digits, hyphens, underscores, colons and dots");
     checkId("location", location, LOCATION, "63 letters, digits and hyphens");
     checkId("queue", queue, QUEUE, "100 letters, digits and hyphens");
   }
