@@ -27,6 +27,7 @@ nav:
       - Overview: README.md
       - concepts.md
   - Guides:
+      - guides/delayed-tasks.md
       - guides/webhooks.md
       - guides/customer-webhooks.md
       - guides/webhooks-in-production.md
@@ -58,6 +59,7 @@ nav:
       - operations/performance.md
   - Reference:
       - reference/configuration.md
+      - reference/limits.md
       - reference/cli.md
       - reference/keys.md
       - reference/signatures.md

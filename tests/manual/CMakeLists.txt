@@ -12,6 +12,7 @@ endforeach()
 set_tests_properties(manual_sink_soak PROPERTIES RESOURCE_LOCK flink_2)
 
 sluice_pytest(manual_conventions manual/conventions_test.py LABELS manual TIMEOUT 60)
+sluice_pytest(manual_limits manual/limits_test.py LABELS manual TIMEOUT 60)
 sluice_pytest(manual_log_events manual/log_events_test.py LABELS manual TIMEOUT 60)
 add_test(NAME manual_site
   COMMAND "${SLUICE_DEPS_DIR}/venv/bin/python" -B -m mkdocs build --site-dir "${PROJECT_BINARY_DIR}/manual"
