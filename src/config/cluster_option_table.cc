@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/cluster_format.h"
 #include "config/cluster_options.h"
 #include "postgres/url.h"
 
@@ -69,7 +70,7 @@ void AddClusterOptions(std::vector<Option>* table) {
   add(OptionalDurationOption("cluster.retention", absl::Seconds(2), absl::Hours(365 * 24),
                              "How long a journal in PostgreSQL keeps its records. Defaults to 6h.",
                              &ServerOptions::cluster, &ClusterOptions::retention));
-  add(IntegerOption("cluster.format", 1, journal::kFormatNewest,
+  add(IntegerOption("cluster.format", 1, kFormatNewest,
                     "Newest data format that this node accepts, and the format of any cluster that "
                     "it creates. Lower it to stay compatible with older versions of Sluice.",
                     &O::cluster, &C::format));

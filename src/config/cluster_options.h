@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "base/cluster_format.h"
 #include "journal/member_options.h"
 #include "sluice/time.h"
 
@@ -21,7 +22,7 @@ struct ClusterOptions {
   Duration lease = journal::MemberOptions().lease;
   Duration linger = journal::MemberOptions().linger;
   std::optional<Duration> retention;  // nothing: journal::kDefaultRetention
-  std::uint32_t format = journal::kFormatNewest;
+  std::uint32_t format = kFormatNewest;
   std::string ca;
   bool allow_plaintext = false;
   bool skip_topic_check = false;

@@ -10,7 +10,10 @@
 #include <latch>
 #include <thread>
 
+#include "base/cluster_format.h"
+#include "engine/records/checkpoint.h"
 #include "engine/testing/real_engine_testing.h"
+#include "store/keys.h"
 
 namespace sluice::engine {
 namespace {
@@ -46,6 +49,14 @@ TEST_F(RealEngineTest, AcknowledgedTasksSurviveARestart) {
   EXPECT_TRUE(Has(*engine, "t49"));
   EXPECT_FALSE(Has(*engine, "t7"));
   EXPECT_TRUE(absl::IsAlreadyExists(Call(*engine, Create("t7")).status()));
+}
+
+TEST_F(RealEngineTest, ASingleServerStatesTheNewestFormatInItsData) {
+  Open(root_ + "/data").reset();
+  const auto stopped = store::OpenRocksDb({.path = root_ + "/data/" + kStoreDirName});
+  ASSERT_TRUE(stopped.ok()) << stopped.status();
+  const std::string meta = (*stopped)->GetFlushed(store::kMetaKey)->value_or("");
+  EXPECT_EQ(DecodeMeta(meta)->checkpoint.data_format, kFormatNewest);
 }
 
 TEST_F(RealEngineTest, ABatchSurvivesWithItsOperation) {

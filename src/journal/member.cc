@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_format.h"
 #include "base/codec.h"
 #include "journal/refusals.h"
 
@@ -107,7 +108,7 @@ ClusterConfig Member::ConfigFor(Kind kind) {
   }
   if (kind == Kind::kClaim) {
     ++config.epoch;
-    if (config.format >= kFormatWithSecretPerOwner) config.secret.clear();
+    if (Supports(config.format, feature::kSecretPerOwner)) config.secret.clear();
     while (config.secret.size() < kSecretBytes) ByteWriter(&config.secret).U64(deps_.random.Bits());
   }
   config.format = std::max(config.format, next_format_);

@@ -7,15 +7,11 @@
 #include <cstdint>
 #include <string>
 
+#include "base/cluster_format.h"
 #include "journal/journal.h"
 #include "sluice/time.h"
 
 namespace sluice::journal {
-
-/// The newest format of a cluster that this build reads and writes (docs/format/journal.md).
-inline constexpr std::uint32_t kFormatNewest = 7;
-/// From this format on, each new owner replaces the secret that the nodes share.
-inline constexpr std::uint32_t kFormatWithSecretPerOwner = 3;
 
 struct MemberOptions {
   std::string cluster = "sluice";  // a journal with another name is refused

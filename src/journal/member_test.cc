@@ -208,7 +208,7 @@ TEST_F(MemberTest, EachOwnerHasANewSecretOnceTheFormatIsRaised) {
   const std::string first_secret = founder.member.end().config.secret;
   founder.member.Leave("node1");
   Run(1000);
-  ASSERT_TRUE(second.member.RaiseFormat(kFormatWithSecretPerOwner).ok());
+  ASSERT_TRUE(second.member.RaiseFormat(feature::kSecretPerOwner.first_format).ok());
   Run(1000);
   EXPECT_EQ(second.member.end().config.secret, first_secret);
 

@@ -288,6 +288,8 @@ void Membership::OnChanged(const engine::ClusterView& view) {
   router_->link().Wake();
   parts_.readiness->SetActive(router_->is_serving() && view.has_lease);
   if (view.is_owner && !before.is_owner) parts_.process->OnElected();
+  if (view.is_owner && before.is_owner && view.format > before.format)
+    parts_.process->OnFormatRaised();
 }
 
 }  // namespace sluice::server

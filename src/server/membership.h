@@ -45,6 +45,9 @@ class NodeProcess {
   /// Reports that this node was elected owner. The process must then call Server::TakeOver. This
   /// method must not block.
   virtual void OnElected() = 0;
+  /// Reports that this node has raised the cluster's format. The process must then call
+  /// Server::ReapplyDeclarations. This method must not block.
+  virtual void OnFormatRaised() = 0;
   /// Asks the process to call Server::Stop and then restart. `reason` is a string constant. This
   /// method must not block.
   virtual void RequestRestart(const char* reason) = 0;

@@ -227,7 +227,8 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
       // Waits for attempts in flight, and makes everything durable. An owner leaves the cluster.
       {.is_enabled = !is_node, .start = OpenEngine, .stop = StopEngine},
       {.is_enabled = is_node, .start = JoinCluster, .stop = StopEngine},
-      // Puts a guard in front of the engine, which all later parts use.
+      // These two put guards in front of the engine, which all later parts use.
+      {.start = GuardProjectIds},
       {.start = JoinShards},
       // Before the port opens, so that the first request finds the declared resources.
       {.start = ApplyInitialDeclarations},
@@ -314,6 +315,16 @@ std::optional<Failure> Server::TakeOver() {
   return std::nullopt;
 }
 
+void Server::ReapplyDeclarations() {
+  const env::MutexLock lock(context_.declarations_mutex);
+  std::vector<std::string>& failures = context_.declaration_failures;
+  const bool had_failures = !failures.empty();
+  failures = ApplyChangedDeclarations(context_, OwnDeclarations(context_), *context_.engine);
+  // A reload also fails if the file cannot be loaded, which a new format does not cure.
+  if (had_failures && failures.empty() && context_.host.process->ReadConfig().ok())
+    context_.has_config_reload_failed = false;
+}
+
 void Server::ReloadTls() {
   const std::string& certificate = context_.options.tls_cert;
   if (certificate.empty()) return;
@@ -343,6 +354,8 @@ void Server::Reload(const Settings& settings) {
   for (const std::string& key : Differences(context_.options, settings.options)) {
     log.Warn("option_needs_restart", {{"key", key}});
   }
+  OmitChosenDifferences(settings, context_.compatibility_log);
+  context_.near_misses->Declare(settings.config);
   ReportDeclaredMessaging(settings.config, context_);
   LogNotes(settings.config, context_.compatibility, log);
   WarnOfUnlistedAccounts(settings.config, context_.options, log);

@@ -38,6 +38,9 @@ class Server {
   void BeginMembership();
   /// Completes the start of a standby that was elected.
   std::optional<Failure> TakeOver();
+  /// Applies the declarations as a takeover does, so that those which the cluster's previous format
+  /// refused take effect. Requires: TakeOver has succeeded.
+  void ReapplyDeclarations();
 
   /// Reloads the certificate and key files.
   void ReloadTls();

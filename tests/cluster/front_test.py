@@ -362,6 +362,43 @@ class Changes(ClusterTest):
         self.assertIn("deadline=30s", shown)
         self.assertNotIn("jitter", shown)
 
+    def test_a_raise_applies_the_declarations_that_the_old_format_refused(self):
+        cluster = self.new_cluster(size=0)
+        node = cluster.add("--cluster-format", "4")
+        cluster.start()
+        node.stop()
+        config = pathlib.Path(cluster.folder, "config.yaml")
+        config.write_text("queues: [{name: hooks, preset: webhooks}]\n"
+                          "jobs: [{name: yearly, schedule: '0 0 1 1 *', http_target: {uri: 'http://127.0.0.1:9/'}}]\n")
+        node.arguments[-2:] = "--config", str(config)
+        cluster.start()
+        node.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: metric(node, "sluice_reload_failed", "config") == 1, SOON, node.output)
+        self.sluice(node, "queues", "show", "hooks", code=1)
+        self.sluice(node, "queues", "pause", "mail")
+
+        self.sluice(node, "cluster", "raise-format")
+        wait_until(lambda: metric(node, "sluice_reload_failed", "config") == 0, SOON, node.output)
+        self.assertIn("jitter", self.sluice(node, "queues", "show", "hooks"))
+        self.assertIn("yearly", self.sluice(node, "jobs", "list"))
+        self.assertIn("PAUSED", self.sluice(node, "queues", "show", "mail"))
+
+    def test_a_raise_warns_if_an_old_owner_keeps_the_format_low(self):
+        """An owner of this build never does that, so a mock responds like one of version 0.3.0."""
+        old = {"address": "old:1", "state": "OWNER", "version": "0.3.0", "format_max": 6, "offset": 1}
+        new = {**old, "address": "new:1", "state": "STANDBY", "version": "0.5.0", "format_max": 7}
+        view = {"name": "sluice", "owner": "old:1", "epoch": 1, "format": 6, "view_of": "old:1", "nodes": [old, new]}
+
+        def respond(request):
+            return 200, {"Content-Type": "application/json"}, json.dumps(view if request.method == "GET" else {"format": 6}).encode()
+        raising = self.BINARY, "cluster", "raise-format", "--server", self.enterContext(Target(respond)).url
+        done = run_program(*raising)
+        self.assertEqual(done.stdout, "the format is 6\n")
+        self.assertIn("warning: new:1 supports format 7, but the owner old:1 supports only format 6", done.stderr)
+        self.assertEqual(run_program(*raising, "6").stderr, "", "the operator has chosen this format")
+        new["format_max"] = 6
+        self.assertEqual(run_program(*raising).stderr, "")
+
     def test_a_rolling_upgrade_ends_with_a_new_format(self):
         cluster = self.new_cluster(size=0)
         old = cluster.add("--cluster-format", "1")

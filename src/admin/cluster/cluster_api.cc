@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "admin/cluster/cluster_recovery.h"
+#include "base/cluster_format.h"
 #include "engine/cluster/cluster_node.h"
 #include "front/cluster/router.h"
 
@@ -190,7 +191,7 @@ void ClusterApi::HandOver(std::string_view body, env::Executor& worker,
 StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
   requests::RaiseFormat fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  const Json wanted = fields.format.is_set() ? fields.format.json : Json(journal::kFormatNewest);
+  const Json wanted = fields.format.is_set() ? fields.format.json : Json(kFormatNewest);
   if (!wanted.is_number_unsigned()) return InvalidArgument("format: must be a positive integer");
   SLUICE_RETURN_IF_ERROR(CheckIsReadyOwner());
   const NodeInfo& self = parts_.router->link().self();

@@ -14,10 +14,10 @@
 #include "admin/explain/key.h"
 #include "admin/keys/key_action_request.h"
 #include "admin/keys/key_handlers.h"
+#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "base/value_text.h"
 #include "core/tasks/flows/queue_options.h"
-#include "engine/cluster/cluster_format.h"
 #include "front/access/entry_guard.h"
 
 namespace sluice::admin::handlers {
@@ -139,11 +139,12 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
 
   void BeginPhases(const core::KeyUpdate& update) {
     const ClusterApi* const cluster = api_.parts.cluster;
-    if (is_erasure() && cluster && cluster->stats().format < engine::kFormatWithErasures) {
+    const Status sweep = RequireFeature(cluster ? cluster->stats().format : kFormatNewest,
+                                        feature::kErasures, "removing them needs");
+    if (is_erasure() && !sweep.ok()) {
       result_.notes.push_back(fmt::format(
-          "the erased bytes stay on the nodes' disks, because removing them needs cluster format "
-          "{}; upgrade all nodes, run `sluice cluster raise-format`, and erase the key again",
-          engine::kFormatWithErasures));
+          "the erased bytes stay on the nodes' disks, because {}, and erase the key again",
+          Message(sweep)));
     } else if (is_erasure()) {
       result_.notes.emplace_back(
           "the erased bytes leave the disk in the background, within a day; a backup that begins "

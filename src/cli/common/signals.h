@@ -37,8 +37,15 @@ void PrepareInterruptedExit();
 /// The events of the server's main thread. SIGHUP requests a reload, and SIGPIPE is ignored.
 class Signals {
  public:
-  /// The most urgent first. A cluster node posts kRestart and kElected.
-  enum class Event : unsigned char { kStop, kRestart, kElected, kReload, kConfigChanged };
+  /// The most urgent first. A cluster node posts kRestart, kElected and kFormatRaised.
+  enum class Event : unsigned char {
+    kStop,
+    kRestart,
+    kElected,
+    kFormatRaised,
+    kReload,
+    kConfigChanged
+  };
 
   Signals();
 

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -67,6 +68,18 @@ std::vector<std::string> DifferenceWarnings(const responses::Cluster& cluster) {
                     node.address, cluster.owner, fmt::join(*node.differences, ", ")));
   }
   return warnings;
+}
+
+/// Without a number, an owner raises the format only as far as it can read, even if it is the last
+/// node that has not been upgraded.
+void WarnIfOwnerLimitsFormat(const responses::Cluster& cluster) {
+  const auto newest =
+      std::ranges::max_element(cluster.nodes, {}, &responses::ClusterNode::format_max);
+  if (newest == cluster.nodes.end() || newest->format_max <= cluster.format) return;
+  PrintError(
+      "warning: {} supports format {}, but the owner {} supports only format {}; upgrade the "
+      "owner, and then run this command again",
+      newest->address, newest->format_max, cluster.owner, cluster.format);
 }
 
 void PrintCluster(const responses::Cluster& cluster) {
@@ -213,6 +226,8 @@ CommandResult ClusterCommands::RaiseFormat() const {
   } else {
     PrintLine("the format is {}", raised.format);
   }
+  // The caller may lack the permission to see the nodes.
+  if (!format_) WarnIfOwnerLimitsFormat(GetCluster(server_).value_or(responses::Cluster()));
   return ExitCode::kOk;
 }
 

@@ -136,6 +136,7 @@ class ServerProcess final : public server::NodeProcess {
       : flags_(flags), signals_(signals), log_(log) {}
 
   void OnElected() override { signals_.Post(Signals::Event::kElected); }
+  void OnFormatRaised() override { signals_.Post(Signals::Event::kFormatRaised); }
   void RequestRestart(const char* reason) override {
     restart_reason_ = reason;
     signals_.Post(Signals::Event::kRestart);
@@ -264,6 +265,10 @@ ExitCode Serve(const FlagValues& flags) {
   for (; event != Event::kStop && event != Event::kRestart; event = signals.Wait()) {
     if (event == Event::kReload) {
       Reload(flags, files, server);
+      continue;
+    }
+    if (event == Event::kFormatRaised) {
+      server.ReapplyDeclarations();
       continue;
     }
     if (event == Event::kConfigChanged) {

@@ -128,12 +128,7 @@ std::uint64_t TaskMachine::CountDeadLetters() const {
 
 Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor(); }
 
-void TaskMachine::AllowFlowRecords(bool is_allowed) { impl_->state.can_store_flows = is_allowed; }
-void TaskMachine::AllowKeyRecords(bool is_allowed) { impl_->state.can_store_keys = is_allowed; }
-void TaskMachine::AllowJitter(bool is_allowed) { impl_->state.can_store_jitter = is_allowed; }
-void TaskMachine::AllowAttemptDetails(bool is_allowed) {
-  impl_->state.can_store_attempt_details = is_allowed;
-}
+void TaskMachine::SetFormat(std::uint32_t format) { impl_->state.format = format; }
 
 // --- Queues ---
 

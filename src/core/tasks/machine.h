@@ -76,20 +76,9 @@ class TaskMachine {
   [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
 
-  /// Sets whether the machine may write the records of flow control, which it may by default. A
-  /// cluster forbids them while some of its nodes may be too old to read them. Flow control, the
-  /// history and signatures are then off. The records can be allowed at any time, but can only be
-  /// forbidden before Start.
-  void AllowFlowRecords(bool is_allowed);
-  /// Sets whether the machine may write the records of keys, and the other additions of cluster
-  /// format 6. It can be called at the same times as AllowFlowRecords.
-  void AllowKeyRecords(bool is_allowed);
-  /// Sets whether queues may use the option `jitter`. It can be called at the same times
-  /// as AllowFlowRecords.
-  void AllowJitter(bool is_allowed);
-  /// Sets whether the URLs and errors of attempts are stored, and whether the history keeps failed
-  /// attempts. It can be called at the same times as AllowFlowRecords.
-  void AllowAttemptDetails(bool is_allowed);
+  /// Limits the machine to the features of a cluster's format (base/cluster_format.h). By default,
+  /// it has all of them. The format can rise at any time, but can only be lowered before Start.
+  void SetFormat(std::uint32_t format);
 
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;

@@ -147,7 +147,7 @@ TEST(MachineActivity, ASuccessKeepsItsUrlOnlyIfTheDestinationDoesNotNameItsHost)
 TEST(MachineActivity, AnEarlierClusterFormatStoresNoDetailsOfAttempts) {
   for (const bool is_allowed : {false, true}) {
     MachineHarness h;
-    h.machine().AllowAttemptDetails(is_allowed);
+    h.machine().SetFormat(is_allowed ? 7 : 6);
     const QueuePatch settings = testing::WithFlowControl(
         "history=full no-retry=410", {.min_backoff = absl::Seconds(1)}, kQueueOptionsHeader);
     ASSERT_TRUE(h.CreateQueue("q", settings).ok());

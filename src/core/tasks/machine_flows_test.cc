@@ -433,7 +433,7 @@ TEST(Flows, ExpiredTasksFreeTheirKeysAndAreRedrivenAtTheEnd) {
 
 TEST(Flows, AnOldClusterFormatStoresNothingNew) {
   MachineHarness h;
-  h.machine().AllowFlowRecords(false);
+  h.machine().SetFormat(4);
   EXPECT_TRUE(absl::IsFailedPrecondition(h.CreateQueue("q", WithFlowControl("on")).status()));
   EXPECT_FALSE(h.CreateQueue("q", WithFlowControl("off"))->has_options);
   ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("")).ok());

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_format.h"
 #include "base/url_host.h"
 #include "core/jobs/timetable.h"
 #include "core/tasks/commands/signing.h"
-#include "engine/cluster/cluster_format.h"
 #include "engine/ledger/scan_family.h"
 #include "engine/records/job_records.h"
 #include "env/time_zones.h"
@@ -88,7 +88,7 @@ class JobLane::CommandRunner {
   explicit CommandRunner(JobLane& lane) : lane_(lane), m_(lane.machine_), now_(lane.now()) {}
 
   Reply operator()(const CreateJob& c) {
-    SLUICE_RETURN_IF_ERROR(RequireFormat(kFormatWithJobs, "jobs"));
+    SLUICE_RETURN_IF_ERROR(Require(feature::kJobs, "jobs need"));
     SLUICE_RETURN_IF_ERROR(Check(c.name, *c.definition));
     return Changed(m_.Create(c.name, c.definition, c.is_paused, now_, c.is_declared),
                    c.is_declared);
@@ -108,7 +108,7 @@ class JobLane::CommandRunner {
   }
   Reply operator()(const RunJob& c) {
     if (const auto job = m_.Get(c.name); c.ignores_pause && job.ok() && job->progress.is_paused)
-      SLUICE_RETURN_IF_ERROR(RequireFormat(kFormatWithJobSkips, "runs of paused jobs"));
+      SLUICE_RETURN_IF_ERROR(Require(feature::kJobSkips, "runs of paused jobs need"));
     return WithTime(m_.Run(c.name, now_, c.ignores_pause));
   }
   Reply operator()(const ListJobs& c) {
@@ -132,17 +132,15 @@ class JobLane::CommandRunner {
   }
 
  private:
-  [[nodiscard]] Status RequireFormat(std::uint32_t format, std::string_view what) const {
-    if (lane_.context_.host.format() >= format) return {};
-    return FailedPrecondition(
-        "{} need cluster format {}; upgrade all nodes, and then run `sluice cluster raise-format`",
-        what, format);
+  [[nodiscard]] Status Require(Feature wanted, std::string_view what_needs) const {
+    return RequireFeature(lane_.context_.host.format(), wanted, what_needs);
   }
 
   [[nodiscard]] Status Check(const std::string& name, const core::JobDefinition& job) const {
     if (job.schedule.is_of_format_6) {
-      SLUICE_RETURN_IF_ERROR(RequireFormat(
-          kFormatWithJobSkips, "schedules with dst=once, a shortcut or a range that ends in SUN"));
+      SLUICE_RETURN_IF_ERROR(
+          Require(feature::kExtendedSchedules,
+                  "schedules with dst=once, a shortcut or a range that ends in SUN need"));
     }
     return job.request() == nullptr ? Status()
                                     : core::CheckJobSigning(lane_.limits_, name, *job.request());
@@ -176,7 +174,8 @@ void JobLane::PutProgress(const core::Job& job) {
   has_progressed_ = true;
   context_.overlay.Put(
       store::NamedKey(store::Family::kJobProgress, job.name),
-      EncodeJobProgress(job.progress, context_.host.format() >= kFormatWithJobSkips ? 2 : 1));
+      EncodeJobProgress(job.progress,
+                        Supports(context_.host.format(), feature::kJobSkips) ? 2 : 1));
 }
 
 void JobLane::Delete(const std::string& name) {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "engine/cluster/cluster_format.h"
+#include "base/cluster_format.h"
 #include "engine/is_one_of.h"
 #include "engine/records/id_blocks.h"
 #include "store/keys.h"
@@ -57,7 +57,7 @@ Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& cloc
   messages_.SetClockDoubt(time_.doubt());
   generated_id_key_ = checkpoint.generated_id_key;
   epoch_ = checkpoint.epoch;
-  tasks_.AllowFlowRecords(checkpoint.next_id != 0 || host_.format() >= kFormatWithFlows);
+  data_format_ = checkpoint.data_format;
   SLUICE_RETURN_IF_ERROR(tasks_.Recover(store_, checkpoint));
   // Until a frame with the epoch of this start is on disk, the next start could use the same
   // epoch, and the leases of both would look alike. The first reply waits for this one.
@@ -72,7 +72,7 @@ Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& cloc
 }
 
 void Lane::BeginIdsIfAllowed(const env::ClockReading& clock) {
-  if (!has_id_blocks() && host_.format() >= kFormatWithIdBlocks) BeginIds(0, clock);
+  if (!has_id_blocks() && Supports(host_.format(), feature::kIdBlocks)) BeginIds(0, clock);
 }
 
 void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock) {
@@ -81,8 +81,6 @@ void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock
                                                 .clock = clock.wall,
                                                 .is_clock_virtual = options_.is_time_virtual,
                                                 .random = options_.random_seed});
-  static_assert(kFormatWithFlows == kFormatWithIdBlocks);
-  tasks_.AllowFlowRecords(true);
   tasks_.BeginIds(first);
   messages_.BeginIds(first);
 }
@@ -212,6 +210,7 @@ Checkpoint Lane::CheckpointNow() const {
   const std::uint64_t next_id =
       std::max(messages_.machine().next_id(),
                tasks_.machine().id_numbers().IdOf(tasks_.machine().next_sequence()));
+  const std::uint32_t format = host_.format();
   return {.time = time_.now(),
           .next_incarnation = tasks_.machine().next_incarnation(),
           .next_sequence = tasks_.machine().next_sequence(),
@@ -219,7 +218,8 @@ Checkpoint Lane::CheckpointNow() const {
           .generated_id_key = generated_id_key_,
           .epoch = epoch_,
           .next_message_incarnation = messages_.next_incarnation(),
-          .next_id = has_id_blocks() ? next_id : 0};
+          .next_id = has_id_blocks() ? next_id : 0,
+          .data_format = std::max(data_format_, format > kLastUnstatedFormat ? format : 0)};
 }
 
 void Lane::OnCommitted(FrameNumber frame) {

@@ -215,6 +215,7 @@ class Lane {
 
   std::uint64_t generated_id_key_ = 0;
   std::uint64_t epoch_ = 0;
+  std::uint32_t data_format_ = 0;       // Checkpoint::data_format at the start
   core::Sequence closed_sequence_ = 0;  // the next task sequence when the last frame was closed
   bool is_space_low_ = false;
   std::string space_holders_;

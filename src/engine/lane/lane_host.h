@@ -4,6 +4,7 @@
 // The interface through which a lane does I/O. The engine's threads implement it, and so do the
 // simulator and tests.
 
+#include "base/cluster_format.h"
 #include "core/jobs/job.h"
 #include "core/messages/effects.h"
 #include "core/tasks/effects.h"
@@ -41,7 +42,7 @@ class LaneHost {
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
   /// The newest data format that every node of the cluster can read, and that the lane may
   /// therefore write. It can rise while the lane runs.
-  [[nodiscard]] virtual std::uint32_t format() const { return journal::kFormatNewest; }
+  [[nodiscard]] virtual std::uint32_t format() const { return kFormatNewest; }
 
   // The remaining methods notify the operator. The engine's behavior does not depend on them.
   virtual void OnUnreadDeadLetters(const core::UnreadDeadLetters& /*letters*/) {}

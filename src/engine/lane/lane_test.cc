@@ -3,6 +3,7 @@
 // they depend on (ARCHITECTURE.md, rules 1 and 2). Also reads of changes that are not in the store
 // yet, and cold commands, which run again without side effects.
 #include "engine/lane/lane.h"
+#include "base/cluster_format.h"
 
 #include <gtest/gtest.h>
 
@@ -32,7 +33,7 @@ class HeldHost : public LaneHost {
   void StartPush(core::StartPush) override { FAIL() << "no subscription pushes here"; }
   std::uint32_t format() const override { return cluster_format; }
 
-  std::uint32_t cluster_format = journal::kFormatNewest;
+  std::uint32_t cluster_format = kFormatNewest;
   std::vector<Frame> frames;
   std::vector<ReadRequest> reads;
   std::vector<core::StartAttempt> attempts;
@@ -123,6 +124,21 @@ TEST_F(LaneTest, ErasuresAreCountedAcrossRestartsOnceTheFormatAllowsIt) {
   EXPECT_EQ(erase_in_format(6), 0U);
   EXPECT_EQ(erase_in_format(7), 1U);
   EXPECT_EQ(erase_in_format(7), 2U);
+}
+
+TEST_F(LaneTest, AClusterStatesTheFormatOfItsDataOnlyAboveFormat7AndNeverLowersIt) {
+  const auto stated_after_restart = [this](std::uint32_t format, std::uint32_t stated) {
+    host_.cluster_format = format;
+    checkpoint_.data_format = stated;
+    lane_.emplace(LaneOptions{}, store_, host_);
+    EXPECT_TRUE(lane_->Recover(checkpoint_, now_).ok());
+    Settle();
+    return checkpoint_.data_format;
+  };
+  EXPECT_EQ(stated_after_restart(7, 0), 0U);
+  EXPECT_EQ(stated_after_restart(6, 7), 7U)
+      << "the data of a single server has founded the cluster";
+  EXPECT_EQ(stated_after_restart(8, 0), 8U);
 }
 
 TEST_F(LaneTest, AReplayDoesNotCopyWhatWasErasedAfterItsRead) {

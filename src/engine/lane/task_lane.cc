@@ -7,9 +7,9 @@
 #include <utility>
 #include <variant>
 
+#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "core/cold_read.h"
-#include "engine/cluster/cluster_format.h"
 #include "engine/lane/queue_events.h"
 #include "engine/records/erasure_records.h"
 #include "engine/recovery/restore_tasks.h"
@@ -47,20 +47,19 @@ TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const La
       history_(limits, context.overlay) {}
 
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
+  if (checkpoint.next_id != 0) machine_format_min_ = feature::kIdBlocks.first_format;
+  ObserveFormat();
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
   SLUICE_ASSIGN_OR_RETURN(erasures_, ReadErasures(store));
-  ObserveFormat();
   machine_.Start(now());
   return history_.Recover(store);
 }
 
 void TaskLane::ObserveFormat() {
   const std::uint32_t format = context_.host.format();
-  history_.set_separates_requests(format >= kFormatWithSeparateRequests);
-  ledger_.set_stores_dead_letter_keys(format >= kFormatWithDeadLetterKeys);
-  machine_.AllowKeyRecords(format >= kFormatWithKeyRecords);
-  machine_.AllowJitter(format >= kFormatWithJitter);
-  machine_.AllowAttemptDetails(format >= kFormatWithAttemptDetails);
+  history_.set_separates_requests(Supports(format, feature::kSeparateRequests));
+  ledger_.set_stores_dead_letter_keys(Supports(format, feature::kDeadLetterKeys));
+  machine_.SetFormat(std::max(format, machine_format_min_));
 }
 
 // --- Commands ---
@@ -251,7 +250,7 @@ void TaskLane::DropCopiesOfErased(AddTasks& add) {
 }
 
 void TaskLane::CountErasure() {
-  if (context_.host.format() < kFormatWithErasures) return;
+  if (!Supports(context_.host.format(), feature::kErasures)) return;
   erasures_ = {erasures_.count + 1, now()};
   context_.overlay.Put(std::string(store::kErasuresKey), EncodeErasures(erasures_));
 }
@@ -342,7 +341,7 @@ void TaskLane::ReplyWithRecentKeys(PendingRecentKeys& list, RecentKeyPage& found
 }
 
 bool TaskLane::has_history() const {
-  return history_.is_enabled() && context_.host.format() >= kFormatWithHistory;
+  return history_.is_enabled() && Supports(context_.host.format(), feature::kHistory);
 }
 
 // --- Reads and attempts ---

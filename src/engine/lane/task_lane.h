@@ -53,7 +53,6 @@ class TaskLane {
   }
 
   void BeginIds(std::uint64_t first) { machine_.AddIdBlock({machine_.next_sequence(), first}); }
-  void AllowFlowRecords(bool is_allowed) { machine_.AllowFlowRecords(is_allowed); }
   void SetClockDoubt(const core::ClockDoubt& doubt) { machine_.SetClockDoubt(doubt); }
   void set_publisher(EventPublisher publish) { publish_ = std::move(publish); }
   void set_end_observer(EndObserver observer) { end_observer_ = std::move(observer); }
@@ -117,6 +116,9 @@ class TaskLane {
   Erasures erasures_;
   bool is_dispatching_ = true;
   bool is_stopping_ = false;
+  /// Data with id blocks keeps the features that came with them, even in a cluster of an earlier
+  /// format, since no earlier version can read that data anyway.
+  std::uint32_t machine_format_min_ = 0;
   TaskStats stats_;
   EndObserver end_observer_;
   EventPublisher publish_;

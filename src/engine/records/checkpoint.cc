@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/records/checkpoint.h"
 
+#include "base/cluster_format.h"
 #include "engine/records/record_codec.h"
 
 namespace sluice::engine {
 
-static std::uint8_t CheckpointVersion(bool has_next_id) { return has_next_id ? 2 : 1; }
+std::uint8_t CheckpointVersion(const Checkpoint& checkpoint) {
+  if (checkpoint.data_format != 0) return 3;
+  return checkpoint.next_id != 0 ? 2 : 1;
+}
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, Checkpoint> checkpoint) {
@@ -17,6 +21,7 @@ static void Fields(Codec& c, FieldRef<Codec, Checkpoint> checkpoint) {
   c.Varint(checkpoint.epoch);
   c.Varint(checkpoint.next_message_incarnation);
   if (c.version() >= 2) c.Varint(checkpoint.next_id);
+  if (c.version() >= 3) c.Varint(checkpoint.data_format);
 }
 
 template <typename Codec>
@@ -26,22 +31,33 @@ static void Fields(Codec& c, FieldRef<Codec, Meta> meta) {
 }
 
 void PutCheckpoint(ByteWriter& w, const Checkpoint& checkpoint) {
-  RecordEncoder encoder(w, CheckpointVersion(checkpoint.next_id != 0));
+  RecordEncoder encoder(w, CheckpointVersion(checkpoint));
   Fields(encoder, checkpoint);
 }
 
-Checkpoint GetCheckpoint(ByteReader& r, bool has_next_id) {
+Checkpoint GetCheckpoint(ByteReader& r, std::uint8_t version) {
   Checkpoint checkpoint;
-  RecordDecoder decoder(r, CheckpointVersion(has_next_id));
+  RecordDecoder decoder(r, version);
   Fields(decoder, checkpoint);
   return checkpoint;
 }
 
+Status CheckDataFormat(const Checkpoint& checkpoint) {
+  if (checkpoint.data_format <= kFormatNewest) return {};
+  return FailedPrecondition(
+      "a newer version of Sluice has written data of format {}, and this version reads formats up "
+      "to {}; start the newer version, or restore a backup from before the upgrade",
+      checkpoint.data_format, kFormatNewest);
+}
+
 std::string EncodeMeta(const Meta& meta) {
-  return EncodeRecord(meta, 0, CheckpointVersion(meta.checkpoint.next_id != 0));
+  return EncodeRecord(meta, 0, CheckpointVersion(meta.checkpoint));
 }
 StatusOr<Meta> DecodeMeta(std::string_view value) {
-  return DecodeRecord<Meta>("meta", value, CheckpointVersion(/*has_next_id=*/true));
+  SLUICE_ASSIGN_OR_RETURN(const Meta meta,
+                          DecodeRecord<Meta>("meta", value, kCheckpointVersionLast));
+  SLUICE_RETURN_IF_ERROR(CheckDataFormat(meta.checkpoint));
+  return meta;
 }
 
 }  // namespace sluice::engine

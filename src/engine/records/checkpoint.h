@@ -21,6 +21,10 @@
 
 namespace sluice::engine {
 
+/// Up to this format, a cluster does not state the format of its data (Checkpoint::data_format),
+/// because its nodes may go back to versions that cannot read the statement.
+inline constexpr std::uint32_t kLastUnstatedFormat = 7;
+
 struct Checkpoint {
   Time time = absl::UnixEpoch();  // the engine's time, which never goes backwards
   core::Incarnation next_incarnation = 1;
@@ -36,6 +40,10 @@ struct Checkpoint {
   /// (id_blocks.h). Zero means that there are no id blocks, and that the checkpoint is written in
   /// the format of earlier releases.
   std::uint64_t next_id = 0;
+  /// The newest format (base/cluster_format.h) whose features the data may contain, or zero if that
+  /// is not stated. It never decreases. A version refuses to open data of a format that it does not
+  /// know, and versions before 0.5.0 refuse any data that states its format.
+  std::uint32_t data_format = 0;
 };
 
 /// The record under store::kMetaKey.
@@ -44,8 +52,15 @@ struct Meta {
   Checkpoint checkpoint;
 };
 
+/// Returns the earliest version of the checkpoint's layout that can hold its values: 2 adds
+/// `next_id`, and 3 adds `data_format`. It is also the version of the meta record.
+[[nodiscard]] std::uint8_t CheckpointVersion(const Checkpoint& checkpoint);
+inline constexpr std::uint8_t kCheckpointVersionLast = 3;
+
 void PutCheckpoint(ByteWriter& w, const Checkpoint& checkpoint);
-[[nodiscard]] Checkpoint GetCheckpoint(ByteReader& r, bool has_next_id);
+[[nodiscard]] Checkpoint GetCheckpoint(ByteReader& r, std::uint8_t version);
+/// Returns FAILED_PRECONDITION if a newer version has written the data.
+Status CheckDataFormat(const Checkpoint& checkpoint);
 
 [[nodiscard]] std::string EncodeMeta(const Meta& meta);
 [[nodiscard]] StatusOr<Meta> DecodeMeta(std::string_view value);

@@ -14,11 +14,19 @@ namespace {
 
 // Before each batch: first sequence u64, time i64, size u32.
 constexpr std::size_t kBatchHeaderBytes = 20;
-// A position in the journal, followed by a frame of version 1 or 3.
+// A position in the journal, followed by a frame of any other version.
 constexpr std::uint8_t kReplicatedFrameVersion = 2;
-// As version 1, with Checkpoint::next_id.
-constexpr std::uint8_t kFrameVersionWithIds = 3;
 constexpr std::uint8_t kMovedLocationVersion = 2;
+
+// The other versions of a frame differ only in their checkpoint, and skip the number 2.
+constexpr std::uint8_t FrameVersionOf(std::uint8_t checkpoint_version) {
+  return checkpoint_version == 1 ? checkpoint_version
+                                 : static_cast<std::uint8_t>(checkpoint_version + 1);
+}
+constexpr std::uint8_t CheckpointVersionOf(std::uint8_t frame_version) {
+  return frame_version == 1 ? frame_version : static_cast<std::uint8_t>(frame_version - 1);
+}
+constexpr std::uint8_t kFrameVersionLast = FrameVersionOf(kCheckpointVersionLast);
 
 std::uint64_t PayloadBytesOf(const TopicMessages& messages) {
   std::uint64_t bytes = 0;
@@ -93,8 +101,7 @@ StatusOr<LogLocation> DecodeLogLocation(std::string_view value) {
 std::string EncodeFrame(const Frame& frame, std::vector<LogLocation>* locations) {
   std::size_t bytes = frame.batch.bytes().size() + 128;
   for (const TopicMessages& messages : frame.messages) bytes += PayloadBytesOf(messages) + 64;
-  std::string out =
-      BeginRecord(frame.checkpoint.next_id != 0 ? kFrameVersionWithIds : kRecordVersion);
+  std::string out = BeginRecord(FrameVersionOf(CheckpointVersion(frame.checkpoint)));
   out.reserve(bytes);
   ByteWriter w(&out);
   PutCheckpoint(w, frame.checkpoint);
@@ -120,21 +127,21 @@ std::string WithJournalPosition(std::string_view position, std::string_view payl
 
 Time TimeOfFrame(std::string_view payload) {
   ByteReader r(payload);
-  const bool has_next_id = r.U8() == kFrameVersionWithIds;
-  return GetCheckpoint(r, has_next_id).time;
+  const std::uint8_t version = CheckpointVersionOf(r.U8());
+  return GetCheckpoint(r, version).time;
 }
 
 StatusOr<DecodedFrame> DecodeFrame(std::string_view payload) {
   ByteReader r(payload);
-  SLUICE_ASSIGN_OR_RETURN(std::uint8_t version,
-                          ReadRecordVersion(r, "frame", kFrameVersionWithIds));
+  SLUICE_ASSIGN_OR_RETURN(std::uint8_t version, ReadRecordVersion(r, "frame", kFrameVersionLast));
   DecodedFrame frame;
   if (version == kReplicatedFrameVersion) {
     frame.journal_position = r.Bytes();
-    SLUICE_ASSIGN_OR_RETURN(version, ReadRecordVersion(r, "frame", kFrameVersionWithIds));
+    SLUICE_ASSIGN_OR_RETURN(version, ReadRecordVersion(r, "frame", kFrameVersionLast));
     if (version == kReplicatedFrameVersion) return DataLoss("a frame has two journal positions");
   }
-  frame.checkpoint = GetCheckpoint(r, version == kFrameVersionWithIds);
+  frame.checkpoint = GetCheckpoint(r, CheckpointVersionOf(version));
+  SLUICE_RETURN_IF_ERROR(CheckDataFormat(frame.checkpoint));
   frame.batch_bytes = r.Bytes();
   while (r.ok() && !r.rest().empty()) {
     DecodedFrame::Messages messages;

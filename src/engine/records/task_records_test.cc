@@ -2,6 +2,8 @@
 // Every record decodes to what was encoded, truncated records and unknown versions are refused, and
 // no flipped bit crashes a decoder.
 #include "engine/records/task_records.h"
+#include "base/cluster_format.h"
+#include "engine/records/frame.h"
 
 #include <gtest/gtest.h>
 
@@ -132,6 +134,32 @@ std::vector<Sample> Samples() {
       {"counters", EncodeCounters({4, 5, kTime, 6}), status(DecodeCounters)},
       {"reservation", EncodeReservation(kTime), status(DecodeReservation)},
   };
+}
+
+TEST(TaskRecords, OnlyDataThatStatesItsFormatHasMetaVersion3AndFrameVersion4) {
+  Frame frame;
+  frame.checkpoint.next_id = 9;
+  const std::string unstated = EncodeMeta({1, frame.checkpoint});
+  EXPECT_EQ(unstated.front(), 2);
+  EXPECT_EQ(EncodeFrame(frame).front(), 3);
+
+  frame.checkpoint.data_format = 7;
+  const std::string meta = EncodeMeta({1, frame.checkpoint});
+  EXPECT_EQ(meta, "\3" + unstated.substr(1) + "\7");
+  EXPECT_EQ(DecodeMeta(meta)->checkpoint.data_format, 7U);
+  const std::string payload = EncodeFrame(frame);
+  EXPECT_EQ(payload.front(), 4);
+  EXPECT_EQ(DecodeFrame(WithJournalPosition("p", payload))->checkpoint.data_format, 7U);
+}
+
+TEST(TaskRecords, DataOfANewerFormatIsRefused) {
+  Frame frame;
+  frame.checkpoint.data_format = kFormatNewest + 1;
+  for (const Status& status : {DecodeMeta(EncodeMeta({1, frame.checkpoint})).status(),
+                               DecodeFrame(EncodeFrame(frame)).status()}) {
+    EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+    EXPECT_TRUE(Message(status).starts_with("a newer version")) << status;
+  }
 }
 
 TEST(TaskRecords, OnlyProgressWithResponsesIsStoredInVersion2) {

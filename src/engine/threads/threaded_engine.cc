@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/cluster_format.h"
 #include "engine/cluster/cluster_format.h"
 #include "engine/engine.h"
 #include "engine/is_one_of.h"
@@ -95,7 +96,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
   Status Start(const Recovered& recovered) {
     identity_key_ = recovered.checkpoint.generated_id_key;
     log_ = recovered.log;
-    SLUICE_RETURN_IF_ERROR(lane_.Recover(recovered.checkpoint, clock_.Read()));
+    Checkpoint checkpoint = recovered.checkpoint;
+    if (replication_ == nullptr) checkpoint.data_format = kFormatNewest;
+    SLUICE_RETURN_IF_ERROR(lane_.Recover(checkpoint, clock_.Read()));
     if (!options_.is_dispatching) lane_.HoldDispatch();
     committer_.emplace(committer_options_, *log_, *store_, inbox_, &files_, log_dir_, replication_);
     if (replication_ != nullptr) replication_->OnStarted(inbox_);
@@ -219,7 +222,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
     return replication_ == nullptr || replication_->HasLease(passed);
   }
   std::uint32_t format() const override {
-    return replication_ == nullptr ? journal::kFormatNewest : replication_->format();
+    return replication_ == nullptr ? kFormatNewest : replication_->format();
   }
 
   void OnWorkRemoved(const core::Removal& removal) override {

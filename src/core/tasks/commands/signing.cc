@@ -30,11 +30,7 @@ Status CheckWebhookIdIn(const std::vector<Header>& headers) {
 
 Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value) {
   SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(value));
-  if (!state.can_store_flows) {
-    return FailedPrecondition(
-        "{} needs cluster format 5; upgrade all nodes, and then run `sluice cluster raise-format`",
-        kSignHeader);
-  }
+  SLUICE_RETURN_IF_ERROR(RequireFeature(state.format, feature::kSignatures, "Sluice-Sign needs"));
   return CheckSecrets(state.limits, queue.ToString(), references);
 }
 

@@ -22,11 +22,6 @@ void ReportExtension(const MachineState& state) {
       "and sends these headers to the target"));
 }
 
-bool NeedsKeyRecords(const QueueOptions& options) {
-  return !options.events_topic.empty() || !options.final_statuses.empty() ||
-         !options.user_agent.empty();
-}
-
 /// The checks of options that depend on the queue or the cluster.
 Status CheckKeyOptions(const MachineState& state, const Queue& queue, const QueueOptions& options,
                        bool is_changed) {
@@ -36,18 +31,8 @@ Status CheckKeyOptions(const MachineState& state, const Queue& queue, const Queu
     const auto topic = EventsTopicName(queue.name.location.project, options.events_topic);
     if (!topic.ok()) return InvalidArgument("queue {}: {}", name, Message(topic.status()));
   }
-  if (!state.can_store_keys && NeedsKeyRecords(options)) {
-    return FailedPrecondition(
-        "queue {}: events, no-retry and user-agent need cluster format 6; upgrade all nodes, and "
-        "then run `sluice cluster raise-format`",
-        name);
-  }
-  if (!state.can_store_jitter && options.has_jitter) {
-    return FailedPrecondition(
-        "queue {}: jitter needs cluster format 7; upgrade all nodes, and then run `sluice cluster "
-        "raise-format`",
-        name);
-  }
+  const Status storable = CheckFormatOfOptions(queue.config.targets.http().headers, state.format);
+  if (!storable.ok()) return FailedPrecondition("queue {}: {}", name, Message(storable));
   const QueueRuntime* const present = state.catalogue.Find(queue.name);
   if (options.flow_mode != FlowMode::kOff || present == nullptr || !present->has_key_settings())
     return {};
@@ -116,15 +101,11 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
   if (!options.ok()) {
     return is_changed ? InvalidArgument("queue {}: {}", name, Message(options.status())) : Status();
   }
-  if (!state.can_store_flows) {
-    const bool is_only_off = options->flow_mode == FlowMode::kOff && !options->deadline &&
-                             !options->keeps_requests && !options->has_jitter &&
-                             !NeedsKeyRecords(*options);
-    if (!is_changed || is_only_off) return {};
-    return FailedPrecondition(
-        "queue {}: {} and {} need cluster format 5; upgrade all nodes, and then run "
-        "`sluice cluster raise-format`",
-        name, kFlowControlHeader, kQueueOptionsHeader);
+  if (!state.Supports(feature::kFlows)) {
+    if (!is_changed || *options == QueueOptions{.flow_mode = FlowMode::kOff}) return {};
+    return RequireFeature(
+        state.format, feature::kFlows,
+        fmt::format("queue {}: {} and {} need", name, kFlowControlHeader, kQueueOptionsHeader));
   }
   SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options, is_changed));
   ReportExtension(state);

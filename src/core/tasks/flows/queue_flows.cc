@@ -226,7 +226,7 @@ void QueueFlows::Save(MachineState& state, Flow& flow) {
     StoreFlow(state, queue_, flow);
   } else if (state.CanStoreFlows(queue_) && std::exchange(flow.is_changed, false)) {
     FlowRecord stored = flow.record;
-    stored.is_attributed = stored.is_attributed && state.can_store_keys;
+    stored.is_attributed = stored.is_attributed && state.Supports(feature::kKeyRecords);
     state.ledger.PutFirstFlow(flow.queue, stored);
   }
 }

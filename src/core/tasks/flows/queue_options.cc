@@ -9,6 +9,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "base/cluster_format.h"
 #include "base/duration_text.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
@@ -120,32 +121,34 @@ Status ApplyFinalStatuses(const HeaderSetting& setting, QueueOptions* options) {
   return {};
 }
 
-Status ApplyQueueSetting(const HeaderSetting& setting, QueueOptions* options) {
-  if (setting.name() == "no-retry") return ApplyFinalStatuses(setting, options);
-  if (setting.name() == "jitter") {
-    options->has_jitter = true;
-    return setting.word == setting.name() ? Status() : setting.Invalid("it takes no value");
+Status ApplyJitter(const HeaderSetting& setting, QueueOptions* options) {
+  options->has_jitter = true;
+  return setting.word == setting.name() ? Status() : setting.Invalid("it takes no value");
+}
+
+Status ApplyEventsTopic(const HeaderSetting& setting, QueueOptions* options) {
+  options->events_topic = setting.value();
+  return setting.value().empty() ? setting.Invalid("the value must be a topic") : Status();
+}
+
+Status ApplyUserAgent(const HeaderSetting& setting, QueueOptions* options) {
+  const std::string_view name = setting.value();
+  options->user_agent = name;
+  if (!name.empty() && name.size() <= kUserAgentBytesMax &&
+      std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; })) {
+    return {};
   }
-  if (setting.name() == "events") {
-    options->events_topic = setting.value();
-    return setting.value().empty() ? setting.Invalid("the value must be a topic") : Status();
-  }
-  if (setting.name() == "user-agent") {
-    const std::string_view name = setting.value();
-    options->user_agent = name;
-    if (!name.empty() && name.size() <= kUserAgentBytesMax &&
-        std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~'; })) {
-      return {};
-    }
-    return setting.Invalid(
-        fmt::format("the value must have 1 to {} printable ASCII characters, and no spaces",
-                    kUserAgentBytesMax));
-  }
-  if (setting.name() == "history") {
-    options->keeps_requests = setting.value() == "full";
-    if (options->keeps_requests || setting.value() == "basic") return {};
-    return setting.Invalid("the value must be basic or full");
-  }
+  return setting.Invalid(fmt::format(
+      "the value must have 1 to {} printable ASCII characters, and no spaces", kUserAgentBytesMax));
+}
+
+Status ApplyHistoryDetail(const HeaderSetting& setting, QueueOptions* options) {
+  options->keeps_requests = setting.value() == "full";
+  if (options->keeps_requests || setting.value() == "basic") return {};
+  return setting.Invalid("the value must be basic or full");
+}
+
+Status ApplyDeadline(const HeaderSetting& setting, QueueOptions* options) {
   const Duration deadline = ParseDurationText(setting.value()).value_or(absl::ZeroDuration());
   if (deadline < kQueueDeadlineMin || deadline > kQueueDeadlineMax) {
     return setting.Invalid(fmt::format("the value must be a duration from {} to {}",
@@ -154,6 +157,34 @@ Status ApplyQueueSetting(const HeaderSetting& setting, QueueOptions* options) {
   }
   options->deadline = FloorToMicros(deadline);
   return {};
+}
+
+/// An option of the header Sluice-Queue.
+struct QueueOptionRule {
+  std::string_view name;
+  Feature needs;
+  Status (*apply)(const HeaderSetting&, QueueOptions*);
+};
+
+constexpr QueueOptionRule kQueueOptionRules[] = {
+    {"deadline", feature::kFlows, ApplyDeadline},
+    {"history", feature::kHistory, ApplyHistoryDetail},
+    {"events", feature::kQueueEvents, ApplyEventsTopic},
+    {"no-retry", feature::kNoRetry, ApplyFinalStatuses},
+    {"user-agent", feature::kUserAgent, ApplyUserAgent},
+    {"jitter", feature::kJitter, ApplyJitter},
+};
+
+Status ForEachQueueOption(
+    const std::vector<Header>& overrides,
+    absl::FunctionRef<Status(const QueueOptionRule&, const HeaderSetting&)> visit) {
+  const Header* const header = FindHeader(overrides, kQueueOptionsHeader);
+  if (header == nullptr) return {};
+  std::vector<std::string_view> names;
+  for (const QueueOptionRule& rule : kQueueOptionRules) names.push_back(rule.name);
+  return ForEachSetting(kQueueOptionsHeader, header->value, names, [&](const HeaderSetting& each) {
+    return visit(*std::ranges::find(kQueueOptionRules, each.name(), &QueueOptionRule::name), each);
+  });
 }
 
 }  // namespace
@@ -178,13 +209,17 @@ StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
     return InvalidArgument("{}: ordered cannot be combined with a concurrency above 1",
                            kFlowControlHeader);
   }
-  if (const Header* header = FindHeader(overrides, kQueueOptionsHeader)) {
-    SLUICE_RETURN_IF_ERROR(ForEachSetting(
-        kQueueOptionsHeader, header->value,
-        {"deadline", "history", "events", "no-retry", "user-agent", "jitter"},
-        [&](const HeaderSetting& setting) { return ApplyQueueSetting(setting, &options); }));
-  }
+  const auto apply = [&options](const QueueOptionRule& rule, const HeaderSetting& setting) {
+    return rule.apply(setting, &options);
+  };
+  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, apply));
   return options;
+}
+
+Status CheckFormatOfOptions(const std::vector<Header>& overrides, std::uint32_t format) {
+  return ForEachQueueOption(overrides, [format](const QueueOptionRule& rule, const HeaderSetting&) {
+    return RequireFeature(format, rule.needs, fmt::format("{} needs", rule.name));
+  });
 }
 
 StatusOr<TopicName> EventsTopicName(const std::string& project, std::string_view topic) {

@@ -23,10 +23,9 @@ StatusOr<const QueueRuntime*> FindQueueOfKey(const MachineState& state, const Ke
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name.queue));
   if (const std::string_view why = WhyKeysAreIgnored(state, *queue); !why.empty())
     return FailedPrecondition("queue {} ignores keys, because {}", name.queue.ToString(), why);
-  if (state.can_store_keys) return queue;
-  return FailedPrecondition(
-      "actions on keys need cluster format 6; upgrade all nodes, and then run `sluice cluster "
-      "raise-format`");
+  SLUICE_RETURN_IF_ERROR(
+      RequireFeature(state.format, feature::kKeyRecords, "actions on keys need"));
+  return queue;
 }
 
 KeySettings Patched(KeySettings settings, const KeyPatch& patch) {

@@ -89,7 +89,8 @@ void NoteKeySuccess(MachineState& state, QueueRuntime& queue, Flow& flow) {
 
 void NoteKeyFailure(MachineState& state, QueueRuntime& queue, Flow& flow, Time dispatch_time,
                     KeyError error) {
-  if (!state.can_store_keys || !queue.allows_flow_control() || !queue.flows.IsAttributed(flow))
+  if (!state.Supports(feature::kKeyRecords) || !queue.allows_flow_control() ||
+      !queue.flows.IsAttributed(flow))
     return;
   KeyRecord record = flow.key_record ? *flow.key_record : KeyRecord{.key = flow.record.key};
   KeyHealth& health = record.health;

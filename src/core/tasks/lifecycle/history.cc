@@ -10,7 +10,7 @@ namespace sluice::core {
 namespace {
 
 bool KeepsHistory(const MachineState& state) {
-  return state.limits.has_history() && state.can_store_flows;
+  return state.limits.has_history() && state.Supports(feature::kHistory);
 }
 
 HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, const Task& task,
@@ -38,7 +38,7 @@ HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, co
                    .own_webhook_id = own_id == nullptr ? "" : own_id->value,
                    .is_signed = !key.sign.empty() || find_sent(kSignHeader) != nullptr,
                    .origin = body.origin});
-  if (state.can_store_attempt_details && !task.progress.past.empty()) {
+  if (state.Supports(feature::kAttemptDetails) && !task.progress.past.empty()) {
     entry.failures = FailuresForHistory(task.progress.past, queue.options.keeps_requests);
     entry.has_final_status = task.progress.has_final_status;
   }
@@ -82,7 +82,7 @@ void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& t
   HistoryEntry& entry = AddHistoryEntry(state, queue, task, TaskEnd::kDone);
   entry.http_status = outcome.http_status;
   entry.latency = latency;
-  if (state.can_store_attempt_details) SetSentUrl(task.body->request, outcome.url, &entry);
+  if (state.Supports(feature::kAttemptDetails)) SetSentUrl(task.body->request, outcome.url, &entry);
 }
 
 void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& task, TaskEnd end) {

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/container/btree_set.h"
+#include "base/cluster_format.h"
 #include "core/clock_doubt.h"
 #include "core/id_map.h"
 #include "core/tasks/attempts/open_attempts.h"
@@ -59,22 +60,12 @@ struct MachineState {
     return doubt.SureSince(progress.first_dispatch_time.value_or(now), now);
   }
 
-  /// Whether the records of flow control may be stored. It is false while the cluster may have
-  /// nodes that do not support flow control, the history and signatures.
-  bool can_store_flows = true;
+  /// The cluster's format, which limits what may be stored (see TaskMachine::SetFormat).
+  std::uint32_t format = kFormatNewest;
+  [[nodiscard]] bool Supports(Feature wanted) const { return sluice::Supports(format, wanted); }
   [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
-    return can_store_flows || queue.takes_turns();
+    return Supports(feature::kFlows) || queue.takes_turns();
   }
-  /// Whether the records of keys may be stored. It is false while the cluster may have nodes that
-  /// do not support these records, the origins of redriven tasks (TaskOrigin), and the queue
-  /// options that came with cluster format 6.
-  bool can_store_keys = true;
-  /// Whether queues may use the option `jitter`. It is false while the cluster may have nodes that
-  /// would drop all options of such a queue.
-  bool can_store_jitter = true;
-  /// Whether tasks may keep the URLs and errors of their attempts, and whether the history may keep
-  /// failed attempts. It is false while the cluster may have nodes that cannot read such records.
-  bool can_store_attempt_details = true;
 
   /// Whether another node is about to take over, so that only quick attempts may start (see
   /// TaskMachine::WindDown).
