@@ -7,6 +7,7 @@
 #include "base/sluice_headers.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/lifecycle/copies.h"
+#include "core/tasks/names/task_id.h"
 #include "dispatch/webhook_signature.h"
 
 namespace sluice::admin {
@@ -14,6 +15,9 @@ namespace {
 
 /// An excerpt shows this much of the body on each side of the match.
 constexpr std::size_t kExcerptMarginBytes = 40;
+
+/// The length of a SHA-256 digest in hex digits.
+constexpr std::size_t kHashedIdLength = 64;
 
 /// Removes the queue from a task's name, which may be `QUEUE/ID` or any end of the full name.
 std::string WithoutQueue(const QueueName& queue, const std::string& text) {
@@ -50,6 +54,7 @@ SearchedParts SearchedParts::Of(const core::TaskBody& task) {
   SearchedParts parts{.task_id = task.task_id,
                       .origin_id = task.origin ? task.origin->task_id : task.task_id,
                       .origin_time = task.origin ? task.origin->create_time : task.create_time,
+                      .is_named = !task.is_generated_id,
                       .url = task.request.url,
                       .body = task.request.body};
   if (const core::Header* const own = core::FindHeader(task.request.headers, kWebhookIdHeader)) {
@@ -97,7 +102,7 @@ std::optional<responses::TextMatch> SearchText::PartialMatch(const SearchedParts
     return responses::TextMatch{.field = "BODY",
                                 .excerpt = ExcerptOf(task.body, at, match->size())};
   }
-  if (filter_.Matches(task.task_id)) return responses::TextMatch{.field = "NAME"};
+  if (MatchesId(task)) return responses::TextMatch{.field = "NAME"};
   if (FindIn(task.url) || FindIn(task.destination)) {
     return responses::TextMatch{.field = "URL"};
   }
@@ -107,6 +112,24 @@ std::optional<responses::TextMatch> SearchText::PartialMatch(const SearchedParts
 std::optional<std::string_view> SearchText::FindIn(std::string_view text) const {
   const std::optional<std::size_t> at = filter_.Find(text);
   return at ? text.substr(*at, filter_.text().size()) : loose_.FindIn(text);
+}
+
+bool SearchText::MatchesId(const SearchedParts& task) const {
+  std::string_view id = task.task_id;
+  const std::optional<std::size_t> at = filter_.Find(id);
+  if (!at || *at == 0) return at.has_value();
+  const std::string_view original = core::IdBeforeMark(id);
+  const bool is_copy = original.size() < id.size();
+  // The id of a copy ends in a number that the server chose.
+  if (is_copy) id = id.substr(0, id.rfind('-'));
+  const auto has_only = [original](std::string_view digits) {
+    return original.find_first_not_of(digits) == std::string_view::npos;
+  };
+  const bool is_hashed = original.size() == kHashedIdLength && has_only("0123456789abcdefABCDEF");
+  const bool is_generated = (is_copy || !task.is_named) &&
+                            original.size() == core::kGeneratedIdLength && has_only("0123456789");
+  if (is_hashed || is_generated) id.remove_prefix(original.size());
+  return filter_.Matches(id);
 }
 
 bool SearchText::IsWebhookIdOf(const SearchedParts& task) const {
