@@ -17,9 +17,8 @@ StatusOr<RecoveredLog> Recovery::Run(const FrameVisitor& replay) {
     if (applied_ != kBeginning) {
       return DataLoss(
           "the log files in {} are missing. They hold all messages and the newest changes to "
-          "tasks. "
-          "Put them back if you still have them. Details: the store has applied frames up to "
-          "position {}",
+          "tasks. Put them back if you still have them. Details: the store has applied frames up "
+          "to position {}",
           dir_, applied_);
     }
     return RecoveredLog{.log_id = options_.new_log_id};

@@ -32,6 +32,7 @@
 #include "server/backup/takeover.h"
 #include "server/cluster_mark.h"
 #include "server/declarations.h"
+#include "server/failure_log.h"
 #include "server/memory_engine.h"
 #include "server/parts.h"
 #include "server/scrubber.h"
@@ -313,9 +314,10 @@ std::optional<Failure> LoadSigningSecrets(Context& context, PartObjects& objects
 
 std::optional<Failure> MakeLogWriter(Context& context, PartObjects& objects) {
   context.log_writer = MakeThread(objects, "log-writer");
-  context.compatibility = Compatibility(
-      context.options.strict,
-      objects.Make<telemetry::CompatibilityLog>(*context.host.log, *context.log_writer));
+  context.compatibility_log =
+      objects.Make<telemetry::CompatibilityLog>(*context.host.log, *context.log_writer);
+  OmitChosenDifferences(context.settings, context.compatibility_log);
+  context.compatibility = Compatibility(context.options.strict, context.compatibility_log);
   return std::nullopt;
 }
 
@@ -348,8 +350,9 @@ std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
       objects.Make<Readiness>(*context.host.log, *context.log_writer, *context.clock);
   context.audit_log = objects.Make<telemetry::AuditLog>(*context.rpc_recorder, *context.host.log,
                                                         *context.log_writer);
+  auto* failures = objects.Make<FailureLog>(context.dispatcher, &context.readiness->attempts());
   context.engine_dependencies->dispatcher =
-      objects.Make<telemetry::AttemptLog>(context.dispatcher, context.log_writer, context.host.log);
+      objects.Make<telemetry::AttemptLog>(failures, context.log_writer, context.host.log);
   return std::nullopt;
 }
 
