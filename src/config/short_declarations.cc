@@ -22,7 +22,7 @@ constexpr std::string_view kQueueCollection = "/queues/";
 // Only to check the syntax of an entry before the project is known.
 constexpr std::string_view kAnyProject = "local";
 constexpr std::string_view kEndpointAdvice =
-    "cannot read the push endpoint; write | for each colon, as in app|8080/push or "
+    "cannot read the push endpoint; write | instead of a colon, as in app|8080/push or "
     "https|//app/push";
 
 std::string Dump(const Json& resource) {
@@ -52,12 +52,15 @@ bool IsDeclared(const std::vector<Declaration>& declared, const auto& name) {
   return std::ranges::any_of(declared, [&](const Declaration& each) { return each.name == name; });
 }
 
-/// In an endpoint, `|` stands for a colon, because colons separate the subscriptions.
+/// Colons separate the subscriptions, so an endpoint has `|` after its scheme and before its port.
 StatusOr<std::string> PushEndpointUrl(std::string_view endpoint) {
-  std::string url(endpoint);
-  std::ranges::replace(url, '|', ':');
-  const std::size_t slash = url.find('/');
-  if (slash == std::string::npos || url.find("://") + 1 != slash) url.insert(0, "http://");
+  std::string_view scheme = "http";
+  if (const std::size_t end = endpoint.find("|//"); end < endpoint.find('/')) {
+    scheme = endpoint.substr(0, end);
+    endpoint.remove_prefix(end + 3);
+  }
+  std::string url = fmt::format("{}://{}", scheme, endpoint);
+  if (const std::size_t bar = url.find('|'); bar != std::string::npos) url[bar] = ':';
   const UrlParts parts = SplitUrl(url);
   const bool is_http = parts.prefix == "http://" || parts.prefix == "https://";
   // Some emulators write a port as `app#8080`. As part of a URL, that would mean port 80.

@@ -70,8 +70,7 @@ TEST(ShortDeclarations, APushEndpointMayHaveAScheme) {
   const std::map<std::string, std::string> urls = {
       {"http|//app|8080/push", "http://app:8080/push"},
       {"https|//app/push", "https://app/push"},
-      {"[||1]|8080", "http://[::1]:8080"},
-      {"app|8080/push?next=https|//other", "http://app:8080/push?next=https://other"}};
+      {"app|8080/push?next=https|//other", "http://app:8080/push?next=https|//other"}};
   for (const auto& [endpoint, url] : urls) {
     const auto config = DeclareByVariables({{"PUBSUB_PROJECT1", "shop,orders:sub+" + endpoint}});
     ASSERT_TRUE(config.ok()) << config.status();
@@ -116,7 +115,7 @@ TEST(ShortDeclarations, WrongTextIsRefusedWithTheReason) {
   EXPECT_THAT(topics("orders:sub~9"), HasSubstr("9 is outside 10 to 600"));
   for (const char* endpoint : {"", "app#8080/push", "http://app/push", "ftp|//app", "http|/app",
                                "app|80|80", "app|port", "/push", "//app/push"}) {
-    EXPECT_THAT(topics(std::string("orders:sub+") + endpoint), HasSubstr("write | for each colon"))
+    EXPECT_THAT(topics(std::string("orders:sub+") + endpoint), HasSubstr("instead of a colon"))
         << endpoint;
   }
   EXPECT_THAT(topics("orders:sub,bills:sub"), HasSubstr("subscriptions/sub is already declared"));
