@@ -94,6 +94,7 @@ nav:
       - internals/scheduler.md
       - internals/failover.md
       - internals/benchmarks.md
+      - internals/measurements.md
       - dependencies.md
       - releasing.md
       - adr/README.md
