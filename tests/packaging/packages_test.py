@@ -116,6 +116,10 @@ def test_virtual_time(sluice_server):
         output = run(venv / "bin" / "python", "-m", "pytest", "-q", test, cwd=self.folder.name,
                      env={**os.environ, "PYTHONPATH": clients})
         self.assertIn("6 passed", output)
+        test.write_text("def test_that_fails(sluice_server):\n    assert not sluice_server.address\n")
+        failed = subprocess.run([venv / "bin" / "python", "-m", "pytest", "-q", test], cwd=self.folder.name, text=True,
+                                env={**os.environ, "PYTHONPATH": clients}, capture_output=True, timeout=600)
+        self.assertRegex(failed.stdout, r"(?s)Captured log of Sluice.*sluice: ready on")
 
     def test_the_first_commands_of_the_wheels_readme(self):
         install, use = re.findall(r"```sh\n(.*?)```", (ROOT / "packaging/python/README.md").read_text(), re.S)

@@ -50,8 +50,13 @@ def binary() -> str:
 class Server:
     """A running server. `address` is HOST:PORT."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, log_file: pathlib.Path | None = None) -> None:
         self.address = address
+        self._log_file = log_file
+
+    def log(self) -> str:
+        """The server's log so far. It is empty for a server that `running` did not start."""
+        return self._log_file.read_text(errors="replace") if self._log_file else ""
 
     @property
     def environment(self) -> dict[str, str]:
@@ -119,10 +124,11 @@ def running(*arguments: str, virtual_time: bool = False, data_dir: str | os.Path
         place = ["--in-memory"] if data_dir is None else ["--data-dir", os.fspath(data_dir)]
         command = [binary(), "serve", "--listen", "127.0.0.1:0", "--port-file", str(port_file), *place,
                    *(["--virtual-time"] if virtual_time else []), *arguments]
-        with open(pathlib.Path(folder, "log"), "w+b") as log:
+        log_file = pathlib.Path(folder, "log")
+        with open(log_file, "w+b") as log:
             process = subprocess.Popen(command, stdout=log, stderr=subprocess.STDOUT)
             try:
-                server = Server(f"127.0.0.1:{_wait_for_port(process, port_file, log)}")
+                server = Server(f"127.0.0.1:{_wait_for_port(process, port_file, log)}", log_file)
                 with _environment(server.environment):
                     yield server
             finally:

@@ -20,3 +20,4 @@ def sluice_server(request: pytest.FixtureRequest) -> Iterator[sluice.Server]:
     marker = request.node.get_closest_marker("sluice")
     with sluice.running(*(marker.args if marker else ()), **(marker.kwargs if marker else {})) as server:
         yield server
+        request.node.add_report_section("teardown", "log of Sluice", server.log())  # shown if the test has failed
