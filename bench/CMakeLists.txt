@@ -42,6 +42,7 @@ if(NOT SLUICE_CORE_ONLY)
   endforeach()
 
   add_library(sluice_bench_slow_names MODULE slow_names.cc)
+  add_library(sluice_bench_fast_forward MODULE fast_forward.cc)
 
   get_directory_property(programs BUILDSYSTEM_TARGETS)
   set_target_properties(${programs} PROPERTIES EXCLUDE_FROM_ALL ON)

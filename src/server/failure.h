@@ -42,7 +42,8 @@ struct Failure {
       Message(status).starts_with("store ")
           ? fmt::format(
                 "a file in {}/store is damaged or missing. That folder holds all queues, "
-                "tasks and subscriptions, and Sluice cannot repair it. Details: {}",
+                "tasks and subscriptions, and Sluice cannot repair it. If a file was moved or not "
+                "copied, put it back. Details: {}",
                 dir, Message(status))
           : std::string(Message(status));
   return {Failure::Kind::kDataDamaged,
