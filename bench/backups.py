@@ -26,7 +26,7 @@ from server import Server, wait_until
 QUEUE = "projects/p/locations/l/queues/q"
 RATE = 100
 INTERVAL_SECONDS = 60
-BACKUPS = 8  # each flushes the store, which compacts after eight flushes
+BACKUPS = 8
 BUSY_SECONDS = 15  # from the beginning of a backup; it takes far less
 
 
