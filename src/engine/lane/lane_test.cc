@@ -132,6 +132,8 @@ TEST_F(LaneTest, AClusterStatesTheFormatOfItsDataOnlyAboveFormat7AndNeverLowersI
     checkpoint_.data_format = stated;
     lane_.emplace(LaneOptions{}, store_, host_);
     EXPECT_TRUE(lane_->Recover(checkpoint_, now_).ok());
+    checkpoint_ = {};  // until the start's frame is committed
+    lane_->FinishRound(now_);
     Settle();
     return checkpoint_.data_format;
   };
