@@ -185,7 +185,6 @@ class FlowControlTest(CommandTest):
         [queue] = self.rows("queues", "update", "hooks", "--flow-control", "default", "--options", "default")
         self.assertEqual(queue["httpTarget"]["headerOverrides"], overrides[:1])
         self.logs("queue_settings_removed")
-        self.logs("google_would_differ")
 
     def test_the_headers_are_ordinary_ones_when_the_feature_is_off(self):
         for queue, settings, flags in ("off", "off", []), ("strict", "rate=1/h", ["--strict"]):

@@ -37,6 +37,13 @@ class QueueOptions(CommandTest):
         self.server.stop()
         self.assertEqual(re.findall(r"google_would_differ .* rule=(\S+)", self.server.whole_output()), [])
 
+    def test_a_feature_that_only_a_client_uses_is_a_difference(self):
+        self.serve()
+        self.paused_queue("hooks")
+        self.sluice("tasks", "create", "hooks", NOWHERE, "--header", "Sluice-Key: acme")
+        self.server.stop()
+        self.assertIn("google_would_differ", self.server.whole_output())
+
     def test_each_flag_changes_one_option(self):
         secrets = self.write("secrets", "default * " + self.sluice("secret", "create").stdout)
         self.serve("--dispatch-signing-secrets", secrets, "--topics", "hook-events")

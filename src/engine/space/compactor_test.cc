@@ -170,7 +170,8 @@ TEST_F(Compaction, AMissingSegmentBetweenReclaimedOnesIsReported) {
   ExpectSettledWith(5);
   ASSERT_TRUE(disk_->Remove("log/" + log::SegmentFileName(6)).ok() &&
               disk_->SyncDirectory("log").ok());
-  EXPECT_THAT(Restart().ToString(), ::testing::HasSubstr("between 1 and 11 are missing"));
+  EXPECT_THAT(Restart().ToString(),
+              ::testing::HasSubstr("missing between log/0000000001.log and 0000000011.log"));
 }
 
 TEST_F(Compaction, ADamagedSegmentIsKeptAndDoesNotStopTheOthers) {
