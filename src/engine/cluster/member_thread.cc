@@ -106,8 +106,10 @@ void MemberThread::Publish() {
   const journal::ClusterConfig& config = member_.end().config;
   const bool is_owner = member_.role() == Role::kOwner;
   journal::RepairState repair = member_.repair_state();
+  // An owner can read its raise from the journal before the append is confirmed. Listeners must not
+  // hear of the new format until the engine uses it.
   const ClusterView view{.secret = config.secret,
-                         .format = config.format,
+                         .format = is_owner ? format_.load() : config.format,
                          .epoch = config.epoch,
                          .owner = member_.role() == Role::kOutOfSync ? "" : config.owner,
                          .is_owner = is_owner,
