@@ -1,16 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for a quiet server: what one task or message a second costs per day, beside a backlog.
 
-fast_forward.cc skips the time between the flushes of the store. The store's costs come in cycles that end with a large
-compaction, so the benchmark measures one whole cycle. It then runs for a minute in real time, to measure the log, the
-CPU time and the memory.
+fast_forward.cc skips the time between the flushes of the store. Large compactions are hours apart and differ in size,
+so the benchmark goes through a whole day. It then runs for a minute in real time, to measure the log, the CPU time and
+the memory.
 """
 
 from __future__ import annotations
 
 import base64
 import contextlib
-import dataclasses
 import http.client
 import json
 import os
@@ -31,7 +30,6 @@ BACKLOG_BODY_BYTES = 50_000
 SMALL_BODY = base64.b64encode(os.urandom(100)).decode()
 MINUTE, DAY = 60, 86_400
 STEP_SECONDS = 5  # a topic releases its messages this often
-CYCLE_SECONDS_MAX = DAY
 # They write the tables and the manifest, and a backup's copy of the manifest.
 STORE_THREADS = "rocksdb", "store-flush", "store-reclaim", "backups"
 COMPACTION_THREAD = "rocksdb:low"
@@ -39,7 +37,7 @@ COMPACTION_THREAD = "rocksdb:low"
 
 class QuietServer:
     def __init__(self, b: Any, data: pathlib.Path, target: Target, bucket: MockS3 | None) -> None:
-        self.target, self.bucket, self.uploaded_bytes = target, bucket, 0
+        self.target, self.bucket, self.uploaded_bytes, self.sent_tasks = target, bucket, 0, 0
         pipes = data.with_suffix(".pipes")
         pipes.mkdir()
         for name in "skip", "done":
@@ -76,6 +74,7 @@ class QuietServer:
 
     def send_tasks(self, count: int) -> None:
         self.create("mail", {"httpRequest": {"url": self.target.url, "body": SMALL_BODY}}, count)
+        self.sent_tasks += count
 
     def send_messages(self, count: int) -> None:
         self.call(f"/v1/{TOPIC}:publish", {"messages": [{"data": SMALL_BODY}] * count})
@@ -115,22 +114,18 @@ class QuietServer:
     def memory_mb(self) -> float:
         return int((self.process / "statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 1e6
 
-    def compacted_bytes(self) -> int:
-        """Waits for a running compaction, which in real time would end long before the next flush."""
+    def finish_compactions(self) -> None:
+        """In real time, a compaction would end long before the next flush."""
         wait_until(lambda: all(words[2] == "S" for name, words in self.per_thread("stat") if name == COMPACTION_THREAD),
                    600, lambda: "a compaction does not end")
+
+    def compacted_bytes(self) -> int:
+        self.finish_compactions()
         return self.written("wchar", lambda name: name == COMPACTION_THREAD)
 
 
-@dataclasses.dataclass
-class Cycle:
-    seconds: int
-    store_bytes: int
-    uploaded_bytes: int
-
-
 def fill(server: QuietServer, store_mb: int) -> None:
-    """Ends with a compaction, so that a cycle begins."""
+    """Ends with a compaction, so that the day does not pay for storing the backlog."""
     server.call(f"/v1/{TOPIC}", {}, "PUT")
     server.call(f"/v1/{SUBSCRIPTION}", {"topic": TOPIC}, "PUT")
     for _ in range(store_mb * 1_000_000 // BACKLOG_BODY_BYTES // 100):
@@ -141,25 +136,23 @@ def fill(server: QuietServer, store_mb: int) -> None:
         server.skip(MINUTE)
 
 
-def run_cycle(server: QuietServer, send: Callable[[int], None], seconds_max: float) -> Cycle:
+def fast_forward(server: QuietServer, send: Callable[[int], None], minutes: int) -> tuple[int, int]:
+    """Returns the bytes that the store has written, and those that were uploaded."""
     server.back_up()  # the first one uploads everything
-    compacted, store, uploaded = server.compacted_bytes(), server.store_bytes(), server.uploaded_bytes
-    seconds = 0
-    while seconds < seconds_max and server.compacted_bytes() == compacted:
+    store, uploaded = server.store_bytes(), server.uploaded_bytes
+    for _ in range(minutes):
         for _ in range(MINUTE // STEP_SECONDS):
             send(STEP_SECONDS)
             server.skip(STEP_SECONDS)
+        server.target.wait_for(server.sent_tasks)  # the queue's rate limit runs on the real clock
         server.back_up()
-        seconds += MINUTE
-    server.compacted_bytes()
-    server.back_up()
-    return Cycle(seconds, server.store_bytes() - store, server.uploaded_bytes - uploaded)
+        server.finish_compactions()
+    return server.store_bytes() - store, server.uploaded_bytes - uploaded
 
 
 def measure(b: Any, server: QuietServer, kind: str, judge: Judge, name: str) -> None:
     send = server.send_tasks if kind == "task" else server.send_messages
-    cycle = run_cycle(server, send, CYCLE_SECONDS_MAX * b.scale)
-    store_gb, uploaded_gb = (each * DAY / cycle.seconds / 1e9 for each in (cycle.store_bytes, cycle.uploaded_bytes))
+    store_gb, uploaded_gb = (each / b.scale / 1e9 for each in fast_forward(server, send, int(DAY // MINUTE * b.scale)))
     log, cpu, begin = server.log_bytes(), server.cpu_seconds(), time.monotonic()
     seconds = int(MINUTE * b.scale)
     for second in range(1, seconds + 1):
@@ -167,7 +160,7 @@ def measure(b: Any, server: QuietServer, kind: str, judge: Judge, name: str) -> 
         time.sleep(max(0.0, begin + second - time.monotonic()))
     server.back_up()
     print(f"    {name}: per day, the store writes {store_gb:.2f} GB and the log {(server.log_bytes() - log) * DAY / seconds / 1e9:.2f} GB, "
-          f"and {uploaded_gb:.2f} GB are uploaded; a cycle of {cycle.seconds / 3600:.1f} h, "
+          f"and {uploaded_gb:.2f} GB are uploaded; "
           f"{100 * (server.cpu_seconds() - cpu) / seconds:.2f}% of a core, {server.memory_mb():.0f} MB of memory", flush=True)
     judge(f"{name}: GB of tables and manifest per day", store_gb, 2, at_most=True)
 
