@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "admin/overview/overview.h"
+#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"
@@ -295,8 +296,9 @@ CommandResult QueueCommands::Create(const std::vector<std::string>& queues) cons
     std::string note = edit.preset_note;
     if (fallback.options != edit.options && MayLackAnOption(created.status())) {
       created = CreateWithEdit(service, name, fallback);
-      note = fallback.preset_note +
-             "; it left out --jitter, which needs a newer server or cluster format 7";
+      note =
+          fmt::format("{}; it left out --jitter, which needs a newer server or cluster format {}",
+                      fallback.preset_note, feature::kJitter.first_format);
     }
     SLUICE_RETURN_IF_ERROR(created.status());
     PrintName(*created, is_json_);

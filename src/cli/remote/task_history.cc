@@ -2,6 +2,7 @@
 
 // `sluice tasks history|find|replay`: finished tasks, through the admin API of a running server.
 
+#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "base/names.h"
 #include "cli/common/exit_code.h"
@@ -28,7 +29,8 @@ constexpr std::uint64_t kFoundTasksDefault = 50;
 Status NoHistory() {
   return FailedPrecondition(
       "the server keeps no history: either its setting \"history.retention\" is 0s, or the "
-      "cluster's data format is below 5 (raise it with `sluice cluster raise-format`)");
+      "cluster's data format is below {} (raise it with `sluice cluster raise-format`)",
+      feature::kHistory.first_format);
 }
 
 /// The sink's task names say nothing to a reader, so a search shows where the text is in the body.
