@@ -288,7 +288,7 @@ class DeadLetters(VirtualTime):
     def with_policy(self, **fields):
         self.new_pair(dead_letter_policy={"dead_letter_topic": self.dead, "max_delivery_attempts": 5}, **fields)
 
-    def fail(self, times):
+    def nack_repeatedly(self, times):
         attempts = []
         for _ in range(times):
             got = self.pull_until(1)
@@ -334,13 +334,13 @@ class DeadLetters(VirtualTime):
         self.with_policy()
         self.publish("m")
         self.publisher.delete_topic(topic=self.dead)
-        self.fail(8)
+        self.nack_repeatedly(8)
         self.pull_one("m")
 
     def test_the_services_attributes_need_no_room(self):
         self.with_policy()
         self.publish({"data": b"m", "attributes": {f"k{i}": "v" for i in range(100)}})
-        self.fail(5)
+        self.nack_repeatedly(5)
         [got] = self.pull_until(1, self.kept)
         self.assertEqual(len(got.message.attributes), 106)
 
