@@ -99,7 +99,7 @@ $(SUITES:%=test-%): test-%: prepare
 	@tools/test-report print
 
 test-sanitizers: prepare ## the core under the address, undefined behaviour and thread sanitizers
-	@tools/bootstrap databases
+	@tools/bootstrap databases clang
 	@$(timed) "builds with sanitizers" $(MAKE) build-sanitized
 	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
 	@tools/test-report print
@@ -118,7 +118,7 @@ test-dev: build ## checks and all tests of the ordinary build
 test-asan-ubsan: ## all C++ tests and the real server under the address and undefined behaviour sanitizers
 test-tsan: ## the core, shards and the PostgreSQL journal under the thread sanitizer
 test-asan-ubsan test-tsan: test-%:
-	@tools/bootstrap test databases $(if $(filter asan-ubsan,$*),clang go kafka)
+	@tools/bootstrap test databases clang $(if $(filter asan-ubsan,$*),go kafka)
 	@$(MAKE) configure-$*
 	@cmake --build --preset $*
 	@$(MAKE) run-$*

@@ -1,4 +1,6 @@
-# Clang with the machine's own libraries: the one that tools/bootstrap leaves in .deps/clang, or else the system's.
+# The compiler for sanitizers: the Clang that tools/bootstrap leaves in .deps/clang, with the machine's own libraries.
+# It compiles instrumented tests in about half the time of g++. Without it, the default compiler is used, except that
+# the fuzzer needs the system's Clang.
 get_filename_component(prefix "${CMAKE_CURRENT_LIST_DIR}/../../.deps/clang" REALPATH)
 file(GLOB installed "${prefix}/bin/clang++-*")
 if(installed)
@@ -6,6 +8,6 @@ if(installed)
   # g++ built the libraries. Since version 18, Clang mangles some templates of Abseil differently.
   # It also reports the deprecated functions that libstdc++ 12 itself calls.
   set(CMAKE_CXX_FLAGS_INIT "-fclang-abi-compat=17 -Wno-deprecated-declarations")
-else()
+elseif(SLUICE_FUZZER)
   set(CMAKE_CXX_COMPILER clang++)
 endif()

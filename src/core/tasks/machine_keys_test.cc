@@ -10,6 +10,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/testing/rounds.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/testing/flow_requests.h"
@@ -424,7 +425,7 @@ class KeyModel {
 };
 
 TEST(KeyActions, SettingsAlwaysApplyAndNothingIsStrandedOrLeftBehind) {
-  for (unsigned seed = 1; seed <= 200 && !HasFailure(); ++seed) {
+  for (unsigned seed = 1; seed <= Rounds(200U) && !HasFailure(); ++seed) {
     SCOPED_TRACE(fmt::format("seed {}", seed));
     KeyModel(seed).Run();
   }
