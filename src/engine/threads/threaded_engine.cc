@@ -313,7 +313,7 @@ StatusOr<std::unique_ptr<Engine>> Engine::Open(const Options& options, Dependenc
   SLUICE_ASSIGN_OR_RETURN(const journal::LocalData data, ReadLocalData(*store));
   if (!data.position.is_beginning()) {
     return FailedPrecondition(
-        "they belong to a node of the cluster \"{}\", at offset {} of its topic: start with "
+        "they belong to a node of the cluster \"{}\", at offset {} of its journal: start with "
         "--journal, or with --cluster-detach to run them alone from now on",
         data.position.config.cluster, data.position.link.offset);
   }
