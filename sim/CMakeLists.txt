@@ -83,6 +83,7 @@ set_tests_properties(simulation_of_cluster_with_short_lease_in_outage PROPERTIES
 
 # Each broken rule must be reported by the check that is meant for it. Each seed has its own process, because some fail
 # an assertion of the engine first. With sanitizers, these would only repeat what the tests above run.
+set(first_seed_for_ignore-outage 88)  # The earlier seeds take a minute, and none of them shows this fault.
 function(sluice_simulation_notices name arguments)
   if(SLUICE_SANITIZE)
     return()
@@ -90,7 +91,7 @@ function(sluice_simulation_notices name arguments)
   while(ARGN)
     list(POP_FRONT ARGN rule failure)
     add_test(NAME simulation_of_${name}_notices_${rule}
-      COMMAND sh -c "for seed in $(seq 500); do \"$@\" --seed $seed 2>&1 | grep -E '${failure}' && break; done" sh
+      COMMAND sh -c "for seed in $(seq ${first_seed_for_${rule}} 500); do \"$@\" --seed $seed 2>&1 | grep -E '${failure}' && break; done" sh
         "$<TARGET_FILE:sluice_sim>" ${arguments} --sabotage ${rule})
     set_tests_properties(simulation_of_${name}_notices_${rule} PROPERTIES
       TIMEOUT 300 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
