@@ -8,6 +8,8 @@ if(installed)
   # g++ built the libraries. Since version 18, Clang mangles some templates of Abseil differently.
   # It also reports the deprecated functions that libstdc++ 12 itself calls.
   set(CMAKE_CXX_FLAGS_INIT "-fclang-abi-compat=17 -Wno-deprecated-declarations")
+  # With timestamps in the precompiled headers, ccache could reuse nothing in a new checkout.
+  string(APPEND CMAKE_CXX_FLAGS_INIT " -Xclang -fno-pch-timestamp")
 elseif(SLUICE_FUZZER)
   set(CMAKE_CXX_COMPILER clang++)
 endif()
