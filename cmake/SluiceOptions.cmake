@@ -27,6 +27,12 @@ if(SLUICE_SANITIZE STREQUAL "thread")
   set(SLUICE_HAS_MESSAGES OFF)
 endif()
 
+# Without this entry, CMake would take a launcher from the environment of a later configuration, and .ci/run would
+# compile again what `make run` has compiled.
+if(PROJECT_IS_TOP_LEVEL)
+  set(CMAKE_CXX_COMPILER_LAUNCHER "" CACHE STRING "A program that starts the compiler, such as ccache")
+endif()
+
 find_program(SLUICE_MOLD mold)
 if(SLUICE_MOLD AND PROJECT_IS_TOP_LEVEL)
   add_link_options(-fuse-ld=mold)
