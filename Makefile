@@ -23,12 +23,13 @@ export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 # Shows the output of a command only if it fails.
 quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
 timed = tools/test-report time
-# Tests wait much of their time. A build beside them gets only the CPU time that no other process wants.
+# Tests wait much of their time. A build or a linter beside them gets only the CPU time that no other process wants.
 when_idle = MAKEFLAGS= chrt --idle 0
 # Selects the tools of conda-forge, if tools/bootstrap has installed them instead of the distribution's.
 toolchain = source .deps/toolchain.sh
 
-.PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest build-unit build-sanitized prepare
+.PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest install-rest prepare
+.PHONY: build-unit build-simulation build-sanitized lint-and-build-sanitized
 .PHONY: test-all test-rest test-sanitizers soak-simulations soak-tests soak-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint clean
 
@@ -106,9 +107,9 @@ test-sanitizers: prepare ## the core under the address, undefined behaviour and 
 
 # The ten targets above, after `make test`. Together they keep the cores busier than one after the other.
 test-rest:
-	@$(timed) "installation for the other suites" tools/run-suites install $(SUITES)
+	@$(timed) "installation for the other suites, and beside it the build of the simulators" $(MAKE) -j 2 install-rest build-simulation
 	@$(timed) "build for the other suites" tools/run-suites build $(SUITES)
-	@$(timed) "the other suites, and beside them the builds with sanitizers" $(MAKE) -j 2 run-rest build-sanitized
+	@$(timed) "the other suites, and beside them lint and the builds with sanitizers" $(MAKE) -j 2 run-rest lint-and-build-sanitized
 	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
 	@tools/test-report print
 
@@ -139,11 +140,19 @@ $(PRESETS:%=run-%): run-%:
 run-server:
 	@tools/run-suites test server
 
-run-rest:
-	@tools/run-suites test $(SUITES)
+install-rest:
+	@tools/run-suites install $(SUITES)
 
-build-unit:
-	@$(call quietly,$(when_idle) tools/run-suites build unit)
+run-rest:
+	@tools/run-suites test $(filter-out lint,$(SUITES))
+
+build-unit build-simulation: build-%:
+	@$(call quietly,$(when_idle) tools/run-suites build $*)
+
+# Lint comes first, because its checks have timeouts, and the tests of clusters leave most of the CPU free at the start.
+lint-and-build-sanitized:
+	@$(call quietly,$(when_idle) tools/run-suites test lint)
+	@$(MAKE) build-sanitized
 
 build-sanitized: configure-asan-ubsan-core configure-tsan
 	@$(call quietly,$(when_idle) cmake --build --preset asan-ubsan-core)

@@ -323,7 +323,9 @@ foreach(run "installed;packages" "fetched_headers;packages" "fetched;soak-only")
   sluice_pytest(package_${way} package/package_test.py::Package::test_${way} LABELS ${label} TIMEOUT 1800)
 endforeach()
 
-# They take longest, and mostly wait: started first, they run beside tests that compute.
+# These run alone and leave most of the CPU free. They start first, while `make test-rest` still has lint to run beside them.
+set_tests_properties(burn_in cluster shards_failover shards_keys PROPERTIES COST 10000)
+# These take longest, and mostly wait: started early, they run beside tests that compute.
 set_tests_properties(
   conformance_gcloud consumer_conformance_sluice consume consumer_kill_rounds consumer_outage full_disk idle_java idle_node kill_rounds
   pubsub_kill_rounds sink_kill_rounds wrong_server

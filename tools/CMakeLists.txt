@@ -34,7 +34,7 @@ file(GLOB workflows CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.github/workflows/*
 sluice_static_check(workflows lint "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows})
 
 sluice_static_check(lint lint tools/lint --build "${PROJECT_BINARY_DIR}")
-set_tests_properties(tidy_lint PROPERTIES TIMEOUT 1800 PROCESSORS 2 COST 1000)
+set_tests_properties(tidy_lint PROPERTIES TIMEOUT 3600 PROCESSORS 2 COST 1000)  # in CI, it yields to the tests
 
 # Unity builds and precompiled headers hide missing includes.
 add_test(NAME file_by_file_build
