@@ -81,6 +81,10 @@ endforeach()
 add_test(NAME simulation_of_cluster_with_short_lease_in_outage COMMAND sluice_sim --cluster --clients messages --seed 3037)
 set_tests_properties(simulation_of_cluster_with_short_lease_in_outage PROPERTIES TIMEOUT 300 LABELS "simulation")
 
+# The last frame of an erasure's sweep is not synced, and no other frame follows it.
+add_test(NAME simulation_of_sweep_on_idle_log COMMAND sluice_sim --clients tasks --seed 1086)
+set_tests_properties(simulation_of_sweep_on_idle_log PROPERTIES TIMEOUT 300 LABELS "simulation")
+
 # Each broken rule must be reported by the check that is meant for it. Each seed has its own process, because some fail
 # an assertion of the engine first. With sanitizers, these would only repeat what the tests above run.
 set(first_seed_for_ignore-outage 88)  # The earlier seeds take a minute, and none of them shows this fault.

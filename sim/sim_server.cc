@@ -142,6 +142,9 @@ void SimServer::StartEraser() {
 void SimServer::StepEraserSoon() {
   process_.At(loop_.now() + random_.UpTo(absl::Seconds(1)), [this] {
     if (is_exiting_) return;
+    // The real server seals an idle log. Otherwise the last frame may never be synced under
+    // Durability::kOs, and a sweep would wait forever for the segment before it to be deleted.
+    if (loop_.now() >= seal_at_ && !log_->Seal().ok()) return Exit();
     const std::uint64_t before = compactor_->evacuated_count();
     SLUICE_CHECK(eraser_->Step().ok(), "the records of erasures must decode");
     evacuated_segments_ += compactor_->evacuated_count() - before;
@@ -298,6 +301,8 @@ void SimServer::AppendFrame(const engine::Frame& frame) {
     return;
   }
   is_sync_pending_ = true;
+  // This is later than in the real server, so that more crashes meet a log without a seal.
+  seal_at_ = loop_.now() + absl::Minutes(1);
   std::vector<engine::LogLocation> places;
   const StatusOr<log::Position> position = log_->Append(engine::EncodeFrame(frame, &places));
   if (!position.ok()) return Exit();

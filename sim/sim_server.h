@@ -197,6 +197,7 @@ class SimServer : private engine::LaneHost {
   std::uint64_t rounds_ = 0;
   bool is_round_posted_ = false;
   bool is_sync_pending_ = false;
+  Time seal_at_ = absl::InfiniteFuture();  // from then on, the log counts as idle
   bool is_exiting_ = false;
   bool has_directory_ = false;
   std::uint64_t cold_commands_ = 0;  // of earlier processes
