@@ -74,6 +74,8 @@ flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafk
 check: prepare ## run the checks and tests that cover what differs from main
 	@MAKEFLAGS= tools/check --jobs $(JOBS) $(ARGS)
 
+# Only the full unity build finds file-local names that clash, so this puts back the files that `make check` took out.
+test: export CONFIGURE_OPTIONS := -DSLUICE_EDITED_FILES=
 test: prepare ## static checks, unit tests, a short simulation, and the server with Google's Python clients
 	@$(timed) "format and type checks" tools/run-suites test static
 	@$(timed) "build of the server" tools/run-suites build server
@@ -132,7 +134,7 @@ prepare:
 	@$(timed) "configuration" $(MAKE) configure-dev
 
 $(PRESETS:%=configure-%): configure-%:
-	@$(call quietly,cmake --preset $*)
+	@$(call quietly,cmake --preset $* $(CONFIGURE_OPTIONS))
 
 $(PRESETS:%=run-%): run-%:
 	@tools/test-report ctest $* --preset $*

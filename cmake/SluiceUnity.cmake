@@ -3,6 +3,8 @@
 # Headers and their templates take most of the compile time, and a unity build processes them once per target. File-local
 # names must therefore be unique within a target. The preset `incremental` compiles each file separately.
 option(SLUICE_UNITY_BUILD "Compile the files of a target as one translation unit" ON)
+# `make check` fills this list, so that a further edit compiles one file instead of its whole target. `make test` empties it.
+set(SLUICE_EDITED_FILES "" CACHE STRING "Files that are compiled separately, relative to the top of the tree")
 
 # The largest units need 2.3 GB each, and a machine with many cores may not have that much for every job.
 # Job pools are global, so a parent project's are left alone.
@@ -20,4 +22,8 @@ function(sluice_unity_build target)
     return()
   endif()
   set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0 ${sluice_unity_pool})
+  list(TRANSFORM SLUICE_EDITED_FILES PREPEND "${PROJECT_SOURCE_DIR}/" OUTPUT_VARIABLE edited)
+  if(edited)
+    set_source_files_properties(${edited} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  endif()
 endfunction()

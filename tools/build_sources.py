@@ -11,6 +11,8 @@ import re
 import subprocess
 
 SOURCE_FOLDERS = ("src/", "lib/", "sim/", "bench/", "tests/", "fuzz/", "proto/", "docs/", "cmake/")
+# A separate file takes about ten seconds whenever a header changes, so many would cost more than they save.
+EDITED_FILES_MAX = 16
 
 
 @dataclasses.dataclass
@@ -54,3 +56,18 @@ def changed(root: pathlib.Path, base: str = "main") -> list[str]:
     except subprocess.CalledProcessError:
         raise SystemExit(f"cannot compare with {base}; name another branch or commit with --base") from None
     return sorted({*tracked, *git("ls-files", "--others", "--exclude-standard")})
+
+
+def compile_separately(root: pathlib.Path, build: pathlib.Path, files: list[str]) -> None:
+    """Takes the C++ sources among `files` out of the unity build (cmake/SluiceUnity.cmake).
+
+    The files of earlier calls stay out, because putting one back compiles its whole target. Beyond the limit, the
+    files that were modified last are chosen.
+    """
+    entry = re.search(r"^SLUICE_EDITED_FILES:\w+=(.+)$", (build / "CMakeCache.txt").read_text(), re.M)
+    before = entry[1].split(";") if entry else []
+    sources = [name for name in {*before, *files} if name.endswith(".cc") and (root / name).exists()]
+    sources.sort(key=lambda name: ((root / name).stat().st_mtime, name))
+    edited = sorted(sources[-EDITED_FILES_MAX:])
+    if edited != before:
+        subprocess.run(["cmake", f"-DSLUICE_EDITED_FILES={';'.join(edited)}", build], stdout=subprocess.DEVNULL, check=True)

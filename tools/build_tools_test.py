@@ -5,6 +5,7 @@
 import importlib.machinery
 import importlib.util
 import json
+import os
 import pathlib
 import shutil
 import subprocess
@@ -44,6 +45,34 @@ class FolderTest(unittest.TestCase):
         self.write("build/compile_commands.json", json.dumps([
             {"file": str(file), "command": f"c++ -std=c++20 -o x/CMakeFiles/{target}.dir/x.o -c {file}"}
             for target, file in entries]))
+
+
+class EditedFilesTest(FolderTest):
+    def setUp(self):
+        super().setUp()
+        self.files = [f"src/{i:02}.cc" for i in range(build_sources.EDITED_FILES_MAX + 2)]
+        for seconds, name in enumerate(self.files):
+            os.utime(self.write(name, ""), (seconds, seconds))
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(x CXX)\n"
+                                     f'include("{HERE.parent}/cmake/SluiceUnity.cmake")\nadd_subdirectory(src)\n')
+        names = " ".join(os.path.basename(name) for name in self.files)
+        self.write("src/CMakeLists.txt", f"add_library(x {names})\nsluice_unity_build(x {names})\n")
+        subprocess.run(["cmake", "-GNinja", "-Bbuild", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON"], cwd=self.folder, check=True,
+                       stdout=subprocess.DEVNULL)
+
+    def separate_after(self, changed):
+        build_sources.compile_separately(self.folder, self.folder / "build", changed)
+        entries = json.loads((self.folder / "build/compile_commands.json").read_text())
+        return sorted(os.path.relpath(each["file"], self.folder) for each in entries if each["file"].endswith(".cc"))
+
+    def test_edited_sources_leave_the_unity_build_and_stay_out(self):
+        self.assertEqual(self.separate_after(["CMakeLists.txt", "src/deleted.cc"]), [])
+        self.assertEqual(self.separate_after(["src/01.cc"]), ["src/01.cc"])
+        self.assertEqual(self.separate_after(["src/00.cc"]), ["src/00.cc", "src/01.cc"])
+
+    def test_beyond_the_limit_the_latest_edits_are_chosen(self):
+        self.assertEqual(self.separate_after(self.files[:-2]), self.files[:-2])
+        self.assertEqual(self.separate_after(self.files), self.files[2:])
 
 
 class SourcesTest(FolderTest):
