@@ -32,7 +32,8 @@ TOOLS = {
 
 # These need an account at Google or its SDK, which tools/bootstrap cannot install. Any other skip fails in CI.
 ALLOWED_SKIPS = {
-    "conformance_gcloud", "conformance_google", "conformance_google_flink", "conformance_google_pubsub",
+    "conformance_gcloud", "conformance_gcloud_beta", "conformance_gcloud_strict",
+    "conformance_google", "conformance_google_flink", "conformance_google_pubsub",
     "conformance_google_sink", "consumer_conformance_emulator", "consumer_conformance_google",
 }
 

@@ -99,11 +99,13 @@ class ReportTest(FolderTest):
         self.write("CTestTestfile.cmake", f'add_test({skipped} sh -c "echo no such tool; exit 77")\nadd_test(fine true)\n'
                                           f"set_tests_properties({skipped} PROPERTIES SKIP_RETURN_CODE 77)\n")
         tool = self.folder / "tools/test-report"
-        subprocess.run([tool, "ctest", "some", "--test-dir", self.folder], capture_output=True, check=True)
-        done = subprocess.run([tool, "print"], env={**os.environ, "CI": ci}, capture_output=True, text=True, check=False)
+        run = subprocess.run([tool, "ctest", "some", "--test-dir", self.folder], env={**os.environ, "CI": ci},
+                             capture_output=True, text=True, check=False)
+        self.assertEqual(f"{skipped} must not be skipped in CI: no such tool" in run.stderr, run.returncode != 0)
+        done = subprocess.run([tool, "print"], capture_output=True, text=True, check=True)
         self.assertIn(f"Skipped {skipped}: no such tool\n", done.stdout)
         self.assertRegex(done.stdout, r"100% tests passed.*\nTotal Test time .*\n$")
-        return done.returncode
+        return run.returncode
 
     def test_a_skip_is_listed_and_fails_in_ci_unless_it_is_allowed(self):
         self.assertEqual(self.report("conformance_go", ci=""), 0)

@@ -26,6 +26,7 @@ jobs:
       - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
       - uses: actions/checkout@v6
         with:
+          fetch-depth: 0 # The upgrade test builds the previous release from the history.
           persist-credentials: false
       - uses: ./.github/actions/prepare
       - run: make ${{ matrix.target }}
