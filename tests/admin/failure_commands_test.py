@@ -9,7 +9,7 @@ import unittest
 
 from calls import create_token, run_program
 from options import BINARY
-from server import Server, Target, scratch, wait_until
+from server import Server, Target, scratch, wait_for_value, wait_until
 
 HOOKS = "projects/local/locations/local/queues/hooks"
 WORDS = '{"error":"unsupported currency CHF"}'
@@ -33,8 +33,7 @@ class FailureCommands(unittest.TestCase):
         return [json.loads(each) for each in self.sluice(line, *more, "--json").splitlines()]
 
     def wait_for(self, text, line, **environment):
-        wait_until(lambda: text in self.sluice(line, **environment), 30, lambda: self.sluice(line, **environment))
-        return self.sluice(line, **environment)
+        return wait_for_value(lambda: self.sluice(line, **environment), lambda output: text in output, 30)
 
     def dead_tasks(self):
         return sorted(each["name"].rsplit("/", 1)[1] for each in self.objects("tasks dead-letters list hooks"))

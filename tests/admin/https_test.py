@@ -67,8 +67,7 @@ class HttpsTest(DeliveryTest):
             status, found = http_call(self.server, "GET", f"/v2/{task}")
             return "ok" if status == 404 else found.get("lastAttempt", {}).get("responseStatus", {}).get("message")
 
-        wait_until(result, SOON, self.server.output)
-        return result()
+        return wait_until(result, SOON, self.server.output)
 
     def attempt(self, url):
         return self.outcome(self.create_task(self.server, url))

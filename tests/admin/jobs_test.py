@@ -18,7 +18,7 @@ from standardwebhooks import Webhook
 from calls import send_request
 from commands import CommandTest
 from pubsub import SOON, http_call, metric
-from server import Server, Target, wait_until
+from server import Server, Target, wait_for_value, wait_until
 
 PARENT = "projects/local/locations/local"
 JOB = f"{PARENT}/jobs/j"
@@ -47,8 +47,7 @@ class JobTest(CommandTest):
 
     def run_now(self, name="j"):
         self.sluice("jobs", "run", name)
-        wait_until(lambda: self.explain(name)["attempts"], SOON, self.server.output)
-        return self.explain(name)
+        return wait_for_value(lambda: self.explain(name), lambda job: job["attempts"], SOON, self.server.output)
 
     def explain(self, name="j"):
         return self.rows("explain", f"jobs/{name}")[0]

@@ -9,7 +9,7 @@ import time
 
 from calls import run_program, send_request
 from pubsub import SOON, PubsubTest, http_call, texts
-from server import Target, wait_until
+from server import Target, wait_for_value, wait_until
 
 
 class Explain(PubsubTest):
@@ -94,8 +94,8 @@ class Explain(PubsubTest):
 
         def explain():
             return http_call(self.server, "GET", f"/admin/v1/explain/{self.subscription}")[1]
-        wait_until(lambda: "last_failure" in explain()["push"], SOON, lambda: str(explain()))
-        self.assertEqual(explain()["push"]["last_failure"]["http_status"], 418)
+        push = wait_for_value(lambda: explain()["push"], lambda it: "last_failure" in it, SOON)
+        self.assertEqual(push["last_failure"]["http_status"], 418)
         wait_until(lambda: explain()["waits"][0]["reason"] == "PUSH_PAUSED", SOON, lambda: str(explain()))
         self.assertGreater(self.metric("sluice_pushes_total", refused), before)
         warning = rf"WARN push_failed subscription={self.subscription} endpoint={target.url}\S* status=418"

@@ -13,7 +13,7 @@ from google.pubsub_v1.types import StreamingPullRequest
 
 from calls import send_request
 from pubsub import SOON, HandWritten, PubsubTest, google_info, texts
-from server import Target, assert_can_take_less_than, wait_until
+from server import Target, assert_can_take_less_than, wait_for_value, wait_until
 
 
 class Settings(PubsubTest):
@@ -21,7 +21,7 @@ class Settings(PubsubTest):
         return send_request(self.server.address, "GET", f"/admin/v1/explain/{name or self.subscription}").json()
 
     def wait_reason(self, reason):
-        wait_until(lambda: self.explain()["waits"][0]["reason"] == reason, SOON, lambda: str(self.explain()))
+        return wait_for_value(self.explain, lambda it: it["waits"][0]["reason"] == reason, SOON)
 
 
 class Counts(Settings):
@@ -103,8 +103,7 @@ class Behaviour(Settings):
         self.publish("a", "b", "c")
         stream = self.stream(max_outstanding_messages=5000)
         stream.wait_messages(2)
-        self.wait_reason("NO_CREDIT")
-        self.assertEqual(self.explain()["receivers"][0]["outstanding_messages"], 2)
+        self.assertEqual(self.wait_reason("NO_CREDIT")["receivers"][0]["outstanding_messages"], 2)
         self.ack(stream.messages[:1])
         stream.wait_messages(3)
 
@@ -198,7 +197,6 @@ class Unread(Settings):
         opened = subscriber.streaming_pull(requests=requests(), timeout=600)
         self.addCleanup(opened.cancel)
         self.addCleanup(is_over.set)
-        wait_until(lambda: any(each.get("does_not_read") for each in self.explain()["receivers"]), SOON,
-                   lambda: str(self.explain()))
+        found = wait_for_value(self.explain, lambda it: any(each.get("does_not_read") for each in it["receivers"]), SOON)
         # Two responses of 4 MiB, of which one fits into the buffers. By default, three may wait.
-        self.assertLess(self.explain()["leased"], 1000)
+        self.assertLess(found["leased"], 1000)

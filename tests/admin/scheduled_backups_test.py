@@ -21,8 +21,7 @@ class ScheduledBackups(CommandTest):
             return [name for name in self.names() - self.seen if name.endswith("Z")]
         if after:
             self.call("POST", "/admin/v1/time:advance", {"by": after})
-        wait_until(new, SOON, self.server.output)
-        [name] = new()
+        [name] = wait_until(new, SOON, self.server.output)
         self.seen.add(name)
         return name
 

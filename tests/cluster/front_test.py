@@ -85,8 +85,7 @@ class ClusterTest(unittest.TestCase):
         def attempts():
             return json.loads(node.http("GET", f"/admin/v1/explain/{name}")[1]).get("attempts")
 
-        wait_until(attempts, SOON, node.output)
-        first = attempts()[0]
+        first = wait_until(attempts, SOON, node.output)[0]
         tasks.delete_task(name=name)
         return first
 
@@ -284,8 +283,7 @@ class Access(ClusterTest):
                                         {"Authorization": f"Bearer {self.tokens[name]}"})
             return next((each["response"] for each in json.loads(text)["tasks"][0]["attempts"]), None)
 
-        wait_until(lambda: response("console"), SOON, self.cluster.output)
-        self.assertEqual(response("console")["text"], "why")
+        self.assertEqual(wait_until(lambda: response("console"), SOON, self.cluster.output)["text"], "why")
         self.assertEqual(response("viewer")["withheld"], "PERMISSION")
 
     def test_the_name_in_a_certificate_reaches_the_owner(self):

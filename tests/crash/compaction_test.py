@@ -72,7 +72,6 @@ class Compaction(CommandTest):
         def holders(kind, project=""):
             rows = self.call("POST", "/admin/v1/overview", {"kind": kind, "project": project})["space"]
             return [(row["resource"], round(row["bytes"] / 1e6), row.get("held_by")) for row in rows]
-        wait_until(lambda: holders("queues"), SOON, self.server.output)
-        self.assertEqual(holders("queues"), [(f"{QUEUES}/mail", 2, None)])
+        self.assertEqual(wait_until(lambda: holders("queues"), SOON, self.server.output), [(f"{QUEUES}/mail", 2, None)])
         self.assertEqual(holders("subscriptions"), [(f"{TOPICS}/busy", 8, f"{SUBSCRIPTIONS}/forgotten"), (f"{TOPICS}/retained", 4, None)])
         self.assertEqual(holders("queues", "other") + holders("subscriptions", "other"), [])

@@ -53,8 +53,8 @@ class Failover(ShardCase):
     def roles(self, shards, shard):
         """The owner and the standby."""
         nodes = shards.nodes_of(shard)
-        wait_until(lambda: any(node.is_ready() for node in nodes), READY_SECONDS, shards.output)
-        return sorted(nodes, key=lambda node: not node.is_ready())
+        ready = wait_until(lambda: [node for node in nodes if node.is_ready()], READY_SECONDS, shards.output)
+        return sorted(nodes, key=lambda node: node not in ready)
 
     def test_the_death_of_one_owner_interrupts_no_call_to_the_other_shards(self):
         shards = self.clusters(BY_SUFFIX)

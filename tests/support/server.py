@@ -93,12 +93,21 @@ def end_with_the_test(process):
 
 
 def wait_until(condition, seconds, describe):
-    """Polls `condition` until it is true; fails with `describe()` after `seconds`."""
+    """Polls `condition` until its result is true, and returns that result. Fails with `describe()` after `seconds`."""
+    return wait_for_value(condition, bool, seconds, describe)
+
+
+def wait_for_value(read, is_ready, seconds, describe=None):
+    """Polls `read` until `is_ready` accepts its result, and returns that result.
+
+    Assert on the result instead of reading again, because the state may have passed by then.
+    """
     deadline = time.monotonic() + seconds
-    while not condition():
+    while not is_ready(value := read()):
         if time.monotonic() > deadline:
-            raise AssertionError(describe())
+            raise AssertionError(describe() if describe else f"the last value was {value}")
         time.sleep(0.005)
+    return value
 
 
 def assert_can_take_less_than(seconds: float, action: Callable[[], object], tries: int = 10) -> None:

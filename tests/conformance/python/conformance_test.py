@@ -16,7 +16,7 @@ from google.cloud.tasks_v2.services.cloud_tasks.transports import (
 from google.protobuf import duration_pb2, field_mask_pb2, timestamp_pb2
 
 from options import BINARY, TRANSPORT
-from server import Server, Target, scratch, wait_until
+from server import Server, Target, scratch, wait_for_value, wait_until
 
 STRICT = os.environ.get("SLUICE_STRICT") == "true"
 
@@ -404,11 +404,7 @@ class Conformance(unittest.TestCase):
         self.create_queue()
         task = self.create(name="b")
         self.wait_for(1)
-
-        def get():
-            return self.client.get_task(name=task.name)
-        wait_until(lambda: get().last_attempt.response_time, SOON, lambda: "no outcome recorded")
-        now = get()
+        now = wait_for_value(lambda: self.client.get_task(name=task.name), lambda it: it.last_attempt.response_time, SOON)
         self.assertTrue(now.first_attempt.dispatch_time)
         self.assertFalse(now.first_attempt.response_time)
         self.assertTrue(now.last_attempt.schedule_time)
