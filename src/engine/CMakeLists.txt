@@ -1,5 +1,5 @@
 # The values that pass between an engine and its callers, for code that does not link the engine.
-sluice_library(sluice_commands SOURCES commands.cc DEPS sluice_core absl::any_invocable)
+sluice_library(sluice_commands SOURCES command_traits.cc commands.cc DEPS sluice_core absl::any_invocable)
 
 sluice_library(sluice_engine
   SOURCES

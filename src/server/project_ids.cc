@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
+#include "engine/command_traits.h"
 #include "store/keys.h"
 
 namespace sluice::server {
@@ -29,30 +29,10 @@ Status CheckProjectOf(std::string_view name, const Compatibility& compatibility,
       InvalidArgument("{}: Google does not allow \"_\" in a project id; use \"-\" instead", name));
 }
 
-/// The name of the resource that a command may create, or an empty one.
-struct NameOfCreated {
-  std::string operator()(const engine::MessageCommand& command) const {
-    return std::visit(*this, static_cast<const engine::AnyMessageCommand&>(command));
-  }
-  std::string operator()(const engine::JobCommand& command) const {
-    return std::visit(*this, command);
-  }
-  std::string operator()(const engine::CreateQueue& c) const { return c.name.ToString(); }
-  std::string operator()(const engine::CreateTopic& c) const { return c.name.ToString(); }
-  std::string operator()(const engine::CreateSubscription& c) const { return c.name.ToString(); }
-  std::string operator()(const engine::CreateSnapshot& c) const { return c.name.ToString(); }
-  std::string operator()(const engine::CreateSchema& c) const { return c.name.ToString(); }
-  std::string operator()(const engine::CreateJob& c) const { return c.name; }
-  /// An update creates a queue that does not exist.
-  std::string operator()(const engine::UpdateQueue& c) const { return c.name.ToString(); }
-  std::string operator()(const auto& /*other*/) const { return ""; }
-};
-
 }  // namespace
 
 void ProjectIdGuard::Submit(engine::Command command, engine::Done done) {
-  const std::string name =
-      std::visit(NameOfCreated(), static_cast<const engine::AnyCommand&>(command));
+  const std::string name = engine::TraitsOf(command).created_name;
   if (const Status status = CheckProjectOf(name, compatibility_, is_cluster_); !status.ok())
     return done(status);
   inner().Submit(std::move(command), std::move(done));

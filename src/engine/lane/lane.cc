@@ -6,31 +6,11 @@
 #include <variant>
 
 #include "base/cluster_format.h"
-#include "engine/is_one_of.h"
+#include "engine/command_traits.h"
 #include "engine/records/id_blocks.h"
 #include "store/keys.h"
 
 namespace sluice::engine {
-namespace {
-
-// New work, which a full disk refuses (rule 5). Snapshots belong to it because they keep messages
-// from being deleted.
-bool NeedsSpace(const Command& command) {
-  if (const auto* message = std::get_if<MessageCommand>(&command)) {
-    return IsOneOf<Publish, CreateTopic, UpdateTopic, CreateSubscription, UpdateSubscription,
-                   CreateSnapshot, UpdateSnapshot, CreateSchema, CommitSchema, RollbackSchema,
-                   SetMessagePolicy, RedriveMessages, SetAsideMessages>(*message);
-  }
-  if (const auto* job = std::get_if<JobCommand>(&command))
-    return IsOneOf<CreateJob, UpdateJob>(*job);
-  if (const auto* add = std::get_if<AddTasks>(&command)) return !add->is_dry_run;
-  // A full disk must not keep an operator from pausing or erasing a key, or from replacing a
-  // secret.
-  return IsOneOf<CreateTask, CreateTasks, CreateQueue, UpdateQueue, SetAccessPolicy,
-                 RedriveDeadLetters>(command);
-}
-
-}  // namespace
 
 Lane::Lane(const LaneOptions& options, const store::Store& store, LaneHost& host)
     : options_(options),
@@ -131,7 +111,7 @@ void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock
 }
 
 bool Lane::IsRefusedForSpace(const Command& command, Status* status) const {
-  if (!NeedsSpace(command)) return false;
+  if (TraitsOf(command).effect != DataEffect::kNeedsSpace) return false;
   if (is_space_low_) {
     const bool has_names = options_.names_space_holders && !space_holders_.empty();
     *status = ResourceExhausted(

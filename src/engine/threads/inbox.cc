@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/tasks/model.h"
-#include "engine/is_one_of.h"
+#include "engine/command_traits.h"
 
 namespace sluice::engine {
 namespace {
@@ -40,13 +40,6 @@ std::size_t InboxBytesOf(const Command& command) {
   return kCommandBytes + core::BytesOf(create->task.request);
 }
 
-/// Commands that keep an open stream going are never refused: the stream would be left without
-/// credit, or would receive messages that nobody reads. The number of streams bounds them.
-bool IsOfOpenStream(const Command& command) {
-  const auto* message = std::get_if<MessageCommand>(&command);
-  return message != nullptr && IsOneOf<StreamWritten, SetStreamLease, CloseStream>(*message);
-}
-
 }  // namespace
 
 Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
@@ -56,7 +49,7 @@ Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
   Refusal refusal = Refusal::kNone;
   if (is_closed_) {
     refusal = Refusal::kClosed;
-  } else if (is_full && !IsOfOpenStream(command)) {
+  } else if (is_full && TraitsOf(command).if_inbox_full != IfInboxFull::kAccept) {
     refusal = Refusal::kFull;
     // The lane may be waiting for more commands than fit.
     if (commands_min_ != kNoCommands) is_woken_ = true;

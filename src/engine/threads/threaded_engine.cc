@@ -12,8 +12,8 @@
 
 #include "base/cluster_format.h"
 #include "engine/cluster/cluster_format.h"
+#include "engine/command_traits.h"
 #include "engine/engine.h"
-#include "engine/is_one_of.h"
 #include "engine/lane/lane.h"
 #include "engine/lane/lane_host.h"
 #include "engine/ledger/reads.h"
@@ -32,13 +32,6 @@ namespace sluice::engine {
 namespace {
 
 constexpr std::size_t kReaderThreads = 2;
-
-/// Google's clients repeat these only when the service is unavailable. After any other error a
-/// client would forget the acknowledgement, or its subscriber would end.
-bool IsOfSubscriber(const Command& command) {
-  const auto* message = std::get_if<MessageCommand>(&command);
-  return message != nullptr && IsOneOf<Pull, OpenStream, Acknowledge, ModifyAckDeadlines>(*message);
-}
 
 LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
   LaneOptions lane;
@@ -114,8 +107,9 @@ class ThreadedEngine final : public Engine, private LaneHost {
       case Inbox::Refusal::kFull:
         ++refused_;
         done(Status(
-            IsOfSubscriber(command) ? absl::StatusCode::kUnavailable
-                                    : absl::StatusCode::kResourceExhausted,
+            TraitsOf(command).if_inbox_full == IfInboxFull::kUnavailable
+                ? absl::StatusCode::kUnavailable
+                : absl::StatusCode::kResourceExhausted,
             fmt::format("the server's inbox is full ({} commands or {} bytes): retry with backoff",
                         options_.inbox_commands_max, options_.inbox_bytes_max)));
         return;
