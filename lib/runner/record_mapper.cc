@@ -8,6 +8,7 @@
 #include <charconv>
 #include <vector>
 
+#include "base/error_texts.h"
 #include "base/http_headers.h"
 #include "base/nesting.h"
 #include "base/sluice_headers.h"
@@ -384,12 +385,11 @@ bool RecordMapper::IsUnknownSecretOfRecord(const sink::Failure& failure) const {
   const auto header = std::ranges::find_if(
       headers_, [](const Header& each) { return IsSameHeader(each.name, kSignHeader); });
   if (header == headers_.end() || !sink::IsUnknownSecret(failure)) return false;
-  // The header has words of the form NAME or NAME/LABEL, and the error has a name in quotes.
-  const std::string error = failure.ToString();
+  // The header has words of the form NAME or NAME/LABEL.
+  const auto unknown = UnknownSecretIn(failure.links().back().message);
   const std::vector<std::string> words = absl::StrSplit(header->value.Sample("?"), ' ');
-  return std::ranges::none_of(words, [&](std::string_view word) {
-    return error.find(fmt::format("\"{}\"", word.substr(0, word.find('/')))) != std::string::npos;
-  });
+  return std::ranges::none_of(
+      words, [&](std::string_view word) { return word.substr(0, word.find('/')) == unknown; });
 }
 
 bool RecordMapper::HasBody() const {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "base/error_texts.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
 #include "base/nesting.h"
@@ -69,8 +70,7 @@ net::HttpResponse ErrorResponse(const Status& status) {
 }
 
 net::HttpResponse NoSuchPath(const net::HttpRequest& request) {
-  return ErrorResponse(
-      NotFound("{} {}: there is nothing at this path", request.method, request.path));
+  return ErrorResponse(UnknownRoute(request.method, request.path));
 }
 
 net::HttpResponse MethodNotAllowed(const net::HttpRequest& request, const std::string& allowed) {
@@ -112,7 +112,7 @@ Status ReadRequestFields(const Json& json, std::string_view names,
   while (!names.empty()) known.push_back(responses::TakeFieldName(&names));
   for (const auto& [member, value] : json.items()) {
     if (std::ranges::find(known, member) == known.end())
-      return InvalidArgument("{}: unknown member{}", member, DidYouMean(member, known));
+      return UnknownMember(member, DidYouMean(member, known));
   }
   for (std::size_t i = 0; i < known.size(); ++i) {
     const auto value = json.find(std::string(known[i]));

@@ -3,7 +3,7 @@ sluice_library(sluice_base
   SOURCES
     codec.cc crc32c.cc duration_text.cc http_headers.cc message_names.cc metrics_text.cc name_pattern.cc names.cc
     nearest.cc operation_name.cc printable.cc server_address.cc status.cc text.cc text_encoding.cc time.cc
-    nesting.cc redact.cc trace_parent.cc url_host.cc value_text.cc
+    error_texts.cc nesting.cc redact.cc trace_parent.cc url_host.cc value_text.cc
   DEPS absl::status absl::statusor absl::strings absl::time fmt::fmt)
 
 # Apart, since most of what uses base needs no OpenSSL.
@@ -16,5 +16,5 @@ sluice_package_headers("${PROJECT_SOURCE_DIR}/src")
 sluice_test(base_test
   SOURCES codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc
     metrics_text_test.cc names_test.cc printable_test.cc text_encoding_test.cc text_test.cc trace_parent_test.cc
-    nesting_test.cc redact_test.cc value_text_test.cc
+    error_texts_test.cc nesting_test.cc redact_test.cc value_text_test.cc
   DEPS sluice_base)

@@ -2,6 +2,7 @@
 #include "dispatch/webhook_signature.h"
 
 #include "absl/strings/escaping.h"
+#include "base/error_texts.h"
 #include "base/hmac.h"
 #include "base/sha256.h"
 #include "base/sluice_headers.h"
@@ -37,7 +38,7 @@ Status SignRequest(const core::StartAttempt& attempt, const SigningSecrets* secr
     if (line == nullptr) {
       if (secrets != nullptr)
         request->secret_missing_for = secrets->NoteMissing(reference.name, now);
-      return core::UnknownSecret(reference.name, resource);
+      return UnknownSecret(reference.name, resource);
     }
     for (const std::string& secret : line->secrets) {
       signatures += signatures.empty() ? "v1," : " v1,";

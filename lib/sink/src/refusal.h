@@ -6,8 +6,7 @@
 //
 // Pure functions; any thread.
 
-#include <string>
-
+#include "base/error_texts.h"
 #include "sluice/sink/failure.h"
 
 namespace sluice::sink {
@@ -22,8 +21,7 @@ namespace sluice::sink {
 /// message contains the name of the secret and nothing else of the task.
 [[nodiscard]] inline bool IsUnknownSecret(const Failure& failure) {
   return failure.code() == absl::StatusCode::kFailedPrecondition &&
-         failure.links().back().message.find("dispatch.signing_secrets has no secret") !=
-             std::string::npos;
+         UnknownSecretIn(failure.links().back().message).has_value();
 }
 
 }  // namespace sluice::sink

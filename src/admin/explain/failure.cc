@@ -10,17 +10,11 @@
 #include "absl/status/status.h"
 #include "access/token_table.h"
 #include "admin/explain/stable_words.h"
+#include "base/error_texts.h"
 #include "base/printable.h"
 
 namespace sluice::admin {
 namespace {
-
-/// The message of an AttemptStatus without its code, `UNAVAILABLE(14): `.
-std::string WithoutRpcCode(std::string_view message) {
-  constexpr std::string_view kEnd = "): ";
-  const std::size_t end = message.find(kEnd);
-  return std::string(end == std::string_view::npos ? message : message.substr(end + kEnd.size()));
-}
 
 std::vector<std::string> WordsOfBody(const core::KeptResponse& response) {
   std::vector<std::string> words = StableWords(response.body);
@@ -57,7 +51,8 @@ std::optional<AttemptFailure> LastFailureOf(const core::TaskProgress& progress) 
   const std::optional<core::Attempt>& last = progress.last_attempt;
   const core::PastAttempt* const past = progress.past.empty() ? nullptr : &progress.past.back();
   if (last && last->response_time) {
-    AttemptFailure failure{.error = WithoutRpcCode(last->status.message)};
+    AttemptFailure failure{.error =
+                               std::string(AttemptMessage::Parse(last->status.message).detail)};
     // Without dead letters, the history lacks the attempts that have no kept response.
     if (past != nullptr && past->dispatch_time == last->dispatch_time) {
       failure.http_status = past->http_status;
@@ -81,7 +76,8 @@ AttemptFailure FailureOf(const core::DeadLetter& letter) {
 }
 
 AttemptFailure FailureOf(const core::QueueFailure& failure) {
-  return {failure.attempt.http_status, WithoutRpcCode(failure.message), failure.attempt.response};
+  return {failure.attempt.http_status, std::string(AttemptMessage::Parse(failure.message).detail),
+          failure.attempt.response};
 }
 
 }  // namespace sluice::admin

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/explain/task.h"
+#include "base/error_texts.h"
 #include "base/value_text.h"
 
 namespace sluice::admin {
@@ -32,9 +33,7 @@ responses::KeySettings KeySettingsResponse(const core::KeySettings& settings) {
 
 std::string KeyErrorText(const core::KeyError& error) {
   if (error.http_status != 0) return fmt::format("HTTP {}", error.http_status);
-  const std::string& message = error.status.message;  // begins with the code, as in `NAME(14): `
-  const std::size_t colon = message.find("): ");
-  return colon == std::string::npos ? message : message.substr(colon + 3);
+  return std::string(AttemptMessage::Parse(error.status.message).detail);
 }
 
 responses::KeyHealth KeyHealthResponse(const core::KeyStatus& key) {

@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "api/errors.h"
+#include "base/error_texts.h"
 #include "base/nesting.h"
 #include "base/server_address.h"
 #include "cli/common/client_token.h"
@@ -70,9 +71,7 @@ Status CredentialsRefused(const std::string& server) {
 
 /// Whether the server has refused a route or a field of the admin API that it does not know.
 bool IsUnknownToServer(const std::string& path, const std::string& message) {
-  if (!path.starts_with("/admin/")) return false;
-  return message.ends_with(path + ": there is nothing at this path") ||
-         message.find(": unknown member") != std::string::npos;
+  return path.starts_with("/admin/") && IsUnknownRouteOrMember(message, path);
 }
 
 /// `subject` contains the name of what was not found.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "base/error_texts.h"
 #include "cli/common/display.h"
 #include "fmt/format.h"
 
@@ -78,14 +79,8 @@ std::string FailureText(const responses::FailedPush& push) {
 }
 
 std::string ErrorDetail(std::string_view message) {
-  // The form is `NAME(NUMBER): DETAIL`.
-  const std::size_t space = message.find(' ');
-  if (space != std::string_view::npos && message.substr(0, space).ends_with("):")) {
-    message.remove_prefix(space + 1);
-  }
-  const bool is_status_only =
-      message.starts_with("HTTP status code ") && message.find(':') == std::string_view::npos;
-  return is_status_only ? std::string() : std::string(message);
+  const AttemptMessage parsed = AttemptMessage::Parse(message);
+  return parsed.is_status_only ? std::string() : std::string(parsed.detail);
 }
 
 std::vector<std::string> FailureLines(const std::vector<responses::FailedAttempt>& attempts,

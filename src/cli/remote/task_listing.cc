@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "admin/tasks/task_list.h"
+#include "base/error_texts.h"
 #include "base/value_text.h"
 #include "cli/common/display.h"
 #include "cli/common/flags.h"
@@ -28,14 +29,9 @@ std::string LastStatusOfResource(const Json& task) {
   const Json attempt = task.value("lastAttempt", Json::object());
   if (!attempt.contains("dispatchTime")) return "-";
   if (!attempt.contains("responseTime")) return "in flight";
-  constexpr std::string_view kBefore = "): HTTP status code ";
-  const std::string message = ValueText(attempt, "/responseStatus/message", "");
-  const std::size_t at = message.find(')');
-  if (at == std::string::npos || message.compare(at, kBefore.size(), kBefore) != 0) {
-    return "no response";
-  }
-  const std::string rest = message.substr(at + kBefore.size());
-  return rest.substr(0, rest.find(':'));
+  const auto status =
+      AttemptMessage::Parse(ValueText(attempt, "/responseStatus/message", "")).http_status;
+  return status ? std::to_string(*status) : "no response";
 }
 
 void PrintTaskResource(const Json& task) {

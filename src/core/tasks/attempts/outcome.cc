@@ -5,6 +5,7 @@
 #include <limits>
 #include <string_view>
 
+#include "base/error_texts.h"
 #include "core/tasks/attempts/dispatch.h"
 #include "core/tasks/attempts/past_attempts.h"
 #include "core/tasks/attempts/retry.h"
@@ -292,24 +293,24 @@ bool IsSuccess(const AttemptOutcome& outcome) {
 
 AttemptStatus StatusOf(const AttemptOutcome& outcome) {
   RpcCode code = kUnknown;
-  std::string detail;
+  std::string cause;
   switch (outcome.kind) {
     case AttemptOutcome::Kind::kResponse:
       code = CodeOfHttpStatus(outcome.http_status);
-      detail = fmt::format("HTTP status code {}", outcome.http_status);
+      cause = AttemptMessage::HttpStatusCause(outcome.http_status);
       break;
     case AttemptOutcome::Kind::kTimedOut:
       code = kDeadlineExceeded;
-      detail = "no response by the dispatch deadline";
+      cause = "no response by the dispatch deadline";
       break;
     case AttemptOutcome::Kind::kConnectionFailed:
       code = kUnavailable;
-      detail = "connection failed";
+      cause = "connection failed";
       break;
   }
-  if (!outcome.message.empty()) detail += ": " + outcome.message;
-  return AttemptStatus{.code = code.number,
-                       .message = fmt::format("{}({}): {}", code.name, code.number, detail)};
+  return AttemptStatus{
+      .code = code.number,
+      .message = AttemptMessage::Format(code.name, code.number, cause, outcome.message)};
 }
 
 void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& outcome, Time now) {

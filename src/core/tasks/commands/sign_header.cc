@@ -55,9 +55,4 @@ Status CheckWebhookId(std::string_view id) {
                          kWebhookIdHeader);
 }
 
-Status UnknownSecret(std::string_view name, std::string_view resource) {
-  return FailedPrecondition("{}: dispatch.signing_secrets has no secret \"{}\" for {}", kSignHeader,
-                            name, resource);
-}
-
 }  // namespace sluice::core

@@ -39,8 +39,4 @@ StatusOr<std::vector<SecretReference>> ParseSignHeader(std::string_view value);
 /// Errors: INVALID_ARGUMENT if the id is blank or contains a dot.
 Status CheckWebhookId(std::string_view id);
 
-/// Returns the FAILED_PRECONDITION error for a secret that `resource` cannot use. The message does
-/// not reveal whether other queues have a secret of this name.
-[[nodiscard]] Status UnknownSecret(std::string_view name, std::string_view resource);
-
 }  // namespace sluice::core

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/commands/signing.h"
 
+#include "base/error_texts.h"
 #include "base/sluice_headers.h"
 #include "core/tasks/commands/sign_header.h"
 #include "core/tasks/flows/queue_options.h"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/history.h"
 
+#include "base/error_texts.h"
 #include "base/url.h"
 #include "core/tasks/attempts/past_attempts.h"
 #include "core/tasks/flows/task_key.h"
@@ -69,7 +70,7 @@ PastAttempt LastKnownFailure(const TaskProgress& progress) {
     return progress.past.empty() ? PastAttempt{} : progress.past.back();
   }
   // `past` may lack this attempt, and `previous_response` is also set if there was no response.
-  const bool has_response = last->status.message.find("): HTTP status code") != std::string::npos;
+  const bool has_response = AttemptMessage::Parse(last->status.message).http_status.has_value();
   return {.dispatch_time = last->dispatch_time,
           .end_time = *last->response_time,
           .http_status = has_response ? progress.previous_response : 0,
