@@ -102,6 +102,10 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
 }
 
 std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last) {
+  return ProgressText(Measure(stats, now, is_last));
+}
+
+ProgressStats Progress::Measure(const HostStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
   ProgressStats shown = ReadProgress(stats, *metrics_);
   const SteadyTime last_checkpoint = stats.last_checkpoint;
@@ -114,15 +118,17 @@ std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last)
     shown.records_per_second = static_cast<double>(shown.records - since.records) / seconds;
   }
   last_ = {now, shown.records};
-  return ProgressText(shown);
+  return shown;
 }
 
 void Progress::Show(const HostStats& stats, SteadyTime now, bool is_last) {
   if (!began_) began_ = last_ = {now, 0};
   if (!is_last && now - last_.time < kProgressInterval) return;
-  std::string text = Line(stats, now, is_last) + "\n";
+  ProgressStats shown = Measure(stats, now, is_last);
+  std::string text = ProgressText(shown) + "\n";
   // An idle run may last for months. The age of the checkpoint does not count as a change.
-  const std::string counts = text.substr(0, text.find(", checkpoint "));
+  shown.checkpoint_age_seconds.reset();
+  const std::string counts = ProgressText(shown);
   const bool is_repeated = std::exchange(last_counts_, counts) == counts;
   if (!is_last && is_repeated && now - printed_at_ < kIdleProgressInterval) return;
   printed_at_ = now;

@@ -58,6 +58,9 @@ class Progress {
   std::string Line(const HostStats& stats, SteadyTime now, bool is_last = false);
 
  private:
+  /// Returns the figures of a line, and begins the next interval.
+  ProgressStats Measure(const HostStats& stats, SteadyTime now, bool is_last);
+
   std::FILE* out_;
   sink::MetricRegistry* metrics_;
   struct Sample {

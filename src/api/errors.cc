@@ -90,7 +90,9 @@ google::rpc::Status ToRpcStatus(const Status& status) {
   out.set_message(ClientMessage(status));
   std::vector<std::pair<std::string, std::string>> details;
   status.ForEachPayload([&details](const auto& type_url, const absl::Cord& payload) {
-    details.emplace_back(std::string(type_url.data(), type_url.size()), std::string(payload));
+    const std::string_view url(type_url.data(), type_url.size());
+    // Other payloads carry facts within the server, and mean nothing to a client.
+    if (url.starts_with(kTypeUrlPrefix)) details.emplace_back(url, std::string(payload));
   });
   std::sort(details.begin(), details.end());
   for (auto& [type_url, value] : details) {

@@ -3,6 +3,7 @@ sluice_library(sluice_core
   SOURCES
     cold_read.cc
     id_map.cc
+    missing_name.cc
     removal.cc
     responsiveness.cc
     sharing.cc

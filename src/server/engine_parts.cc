@@ -39,6 +39,7 @@
 #include "server/shared_issuer.h"
 #include "server/upkeep.h"
 #include "sluice/env/system.h"
+#include "store/damage.h"
 #include "store/rocksdb_store.h"
 #include "telemetry/attempt_log.h"
 #include "telemetry/compatibility_log.h"
@@ -71,7 +72,7 @@ Status CheckCurrentExists(const env::FileSystem& files, const std::string& dir) 
   const std::vector<std::string> names = files.List(dir).value_or(std::vector<std::string>());
   const auto is_table = [](const std::string& name) { return name.ends_with(".sst"); };
   if (std::ranges::count(names, "CURRENT") > 0 || std::ranges::none_of(names, is_table)) return {};
-  return DataLoss("store {}: the file CURRENT is missing", dir);
+  return store::StoreDamage("store {}: the file CURRENT is missing", dir);
 }
 
 /// Most damage to a store appears only when a block is read, and ends the process. A node then

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "sluice/status.h"
+#include "store/damage.h"
 
 namespace sluice::server {
 
@@ -39,7 +40,7 @@ struct Failure {
   if (!absl::IsDataLoss(status)) return DataFailure(dir, status);
   // The log words its errors for an operator, but the store's errors are those of RocksDB.
   const std::string cause =
-      Message(status).starts_with("store ")
+      store::IsStoreDamage(status)
           ? fmt::format(
                 "a file in {}/store is damaged or missing. That folder holds all queues, "
                 "tasks and subscriptions, and Sluice cannot repair it. If a file was moved or not "

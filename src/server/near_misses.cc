@@ -5,21 +5,10 @@
 
 #include "absl/strings/cord.h"
 #include "base/names.h"
+#include "core/missing_name.h"
 
 namespace sluice::server {
 namespace {
-
-/// The name in the engine's error for a missing queue or Pub/Sub resource, and otherwise empty. The
-/// command does not tell which of the resources that it names is missing.
-std::string_view MissingNameIn(std::string_view message) {
-  using Form = std::pair<std::string_view, std::string_view>;
-  for (const auto& [before, after] :
-       {Form("queue ", " does not exist"), Form("Resource not found (resource=", ").")}) {
-    if (message.starts_with(before) && message.ends_with(after))
-      return message.substr(before.size(), message.size() - before.size() - after.size());
-  }
-  return {};
-}
 
 std::string_view CollectionAndId(std::string_view name) {
   return name.substr(name.rfind('/', name.rfind('/') - 1) + 1);
@@ -68,7 +57,7 @@ std::string NearMisses::DeclaredInsteadOf(const std::string& name) {
 
 Status NearMisses::Explain(const Status& error) {
   const std::string_view message = Message(error);
-  const std::string requested(MissingNameIn(message));
+  const std::string requested = core::MissingNameOf(error);
   const std::string declared = DeclaredInsteadOf(requested);
   if (declared.empty()) return error;
   const std::string advice = fmt::format(

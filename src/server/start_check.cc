@@ -141,7 +141,7 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
   config::MessagingReport jobs;
   std::vector<core::JobWarning> warnings = config::ApplyJobs(declared.jobs, trial, &jobs);
   for (core::JobWarning& each : warnings) {
-    if (may_have_data && each.reason.ends_with("does not exist"))
+    if (may_have_data && each.is_topic_missing)
       each.reason += " in the file; ignore this if it already exists on the server";
   }
   LogJobWarnings(warnings, log);

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "base/codec.h"
+#include "store/damage.h"
 
 namespace sluice::store {
 namespace {
@@ -57,19 +58,19 @@ Status Batch::Visit(Visitor& visitor) const {
         const std::string_view from = r.Bytes();
         const std::string_view to = r.Bytes();
         if (r.ok() && from >= to) {
-          return DataLoss("store batch: change at byte {} of {} deletes an empty range", offset,
-                          bytes_.size());
+          return StoreDamage("store batch: change at byte {} of {} deletes an empty range", offset,
+                             bytes_.size());
         }
         if (r.ok()) visitor.DeleteRange(from, to);
         break;
       }
       default:
-        return DataLoss("store batch: change at byte {} of {} has the unknown tag {}", offset,
-                        bytes_.size(), tag);
+        return StoreDamage("store batch: change at byte {} of {} has the unknown tag {}", offset,
+                           bytes_.size(), tag);
     }
     if (!r.ok()) {
-      return DataLoss("store batch: change at byte {} is cut short by the end at byte {}", offset,
-                      bytes_.size());
+      return StoreDamage("store batch: change at byte {} is cut short by the end at byte {}",
+                         offset, bytes_.size());
     }
   }
   return absl::OkStatus();

@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/codec.h"
+#include "store/damage.h"
 
 namespace sluice::store {
 namespace {
@@ -76,7 +77,7 @@ std::string Hex(std::string_view bytes) {
 }
 
 Status Damaged(std::string_view key, Family family, std::string_view why) {
-  return DataLoss("store key {}: not a key of family {}: {}", Hex(key), TagOf(family), why);
+  return StoreDamage("store key {}: not a key of family {}: {}", Hex(key), TagOf(family), why);
 }
 
 /// A reader of the fields after the tag. The size of the key is fixed, or the key ends in a name of
@@ -190,7 +191,7 @@ std::string SequenceKey(Family family, std::uint64_t incarnation, std::uint64_t 
 }
 
 StatusOr<std::uint64_t> IncarnationOf(std::string_view key) {
-  if (key.size() < 1 + kFieldBytes) return DataLoss("store key {}: no incarnation", Hex(key));
+  if (key.size() < 1 + kFieldBytes) return StoreDamage("store key {}: no incarnation", Hex(key));
   return ByteReader(key.substr(1)).OrderedU64();
 }
 

@@ -2,6 +2,7 @@
 #include "store/rocksdb_status.h"
 
 #include <string>
+#include "store/damage.h"
 
 namespace sluice::store {
 
@@ -12,7 +13,7 @@ Status FromRocksDb(const rocksdb::Status& status, std::string_view what) {
   if (status.IsNoSpace() || status.subcode() == rocksdb::Status::kSpaceLimit) {
     return ResourceExhausted("{}: the disk is full: {}", what, text);
   }
-  if (status.IsCorruption()) return DataLoss("{}: {}", what, text);
+  if (status.IsCorruption()) return StoreDamage("{}: {}", what, text);
   if (status.IsNotFound()) return NotFound("{}: {}", what, text);
   if (status.IsBusy()) return FailedPrecondition("{}: {}", what, text);
   if (status.IsNotSupported()) return Unimplemented("{}: {}", what, text);

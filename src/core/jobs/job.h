@@ -171,6 +171,7 @@ struct JobWarning {
   std::string reason;
   std::string_view code = {};  // the code that `explain` shows; a string constant
   std::optional<JobSkip> skip = {};
+  bool is_topic_missing = false;
 };
 
 [[nodiscard]] JobWarning UndeclaredJobWarning(const std::string& job);

@@ -8,13 +8,16 @@
 
 #include <string_view>
 
+#include "core/missing_name.h"
 #include "sluice/status.h"
 
 namespace sluice::core {
 
-/// Returns a NOT_FOUND error for the resource, with `why` appended to the text.
+/// Returns a NOT_FOUND error for the resource, with `why` appended to the text. Only an error
+/// without a `why` carries the name, with which the server looks for an explanation of its own.
 [[nodiscard]] inline Status Missing(std::string_view name, std::string_view why = "") {
-  return NotFound("Resource not found (resource={}){}{}", name, why.empty() ? "." : ": ", why);
+  if (!why.empty()) return NotFound("Resource not found (resource={}): {}", name, why);
+  return WithMissingName(NotFound("Resource not found (resource={}).", name), name);
 }
 
 }  // namespace sluice::core

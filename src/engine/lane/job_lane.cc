@@ -68,9 +68,11 @@ std::vector<core::JobWarning> JobLane::WarningsOf(const core::Job& job) const {
   const auto add = [&](std::string_view event, std::string_view code, std::string reason) {
     if (!reason.empty()) all.push_back({event, job.name, std::move(reason), code});
   };
-  if (const Status status = CheckTarget(job); !status.ok())
+  if (const Status status = CheckTarget(job); !status.ok()) {
     add("job_cannot_succeed", "CANNOT_SUCCEED",
         fmt::format("no run can succeed: {}", Message(status)));
+    all.back().is_topic_missing = job.definition->message() != nullptr && absl::IsNotFound(status);
+  }
   if (job.is_undeclared) all.push_back(core::UndeclaredJobWarning(job.name));
   if (const core::HttpRequest* const request = job.definition->request())
     add("job_url_ends_in_space", "URL_ENDS_IN_SPACE",

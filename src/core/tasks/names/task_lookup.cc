@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/names/task_lookup.h"
 
+#include "core/missing_name.h"
 #include "core/tasks/names/task_id.h"
 #include "core/tasks/state/queue_change.h"
 
@@ -90,7 +91,8 @@ StatusOr<FreeName> FindFreeUserName(const MachineState& state, const QueueRuntim
 
 StatusOr<const QueueRuntime*> FindQueue(const MachineState& state, const QueueName& name) {
   const QueueRuntime* queue = state.catalogue.Find(name);
-  if (queue == nullptr) return NotFound("queue {} does not exist", name.ToString());
+  if (queue == nullptr)
+    return WithMissingName(NotFound("queue {} does not exist", name.ToString()), name.ToString());
   return queue;
 }
 
