@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 #include "runner/record_mapper.h"
 
@@ -47,13 +48,12 @@ class DeadLetterFile : public sink::DeadLetterQueue {
       std::string text;
       const auto status = google::protobuf::util::MessageToJsonString(*failed.task(), &text);
       if (status.ok()) {
-        line["task"] = nlohmann::json::parse(text, nullptr, false);
+        line["task"] = ParseUnboundedJson<nlohmann::json>(text);
       } else {  // such as a time outside the range of the JSON format
         line["task_base64"] = absl::Base64Escape(failed.task()->SerializeAsString());
       }
     }
-    const std::string text =
-        line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+    const std::string text = SerializeJsonLossy(line) + "\n";
     return Append(text);
   }
 

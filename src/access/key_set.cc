@@ -15,7 +15,7 @@
 
 #include "absl/strings/escaping.h"
 #include "access/json_text.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 
 namespace sluice::access {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
 #include "access/json_text.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 
 namespace sluice::access {
 namespace {

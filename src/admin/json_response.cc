@@ -8,6 +8,7 @@
 #include "api/errors.h"
 #include "base/error_texts.h"
 #include "base/http_headers.h"
+#include "base/json_codec.h"
 #include "base/nearest.h"
 #include "base/nesting.h"
 #include "base/text.h"
@@ -59,7 +60,7 @@ Status ReadField(std::string_view name, const Json& value, std::optional<T>* fie
 net::HttpResponse JsonResponse(int http_status, const Json& body) {
   net::HttpResponse response;
   response.status = http_status;
-  response.body = body.dump(2, ' ', false, Json::error_handler_t::replace);
+  response.body = SerializeJsonLossy(body, 2);
   response.body += '\n';
   return response;
 }
@@ -100,7 +101,7 @@ StatusOr<std::string> DecodeName(std::string_view name) {
 
 StatusOr<Json> ParseBody(std::string_view body) {
   SLUICE_RETURN_IF_ERROR(CheckJsonNesting("the request body", body, kAdminBodyDepthMax));
-  Json json = Json::parse(body, nullptr, /*allow_exceptions=*/false);
+  Json json = ParseUnboundedJson<Json>(body);
   if (json.is_discarded()) return InvalidArgument("the request body is not JSON");
   return json;
 }
@@ -143,7 +144,7 @@ StatusOr<std::size_t> PageSize(const requests::UncheckedValue& field, std::size_
   if (!field.is_set()) return fallback;
   const Json& size = field.json;
   if (!size.is_number_integer() || size < 1 || size > max) {
-    return InvalidArgument("page_size: {} is outside 1 to {}", size.dump(), max);
+    return InvalidArgument("page_size: {} is outside 1 to {}", SerializeJson(size), max);
   }
   return size.get<std::size_t>();
 }

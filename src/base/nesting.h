@@ -24,12 +24,4 @@ Status CheckJsonNesting(std::string_view subject, std::string_view json,
 /// grows faster than the parser's memory.
 Status CheckYamlNesting(std::string_view subject, std::string_view yaml);
 
-/// Parses `text` with a type of nlohmann::json, for callers that do not report why it is invalid.
-/// Returns a discarded value if it is not JSON or is nested too deeply.
-template <typename Json>
-[[nodiscard]] Json ParseBoundedJson(std::string_view text) {
-  if (!CheckJsonNesting("the text", text).ok()) return Json(Json::value_t::discarded);
-  return Json::parse(text, nullptr, /*allow_exceptions=*/false);
-}
-
 }  // namespace sluice

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/hmac.h"
+#include "base/json_codec.h"
 #include "base/value_text.h"
 
 namespace sluice::config {
@@ -82,9 +83,7 @@ class CronEntry {
     const std::string digest = Hmac().Of("cron", {identity, std::to_string((*seen)[identity]++)});
     job_["name"] = "cron-" + absl::BytesToHexString(digest.substr(0, 8));
     job_["appEngineHttpTarget"]["httpMethod"] = "GET";
-    SLUICE_ASSIGN_OR_RETURN(
-        JobDeclaration declared,
-        ReadJob(job_.dump(-1, ' ', false, Json::error_handler_t::replace), options));
+    SLUICE_ASSIGN_OR_RETURN(JobDeclaration declared, ReadJob(SerializeJsonLossy(job_), options));
     declared.definition.settings.is_from_cron_file = true;
     return declared;
   }

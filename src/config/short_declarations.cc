@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "base/json_codec.h"
 #include "base/url_host.h"
 #include "config/full_name.h"
 #include "config/option_types.h"
@@ -26,7 +27,7 @@ constexpr std::string_view kEndpointAdvice =
     "https|//app/push";
 
 std::string Dump(const Json& resource) {
-  return resource.dump(-1, ' ', false, Json::error_handler_t::replace);  // of bytes not UTF-8
+  return SerializeJsonLossy(resource);  // of bytes not UTF-8
 }
 
 /// The text up to `separator`, which is removed from `rest` together with that text.

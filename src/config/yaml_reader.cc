@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "base/json_codec.h"
 #include "base/nesting.h"
 #include "config/key_text.h"
 #include "config/resource_yaml.h"
@@ -189,7 +190,7 @@ std::optional<std::string> YamlReader::ReadResource(const YAML::Node& node,
   });
   const nlohmann::json json = reader.Read(node, type, path);
   if (error_count_ > errors_before) return std::nullopt;
-  return json.dump();
+  return SerializeJson(json);
 }
 
 Status YamlReader::Errors() const {

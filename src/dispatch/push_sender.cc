@@ -9,6 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/time/time.h"
 #include "base/http_headers.h"
+#include "base/json_codec.h"
 #include "base/trace_parent.h"
 #include "base/value_text.h"
 #include "dispatch/delivery_marks.h"
@@ -46,7 +47,7 @@ std::string WrappedBody(const core::StartPush& push) {
   body["subscription"] = push.subscription.ToString();
   if (push.message.attempt > 0) body["deliveryAttempt"] = push.message.attempt;
   // Attributes may have bytes that are not UTF-8; they become replacement characters.
-  return body.dump(-1, ' ', false, OrderedJson::error_handler_t::replace);
+  return SerializeJsonLossy(body);
 }
 
 // Skips attributes that cannot be headers, and those with the name of a framing or routing header:

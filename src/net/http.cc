@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/http_headers.h"
+#include "base/json_codec.h"
 #include "nlohmann/json.hpp"
 #include "sluice/status.h"
 
@@ -52,7 +53,7 @@ HttpResponse ErrorResponse(int status, std::string_view text) {
   body["error"] = std::move(error);
   HttpResponse response;
   response.status = status;
-  response.body = body.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+  response.body = SerializeJsonLossy(body, 2) + "\n";
   return response;
 }
 

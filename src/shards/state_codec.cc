@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "shards/shard_state.h"
 
 namespace sluice::shards {
@@ -62,7 +62,7 @@ StatusOr<ShardState> StateOfJson(const Json& json) {
 
 }  // namespace
 
-std::string EncodeList(const ShardList& list) { return ListToJson(list).dump(); }
+std::string EncodeList(const ShardList& list) { return SerializeJson(ListToJson(list)); }
 
 StatusOr<ShardList> DecodeList(std::string_view text) {
   try {
@@ -84,7 +84,7 @@ std::string EncodeState(const ShardState& state) {
   const Json json = {{"format", kStateFormat},         {"shard", state.shard},
                      {"instance", state.instance},     {"confirmed", state.is_confirmed},
                      {"list", ListToJson(state.list)}, {"earlier", std::move(earlier)}};
-  return json.dump() + "\n";
+  return SerializeJson(json) + "\n";
 }
 
 StatusOr<ShardState> DecodeState(std::string_view text) {

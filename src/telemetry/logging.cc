@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "base/value_text.h"
 #include "sluice/env/mutex.h"
@@ -68,8 +69,7 @@ class CallbackSink final : public spdlog::sinks::base_sink<spdlog::details::null
 /// A JSON string without control characters for terminals. Bytes that are not UTF-8 become the
 /// replacement character.
 std::string Quoted(std::string_view text) {
-  return PrintableJson(
-      nlohmann::json(text).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  return PrintableJson(SerializeJsonLossy(nlohmann::json(text)));
 }
 
 bool NeedsQuotes(std::string_view text) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/json_codec.h"
 #include "base/text.h"
 
 namespace sluice::consumer {
@@ -133,7 +134,7 @@ Status WriteJson(const Json& value, Format format, std::string* data) {
   try {
     switch (format) {
       case Format::kJson:
-        *data = value.dump();
+        *data = SerializeJson(value);
         break;
       case Format::kCbor:
         Json::to_cbor(value, *data);

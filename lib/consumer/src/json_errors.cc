@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/json_codec.h"
 #include "sluice/consumer/json.h"
 
 namespace sluice::consumer::internal {
@@ -132,7 +133,7 @@ Status CheckNumbersAt(const Json& json, const Json& converted, const Pointer& at
   if (json.is_number() && converted.is_number()) {
     if (IsSameNumber(json, converted)) return absl::OkStatus();
     return InvalidArgument("{}: {} does not fit the type of the field", at.to_string(),
-                           json.dump());
+                           SerializeJson(json));
   }
   if (json.is_array() && converted.is_array() && json.size() == converted.size()) {
     for (std::size_t i = 0; i < json.size(); ++i) {
@@ -155,7 +156,7 @@ Status CheckNumbersAt(const Json& json, const Json& converted, const Pointer& at
 
 Status ConversionError(const Json& json, std::string_view what, const Conversion& convert) {
   std::string field;
-  if (json.dump(-1, ' ', false, Json::error_handler_t::replace).size() <= kSearchBytesMax) {
+  if (SerializeJsonLossy(json).size() <= kSearchBytesMax) {
     field = FieldSearch(json, convert).Find();
   }
   // "type must be number, ..." of "[json.exception.type_error.302] type must be number, ..."

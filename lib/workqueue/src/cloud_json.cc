@@ -3,7 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 
 namespace sluice::workqueue {
@@ -47,9 +47,7 @@ StatusOr<Object> ObjectIn(const Json& json) {
   return object;
 }
 
-std::string Dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string Dump(const Json& json) { return SerializeJsonLossy(json); }
 
 }  // namespace
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 #include "commit_queue.h"
 #include "context.h"
@@ -28,7 +28,7 @@ StatusOr<std::string> EncodeMetadata(const Metadata& metadata) {
   for (const auto& [name, value] : metadata) {
     if (!IsUtf8(name) || !IsUtf8(value)) return InvalidArgument("metadata {}: not UTF-8", name);
   }
-  return Json(metadata).dump();
+  return SerializeJson(Json(metadata));
 }
 
 StatusOr<Object> ObjectInRow(const SqliteStatement& row) {

@@ -8,6 +8,7 @@
 
 #include "admin/cluster/cluster_recovery.h"
 #include "base/cluster_format.h"
+#include "base/json_codec.h"
 #include "engine/cluster/cluster_node.h"
 #include "front/cluster/router.h"
 
@@ -197,7 +198,7 @@ StatusOr<std::uint32_t> ClusterApi::FormatIn(std::string_view body) const {
   const NodeInfo& self = parts_.router->link().self();
   if (wanted.get<std::uint64_t>() > self.format_max) {
     return FailedPrecondition("the owner {} (version {}) reads formats up to {}, not {}",
-                              self.address, self.version, self.format_max, wanted.dump());
+                              self.address, self.version, self.format_max, SerializeJson(wanted));
   }
   const auto format = wanted.get<std::uint32_t>();
   SLUICE_RETURN_IF_ERROR(

@@ -10,6 +10,7 @@
 
 #include "admin/explain/failure.h"
 #include "admin/json_response.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 
 namespace sluice::admin {
@@ -27,7 +28,7 @@ Status ReadIds(const requests::UncheckedValue& field, std::vector<core::Sequence
   for (const Json& item : list) {
     const auto id = item.is_string() ? ParseNumber<core::Sequence>(item.get<std::string>())
                                      : std::optional<core::Sequence>();
-    if (!id) return InvalidArgument("ids: {} is not the id of a dead letter", item.dump());
+    if (!id) return InvalidArgument("ids: {} is not the id of a dead letter", SerializeJson(item));
     if (std::find(ids->begin(), ids->end(), *id) != ids->end()) {
       return InvalidArgument("ids: \"{}\" is given twice", *id);
     }
@@ -48,7 +49,8 @@ Status ReadTaskIds(const requests::UncheckedValue& field, DeadLetterRequest* req
     const StatusOr<TaskName> name =
         TaskName::Parse(text.starts_with(prefix) ? text : prefix + text);
     if (!name.ok()) {
-      return InvalidArgument("tasks: {} is not the id of a task of this queue", item.dump());
+      return InvalidArgument("tasks: {} is not the id of a task of this queue",
+                             SerializeJson(item));
     }
     request->tasks.insert(name->task_id);
   }
@@ -67,7 +69,7 @@ Status ReadFilters(const Fields& fields, DeadLetterRequest* request) {
     const Json& status = fields.last_status.json;
     if (!status.is_number_integer() || status < 0 || status > 999) {
       return InvalidArgument("last_status: {} is neither an HTTP status nor 0 for no response",
-                             status.dump());
+                             SerializeJson(status));
     }
     selection.last_status = status.get<std::int32_t>();
   }

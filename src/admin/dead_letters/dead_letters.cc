@@ -19,6 +19,7 @@
 #include "admin/dead_letters/dead_letter_scan.h"
 #include "admin/explain/ended_task.h"
 #include "admin/submit_all.h"
+#include "base/json_codec.h"
 #include "engine/engine.h"
 
 namespace sluice::admin {
@@ -79,8 +80,7 @@ class LetterPage {
     if (has_more_) return false;
     rows_.push_back(
         DeadLetterResponse(request_.queue, letter, request_.is_full, request_.responses));
-    bytes_ +=
-        responses::ToJson(rows_.back()).dump(-1, ' ', false, Json::error_handler_t::replace).size();
+    bytes_ += SerializeJsonLossy(responses::ToJson(rows_.back())).size();
     last_ = {letter.end_time, letter.task.body->sequence};
     missing_.Found(letter.task.body->sequence);
     missing_.Found(letter.task.body->task_id);

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "admin/json_response.h"
 #include "api/http_rules.h"
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/url_host.h"
@@ -96,7 +97,7 @@ StatusOr<core::KeyPatch> ParseKeyPatch(const requests::UpdateKey& fields) {
       fields.clear.is_set() ? fields.clear.json : nlohmann::json::array();
   if (!cleared.is_array()) return InvalidArgument("clear: must be a list of strings");
   for (const nlohmann::json& each : cleared) {
-    const std::string name = each.is_string() ? each.get<std::string>() : each.dump();
+    const std::string name = each.is_string() ? each.get<std::string>() : SerializeJson(each);
     const StatusOr<std::size_t> index = ParseChoice(name, kKeySettingNames);
     if (!index.ok()) return InvalidArgument("clear: {}", Message(index.status()));
     if (values[*index]->is_set())
@@ -109,7 +110,7 @@ StatusOr<core::KeyPatch> ParseKeyPatch(const requests::UpdateKey& fields) {
     is_empty = false;
     const std::string name(names[i]);
     const nlohmann::json& value = values[i]->json;
-    const std::string text = value.is_number() ? value.dump() : TextOrEmpty(*values[i]);
+    const std::string text = value.is_number() ? SerializeJson(value) : TextOrEmpty(*values[i]);
     if (text.empty())
       return InvalidArgument("{}: the value is missing; use clear to remove a setting", name);
     SLUICE_RETURN_IF_ERROR(SetKeySetting(name, text, &patch));

@@ -8,6 +8,7 @@
 #include "admin/overview/overview.h"
 #include "admin/shards/shard_merge.h"
 #include "admin/shards/shard_wait.h"
+#include "base/json_codec.h"
 #include "front/sharding/shard_router.h"
 
 namespace sluice::admin {
@@ -112,7 +113,7 @@ void ShardApi::ShowOverview(const net::HttpRequest& request, const Respond& resp
   ShardRequests requests = SameRequestTo(*homes, request);
   for (auto& [shard, each] : requests) {
     fields.page_token = std::to_string((*offsets)[shard]);
-    each.body = responses::ToJson(fields).dump();
+    each.body = SerializeJson(responses::ToJson(fields));
   }
   calls_.Send(std::move(requests), kShardRequestTimeout,
               [respond, is_queues, query = *parsed, offsets = *offsets](const ShardResponses& all) {

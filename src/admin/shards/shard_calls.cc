@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "admin/json_response.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "front/cluster/http_tunnel.h"
 #include "front/sharding/gather.h"
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/issuer_api.h"
+#include "base/json_codec.h"
 #include "dispatch/tokens/token_issuer.h"
 
 namespace sluice::admin {
@@ -46,7 +47,7 @@ void ShardKeys::Serve(const std::string& path, const Respond& respond) {
                 lock.Unlock();
                 respond(keys.empty()
                             ? responses.FirstFailure().value_or(IssuerDocument("{}", false))
-                            : IssuerDocument(keys.dump(), is_complete));
+                            : IssuerDocument(SerializeJson(keys), is_complete));
               });
 }
 

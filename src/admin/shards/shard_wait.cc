@@ -12,6 +12,7 @@
 #include "admin/idle/idle_check.h"
 #include "admin/json_response.h"
 #include "admin/shards/shard_merge.h"
+#include "base/json_codec.h"
 #include "base/value_text.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
@@ -64,7 +65,7 @@ class ShardWait : public std::enable_shared_from_this<ShardWait> {
     ShardRequests requests;
     for (auto [shard, body] : bodies_) {
       body.timeout = DurationText(absl::Ceil(timeout, absl::Milliseconds(1)));
-      (requests[shard] = request_).body = responses::ToJson(body).dump();
+      (requests[shard] = request_).body = SerializeJson(responses::ToJson(body));
     }
     const env::MutexLock lock(mutex_);
     open_ = calls_.Send(

@@ -7,6 +7,7 @@
 
 #include "api/schemas/avro_types.h"
 #include "api/schemas/message_schema.h"
+#include "base/json_codec.h"
 #include "base/nesting.h"
 
 namespace sluice::api {
@@ -77,7 +78,7 @@ class JsonWalk {
 
   static std::string Excerpt(const Json& found) {
     if (found.is_string()) return "a string";
-    return found.dump();
+    return SerializeJson(found);
   }
 
   // Whether `json` is an integer that fits into `bits` bits and a sign.
@@ -175,7 +176,7 @@ class JsonWalk {
 
 Status ValidateAvroJson(const AvroTypes& types, std::string_view data) {
   SLUICE_RETURN_IF_ERROR(CheckJsonNesting("the message", data));
-  const Json json = Json::parse(data, nullptr, /*allow_exceptions=*/false);
+  const Json json = ParseUnboundedJson<Json>(data);
   if (json.is_discarded()) return InvalidArgument("the message is not one JSON value");
   return JsonWalk(types).Value(0, json);
 }

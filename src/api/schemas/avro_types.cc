@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "api/schemas/message_schema.h"
+#include "base/json_codec.h"
 #include "base/nesting.h"
 
 namespace sluice::api {
@@ -240,7 +241,7 @@ StatusOr<AvroTypes> ReadAvroTypes(std::string_view definition) {
   // Each level of a record has three brackets: the record, its fields, the field.
   SLUICE_RETURN_IF_ERROR(
       CheckJsonNesting("the schema", definition, std::size_t{3} * kSchemaDepthMax));
-  const Json json = Json::parse(definition, nullptr, /*allow_exceptions=*/false);
+  const Json json = ParseUnboundedJson<Json>(definition);
   if (json.is_discarded()) return InvalidArgument("the schema is not valid JSON");
   return Reader().Read(json);
 }

@@ -11,7 +11,7 @@
 
 #include "api/errors.h"
 #include "base/error_texts.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/server_address.h"
 #include "cli/common/client_token.h"
 #include "cli/common/project_hint.h"
@@ -84,9 +84,7 @@ std::string FetchProjectHint(const std::string& server, std::string_view subject
 
 }  // namespace
 
-std::string BodyOf(const Json& body) {
-  return body.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string BodyOf(const Json& body) { return SerializeJsonLossy(body); }
 
 StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const std::string base_url, BaseUrl(request.server));

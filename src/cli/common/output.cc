@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "cli/common/display.h"
 #include "cli/common/terminal.h"
@@ -19,7 +20,7 @@ namespace {
 using Json = nlohmann::json;
 
 std::string LeafText(const Json& value) {
-  return value.is_string() ? value.get<std::string>() : value.dump();
+  return value.is_string() ? value.get<std::string>() : SerializeJson(value);
 }
 
 std::string FieldText(const std::string& path, const Json& value) {

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <type_traits>
 
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "cli/common/status_line.h"
 #include "responses/json.h"
@@ -56,7 +57,7 @@ inline void PrintSummary(std::string_view ending, Duration elapsed, std::string_
 
 /// One line with the exact JSON.
 inline void PrintJson(const nlohmann::json& value) {
-  const std::string text = value.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  const std::string text = SerializeJsonLossy(value);
   fmt::print("{}\n", PrintableJson(text));
 }
 

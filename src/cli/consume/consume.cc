@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/counted.h"
+#include "base/json_codec.h"
 #include "base/value_text.h"
 #include "cli/common/client_token.h"
 #include "cli/common/flags.h"
@@ -182,8 +183,7 @@ std::vector<std::string> VariablesOf(const consumer::Message& message) {
     all[name] = value;
     if (IsVariableName(name)) AddVariable("SLUICE_ATTRIBUTE_" + name, value, &variables);
   }
-  AddVariable("SLUICE_ATTRIBUTES",
-              all.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), &variables);
+  AddVariable("SLUICE_ATTRIBUTES", SerializeJsonLossy(all), &variables);
   return variables;
 }
 

@@ -12,6 +12,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/counted.h"
+#include "base/json_codec.h"
 #include "base/message_names.h"
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
@@ -80,8 +81,7 @@ class Publisher {
   const std::string topic_;
   const Json common_;
   // Attributes and ordering key count towards the request's limit, once per message.
-  const std::size_t shared_bytes_ =
-      common_.dump(-1, ' ', false, Json::error_handler_t::replace).size();
+  const std::size_t shared_bytes_ = SerializeJsonLossy(common_).size();
   const bool is_json_;
   Json batch_ = Json::array();
   std::size_t bytes_ = 0;

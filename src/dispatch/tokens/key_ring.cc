@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 
 namespace sluice::dispatch {
 namespace {
@@ -90,7 +90,7 @@ StatusOr<std::string> KeyRing::Encode(const std::vector<SigningKey>& keys) const
     json["keys"].push_back(
         {{"created", absl::ToUnixSeconds(key.created())}, {"private_key", std::move(pem)}});
   }
-  return json.dump(1) + "\n";
+  return SerializeJson(json, 1) + "\n";
 }
 
 Status KeyRing::Renew(Time now) {

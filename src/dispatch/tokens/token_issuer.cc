@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "base/json_codec.h"
 #include "base/rs256.h"
 
 namespace sluice::dispatch {
@@ -28,9 +29,7 @@ std::string SubjectOf(std::string_view account) {
 }
 
 /// Accounts and audiences may have bytes that are not UTF-8. They must not make the token fail.
-std::string Dump(const Json& json) {
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
+std::string Dump(const Json& json) { return SerializeJsonLossy(json); }
 
 }  // namespace
 

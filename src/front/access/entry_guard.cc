@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 #include "front/errors_grpc.h"
 #include "front/rest/json_text.h"

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/json_codec.h"
 #include "base/nesting.h"
 #include "front/json/json_reader.h"
 #include "front/json/json_types.h"
@@ -23,10 +24,10 @@ std::optional<std::string> WithoutRestOnlyFields(std::string_view json,
       !CheckJsonNesting("", json).ok()) {
     return std::nullopt;
   }
-  nlohmann::json object = nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
+  nlohmann::json object = ParseUnboundedJson<nlohmann::json>(json);
   if (!object.is_object() || object.erase("satisfiesPzs") + object.erase("satisfies_pzs") == 0)
     return std::nullopt;
-  return object.dump();
+  return SerializeJson(object);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "base/json_codec.h"
 #include "front/access/refusals.h"
 #include "nlohmann/json.hpp"
 
@@ -58,7 +59,7 @@ net::HttpResponse JsonError(const Status& status, const JsonStyle& style) {
   for (const google::protobuf::Any& detail : rpc.details()) {
     const StatusOr<std::string> text = PrintJson(detail, {.is_pretty = false});
     if (!text.ok()) continue;  // a detail of an unknown type
-    error["details"].push_back(nlohmann::ordered_json::parse(*text));
+    error["details"].push_back(ParseUnboundedJson<nlohmann::ordered_json>(*text));
   }
   net::HttpResponse response;
   response.status = api::HttpStatusOf(status.code());
@@ -68,9 +69,7 @@ net::HttpResponse JsonError(const Status& status, const JsonStyle& style) {
   }
   nlohmann::ordered_json body;
   body["error"] = std::move(error);
-  response.body = body.dump(style.is_pretty ? 2 : -1, ' ', false,
-                            nlohmann::ordered_json::error_handler_t::replace) +
-                  "\n";
+  response.body = SerializeJsonLossy(body, style.is_pretty ? 2 : -1) + "\n";
   return response;
 }
 

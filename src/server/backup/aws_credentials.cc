@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "base/text_encoding.h"

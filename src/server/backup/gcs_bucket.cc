@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "server/backup/bucket.h"

@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <set>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/sha256.h"
 #include "base/status.h"
 #include "base/text.h"
@@ -95,7 +95,7 @@ std::string Manifest::Encode() const {
   for (const auto& [digest, since] : unneeded) json["unneeded"][digest] = TimeText(since);
   for (const File& file : files)
     json["files"].push_back({{"name", file.name}, {"bytes", file.bytes}, {"pieces", file.pieces}});
-  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+  return SerializeJsonLossy(json) + "\n";
 }
 
 std::optional<ManifestName> ManifestName::Parse(std::string_view name) {

@@ -7,7 +7,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "json_fields.h"
@@ -120,7 +120,7 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
     }
     const json signed_request = {{"url", url}, {"method", request.method}, {"headers", headers}};
     std::string token;
-    AppendPercentEncoded(signed_request.dump(), kUnreservedMarks, &token);
+    AppendPercentEncoded(SerializeJson(signed_request), kUnreservedMarks, &token);
     done_(std::move(token));
   }
 

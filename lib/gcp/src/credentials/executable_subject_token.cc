@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "json_fields.h"
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/escaping.h"
 #include "aws_subject_token.h"
+#include "base/json_codec.h"
 #include "executable_subject_token.h"
 #include "json_fields.h"
 #include "json_request.h"
@@ -49,7 +50,7 @@ StatusOr<std::shared_ptr<TokenProvider>> ExternalAccountTokens::Make(
   // A client id already tells which project is billed.
   const std::string project = fields.OptionalText("workforce_pool_user_project");
   if (!project.empty() && exchange.client_id.empty()) {
-    exchange.options = json{{"userProject", project}}.dump();
+    exchange.options = SerializeJson(json{{"userProject", project}});
   }
   SLUICE_RETURN_IF_ERROR(fields.status());
   StatusOr<std::unique_ptr<SubjectTokenSource>> subject = MakeSource(account, context);

@@ -6,7 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/http_headers.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/text.h"
 #include "json_request.h"
 
@@ -94,7 +94,7 @@ void ImpersonatedIdTokens::Fetch(Done done) {
         .url = target->url,
         .headers = {{"Authorization", "Bearer " + source_token->value},
                     {"Content-Type", "application/json"}},
-        .body = body.dump()};
+        .body = SerializeJson(body)};
     SendForJson(target->http, request, {source_token->value},
                 [now = target->clock->Now(), done = std::move(done)](const auto& response) mutable {
                   done(ReadField(response, "token", now));

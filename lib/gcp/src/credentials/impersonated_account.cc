@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "base/json_codec.h"
 #include "id_token.h"
 #include "json_fields.h"
 #include "json_request.h"
@@ -60,7 +61,7 @@ void ImpersonatedAccountTokens::Target::Fetch(const std::string& source_token, D
                                        .url = impersonation.url,
                                        .headers = {{"Authorization", "Bearer " + source_token},
                                                    {"Content-Type", "application/json"}},
-                                       .body = body.dump()};
+                                       .body = SerializeJson(body)};
   SendForJson(http, request, {source_token},
               [now = clock->Now(), done = std::move(done)](const auto& response) mutable {
                 done(ReadResponse(response, now));

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "base/http_headers.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "net/client/clock_difference.h"

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "base/json_codec.h"
 #include "base/rs256.h"
 #include "id_token.h"
 #include "json_fields.h"
@@ -58,7 +59,8 @@ StatusOr<std::string> ServiceAccountTokens::Account::Sign(json claims) const {
   claims["sub"] = email;
   claims["iat"] = issued;
   claims["exp"] = issued + absl::ToInt64Seconds(kLifetime);
-  const std::string token = Base64Url(header.dump()) + "." + Base64Url(claims.dump());
+  const std::string token =
+      Base64Url(SerializeJson(header)) + "." + Base64Url(SerializeJson(claims));
   SLUICE_ASSIGN_OR_RETURN(const std::string signature, SignRs256(key.get(), token));
   return token + "." + signature;
 }

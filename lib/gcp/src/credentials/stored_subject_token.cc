@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/strip.h"
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "base/text_encoding.h"
 #include "json_fields.h"
 #include "json_request.h"

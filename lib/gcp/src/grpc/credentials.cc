@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "base/nesting.h"
+#include "base/json_codec.h"
 #include "credentials/json_fields.h"
 #include "credentials/service_account.h"
 #include "env/posix/file_system.h"

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/json_codec.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "env/backoff.h"
@@ -77,7 +78,7 @@ class FailureEvents::Sender {
                         {"action", NameOf(failure.action)},
                         {"datacontenttype", "application/json"},
                         {"data", DataOf(failure, time)}};
-    return event.dump(-1, ' ', false, json::error_handler_t::replace);
+    return SerializeJsonLossy(event);
   }
   void Send(const std::string& body, int retries) {
     const env::MonotonicTime begin = steady_clock::now();
