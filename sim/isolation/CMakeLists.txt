@@ -1,10 +1,11 @@
-sluice_executable(sluice_isolation_sim
-  SOURCES main.cc progress.cc properties.cc run.cc service.cc world.cc
-  DEPS sluice_core_testing CLI11::CLI11)
-target_include_directories(sluice_isolation_sim PRIVATE "${PROJECT_SOURCE_DIR}")
+sluice_library(sluice_isolation_runs SOURCES progress.cc run.cc service.cc DEPS sluice_core_testing)
+target_include_directories(sluice_isolation_runs PUBLIC "${PROJECT_SOURCE_DIR}")
 if(SLUICE_JEMALLOC_LIBRARY)
-  target_link_libraries(sluice_isolation_sim PRIVATE "${SLUICE_JEMALLOC_LIBRARY}")
+  target_link_libraries(sluice_isolation_runs PUBLIC "${SLUICE_JEMALLOC_LIBRARY}")
 endif()
+sluice_executable(sluice_isolation_sim SOURCES main.cc properties.cc world.cc DEPS sluice_isolation_runs CLI11::CLI11)
+sluice_executable(sluice_workloads SOURCES table.cc table_main.cc workloads.cc DEPS sluice_isolation_runs)
+target_compile_definitions(sluice_workloads PRIVATE SLUICE_RECORDED_FIGURES="${CMAKE_CURRENT_SOURCE_DIR}/workloads.txt")
 
 set(seeds 300)
 if(SLUICE_SANITIZE)

@@ -162,7 +162,8 @@ class Runner {
     slots_ = bytes_ = {};
   }
 
-  Response ResponseTo(const Receiver& receiver, ReceiverState& state, const Item& item) {
+  Response ResponseTo(const Receiver& receiver, ReceiverState& state, const Item& item,
+                      int number) {
     const Response success{.latency = receiver.latency};
     const Response failure{
         .status = receiver.status,
@@ -183,6 +184,10 @@ class Runner {
       case Fault::kQueues:
         state.busy_until = std::max(state.busy_until, now()) + receiver.latency / receiver.capacity;
         return {.latency = std::max(receiver.latency, state.busy_until - now())};
+      case Fault::kFlaky:
+        return SplitMix(SplitMix(number) + item.attempts) % 20 == 0 ? failure : success;
+      case Fault::kNotReady:
+        return item.attempts == 1 ? failure : success;
       default:
         return item.is_bad ? failure : success;
     }
@@ -230,7 +235,7 @@ class Runner {
     }
     record.attempts.push_back(now());
     record.open_max = std::max(record.open_max, ++state.open);
-    Response response = MishapOf(index, number).value_or(ResponseTo(receiver, state, item));
+    Response response = MishapOf(index, number).value_or(ResponseTo(receiver, state, item, number));
     if (now() > world_.length) response = {.latency = std::min(receiver.latency, kDrainLatencyMax)};
     if (receiver.response_period > absl::ZeroDuration())
       response.latency = absl::Ceil(now() + response.latency, receiver.response_period) - now();

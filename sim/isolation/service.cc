@@ -49,6 +49,8 @@ class TaskService final : public Service {
     task.request.url =
         fmt::format("http://h{}/{}", receiver.first_host + number % receiver.hosts, item);
     task.request.body.resize(receiver.body_bytes);
+    if (const Time due = core::testing::TestEpoch() + receiver.due_at; due > harness_.now())
+      task.schedule_time = due;
     auto& headers = task.request.headers;
     if (receiver.keys > 0) {
       headers.push_back({std::string(kKeyHeader), KeyName(world_, index, number % receiver.keys)});

@@ -11,7 +11,6 @@ namespace {
 
 using Kind = Operation::Kind;
 constexpr std::size_t kMebibyte = 1u << 20;
-constexpr int kKeyForEachItem = 1'000'000;
 
 /// Returns the default, or a cache for about 200 flows, for about 10, or for none.
 std::optional<std::size_t> DrawFlowCache(Random& random) {

@@ -23,6 +23,8 @@ enum class Fault : std::uint8_t {
   kQueues,      // serves `capacity` requests at a time, and queues the others
   kBadItems,    // always fails one item in twenty
   kBadFirst,    // always fails its first item
+  kFlaky,       // fails one request in twenty, at random
+  kNotReady,    // fails the first attempt of each item
 };
 
 /// The property that is checked for a receiver.
@@ -37,6 +39,7 @@ enum class Role : std::uint8_t {
   kLimited,  // to kLimitedRate
 };
 inline constexpr int kLimitedRate = 1;
+inline constexpr int kKeyForEachItem = 1'000'000;
 /// An upper bound for the URL and the headers of a request.
 inline constexpr std::size_t kRequestOverheadBytes = 100;
 
@@ -71,6 +74,7 @@ struct Receiver {
   int batch = 0;
   Duration backlog_at;
   int backlog = 0;
+  Duration due_at;  // tasks that are created before this time are scheduled for it
 
   [[nodiscard]] bool IsFaultyAt(Duration time) const {
     if (time >= fault_from + fault_period) time -= fault_period;
