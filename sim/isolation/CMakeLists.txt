@@ -20,6 +20,8 @@ set_tests_properties(isolation_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "s
 if(SLUICE_SANITIZE)
   return()
 endif()
+add_test(NAME isolation_workloads COMMAND sluice_workloads)
+set_tests_properties(isolation_workloads PROPERTIES TIMEOUT 600 LABELS "simulation")
 foreach(run "ignore-keys;service" "blame-receiver;bad items" "hide-overload;relief" "halve-slots;capacity"
     "replay-as-create;limits and order" "double-bytes;memory" "hide-failures;health" "oversleep;progress")
   list(POP_FRONT run rule property)

@@ -290,5 +290,24 @@ TEST(Lines, BeyondTheLimitOfLinesKeysTakeTheirOwnTurns) {
   EXPECT_EQ(Serve(h, absl::Seconds(21), {.http_status = 200}).size(), 10'100u);
 }
 
+TEST(Lines, AFloodEvictsRegularCustomersLastAndWithinTheBoundOfTheCache) {
+  for (const int customers : {10, 300}) {
+    MachineHarness h({.flow_cache_bytes = kSmallCacheBytes});
+    h.DisableLedgerChecks();
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    for (int n = 0; n < 2 * customers; ++n) {
+      AddKeys(h, "host", 1, n / 2);
+      Serve(h, absl::Milliseconds(10), {.http_status = 200});
+    }
+    AddKeys(h, "host", 3000, 1000);
+    h.Settle();
+    const std::string early = AddKeys(h, "host", 1, 1);
+    const std::string late = AddKeys(h, "host", 1, customers - 1);
+    Serve(h, absl::Milliseconds(100), {.http_status = 200});
+    EXPECT_FALSE(h.GetTask("q", late).ok());
+    EXPECT_EQ(h.GetTask("q", early).ok(), customers == 300) << "the cache holds about 70 flows";
+  }
+}
+
 }  // namespace
 }  // namespace sluice::core::lines_test

@@ -127,7 +127,7 @@ void UnblockQueues(MachineState& state, Capacity::Openings before) {
 }
 
 void EvictFlows(MachineState& state) {
-  while (Flow* flow = state.flow_cache.FlowToEvict(state.limits.flow_cache_bytes)) {
+  while (Flow* flow = state.flow_cache.FlowToEvict(state.limits.flow_cache_bytes, state.now)) {
     QueueChange(state, *state.catalogue.Find(flow->queue))->flows.Evict(state, *flow);
   }
 }

@@ -209,8 +209,8 @@ bool DetectsOverload(Throttle& throttle, const AttemptOutcome& outcome, bool is_
          (!is_app_engine && throttle.SampleAndDetectFailure(IsSuccess(outcome), now));
 }
 
-/// `key` is the record of the attempt's key, which already includes the outcome.
-void UpdateThrottleOfHost(Destination& host, const Responsiveness& key,
+/// Requires: the record of the attempt's key includes the outcome, but its throttle does not yet.
+void UpdateThrottleOfHost(Destination& host, const OpenAttempt& attempt,
                           const AttemptOutcome& outcome, bool is_app_engine, double queue_rate,
                           Time now) {
   if (!IsSuccess(outcome)) {
@@ -218,9 +218,16 @@ void UpdateThrottleOfHost(Destination& host, const Responsiveness& key,
     const bool is_error =
         outcome.kind != AttemptOutcome::Kind::kResponse || outcome.http_status >= 500;
     if (!IsOverloaded(outcome, is_app_engine) && (!is_error || is_app_engine)) return;
-    // A key that fails again while its host works has a problem of its own.
-    if (key.failures_in_row() > 1 && host.probes.HasRecentSuccess(now)) return;
+    // A key that fails again while its host works has a problem of its own, unless the host
+    // has a rate limit and accepts no new keys either.
+    const bool is_due_to_load = IsOverloaded(outcome, is_app_engine) && host.is_rate_limited() &&
+                                host.accepted_at + kHalvingInterval <= now;
+    if (attempt.flow->attempts.failures_in_row() > 1 && host.probes.HasRecentSuccess(now) &&
+        !is_due_to_load)
+      return;
     host.failed_at = now;
+  } else if (attempt.admission.is_probe_of_key) {
+    host.CountFirstSuccess(/*was_refused=*/attempt.flow->throttle.is_slow(), now);
   }
   if (DetectsOverload(host.throttle, outcome, is_app_engine, /*is_requested=*/false, now)) {
     host.throttle.Overloaded(queue_rate, absl::ZeroDuration(), now);
@@ -245,7 +252,7 @@ void UpdateThrottle(const MachineState& state, QueueRuntime& queue, const OpenAt
   Destination* const host = is_by_key ? attempt.admission.destination.get() : nullptr;
   if (host != nullptr) {
     host->ExpireThrottle(queue.turns.backoff_generation, now);
-    UpdateThrottleOfHost(*host, attempt.flow->attempts, outcome, is_app_engine, queue_rate, now);
+    UpdateThrottleOfHost(*host, attempt, outcome, is_app_engine, queue_rate, now);
   }
   if (is_by_key && is_success && attempt.is_forced) {
     throttle = {};
@@ -271,6 +278,8 @@ void CountEnd(QueueRuntime& queue, const OpenAttempt& attempt, RequestEnd end, T
   queue.capacity.Release(attempt.admission.reserve_class, attempt.request.bytes);
   queue.attempts.Ended(attempt.request, end, now);
   if (attempt.resets == attempt.flow->resets) {
+    if (end == RequestEnd::kSuccess)
+      attempt.flow->is_regular = attempt.flow->attempts.HasRecentSuccess(now);
     attempt.flow->attempts.Ended(attempt.request, end, now);
   } else {
     attempt.flow->attempts.EndedAfterReset(attempt.request);

@@ -65,11 +65,12 @@ void PrefetchTasks(MachineState& state, QueueRuntime& queue, const Flow& flow, T
   }
   for (const QueueTurns::ClassTurns& priority : queue.turns.classes) {
     std::size_t left = rows_max;  // bounds the search among lines whose flows are on disk
-    for (const auto& [turn, owner] : priority.ready_queue) {
+    for (const auto& [turn, line] : priority.ready_lines) {
       if (left-- == 0 || turn.due_time() > now + kPrefetchAhead) break;
-      if (owner.line == nullptr) add(owner.flow);
-      if (owner.line != nullptr && owner.line != flow.line)
-        add(NextInLine(*owner.line).value_or(nullptr));
+      if (line != flow.line) add(NextInLine(*line).value_or(nullptr));
+    }
+    for (const auto& [turn, other] : priority.ready_queue) {
+      if (turn.due_time() > now + kPrefetchAhead || !add(other)) break;
     }
   }
   LoadTasks load{.queue = queue.incarnation()};

@@ -50,16 +50,17 @@ void ChargeForJoin(QueueRuntime& queue, const Flow& flow) {
   const double rate = queue.queue.config.rate.max_dispatches_per_second;
   if (++joins < std::max(kJoinsPerAttemptMin, kJoinsPerSecond / rate)) return;
   joins = 0;
-  queue.turns.Charge(priority);
+  queue.turns.Charge(flow);
 }
 
 /// Moves a flow that was refused a probe, or its line, to a class that is skipped for that reason.
 void WaitForProbe(QueueTurns& turns, Flow& flow, const Capacities& capacities, Time now) {
-  ReadyQueue& skipped = turns.ready_queue(capacities.AllowProbe()        ? PriorityClass::kCrowded
-                                          : flow.attempts.IsFailing(now) ? PriorityClass::kFailing
-                                                                         : PriorityClass::kUntried);
-  if (flow.line != nullptr) return QueueTurns::Set(*flow.line, *flow.line->turn, skipped);
-  QueueTurns::Set(flow, *flow.turn, skipped);
+  const PriorityClass skipped = capacities.AllowProbe()        ? PriorityClass::kCrowded
+                                : flow.attempts.IsFailing(now) ? PriorityClass::kFailing
+                                                               : PriorityClass::kUntried;
+  if (flow.line != nullptr)
+    return QueueTurns::Set(*flow.line, *flow.line->turn, turns.ready_lines(skipped));
+  QueueTurns::Set(flow, *flow.turn, turns.ready_queue(skipped));
 }
 
 /// A key without a record of its own is judged by its destination.

@@ -12,6 +12,12 @@ constexpr double kDestinationRateMin = 1;
 // the queue's rate until it has failed for kWorkingSpan without any success.
 constexpr double kWorkingShareMin = 0.05;
 constexpr Duration kWorkingSpan = absl::Seconds(10);
+// A success after a refusal raises a host's score, and any other success lowers it by one. The
+// threshold is out of reach for a host that refuses 5 % of its requests at random. The maximum
+// carries a host through the seconds without refusals that follow each halving of its rate.
+constexpr int kScoreAfterRefusal = 8;
+constexpr int kRateLimitedScore = 40;
+constexpr int kRateLimitScoreMax = 300;
 
 }  // namespace
 
@@ -23,6 +29,14 @@ void Destination::ExpireThrottle(std::uint64_t generation, Time now) {
 bool Destination::works() const {
   return failed_at < probes.last_success().value_or(absl::InfinitePast()) + kWorkingSpan;
 }
+
+void Destination::CountFirstSuccess(bool was_refused, Time now) {
+  if (!was_refused) accepted_at = now;
+  rate_limit_score =
+      std::clamp(rate_limit_score + (was_refused ? kScoreAfterRefusal : -1), 0, kRateLimitScoreMax);
+}
+
+bool Destination::is_rate_limited() const { return rate_limit_score >= kRateLimitedScore; }
 
 double Destination::ThrottledRate(double queue_rate) const {
   const double working_rate = works() ? queue_rate * kWorkingShareMin : 0;

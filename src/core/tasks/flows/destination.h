@@ -30,6 +30,9 @@ struct Destination {
   Throttle throttle;
   Time failed_at = absl::InfinitePast();  // the last failure that the throttle has counted
   Time sent_at = absl::InfinitePast();    // the last attempt that was subject to the throttle
+  /// The last first success of a key that the host had not refused.
+  Time accepted_at = absl::InfinitePast();
+  int rate_limit_score = 0;  // see is_rate_limited
   /// The last value of QueueTurns::backoff_generation that the destination has seen.
   std::uint64_t backoff_generation = 0;
   /// The last time at which a throttled key of this host had its rate raised by the full 5% (see
@@ -46,6 +49,12 @@ struct Destination {
   void ExpireThrottle(std::uint64_t generation, Time now);
   /// Returns false once the host has failed for ten seconds without any success.
   [[nodiscard]] bool works() const;
+  /// Counts the success of a key that had no recent success. `was_refused` says whether the key had
+  /// got a 429 or 503 before.
+  void CountFirstSuccess(bool was_refused, Time now);
+  /// Returns whether the host refuses requests because of its load, and not because of their keys.
+  /// The sign is that more than about a ninth of its first successes follow a refusal.
+  [[nodiscard]] bool is_rate_limited() const;
   [[nodiscard]] double ThrottledRate(double queue_rate) const;
   /// Returns when the throttle allows the next attempt. It is never before the previous attempt.
   [[nodiscard]] Time NextSendTime(double queue_rate) const;

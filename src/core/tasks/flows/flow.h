@@ -38,12 +38,10 @@ namespace sluice::core {
 struct Flow;
 struct HostLine;
 
-/// Whose turn an entry of a ready queue is. Exactly one of the two is set.
-struct TurnOwner {
-  Flow* flow = nullptr;
-  HostLine* line = nullptr;
-};
-using ReadyQueue = absl::btree_map<TurnPlace, TurnOwner>;
+template <typename Owner>
+using ReadyQueueOf = absl::btree_map<TurnPlace, Owner*>;
+using ReadyQueue = ReadyQueueOf<Flow>;
+using ReadyLines = ReadyQueueOf<HostLine>;
 
 struct Flow {
   Flow(Incarnation of_queue, Window empty_window)
@@ -94,6 +92,10 @@ struct Flow {
   /// The size that the cache counts for the flow. It is zero while an open attempt or load keeps
   /// the flow from being evicted.
   std::size_t cached_bytes = 0;
+  /// Whether the key's last two successes were less than a minute apart, and whether the cache
+  /// therefore holds the flow in its protected segment.
+  bool is_regular = false;
+  bool is_protected = false;
 
   [[nodiscard]] const KeySettings& settings() const {
     static const KeySettings kNone;
@@ -134,7 +136,7 @@ struct HostLine {
   std::uint32_t turns_used = 0;
 
   std::optional<TurnPlace> turn;
-  ReadyQueue* ready_queue = nullptr;
+  ReadyLines* ready_queue = nullptr;
 
   [[nodiscard]] bool may_have_stored() const { return !stored.empty() || stored.bound(); }
   [[nodiscard]] bool empty() const { return flows.empty() && !may_have_stored(); }
@@ -185,6 +187,9 @@ struct QueueTurns {
 
   struct ClassTurns {
     ReadyQueue ready_queue;
+    ReadyLines ready_lines;
+    /// Whether a flow has had the last turn of this class, so that a line that is due goes next.
+    bool is_turn_of_line = false;
     /// The virtual time at which the next attempt of this class starts (its start tag). Each
     /// attempt advances it by the cost of the class, and among the classes with a due flow, the
     /// lowest value goes first.
@@ -213,23 +218,26 @@ struct QueueTurns {
   ReadyQueue& ready_queue(PriorityClass priority) {
     return classes[static_cast<std::size_t>(priority)].ready_queue;
   }
-  [[nodiscard]] const ReadyQueue& ready_queue(PriorityClass priority) const {
-    return classes[static_cast<std::size_t>(priority)].ready_queue;
+  ReadyLines& ready_lines(PriorityClass priority) {
+    return classes[static_cast<std::size_t>(priority)].ready_lines;
   }
   /// Returns the class in which the flow or its line has a turn, if it has one.
   [[nodiscard]] std::optional<PriorityClass> ClassOf(const Flow& flow) const {
-    const ReadyQueue* const own = flow.line != nullptr ? flow.line->ready_queue : flow.ready_queue;
     for (std::size_t priority = 0; priority < kPriorityClassCount; ++priority) {
-      if (own == &classes[priority].ready_queue) return static_cast<PriorityClass>(priority);
+      if (flow.line != nullptr ? flow.line->ready_queue == &classes[priority].ready_lines
+                               : flow.ready_queue == &classes[priority].ready_queue)
+        return static_cast<PriorityClass>(priority);
     }
     return std::nullopt;
   }
 
-  /// Counts an attempt against the share of a class.
-  void Charge(PriorityClass priority) {
-    std::uint64_t& next_start = classes[static_cast<std::size_t>(priority)].next_start;
-    virtual_time = std::max(virtual_time, next_start);
-    next_start = virtual_time + kClassCosts[static_cast<std::size_t>(priority)];
+  /// Counts an attempt against the share of the class in which the flow or its line has a turn.
+  void Charge(const Flow& flow) {
+    const auto priority = static_cast<std::size_t>(*ClassOf(flow));
+    ClassTurns& charged = classes[priority];
+    virtual_time = std::max(virtual_time, charged.next_start);
+    charged.next_start = virtual_time + kClassCosts[priority];
+    charged.is_turn_of_line = flow.line == nullptr;
   }
 
   /// Returns null if there is no such line.
@@ -261,10 +269,10 @@ struct QueueTurns {
   /// Replaces the turn in memory.
   static void Set(Flow& flow, TurnPlace turn, ReadyQueue& ready_queue) {
     flow.is_behind = false;
-    Move(flow, {.flow = &flow}, turn, ready_queue);
+    Move(flow, turn, ready_queue);
   }
-  static void Set(HostLine& line, TurnPlace turn, ReadyQueue& ready_queue) {
-    Move(line, {.line = &line}, turn, ready_queue);
+  static void Set(HostLine& line, TurnPlace turn, ReadyLines& ready_lines) {
+    Move(line, turn, ready_lines);
   }
 
   /// Postpones (defers) the turn of a flow that is in no line. The new turns are spaced out at the
@@ -280,12 +288,12 @@ struct QueueTurns {
 
  private:
   template <typename Owner>
-  static void Move(Owner& owner, TurnOwner entry, TurnPlace turn, ReadyQueue& ready_queue) {
+  static void Move(Owner& owner, TurnPlace turn, ReadyQueueOf<Owner>& ready_queue) {
     if (turn == owner.turn && &ready_queue == owner.ready_queue) return;
     Remove(owner);
     owner.turn = turn;
     owner.ready_queue = &ready_queue;
-    const bool is_new = ready_queue.emplace(turn, entry).second;
+    const bool is_new = ready_queue.emplace(turn, &owner).second;
     SLUICE_CHECK(is_new, "two turns have the same place");
   }
 };

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/flows/flow_cache.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace sluice::core {
@@ -22,37 +21,53 @@ std::size_t BytesOfKeyRecord(const KeyRecord* record) {
 }  // namespace
 
 Flow& FlowCache::Add(Flow flow) {
-  Flow& added = pinned_.emplace_front(std::move(flow));
-  added.position = pinned_.begin();
+  Flow& added = pinned_.flows.emplace_front(std::move(flow));
+  added.position = pinned_.flows.begin();
   Touch(added);
   return added;
 }
 
 void FlowCache::Remove(const Flow& flow) {
-  evictable_bytes_ -= flow.cached_bytes;
-  (flow.cached_bytes == 0 ? pinned_ : evictable_).erase(flow.position);
+  Segment& segment = SegmentOf(flow);
+  segment.bytes -= flow.cached_bytes;
+  segment.flows.erase(flow.position);
 }
 
 void FlowCache::Touch(Flow& flow) {
-  std::list<Flow>& from = flow.cached_bytes == 0 ? pinned_ : evictable_;
-  const bool is_pinned = MustBePinned(flow);
-  std::list<Flow>& to = is_pinned ? pinned_ : evictable_;
-  to.splice(to.begin(), from, flow.position);
-  evictable_bytes_ -= flow.cached_bytes;
-  flow.cached_bytes = is_pinned ? 0
-                                : sizeof(Flow) + kFlowOverheadBytes + flow.record.key.size() +
-                                      BytesOfKeyRecord(flow.key_record.get()) +
-                                      2 * sizeof(ScheduleKey) * flow.window.rows_max();
-  evictable_bytes_ += flow.cached_bytes;
+  Segment& from = SegmentOf(flow);
+  from.bytes -= flow.cached_bytes;
+  flow.is_protected = flow.is_regular;
+  flow.cached_bytes = MustBePinned(flow)
+                          ? 0
+                          : sizeof(Flow) + kFlowOverheadBytes + flow.record.key.size() +
+                                BytesOfKeyRecord(flow.key_record.get()) +
+                                2 * sizeof(ScheduleKey) * flow.window.rows_max();
+  Segment& to = SegmentOf(flow);
+  to.flows.splice(to.flows.begin(), from.flows, flow.position);
+  to.bytes += flow.cached_bytes;
+}
+
+Flow* FlowCache::FlowToEvict(std::size_t bytes_max, Time now) {
+  if (ordinary_.bytes + protected_.bytes <= bytes_max) return nullptr;
+  while (!protected_.flows.empty()) {
+    Flow& oldest = protected_.flows.back();
+    if (protected_.bytes <= bytes_max / 4 * 3 && oldest.attempts.HasRecentSuccess(now)) break;
+    oldest.is_regular = false;
+    Touch(oldest);
+  }
+  return &ordinary_.flows.back();
 }
 
 void FlowCache::Verify(Invariants& all) const {
-  all.Require(
-      std::ranges::all_of(pinned_, MustBePinned) && std::ranges::none_of(evictable_, MustBePinned),
-      "a flow is pinned while it has an open attempt or load");
-  std::size_t bytes = 0;
-  for (const Flow& flow : evictable_) bytes += flow.cached_bytes;
-  all.Require(bytes == evictable_bytes_, "the size of the flow cache is counted");
+  for (const Segment* segment : {&pinned_, &ordinary_, &protected_}) {
+    std::size_t bytes = 0;
+    for (const Flow& flow : segment->flows) {
+      all.Require(MustBePinned(flow) == (segment == &pinned_),
+                  "a flow is pinned while it has an open attempt or load");
+      bytes += flow.cached_bytes;
+    }
+    all.Require(bytes == segment->bytes, "the size of the flow cache is counted");
+  }
 }
 
 }  // namespace sluice::core

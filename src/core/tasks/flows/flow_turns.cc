@@ -40,21 +40,32 @@ bool StaysInLine(const Flow& flow, Time due, Time now) {
 }
 
 /// Returns nothing if the class has no turn, or waits for a load.
-std::optional<NextTurn> FirstTurnOf(const QueueTurns& turns, PriorityClass priority) {
-  const ReadyQueue& ready = turns.ready_queue(priority);
-  const TurnPlace* const first = ready.empty() ? nullptr : &ready.begin()->first;
+std::optional<NextTurn> FirstTurnOf(const QueueTurns& turns, PriorityClass priority, Time now) {
+  const QueueTurns::ClassTurns& of_class = turns.classes[static_cast<std::size_t>(priority)];
+  const TurnPlace* first = nullptr;
+  NextTurn next;
+  if (!of_class.ready_queue.empty()) {
+    const auto& [place, flow] = *of_class.ready_queue.begin();
+    first = &place;
+    next = {.time = place.due_time(), .flow = flow};
+  }
+  if (!of_class.ready_lines.empty()) {
+    const auto& [place, line] = *of_class.ready_lines.begin();
+    if (first == nullptr || place < *first) first = &place;
+    // A line stands for many keys, so one turn in each round of the flows could starve them.
+    if (first == &place || (of_class.is_turn_of_line && place.due_time() <= now))
+      next = {.time = place.due_time(), .line = line};
+  }
   const Source source =
       priority == PriorityClass::kUntried ? SourceOfFirst(first, turns.stored) : Source::kMemory;
-  NextTurn next;
   if (source == Source::kWindow) {
-    next.time = TurnPlace::FromStored(turns.stored.front()).due_time();
-  } else if (source == Source::kMemory && first != nullptr) {
-    const TurnOwner& owner = ready.begin()->second;
-    const std::optional<Flow*> flow = owner.line != nullptr ? NextInLine(*owner.line) : owner.flow;
-    if (!flow) return std::nullopt;
-    next = {first->due_time(), *flow, owner.line};
-  } else {
+    next = {.time = TurnPlace::FromStored(turns.stored.front()).due_time()};
+  } else if (source == Source::kUnknown || first == nullptr) {
     return std::nullopt;
+  } else if (next.line != nullptr) {
+    const std::optional<Flow*> flow = NextInLine(*next.line);
+    if (!flow) return std::nullopt;
+    next.flow = *flow;
   }
   const bool is_loading = next.flow == nullptr
                               ? turns.is_loading_records
@@ -133,7 +144,7 @@ void UpdateFlow(MachineState& state, QueueRuntime& queue, Flow& flow) {
 }
 
 void UseTurn(QueueRuntime& queue, Flow& flow, Time due, Time now) {
-  queue.turns.Charge(*queue.turns.ClassOf(flow));
+  queue.turns.Charge(flow);
   if (flow.line != nullptr) UseTurnOfLine(flow, due);
   QueueTurns::Remove(flow);
   std::optional<TokenBucket> bucket = BucketOf(queue, flow, now);
@@ -177,7 +188,8 @@ NextTurn FindNextTurn(const MachineState& state, const QueueRuntime& queue) {
   NextTurn next;
   std::pair best(absl::InfiniteFuture(), std::numeric_limits<std::uint64_t>::max());
   for (std::size_t index = 0; index < kPriorityClassCount; ++index) {
-    const std::optional<NextTurn> first = FirstTurnOf(turns, static_cast<PriorityClass>(index));
+    const std::optional<NextTurn> first =
+        FirstTurnOf(turns, static_cast<PriorityClass>(index), state.now);
     if (!first) continue;
     const std::pair rank(std::max(first->time, state.now),
                          std::max(turns.classes[index].next_start, turns.virtual_time));

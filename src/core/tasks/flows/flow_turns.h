@@ -9,7 +9,8 @@
 // backoff. Within a priority class, the earliest turn goes first. A flow gets a new turn after each
 // attempt, so the flows of a class are served round robin. The classes share the queue's rate by
 // start-time fair queueing, so a class with little traffic does not wait behind a busy one. Flows
-// without a recent success share one turn for each host (host_line.h).
+// without a recent success share one turn for each host (host_line.h), and these
+// lines together get at least every second turn of their class.
 //
 // Threading: one thread.
 

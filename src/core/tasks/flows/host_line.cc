@@ -40,7 +40,7 @@ void UpdateLine(MachineState& state, QueueRuntime& queue, HostLine& line) {
     line.host->ExpireThrottle(queue.turns.backoff_generation, now);
     const Time due = line.host->NextSendTime(queue.queue.config.rate.max_dispatches_per_second);
     QueueTurns::Set(line, queue.TurnAt(line.turn, due, now),
-                    queue.turns.ready_queue(ClassOfLine(queue, line, now)));
+                    queue.turns.ready_lines(ClassOfLine(queue, line, now)));
   }
   PrefetchLine(state, queue, line);
 }
@@ -72,8 +72,18 @@ HostLine& AddLine(MachineState& state, QueueRuntime& queue, const TurnPlace& fir
           .first->second;
   // The line inherits the place of its first flow, unless the host has had an attempt since.
   QueueTurns::Set(line, TurnPlace::At(std::max(time, host->sent_at), first.ticket()),
-                  turns.ready_queue(PriorityClass::kUntried));
+                  turns.ready_lines(PriorityClass::kUntried));
   return line;
+}
+
+/// Returns the failed flow that has waited longest. Requires: the line has one.
+Flow* OldestFailed(const HostLine& line) {
+  const auto& flows = line.flows;
+  auto oldest = flows.lower_bound({1, 0});
+  for (auto at = oldest; at != flows.end(); at = flows.lower_bound({at->first.first + 1, 0})) {
+    if (at->first.second < oldest->first.second) oldest = at;
+  }
+  return oldest->second;
 }
 
 }  // namespace
@@ -139,13 +149,16 @@ std::optional<Flow*> NextInLine(const HostLine& line) {
     return std::prev(flows.lower_bound({failures + 1, 0}))->second;
   };
   const bool is_turn_of_failed = line.turns_used % kTurnsPerFailedKey == kTurnsPerFailedKey - 1;
-  if (line.has_failed() && (is_turn_of_failed || !line.has_untried()))
-    return newest_of(flows.lower_bound({1, 0})->first.first);
-  Flow* const oldest = line.has_untried_in_memory() ? flows.begin()->second : nullptr;
-  // While nothing works, the line also tries its other end, in case the newest keys are the bad
-  // ones.
   const Destination& host = *line.host;
-  if (oldest != nullptr && host.throttle.is_slow() && (host.works() || line.turns_used % 2 == 0))
+  if (line.has_failed() && (is_turn_of_failed || !line.has_untried()))
+    return host.is_rate_limited() ? OldestFailed(line)
+                                  : newest_of(flows.lower_bound({1, 0})->first.first);
+  Flow* const oldest = line.has_untried_in_memory() ? flows.begin()->second : nullptr;
+  // The older keys of a throttled host may be the ones that fail. But if nothing works, or the host
+  // refuses only because of load, they are as good as the newest, so the line serves both ends.
+  const bool serves_both_ends = host.is_rate_limited() || !host.works();
+  if (oldest != nullptr && host.throttle.is_slow() &&
+      (!serves_both_ends || line.turns_used % 2 == 0))
     return newest_of(0);
   const Source source = SourceOfFirst(oldest == nullptr ? nullptr : &*oldest->turn, line.stored);
   if (source == Source::kUnknown && line.stored.is_loading()) return std::nullopt;

@@ -3,8 +3,8 @@
 
 // Keeps the line of a host (HostLine in flow.h). A key without a recent success has not shown that
 // it works, so its host stands for it: the key waits in the host's line, and the whole line takes
-// one turn, as a key does. A host with a million new keys thus gets the share of one key, and holds
-// up no other host.
+// one turn. A host with a million new keys thus leaves the other keys and hosts at least half of
+// the rate.
 //
 // A flow is in a line only while it has a due task that its own limits allow. A line has a turn as
 // long as it has flows, and only the host's throttle puts that turn into the future. So a flow in a

@@ -34,7 +34,7 @@ void VerifyFlow(const MachineState& state, const QueueRuntime& queue, const Flow
     all.Require(entry != flow.line->flows.end() && entry->second == &flow, "a flow is in its line");
   } else if (flow.turn) {
     const auto turn = flow.ready_queue->find(*flow.turn);
-    all.Require(turn != flow.ready_queue->end() && turn->second.flow == &flow,
+    all.Require(turn != flow.ready_queue->end() && turn->second == &flow,
                 "a flow's turn is in its queue");
   }
   // A flow that was loaded again may know less about its next task than its stored turn does. A
@@ -78,7 +78,7 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
               "the counters of a queue match its flows");
   std::size_t queued_turns = 0;
   for (const QueueTurns::ClassTurns& priority : queue.turns.classes)
-    queued_turns += priority.ready_queue.size();
+    queued_turns += priority.ready_queue.size() + priority.ready_lines.size();
   for (const auto& [number, line] : queue.turns.lines) {
     all.Require(!line.empty() && line.host->line_number == number, "a line has flows and a host");
     all.Require(line.turn && line.turn->due_time() <= state.now + absl::Seconds(1),
