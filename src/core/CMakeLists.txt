@@ -128,7 +128,7 @@ sluice_test(core_test
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
     messages/machine_topics_test.cc messages/push_window_test.cc messages/redrive_test.cc messages/schema_test.cc
-    messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
+    messages/push_pace_test.cc messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
     tasks/machine_activity_test.cc tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
     tasks/machine_dead_letters_test.cc tasks/machine_dispatch_test.cc tasks/machine_expiry_test.cc
     tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_keys_test.cc

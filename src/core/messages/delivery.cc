@@ -140,8 +140,8 @@ void Reschedule(MessageState& s, SubscriptionState& sub) {
   Time next = sub.machine->NextDeadline(s.now);
   for (const Receiver* receiver : sub.receivers)
     next = std::min(next, ReceiverEndTime(sub, *receiver));
-  if (sub.resource.config.push && sub.window.paused_until() > s.now) {
-    next = std::min(next, sub.window.paused_until());
+  for (const Time end : {sub.window.paused_until(), sub.window.retries_paused_until()}) {
+    if (sub.resource.config.push && end > s.now) next = std::min(next, end);
   }
   if (next == sub.next_timer) return;
   if (sub.next_timer != absl::InfiniteFuture()) {

@@ -82,6 +82,8 @@ MessageWait ReceiverWait(const MessageState& s, const SubscriptionState& sub) {
       return {MessageReason::kPushPaused, sub.window.paused_until()};
     if (sub.is_waiting_to_push || sub.pushes.open() >= sub.window.Allowed(s.now))
       return {MessageReason::kPushBusy};
+    if (sub.window.retries_paused_until() > s.now)
+      return {MessageReason::kPushPaused, sub.window.retries_paused_until()};
   } else {
     if (sub.receivers.empty()) return {MessageReason::kNoReceiver};
     const bool has_credit =

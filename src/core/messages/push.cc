@@ -95,7 +95,7 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
   const bool has_few_failures = sub.pushes.has_few_failures();
   if (!has_few_failures) {
     sub.window.OnFailure(now, !has_policy, push.request.start_time, MayBeBadMessage(outcome),
-                         !sub.pushes.keeps_failing());
+                         !sub.pushes.keeps_failing(), /*is_first_attempt=*/push.attempt == 1);
   }
   Duration delay;
   if (!has_policy && (has_few_failures || (MayBeBadMessage(outcome) && push.attempt > 1)))
@@ -119,8 +119,9 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
     sub.filling = &endpoint;
     sub.filled_bytes = 0;
     sub.fill_bytes_max = s.limits.pull_bytes_max;
-    const std::vector<Delivery> deliveries =
-        sub.machine->Pull(1, timeout + kPushLeaseMargin, s.next_receiver++, s.now);
+    const std::vector<Delivery> deliveries = sub.machine->Pull(
+        1, timeout + kPushLeaseMargin, s.next_receiver++, s.now, /*owner=*/0,
+        SubscriptionMachine::kAllKeys, /*skips_retries=*/s.now < sub.window.retries_paused_until());
     sub.filling = nullptr;
     if (deliveries.empty()) return;
     const LeaseToken token = deliveries.front().token;

@@ -21,7 +21,8 @@ void PushWindow::OnUse(Time now, int open) {
 
 void PushWindow::OnSuccess(const PushSuccess& push) {
   pause_ = absl::ZeroDuration();
-  paused_until_ = absl::InfinitePast();
+  owed_pauses_ = 0;
+  paused_until_ = retries_paused_until_ = absl::InfinitePast();
   if (push.open_at_start <= options_.first) {
     const bool is_first = unloaded_latency_ == absl::ZeroDuration();
     unloaded_latency_ += (push.latency - unloaded_latency_) / (is_first ? 1 : 4);
@@ -36,15 +37,35 @@ void PushWindow::OnSuccess(const PushSuccess& push) {
 }
 
 void PushWindow::OnFailure(Time now, bool pauses, Time started_at, bool may_be_bad_message,
-                           bool is_mostly_healthy) {
+                           bool is_mostly_healthy, bool is_first_attempt) {
   // Failures of requests that were open together count as one.
   if (now < paused_until_ || started_at < halved_at_) return;
   halved_at_ = now;
   size_ = std::max(is_mostly_healthy ? std::min(2.0, size_) : 1.0, size_ / 2);
   if (!pauses) return;
-  pause_ = std::clamp(pause_ * (may_be_bad_message ? kSlowPauseGrowth : 2), options_.pause_min,
-                      options_.pause_max);
-  paused_until_ = FloorToMicros(now + pause_);
+  const auto next_pause = [&] {
+    pause_ = std::clamp(pause_ * (may_be_bad_message ? kSlowPauseGrowth : 2), options_.pause_min,
+                        options_.pause_max);
+    return pause_;
+  };
+  if (!may_be_bad_message || pause_ <= options_.first_attempt_pause_max) {
+    paused_until_ = retries_paused_until_ = FloorToMicros(now + next_pause());
+    return;
+  }
+  // First attempts go ahead, but retries keep the pace that they would have if both took turns.
+  // More retries would use up attempts, and fewer would starve messages that succeed only later.
+  paused_until_ = FloorToMicros(now + options_.first_attempt_pause_max);
+  if (is_first_attempt) {
+    ++owed_pauses_;
+    retries_paused_until_ = std::max(retries_paused_until_, paused_until_);
+    return;
+  }
+  Duration pause = next_pause();
+  if (owed_pauses_ > 0) {
+    --owed_pauses_;
+    pause += next_pause();
+  }
+  retries_paused_until_ = FloorToMicros(now + pause);
 }
 
 }  // namespace sluice::core

@@ -6,7 +6,9 @@
 // The window starts small and grows by one with each success, so it doubles in each round trip.
 // While the endpoint is failing, the window is halved once per round trip. If the subscription has
 // no retry policy, consecutive failures also pause the endpoint: first for 100 ms, and then twice
-// as long each time, up to 60 s.
+// as long each time, up to 60 s. If the handler itself refuses the messages, they may simply be
+// bad. The pause then holds back first attempts only briefly, so that good messages get past the
+// bad ones. Retries wait for the whole pause, so an outage uses up no more of their attempts.
 //
 // The window grows only while requests fill about half of it or more, and shrinks otherwise. A
 // window that is mostly empty says nothing about the load that the endpoint's handler can take.
@@ -19,6 +21,7 @@
 
 #include <algorithm>
 
+#include <cstdint>
 #include "sluice/time.h"
 
 namespace sluice::core {
@@ -28,6 +31,9 @@ struct PushWindowOptions {
   int most = 1000;
   Duration pause_min = absl::Milliseconds(100);
   Duration pause_max = absl::Seconds(60);
+  /// The longest pause of first attempts after a message that may be bad. It gets past 200 such
+  /// messages in five minutes, and sends a broken endpoint less than one request a second.
+  Duration first_attempt_pause_max = absl::Milliseconds(1500);
 };
 
 struct PushSuccess {
@@ -49,6 +55,8 @@ class PushWindow {
   }
   /// Returns the time at which the latest pause ends, or InfinitePast if there is no pause.
   [[nodiscard]] Time paused_until() const { return paused_until_; }
+  /// The same for retries. It is never before paused_until().
+  [[nodiscard]] Time retries_paused_until() const { return retries_paused_until_; }
 
   void OnSuccess(const PushSuccess& push);
   /// Halves the window after a failed request that began at `started_at`. Failures of requests that
@@ -56,11 +64,12 @@ class PushWindow {
   /// If `pauses` is true, the endpoint is also paused. Callers set it if there is no retry policy
   /// to delay the message, or if this server could not send the request.
   /// If `may_be_bad_message` is true, the pause grows only slowly, so that the subscription soon
-  /// gets past a run of bad messages.
-  /// If `is_mostly_healthy` is true, the window does not shrink below two, so that one lost request
-  /// cannot fill it.
+  /// gets past a run of bad messages. If `is_first_attempt` is true as well, the next retry is not
+  /// postponed. If `is_mostly_healthy` is true, the window does not shrink below two, so that one
+  /// lost request cannot fill it.
   void OnFailure(Time now, bool pauses, Time started_at = absl::InfiniteFuture(),
-                 bool may_be_bad_message = false, bool is_mostly_healthy = false);
+                 bool may_be_bad_message = false, bool is_mostly_healthy = false,
+                 bool is_first_attempt = false);
   /// Shrinks the window if it has been unused for a while. Call this before the number of requests
   /// in flight changes, and pass that number as `open`.
   void OnUse(Time now, int open);
@@ -76,6 +85,9 @@ class PushWindow {
   Time halved_at_ = absl::InfinitePast();
   Duration pause_ = absl::ZeroDuration();
   Time paused_until_ = absl::InfinitePast();
+  Time retries_paused_until_ = absl::InfinitePast();
+  /// The number of first attempts whose pause was cut short, and has not been made up for.
+  std::int64_t owed_pauses_ = 0;
 };
 
 }  // namespace sluice::core

@@ -142,9 +142,10 @@ class SubscriptionMachine {
   /// Returns up to `messages_max` messages, each leased until `now + lease`. The messages of an
   /// ordering key all go to one `owner`. If `owner` is zero, the receiver is the owner. The owner
   /// gets at most `keys_max` keys that it does not own already. Messages of further keys wait for
-  /// the next pull.
+  /// the next pull. With `skips_retries`, so do the messages that have failed.
   std::vector<Delivery> Pull(std::size_t messages_max, Duration lease, ReceiverId receiver,
-                             Time now, ReceiverId owner = 0, std::size_t keys_max = kAllKeys);
+                             Time now, ReceiverId owner = 0, std::size_t keys_max = kAllKeys,
+                             bool skips_retries = false);
   /// Returns one outcome for each token, in the order given. The tokens are applied in the order of
   /// their messages, so a request may name messages of one key in any order.
   std::vector<AckOutcome> Acknowledge(std::span<const LeaseToken> tokens, Time now);
@@ -288,6 +289,7 @@ class SubscriptionMachine {
     Time now;
     Time deadline;              // the deadline of the leases that this pull grants
     std::size_t keys_left = 0;  // how many more keys it may get in addition to its own
+    Time ready_by;              // it gets the waiting messages that are ready by this time
   };
   enum class Failure : std::uint8_t { kNack, kExpiry };
 

@@ -16,14 +16,16 @@ constexpr Duration kScanInterval = absl::Milliseconds(100);
 
 std::vector<Delivery> SubscriptionMachine::Pull(std::size_t messages_max, Duration lease,
                                                 ReceiverId receiver, Time now, ReceiverId owner,
-                                                std::size_t keys_max) {
+                                                std::size_t keys_max, bool skips_retries) {
   SLUICE_CHECK(receiver != 0, "a receiver id of zero");
   if (config_.is_one_at_a_time) {
     // Each message takes a key, so the pull need not search for keys that its owner had before.
     messages_max = std::min(messages_max, std::exchange(keys_max, kAllKeys));
   }
   std::vector<Delivery> deliveries;
-  Puller puller{receiver, owner == 0 ? receiver : owner, now, now + lease, keys_max};
+  // Only a failure makes a message wait for a finite time.
+  const Time ready_by = skips_retries ? absl::InfinitePast() : now;
+  Puller puller{receiver, owner == 0 ? receiver : owner, now, now + lease, keys_max, ready_by};
   const MessageSequence before = cursor_;
   // Half of the places are for fresh messages (a single place every other time): a key that always
   // fails would otherwise starve the others.
@@ -44,10 +46,10 @@ std::vector<Delivery> SubscriptionMachine::Pull(std::size_t messages_max, Durati
 bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
                                       std::vector<Delivery>* deliveries) {
   auto at = ready_.begin();
-  while (at != ready_.end() && at->first <= puller.now && deliveries->size() < messages_max) {
+  while (at != ready_.end() && at->first <= puller.ready_by && deliveries->size() < messages_max) {
     const auto place = *at;
     Entry* entry = &*held_.find(place.second);
-    while (entry != nullptr && entry->second.until <= puller.now &&
+    while (entry != nullptr && entry->second.until <= puller.ready_by &&
            deliveries->size() < messages_max && CanDeliver(*entry, puller) &&
            !IsOverKeyLimit(*entry, puller)) {
       const std::optional<std::uint32_t> bytes = source_.Admit(entry->first);
