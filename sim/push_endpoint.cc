@@ -25,6 +25,7 @@ void PushEndpoint::Serve(const core::StartPush& push) {
   ++world.report().counts["pushes"];
   Receiver receiver;
   receiver.owner = fmt::format("push {}", ++requests_);
+  receiver.is_push = true;
   receiver.lease_min = receiver.lease_max = push.timeout;
   context_.checker.Received(*record, {ToReceivedMessage(push.message)}, receiver, world.now());
 

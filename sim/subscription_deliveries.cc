@@ -45,8 +45,11 @@ void SubscriptionRecord::Delivered(const TopicMessage& message, const ReceivedMe
   const bool is_extended = receiver.lease_min > lease_loss_;
   copy.leased_until = is_extended ? now - lease_loss_ + receiver.lease_min : copy.stored_until;
   copy.lease_ended_by = now + receiver.lease_max + kPushSlack;
+  const Time decided_from = now - answer_delay_;
+  copy.is_alone = IsOrdered(copy) && !receiver.is_push && decided_from >= one_at_a_time_from_;
   // A lease from before a suspend is stored with an end that does not include the suspend.
-  copy.is_lease_stored = now - answer_delay_ >= std::max(stores_leases_from_, interrupted_at_);
+  copy.is_lease_stored =
+      (copy.is_alone || decided_from >= stores_leases_from_) && decided_from >= interrupted_at_;
   copy.is_nacked = copy.is_ack_pending = copy.is_acked_early = false;
   copy.pending_acks = 0;
   if (receiver.stream != 0) streams_[receiver.stream].push_back(&copy);

@@ -169,6 +169,7 @@ bool SubscriptionRecord::IsOrdered(const Copy& copy) const {
 // A lease ends early if an earlier message of the same key fails.
 bool SubscriptionRecord::IsSurelyLeased(const Copy& copy, Time now) const {
   if (copy.leased_until <= now || MayBeExpired(copy, now) || is_ending_) return false;
+  if (copy.is_alone) return true;  // no failure of an earlier message can withdraw it
   bool is_sure = !IsOrdered(copy) || copy.crashes == crashes_;
   ForEachBefore(copy, [&](const Copy& before) {
     if (before.deliveries == 0) return;

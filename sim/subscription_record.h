@@ -38,6 +38,7 @@ struct Receiver {
   std::int64_t messages_max = 0;  // outstanding on the stream; zero: unlimited
   std::int64_t bytes_max = 0;
   bool is_cut_off = false;  // what the server sends is lost in transit
+  bool is_push = false;
 };
 
 /// The parts of an acknowledgement id.
@@ -134,10 +135,11 @@ class SubscriptionRecord {
     Time stored_until = absl::InfinitePast();    // at least, without the time of outages
     Time modified_at = absl::InfinitePast();     // time of the last request
     bool is_lease_stored = false;                // the lease survives a crash
-    bool is_lost = false;                        // the client never received it
-    bool is_nacked = false;                      // a nack was acknowledged
-    bool is_ack_pending = false;                 // an acknowledgement or a nack was sent
-    int pending_acks = 0;                        // acknowledgements without a reply
+    bool is_alone = false;   // it was pulled or streamed as the only outstanding message of its key
+    bool is_lost = false;    // the client never received it
+    bool is_nacked = false;  // a nack was acknowledged
+    bool is_ack_pending = false;  // an acknowledgement or a nack was sent
+    int pending_acks = 0;         // acknowledgements without a reply
     bool is_acked_early = false;  // before an earlier message of its key, whose failure revokes it
   };
   /// By ordering key, if the subscription is ordered, then by id.

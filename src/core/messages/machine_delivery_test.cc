@@ -356,5 +356,32 @@ TEST_F(DeadLetterTopic, AreNeverFilteredMessages) {
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 1u);
 }
 
+TEST(OneAtATimeRestart, OnlyThePulledMessagesOfKeysKeepTheirLeases) {
+  MessageMachineHarness h({.is_one_at_a_time = [](std::string_view) { return true; }});
+  h.MakeTopic("top");
+  h.MakeTopic("dead");
+  SubscriptionConfig config{.is_ordered = true};
+  config.dead_letters = {testing::TestTopic("dead"), 5};
+  h.MakeSubscription("pull", "top", config);
+  config.push = PushTarget{.endpoint = "http://endpoint/"};
+  h.MakeSubscription("push", "top", config);
+  h.Publish("top", {{"a1", "a"}, {"a2", "a"}, {"b1", "b"}, {"plain"}});
+  const auto held = h.Pull("pull");
+  ASSERT_THAT(DataOf(held), ElementsAre("a1", "b1", "plain"));
+  h.PublishData("top", {"c1"}, "c");
+  h.pushes().clear();
+
+  h.Restart();
+  const auto unleased = h.Pull("pull");
+  EXPECT_THAT(DataOf(unleased), ElementsAre("plain", "c1"));
+  EXPECT_EQ(h.pushes().size(), 4u);
+  h.Acknowledge("pull", unleased);
+  EXPECT_THAT(h.Acknowledge("pull", {held[0]}), ElementsAre(AckOutcome::kDone));
+  h.RunFor(testing::kLease);
+  const auto later = h.Pull("pull");
+  ASSERT_THAT(DataOf(later), ElementsAre("a2", "b1"));
+  EXPECT_EQ(later[1].attempt, 1) << "a restored lease expires without using an attempt";
+}
+
 }  // namespace
 }  // namespace sluice::core::machine_delivery_test

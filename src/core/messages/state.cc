@@ -32,6 +32,7 @@ DeliveryConfig SubscriptionState::ConfigForDelivery() const {
                         .held_max = state.limits.held_max};
   config.is_one_at_a_time =
       config.is_ordered && state.limits.is_one_at_a_time(resource.config.shown);
+  config.is_pushed = resource.config.push.has_value();
   if (resource.config.dead_letters) {
     config.delivery_attempts_max = resource.config.dead_letters->delivery_attempts_max;
   }

@@ -110,14 +110,8 @@ bool SubscriptionMachine::ModifyDeadline(const LeaseToken& token, Duration exten
 bool SubscriptionMachine::Return(const LeaseToken& token, Time now) {
   Entry* entry = FindLease(token, now);
   if (entry == nullptr) return false;
-  Held& held = entry->second;
-  const bool is_recorded = IsRecorded(*entry);
-  Unlink(*entry);
-  PutWaiting(*entry, absl::InfinitePast());
-  held.generation = 0;
-  held.was_delivered = held.failures > 0;
-  if (is_recorded) RecordProgress(*entry);
-  if (HasKey(held)) WithdrawAfter(token.sequence, held.key, Failure::kNack);
+  entry->second.was_delivered = entry->second.failures > 0;
+  Release(*entry, Failure::kNack);
   return true;
 }
 

@@ -25,6 +25,15 @@ void SubscriptionMachine::Fail(MessageSequence sequence, Failure failure, std::s
   if (HasKey(held)) WithdrawAfter(sequence, held.key, failure);
 }
 
+void SubscriptionMachine::Release(Entry& entry, Failure failure) {
+  Held& held = entry.second;
+  Unlink(entry);
+  PutWaiting(entry, absl::InfinitePast());
+  if (failure == Failure::kNack) held.generation = 0;
+  if (IsRecorded(entry)) RecordProgress(entry);
+  if (HasKey(held)) WithdrawAfter(entry.first, held.key, failure);
+}
+
 bool SubscriptionMachine::Nack(const LeaseToken& token, Duration delay, std::string_view cause,
                                Time now) {
   if (FindLease(token, now) == nullptr) return false;

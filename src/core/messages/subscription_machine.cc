@@ -78,6 +78,9 @@ void SubscriptionMachine::SetConfig(const DeliveryConfig& config) {
       Schedule(key);
     }
   }
+  if (config.records_key_leases() && !before.records_key_leases()) {
+    for (auto& [name, key] : keys_) RecordLeases(key);
+  }
   if (before.is_exactly_once == config.is_exactly_once) return;
   if (before.is_exactly_once) {
     // All leases are recorded, and their records must be kept up to date until they end.
@@ -113,7 +116,14 @@ void SubscriptionMachine::ExtendLeases(Duration pause, Duration grace, Time now)
 void SubscriptionMachine::Advance(Time now) {
   for (int i = 0; i < kLeasesExpiredPerCall; ++i) {
     if (deadlines_.empty() || deadlines_.begin()->first > now) break;
-    Fail(deadlines_.begin()->second, Failure::kExpiry, "the lease expired", now);
+    Entry& entry = *held_.find(deadlines_.begin()->second);
+    // The restart may have lost the delivery or its acknowledgement, which must cost no attempt.
+    const bool is_restored = entry.second.receiver == 0;
+    if (is_restored && config_.is_one_at_a_time && !config_.is_exactly_once) {
+      Release(entry, Failure::kExpiry);
+    } else {
+      Fail(entry.first, Failure::kExpiry, "the lease expired", now);
+    }
   }
   key_releases_.erase(key_releases_.begin(), key_releases_.upper_bound(now));
 }
@@ -294,6 +304,13 @@ void SubscriptionMachine::EraseHeld(const Entry& entry) {
 
 void SubscriptionMachine::RemoveFromFailing(const Entry& entry) {
   if (entry.second.failures > 0) failing_.erase({-entry.second.failures, entry.first});
+}
+
+void SubscriptionMachine::RecordLeases(Key& key) {
+  for (const MessageSequence sequence : key.outstanding) {
+    RecordProgress(*held_.find(sequence));
+    key.recorded_through = sequence;
+  }
 }
 
 void SubscriptionMachine::RecordProgress(const Entry& entry) {

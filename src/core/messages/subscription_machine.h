@@ -24,7 +24,7 @@
 //
 // One at a time: with DeliveryConfig::is_one_at_a_time, a message is delivered only when all
 // earlier messages of its key are done. A client then never holds a message that could overtake a
-// failed one.
+// failed one. Its leases are recorded, because a handler can outlive a restart of the server.
 //
 // The client that gets the messages of an ordering key is its owner. If a client replaces an ended
 // stream, the new stream is a different receiver but the same owner. Messages that were sent on the
@@ -74,6 +74,11 @@ struct DeliveryConfig {
   /// Whether a key's next message waits until the key has no outstanding message. Leases from
   /// before this was set continue. Requires: `is_ordered`.
   bool is_one_at_a_time = false;
+  bool is_pushed = false;
+
+  /// Whether the leases of messages with a key are recorded even without exactly-once delivery. A
+  /// push cannot be acknowledged after a restart, so its key would wait in vain.
+  [[nodiscard]] bool records_key_leases() const { return is_one_at_a_time && !is_pushed; }
 };
 
 /// Finds messages of the topic for the machine.
@@ -345,6 +350,8 @@ class SubscriptionMachine {
   // --- Failures ---
   void Fail(MessageSequence sequence, Failure failure, std::string_view cause, Time now,
             Duration delay_min = {});
+  /// Ends a lease without counting a failure, so that the message is ready again at once.
+  void Release(Entry& entry, Failure failure);
   /// Forwards the message to the dead letter topic if its attempts are exhausted, or leaves it
   /// pending if its payload is on disk. Returns false if the message must be retried instead.
   bool ForwardDeadLetter(MessageSequence sequence, Failure failure, std::string_view cause);
@@ -374,6 +381,8 @@ class SubscriptionMachine {
     return config_.is_exactly_once ||
            (HasKey(entry.second) && entry.first <= entry.second.key->second.recorded_through);
   }
+  /// Records all outstanding messages of the key.
+  void RecordLeases(Key& key);
   /// Records an early acknowledgement, and the leases of the earlier messages of its key.
   void RecordEarlyAck(const Entry& entry);
 

@@ -198,6 +198,7 @@ class History {
   void SwitchOneAtATime() {
     config_.is_one_at_a_time = !config_.is_one_at_a_time;
     harness_.SetConfig(config_);
+    model_.RecordKeyLeases();
     coverage.switched += harness_.machine().leased_count() > 0;
   }
 

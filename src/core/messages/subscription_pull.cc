@@ -189,7 +189,11 @@ Delivery SubscriptionMachine::Lease(Entry& entry, Puller& puller, std::uint32_t 
     if (std::exchange(key.owner, puller.owner) != puller.owner) --puller.keys_left;
     if (held.was_delivered) key.last_redelivered = {entry.first, held.generation};
   }
-  if (config_.is_exactly_once) RecordProgress(entry);
+  if (config_.records_key_leases() && HasKey(held)) {
+    RecordLeases(held.key->second);
+  } else if (config_.is_exactly_once) {
+    RecordProgress(entry);
+  }
   ++stats_.delivered;
   if (std::exchange(held.was_delivered, true)) ++stats_.redelivered;
   return {.token = {entry.first, held.generation}, .attempt = held.failures + 1};

@@ -74,7 +74,15 @@ class SubscriptionModel {
     coverage_.redeliveries += each.failures > 0;
     each = {At::kLeased, each.failures, delivery.token.generation,
             until,       receiver,      config_.is_exactly_once};
+    RecordKeyLeases();
     ForEachAfter(delivery.token.sequence, [](Message& other) { other.late = 0; });
+  }
+
+  void RecordKeyLeases() {
+    if (!config_.is_one_at_a_time) return;
+    for (auto& [sequence, each] : messages_) {
+      if (IsOut(each) && !KeyOf(sequence).empty()) each.is_recorded = true;
+    }
   }
 
   /// Whether the key has a limited window, and outstanding messages.
@@ -203,7 +211,9 @@ class SubscriptionModel {
   }
   void Fail(MessageSequence sequence, bool is_nack, Time now) {
     Message& failed = messages_[sequence];
-    ++failed.failures;
+    const bool is_free =
+        !is_nack && failed.receiver == 0 && config_.is_one_at_a_time && !config_.is_exactly_once;
+    if (!is_free) ++failed.failures;
     failed_keys_.insert(KeyOf(sequence));
     if (config_.delivery_attempts_max && failed.failures >= *config_.delivery_attempts_max) {
       dead_letters.emplace_back(sequence, failed.failures);
@@ -213,7 +223,7 @@ class SubscriptionModel {
     failed.at = At::kAvailable;
     failed.late = is_nack ? 0 : failed.generation;
     failed.until = now;
-    if (config_.retry) {
+    if (config_.retry && !is_free) {
       Duration wait = config_.retry->minimum_backoff;
       for (int i = 1; i < failed.failures; ++i) wait *= 2;
       failed.until += std::min(wait, config_.retry->maximum_backoff);
