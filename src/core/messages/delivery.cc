@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include <limits>
 #include "core/messages/push.h"
 #include "core/messages/receivers.h"
 #include "core/messages/topic_messages.h"
@@ -12,6 +13,15 @@ namespace sluice::core {
 namespace {
 
 constexpr Duration kLoadWaitMax = absl::Seconds(2);
+/// The most messages in one turn of a stream that competes with others. A smaller turn would break
+/// the acknowledged messages into more ranges, each of which needs a record.
+constexpr std::size_t kMessagesPerTurnMax = 48;
+
+/// What a receiver may get in one turn.
+struct Portion {
+  std::size_t messages = std::numeric_limits<std::size_t>::max();
+  std::size_t new_keys = SubscriptionMachine::kAllKeys;
+};
 
 // The response that the messages are added to: a stream gets those of several turns in one
 // response, up to its limits.
@@ -34,17 +44,17 @@ PulledMessages& ResponseFor(MessageState& s, const SubscriptionState& sub, Recei
   return responses.back().messages;
 }
 
-// Delivers ready messages to the receiver, with at most `keys_max` keys that it does not own yet.
-// Returns whether there were any. A pull that got messages ends.
-bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, std::size_t keys_max) {
+// Delivers ready messages to the receiver. Returns whether there were any. A pull that got
+// messages ends.
+bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, Portion portion) {
   const std::int64_t credit = Credit(s, receiver);
   if (credit <= 0) return false;
   sub.filling = &receiver;
   sub.filled_bytes = 0;
   sub.fill_bytes_max = receiver.is_stream ? s.limits.stream_bytes_max : s.limits.pull_bytes_max;
   const std::vector<Delivery> deliveries =
-      sub.machine->Pull(static_cast<std::size_t>(credit), receiver.lease, receiver.id, s.now,
-                        receiver.owner, keys_max);
+      sub.machine->Pull(std::min(static_cast<std::size_t>(credit), portion.messages),
+                        receiver.lease, receiver.id, s.now, receiver.owner, portion.new_keys);
   sub.filling = nullptr;
   if (deliveries.empty()) return false;
 
@@ -68,21 +78,24 @@ bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, std:
   return true;
 }
 
-// Whether several streams with credit compete for ordering keys.
-bool HasCompetingStreams(const MessageState& s, const SubscriptionState& sub) {
-  if (!sub.resource.config.is_ordered || sub.receivers.size() < 2) return false;
+// Limits the turns of streams that compete, because the first one would otherwise take everything.
+// With ordering, each gets one key in its first turn and twice as many in each further round: few
+// keys are spread evenly, and many keys need few rounds.
+Portion FirstPortion(const MessageState& s, const SubscriptionState& sub) {
+  const std::size_t unleased = sub.machine->backlog() - sub.machine->leased_count();
+  if (sub.receivers.size() < 2 || unleased < 2) return {};
   const auto takes_more = [&s](const Receiver* receiver) {
     return receiver->is_stream && Credit(s, *receiver) > 0;
   };
-  return std::ranges::count_if(sub.receivers, takes_more) > 1;
+  const auto streams = static_cast<std::size_t>(std::ranges::count_if(sub.receivers, takes_more));
+  if (streams < 2) return {};
+  if (sub.resource.config.is_ordered) return {.new_keys = 1};
+  return {.messages = std::min((unleased + streams - 1) / streams, kMessagesPerTurnMax)};
 }
 
 // Round robin, until no receiver can take more messages.
 void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
-  // The first stream with credit would otherwise take all keys. So each gets one key in its first
-  // turn and twice as many in each further round: few keys are spread evenly, and many keys need
-  // few rounds.
-  std::size_t keys_max = HasCompetingStreams(s, sub) ? 1 : SubscriptionMachine::kAllKeys;
+  Portion portion = FirstPortion(s, sub);
   std::size_t turns = 0;
   std::size_t idle = 0;
   while (idle < sub.receivers.size() && !sub.load_needed_at) {
@@ -90,11 +103,11 @@ void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
     Receiver& receiver = *sub.receivers[sub.next_receiver];
     const bool is_stream = receiver.is_stream;
     const bool had_credit = Credit(s, receiver) > 0;
-    if (keys_max != SubscriptionMachine::kAllKeys && ++turns > sub.receivers.size()) {
+    if (portion.new_keys < s.limits.stream_messages_max && ++turns > sub.receivers.size()) {
       turns = 1;
-      keys_max *= 2;
+      portion.new_keys *= 2;
     }
-    if (DeliverTo(s, sub, receiver, is_stream ? keys_max : SubscriptionMachine::kAllKeys)) {
+    if (DeliverTo(s, sub, receiver, is_stream ? portion : Portion())) {
       idle = 0;
       if (is_stream) ++sub.next_receiver;  // a pull was removed from the list
       continue;

@@ -354,5 +354,31 @@ TEST(Stream, IsNotifiedOfNewProperties) {
   EXPECT_TRUE(harness.properties()[0].properties.is_exactly_once);
 }
 
+TEST(Burst, IsSharedByIdleStreamsWhetherItIsPublishedOrReplayed) {
+  for (const bool is_ordered : {false, true}) {
+    for (const int count : {3, 30, 300, 2000}) {
+      MessageMachineHarness h;
+      h.MakeTopic("top");
+      SubscriptionConfig config{.is_ordered = is_ordered};
+      config.retains_acked = true;
+      h.MakeSubscription("sub", "top", config);
+      std::vector<ReceiverId> streams(3);
+      for (ReceiverId& each : streams) each = h.OpenStream("sub", {.lease = testing::kLease})->stream;
+      const auto expect_shared = [&] {
+        for (const ReceiverId each : streams) {
+          const auto messages = h.Take(each);
+          EXPECT_GE(5 * std::ssize(messages), count);
+          h.Acknowledge("sub", messages);
+        }
+        EXPECT_EQ(h.Stats("sub").backlog, 0u);
+      };
+      h.Publish("top", testing::Messages(count));
+      expect_shared();
+      ASSERT_TRUE(h.SeekToTime("sub", h.now() - absl::Seconds(1)).ok());
+      expect_shared();
+    }
+  }
+}
+
 }  // namespace
 }  // namespace sluice::core

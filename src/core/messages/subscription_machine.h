@@ -146,8 +146,9 @@ class SubscriptionMachine {
   static constexpr std::size_t kAllKeys = std::numeric_limits<std::size_t>::max();
   /// Returns up to `messages_max` messages, each leased until `now + lease`. The messages of an
   /// ordering key all go to one `owner`. If `owner` is zero, the receiver is the owner. The owner
-  /// gets at most `keys_max` keys that it does not own already. Messages of further keys wait for
-  /// the next pull. With `skips_retries`, so do the messages that have failed.
+  /// gets at most `keys_max` keys that it does not own already, where a message without a key
+  /// counts as one. Messages of further keys wait for the next pull. With `skips_retries`, so do
+  /// the messages that have failed.
   std::vector<Delivery> Pull(std::size_t messages_max, Duration lease, ReceiverId receiver,
                              Time now, ReceiverId owner = 0, std::size_t keys_max = kAllKeys,
                              bool skips_retries = false);
@@ -314,7 +315,7 @@ class SubscriptionMachine {
   /// arrives before the key's outstanding messages. Requires: the receiver belongs to the key's
   /// owner.
   bool FollowsOutstanding(const Key& key, ReceiverId receiver) const;
-  /// Returns whether the message has a key that the puller does not own, while Puller::keys_left
+  /// Returns whether the message has no key that the puller owns, while Puller::keys_left
   /// allows no further key.
   bool IsOverKeyLimit(const Entry& entry, const Puller& puller) const;
   /// Call this when a message must wait because its key is limited after a failure (key_window.h).

@@ -152,8 +152,8 @@ bool SubscriptionMachine::FollowsOutstanding(const Key& key, ReceiverId receiver
 }
 
 bool SubscriptionMachine::IsOverKeyLimit(const Entry& entry, const Puller& puller) const {
-  return puller.keys_left == 0 && HasKey(entry.second) &&
-         entry.second.key->second.owner != puller.owner;
+  return puller.keys_left == 0 &&
+         (!HasKey(entry.second) || entry.second.key->second.owner != puller.owner);
 }
 
 // Limits the rate, as the search for other keys behind a failed one could otherwise bring a long
@@ -188,6 +188,8 @@ Delivery SubscriptionMachine::Lease(Entry& entry, Puller& puller, std::uint32_t 
     if (IsTaken(key)) Unschedule(key);
     if (std::exchange(key.owner, puller.owner) != puller.owner) --puller.keys_left;
     if (held.was_delivered) key.last_redelivered = {entry.first, held.generation};
+  } else {
+    --puller.keys_left;
   }
   if (config_.records_key_leases() && HasKey(held)) {
     RecordLeases(held.key->second);
