@@ -6,6 +6,8 @@ namespace {
 
 // How long to wait for input before checking the clock and completed creates.
 constexpr Duration kReadTimeout = absl::Milliseconds(10);
+// How long a record that blocks later ones waits for its checkpoint while other records arrive.
+constexpr std::chrono::milliseconds kBlockingInterval(100);
 // The number of records between two such checks.
 constexpr std::uint64_t kRecordsPerPoll = 64;
 // A batch is closed early when it reaches this fraction (1/N) of its limits.
@@ -177,7 +179,9 @@ Status Host::MaybeCheckpoint(bool is_idle) {
   // During a commit the batch grows until it is large.
   if (commit_.valid() && !is_large) return {};
   const RecordSource::Unsettled unsettled = parts_.source->unsettled();
-  if (is_large || unsettled == RecordSource::Unsettled::kMany) {
+  const bool is_awaited = unsettled == RecordSource::Unsettled::kBlocking &&
+                          (is_idle || parts_.now() - interval_began_ >= kBlockingInterval);
+  if (is_large || is_awaited || unsettled == RecordSource::Unsettled::kMany) {
     ++stats_.early_checkpoints;
     return Checkpoint(false);
   }

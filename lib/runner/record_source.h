@@ -76,8 +76,9 @@ struct Record {
 class RecordSource {
  public:
   enum class Outcome : unsigned char { kRecord, kNotYet, kEnd };
-  /// The number of unsettled records, relative to the limit of the source.
-  enum class Unsettled : unsigned char { kNone, kSome, kMany };
+  /// The number of unsettled records, relative to the limit of the source. kBlocking means
+  /// that there are some, and that later records may have to wait until these are settled.
+  enum class Unsettled : unsigned char { kNone, kSome, kBlocking, kMany };
 
   virtual ~RecordSource() = default;
 

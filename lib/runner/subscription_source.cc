@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/google_host.h"
+#include "base/ordering_label.h"
 
 namespace sluice::runner {
 namespace {
@@ -48,6 +49,15 @@ std::shared_ptr<const MessageMetadata> MetadataOf(PubsubMessage* message) {
   return metadata;
 }
 
+bool IsAtGoogle(std::string_view target) {
+  return IsGoogleHost(target.substr(0, target.rfind(':')));
+}
+
+bool HasOneAtATimeLabel(const google::pubsub::v1::Subscription& subscription) {
+  const auto label = subscription.labels().find(std::string(kOrderingLabel));
+  return label != subscription.labels().end() && label->second == kOneAtATime;
+}
+
 bool IsPermanent(const Status& status) {
   return absl::IsNotFound(status) || absl::IsPermissionDenied(status) ||
          absl::IsUnauthenticated(status) || absl::IsInvalidArgument(status) ||
@@ -66,8 +76,7 @@ StatusOr<std::unique_ptr<SubscriptionSource>> SubscriptionSource::Make(
 SubscriptionSource::SubscriptionSource(SubscriptionSourceOptions options,
                                        std::unique_ptr<SubscriptionClient> client)
     : options_(std::move(options)), client_(std::move(client)) {
-  const std::string_view target = options_.address.target;
-  if (IsGoogleHost(target.substr(0, target.rfind(':')))) quiet_time_ = kQuietTimeAtGoogle;
+  if (IsAtGoogle(options_.address.target)) quiet_time_ = kQuietTimeAtGoogle;
 }
 
 SubscriptionSource::~SubscriptionSource() { End(kCloseTimeoutAfterFailure); }
@@ -78,18 +87,16 @@ Status SubscriptionSource::Seek(const SourcePosition& position) {
   return {};
 }
 
-std::optional<std::int64_t> SubscriptionSource::FirstRation() const {
-  const auto found = client_->GetSubscription();
-  // Without a policy, there are no attempts to use up. Receiving needs no permission to read it.
-  if (found.ok() && !found->has_dead_letter_policy()) return std::nullopt;
-  // While the guard holds a message, the service delivers no later ones of its ordering key.
-  const bool may_be_ordered = !found.ok() || found->enable_message_ordering();
-  return may_be_ordered && options_.holds_failures ? kRationMax : 1;
-}
-
 void SubscriptionSource::StartSubscriber() {
   gcp::SubscriberSettings settings = options_.subscriber;
-  ration_ = FirstRation();
+  const auto found = client_->GetSubscription();  // receiving needs no permission to read it
+  const bool may_be_ordered = !found.ok() || found->enable_message_ordering();
+  if (may_be_ordered && !IsAtGoogle(options_.address.target))
+    key_waits_.emplace(found.ok() && HasOneAtATimeLabel(*found));
+  // Without a policy, there are no attempts to use up. While the guard holds a message, the service
+  // delivers no later ones of its ordering key.
+  if (!found.ok() || found->has_dead_letter_policy())
+    ration_ = may_be_ordered && options_.holds_failures ? kRationMax : 1;
   counts_attempts_ = ration_.has_value();
   if (ration_) settings.flow = ExactFlow(*ration_);
   client_->Start(std::move(settings));
@@ -143,6 +150,10 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
       Acknowledge(delivery->lease, std::move(key));
       continue;
     }
+    if (key_waits_)
+      key_waits_->OnMessage(message.ordering_key(), PublishTimeOf(message), !open_.empty(),
+                            client_->Now());
+    if (!message.ordering_key().empty()) last_with_key_ = number_ + 1;
     record->place = fmt::format("{} message {}", options_.subscriber.subscription, key.id);
     record->is_too_long = false;
     const auto bytes =
@@ -200,6 +211,7 @@ void SubscriptionSource::Return(const SourcePosition& begin) {
 }
 
 void SubscriptionSource::Settle(const SourcePosition& position) {
+  if (key_waits_ && !open_.empty() && !is_half_full()) key_waits_->OnSettled(client_->Now());
   while (!open_.empty() && open_.front().number <= position.offset) {
     open_bytes_ -= open_.front().bytes;
     Acknowledge(open_.front().lease, std::move(open_.front().key));
@@ -211,11 +223,15 @@ void SubscriptionSource::Settle(const SourcePosition& position) {
 RecordSource::Unsettled SubscriptionSource::unsettled() const {
   if (open_.empty()) return Unsettled::kNone;
   if (is_quiet()) return Unsettled::kMany;  // the run need not wait for its next checkpoint
-  const auto messages = static_cast<std::int64_t>(open_.size());
-  return messages * 2 >= options_.subscriber.messages_max ||
-                 open_bytes_ * 2 >= options_.subscriber.bytes_max
-             ? Unsettled::kMany
-             : Unsettled::kSome;
+  if (is_half_full()) return Unsettled::kMany;
+  const bool holds_key = open_.front().number <= last_with_key_;
+  return holds_key && key_waits_ && key_waits_->do_keys_wait() ? Unsettled::kBlocking
+                                                               : Unsettled::kSome;
+}
+
+bool SubscriptionSource::is_half_full() const {
+  return std::ssize(open_) * 2 >= options_.subscriber.messages_max ||
+         open_bytes_ * 2 >= options_.subscriber.bytes_max;
 }
 
 bool SubscriptionSource::is_full() const {

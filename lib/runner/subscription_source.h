@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "runner/key_wait_detector.h"
 #include "runner/record_source.h"
 #include "runner/subscription_client.h"
 #include "runner/taken_messages.h"
@@ -79,11 +80,11 @@ class SubscriptionSource final : public RecordSource {
   };
 
   void StartSubscriber();
-  [[nodiscard]] std::optional<std::int64_t> FirstRation() const;
   [[nodiscard]] bool IsDrained() const;
   void Acknowledge(std::uint64_t lease, MessageKey key);
   void ProcessAckResults();
   [[nodiscard]] bool is_quiet() const;  // with `stops_when_empty`: no message arrived for a while
+  [[nodiscard]] bool is_half_full() const;
   bool IsEmpty();
   bool ProbeFindsNothing();
   void End(Duration timeout);
@@ -99,6 +100,8 @@ class SubscriptionSource final : public RecordSource {
   std::deque<Open> open_;
   std::int64_t open_bytes_ = 0;
   TakenMessages taken_;
+  std::optional<KeyWaitDetector> key_waits_;  // unset at Google, and without ordering
+  std::uint64_t last_with_key_ = 0;  // the number of the last message that had an ordering key
   bool has_checked_guarantee_ = false;
   std::optional<std::int64_t> ration_;  // how many messages may be leased, until a task exists
   bool counts_attempts_ = false;  // the subscription has a dead letter policy, or may have one
