@@ -38,12 +38,21 @@ BacklogWait::BacklogWait(const gcp::ServiceOptions& service, std::string_view su
   AppendPercentEncoded(subscription, "-_.~/", &request_->path);
 }
 
+bool BacklogWait::Ask(const std::stop_token& stop) {
+  if (!request_) return false;
+  request_->stop = stop;
+  const auto found = CallAdmin<responses::Subscription>(*request_);
+  if (found.ok()) backlog_ = BacklogOf(*found);
+  is_refused_ = absl::IsPermissionDenied(found.status()) || absl::IsUnauthenticated(found.status());
+  return found.ok();
+}
+
+bool BacklogWait::IsReportedEmpty(const std::stop_token& stop) {
+  return !is_refused_ && Ask(stop) && backlog_.messages == 0;
+}
+
 bool BacklogWait::ShouldWait(const std::stop_token& stop) {
-  if (request_) {
-    request_->stop = stop;
-    const auto found = CallAdmin<responses::Subscription>(*request_);
-    if (found.ok()) backlog_ = BacklogOf(*found);
-  }
+  Ask(stop);
   return stop.stop_requested() || ShouldWaitFor(backlog_, env::SteadyClock().Now());
 }
 

@@ -45,6 +45,10 @@ class BacklogWait {
   /// result is true, because the subscription is then not known to be empty.
   [[nodiscard]] bool ShouldWait(const std::stop_token& stop);
 
+  /// Asks the server, and returns true only if it answers that the backlog is empty. It does not
+  /// ask again once the server has refused the caller, because each refusal is logged there.
+  [[nodiscard]] bool IsReportedEmpty(const std::stop_token& stop);
+
   /// Without another consumer, the leases belong to a predecessor and will expire. A run waits for
   /// leases and retries only once, for the length of a lease, so that it ends whatever holds the
   /// messages back. It does not wait for a retry that is due later than that.
@@ -54,9 +58,13 @@ class BacklogWait {
   [[nodiscard]] std::string LeftText() const;
 
  private:
+  /// Updates `backlog_`, and returns whether the server has answered.
+  bool Ask(const std::stop_token& stop);
+
   const Duration lease_;
   std::optional<AdminRequest> request_;  // unset at Google
   Backlog backlog_;
+  bool is_refused_ = false;
   std::optional<env::MonotonicTime> end_;
 };
 

@@ -41,6 +41,12 @@ bool LooksEmpty(const EmptyWatch& watch, Duration service_backoff) {
          watch.consumer->StreamAge() >= std::min(watch.idle, kStreamAgeEnough);
 }
 
+/// Returns whether this process has handled nothing for the idle time, but has returned messages.
+bool OnlyAwaitsRetries(const EmptyWatch& watch) {
+  const std::optional<PendingMessages::When> since = watch.pending->OnlyReturnedSince();
+  return since && watch.broker->timers().Now() >= env::After(*since, watch.idle);
+}
+
 /// Returns whether there is a wait that is long enough to need an explanation.
 bool ExplainWait(const EmptyWatch& watch, Duration service_backoff) {
   const std::optional<PendingMessages::When> since = watch.pending->IdleSince(service_backoff);
@@ -91,12 +97,24 @@ std::optional<PendingMessages::When> PendingMessages::IdleSince(Duration service
   return std::max(last_activity_, env::After(std::max(*latest, held_until), service_backoff));
 }
 
+std::optional<PendingMessages::When> PendingMessages::OnlyReturnedSince() const {
+  const env::MutexLock lock(mutex_);
+  if (running_ > 0 || unsettled_ > 0 || (returned_.empty() && !overflow_)) return std::nullopt;
+  return last_activity_;
+}
+
 bool WaitUntilEmpty(const EmptyWatch& watch, const std::stop_token& stop) {
   Duration service_backoff = absl::ZeroDuration();
   bool has_explained = false;
   while (env::SleepFor(kWatchInterval, stop)) {
     has_explained = has_explained || ExplainWait(watch, service_backoff);
-    if (!LooksEmpty(watch, service_backoff)) continue;
+    if (!LooksEmpty(watch, service_backoff)) {
+      if (!OnlyAwaitsRetries(watch)) continue;
+      // Another consumer may have finished them.
+      if (watch.backlog->IsReportedEmpty(stop) && OnlyAwaitsRetries(watch)) return true;
+      if (!env::SleepFor(kProbeRetryInterval, stop)) break;
+      continue;
+    }
     // A connection that has died silently delivers nothing, either.
     const StatusOr<Duration> response = ReadServiceBackoff(watch);
     service_backoff = response.value_or(service_backoff);

@@ -6,7 +6,7 @@
 // own retries, and an open stream has delivered nothing for a while although the service responds.
 //
 // That rule cannot see messages that others have leased or returned. For those, backlog_wait.h has
-// the last word.
+// the last word. It also ends the wait for a retry that another consumer has finished.
 //
 // Threading: any thread.
 
@@ -49,6 +49,8 @@ class PendingMessages {
   /// to `held_until`.
   [[nodiscard]] std::optional<When> IdleSince(Duration service_backoff,
                                               When held_until = When::min()) const;
+  /// Since when nothing is in progress. Unset unless a returned message has not come back.
+  [[nodiscard]] std::optional<When> OnlyReturnedSince() const;
 
  private:
   mutable env::Mutex mutex_;
