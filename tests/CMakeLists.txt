@@ -188,6 +188,7 @@ endforeach()
 sluice_pytest(kill_rounds crash/kill_test.py LABELS server soak TIMEOUT 1800)
 sluice_pytest(pubsub_kill_rounds crash/pubsub_kill_test.py LABELS server soak TIMEOUT 1800)
 sluice_pytest(sink_kill_rounds crash/sink_kill_test.py LABELS server soak TIMEOUT 1800)
+sluice_pytest(dead_letter_safety admin/dead_letter_safety_test.py LABELS server)
 sluice_pytest(stop_rounds crash/stop_test.py LABELS server soak TIMEOUT 600)
 sluice_pytest(quickstart_kill crash/quickstart_test.py LABELS clients soak ENVIRONMENT METADATA_SERVER_DETECTION=none)
 

@@ -32,6 +32,9 @@ inline constexpr std::string_view kDeadLetterMessageIdAttribute =
 inline constexpr std::string_view kDeadLetterCauseAttribute =
     "CloudPubSubDeadLetterSourceDeliveryErrorMessage";
 
+/// The failure, in a dead letter that our consumer has published. It lacks the prefix.
+inline constexpr std::string_view kDeadLetterReasonAttribute = "dead-letter-reason";
+
 /// Returns the names and values of the attributes that Google's service adds to every dead letter.
 [[nodiscard]] inline std::array<std::pair<std::string_view, std::string>, 4> DeadLetterAttributes(
     const SubscriptionName& source, Time publish_time, std::int32_t attempts) {

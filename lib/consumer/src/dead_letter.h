@@ -9,11 +9,12 @@
 
 #include <string_view>
 
+#include "base/dead_letter_attributes.h"
 #include "sluice/consumer/message.h"
 
 namespace sluice::consumer {
 
-inline constexpr std::string_view kReasonHeader = "dead-letter-reason";
+inline constexpr std::string_view kReasonHeader = kDeadLetterReasonAttribute;
 
 /// With the attributes that the service adds to its own dead letters, and the reason.
 [[nodiscard]] google::pubsub::v1::PubsubMessage DeadLetterCopy(const Message& message,

@@ -44,7 +44,7 @@ responses::PushState PushStateOf(const core::SubscriptionExplanation& e, Message
 }
 
 /// Probable errors in the configuration that are not a reason to wait.
-std::vector<responses::Reason> WarningsOf(const core::SubscriptionExplanation& e) {
+std::vector<responses::Reason> WarningsOf(const core::SubscriptionExplanation& e, Time now) {
   std::vector<responses::Reason> warnings;
   const auto warn = [&warnings](std::string_view reason, std::string text) {
     warnings.push_back({std::string(reason), std::move(text)});
@@ -78,6 +78,15 @@ std::vector<responses::Reason> WarningsOf(const core::SubscriptionExplanation& e
          fmt::format("messages are kept for {}, not {}, because the server's setting "
                      "pubsub.retention_max is lower",
                      DurationText(e.retention), DurationText(e.resource.config.retention)));
+  }
+  // A subscription with a short period is always in its last week, even while it is in use.
+  const bool is_unused = e.resource.last_active + absl::Hours(2) <= now;
+  if (is_unused && e.resource.ExpireTime() <= now + absl::Hours(7 * 24)) {
+    warn(
+        "EXPIRES_SOON",
+        fmt::format("nobody uses this subscription, so it will be deleted with its messages at {}; "
+                    "to keep it, receive from it or set its expiration period to never",
+                    TimeText(e.resource.ExpireTime())));
   }
   return warnings;
 }
@@ -159,7 +168,7 @@ responses::Subscription SubscriptionResponse(const core::SubscriptionExplanation
   result.now = TimeText(now);
   result.summary = SummaryOfWaits(e.waits, now);
   result.waits = ReasonsOfWaits(e.waits, now);
-  result.warnings = WarningsOf(e);
+  result.warnings = WarningsOf(e, now);
   result.backlog = stats.backlog;
   result.leased = stats.leased;
   result.waiting = stats.held - stats.leased;

@@ -48,13 +48,18 @@ static bool MatchesMessageId(const TextFilter& filter, const core::BatchedMessag
   return message.id == message.sequence ? filter.Matches(id) : filter.text() == id;
 }
 
-// Every dead letter has an original id and a cause. If a part of them were enough, a search for a
-// short number or for "error" would select all dead letters, perhaps in order to delete them.
+// Every dead letter has the same added attributes, among them an original id and a cause. If a part
+// of their names or of those two values were enough, a search for "delivery", "error" or a short
+// number would select all dead letters, perhaps in order to delete them.
 static bool MatchesAttribute(const TextFilter& filter, std::string_view key,
                              std::string_view value) {
   const std::string pair = fmt::format("{}={}", key, value);
   if (key != kDeadLetterMessageIdAttribute && key != kDeadLetterCauseAttribute) {
-    return filter.Matches(pair);
+    const bool is_added =
+        key.starts_with(kDeadLetterAttributePrefix) || key == kDeadLetterReasonAttribute;
+    const bool searches_name = !is_added || filter.text().find('=') != std::string::npos ||
+                               absl::EqualsIgnoreCase(filter.text(), {key.data(), key.size()});
+    return filter.Matches(searches_name ? std::string_view(pair) : value);
   }
   return absl::EqualsIgnoreCase(filter.text(), pair) ||
          absl::EqualsIgnoreCase(filter.text(), {value.data(), value.size()});

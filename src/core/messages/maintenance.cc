@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include <map>
 #include "core/messages/release.h"
 #include "core/messages/seek.h"
 #include "core/messages/snapshot_commands.h"
@@ -25,7 +26,28 @@ constexpr Duration kFilterStepInterval = absl::Milliseconds(2);
 
 using Filtering = SubscriptionState::Filtering;
 
+/// Counts the subscriptions that collect another's dead letters as being in use. Nobody may read
+/// them for months, and without them, later dead letters would be lost. A period other than the
+/// default was chosen on purpose, so it still applies.
+void KeepDeadLetterCollectors(MessageState& s) {
+  std::map<TopicName, int> sources;
+  for (const auto& [name, sub] : s.subscriptions) {
+    if (const auto& policy = sub->resource.config.dead_letters) ++sources[policy->topic];
+  }
+  for (const auto& [name, count] : sources) {
+    const auto topic = s.topics.find(name);
+    if (topic == s.topics.end()) continue;
+    for (const auto& [incarnation, sub] : topic->second->readers) {
+      const SubscriptionConfig& config = sub->resource.config;
+      const bool is_only_source =
+          count == 1 && config.dead_letters && config.dead_letters->topic == name;
+      if (config.expiration == kExpirationDefault && !is_only_source) RecordUse(s, *sub);
+    }
+  }
+}
+
 void ExpireSubscriptions(MessageState& s) {
+  if (!s.limits.compatibility.is_strict()) KeepDeadLetterCollectors(s);
   std::vector<SubscriptionState*> expired;
   for (const auto& [name, sub] : s.subscriptions) {
     const std::optional<Duration>& ttl = sub->resource.config.expiration;
@@ -34,10 +56,7 @@ void ExpireSubscriptions(MessageState& s) {
     // The exemption is not stored. Recording a use protects the subscription at the next start, and
     // gives it its full time once it is no longer exempt.
     if (s.exempt_from_expiration.contains(name)) RecordUse(s, *sub);
-    // The last use is known to the hour, and counts from the end of that hour.
-    if (sub->resource.last_active + absl::Hours(1) + *ttl <= s.sure_now()) {
-      expired.push_back(sub.get());
-    }
+    if (sub->resource.ExpireTime() <= s.sure_now()) expired.push_back(sub.get());
   }
   for (SubscriptionState* sub : expired) {
     s.effects.expired.push_back({.name = sub->resource.name,

@@ -122,6 +122,13 @@ struct Subscription {
   /// The topic's retention in effect, capped by the server's limit. Clients can only read it.
   std::optional<Duration> topic_retention;
   friend bool operator==(const Subscription&, const Subscription&) = default;
+
+  /// Returns when the subscription expires unless it is used. Its last use is known to the hour,
+  /// and counts from the end of that hour.
+  [[nodiscard]] Time ExpireTime() const {
+    return config.expiration ? last_active + absl::Hours(1) + *config.expiration
+                             : absl::InfiniteFuture();
+  }
 };
 
 /// A snapshot records which messages a subscription was done with when the snapshot was created.
