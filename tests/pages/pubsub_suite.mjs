@@ -150,6 +150,9 @@ test('a blocked key is found, its message retried and set aside, and the dead le
   await tab.page.getByText('Blocked', {exact: true}).waitFor();
   assert.equal((await data.explain(name)).status, 'HEALTHY');
   await look(tab, 'key-blocked');
+  const overview = await open('');
+  await overview.page.getByRole('listitem').filter({hasText: 'books'}).getByText('Blocked', {exact: true}).waitFor();
+  await tab.page.bringToFront();
   await tab.follow(`Show message ${opened}`);
   await tab.button('Retry now').waitFor();
   await tab.checkAccessibility();

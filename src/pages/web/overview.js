@@ -26,17 +26,20 @@ const ATTENTION_MAX = 6;
 /** The server cannot order subscriptions by status. Those that fail have old messages. */
 const SUBSCRIPTIONS_READ = 50;
 const NODES_MS = 10_000;
-const URGENCY = ['FAILING', 'STALLED', 'THROTTLED', 'PAUSED', 'HEALTHY'];
+const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'THROTTLED', 'PAUSED', 'HEALTHY'];
 
 /** @typedef {Admin.Queue & Admin.Subscription} Row */
 
 /** @param {Row} row of a queue or subscription */
 const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row.dead_letters) || 0;
-/** @param {{status: string}} a @param {{status: string}} b */
-const byUrgency = (a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status);
+/** The status that its badge shows. A held server holds everything, so that says nothing about urgency.
+ * @param {Admin.Queue | Admin.Subscription} row */
+const conditionOf = (row) => (isHeld(row) ? row.status : statusOf(row));
+/** @param {Admin.Queue | Admin.Subscription} a @param {Admin.Queue | Admin.Subscription} b */
+const byUrgency = (a, b) => URGENCY.indexOf(conditionOf(a)) - URGENCY.indexOf(conditionOf(b));
 /** @param {Row} row */
 const isTroubled = (row) =>
-  ['FAILING', 'STALLED', 'THROTTLED'].includes(row.status) ||
+  ['FAILING', 'STALLED', 'BLOCKED', 'THROTTLED'].includes(conditionOf(row)) ||
   Boolean(row.failing_key_count) ||
   rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
 
