@@ -155,6 +155,9 @@ struct SetStreamLease {
 struct StreamWritten {
   core::ReceiverId stream = 0;
   std::size_t bytes = 0;
+  /// Whether the client has stopped reading. The command then fails with RESOURCE_EXHAUSTED if
+  /// other streams need the memory, and the caller must abort the stream.
+  bool is_stalled = false;
 };
 /// Messages that the stream has leased stay leased until their deadlines.
 struct CloseStream {

@@ -54,6 +54,7 @@ struct ListenerStats {
   /// server's to count (server.h).
   std::int64_t grpc = 0;
   std::int64_t http1 = 0;
+  std::int64_t closed_for_memory = 0;  ///< The server counts these too.
   std::int64_t refused = 0;  ///< Unknown protocol, or one that is not allowed on this socket.
   std::int64_t pending_expired = 0;  ///< Closed at the pending deadline.
   std::int64_t pending_evicted = 0;  ///< Closed because there were too many.

@@ -50,6 +50,7 @@ net::ServerOptions TransportOptions(const PortServerOptions& options) {
   net::ServerOptions transport;
   transport.threads = Threads();
   transport.memory_bytes_max = options.memory_bytes_max;
+  transport.on_closed_for_memory = options.on_closed_for_memory;
   transport.message_bytes_max = static_cast<std::size_t>(options.grpc.receive_bytes_max);
   transport.http2.streams_max = static_cast<std::uint32_t>(options.grpc.streams_max);
   transport.http2.header_bytes_max = static_cast<std::uint32_t>(options.grpc.metadata_bytes_max);
@@ -127,6 +128,7 @@ ListenerStats PortServer::stats() const {
   ListenerStats stats = listener_->stats();
   stats.grpc = transport_->http2_total();
   stats.http1 = transport_->http1_total();
+  stats.closed_for_memory = transport_->closed_for_memory();
   return stats;
 }
 

@@ -28,6 +28,7 @@
 #include "net/grpc_handler.h"
 #include "net/http.h"
 #include "net/http_options.h"
+#include "net/memory_budget.h"
 #include "net/server.h"
 #include "net/tls_server_context.h"
 #include "sluice/env/mutex.h"
@@ -74,6 +75,7 @@ struct PortServerOptions {
   net::HttpOptions http;
   /// For what clients send and what they have not yet taken (net/memory_budget.h).
   std::size_t memory_bytes_max = DefaultConnectionMemoryBytes();
+  net::MemoryBudget::OnClosed on_closed_for_memory = nullptr;
   /// The time for open calls and requests to finish when the server stops.
   Duration drain_deadline = absl::Seconds(10);
   /// Optional. Start calls it with the port of the first address, before it accepts connections.

@@ -68,6 +68,12 @@ void GrpcCall::Finish(const GrpcStatus& status) {
   EndBody();
 }
 
+void GrpcCall::AbortForMemory() {
+  context_->budget->ReportClosed(peer().address);
+  DropQueue();
+  Abort();
+}
+
 void GrpcCall::Abort() {
   MarkFinished();
   Reset(NGHTTP2_CANCEL);

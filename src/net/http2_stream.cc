@@ -72,11 +72,13 @@ int Http2Stream::SendBody(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/
   constexpr std::size_t kFrameHeadBytes = 9;  // nothing is padded
   Http2Stream& stream = *static_cast<Http2Stream*>(source->ptr);
   const std::size_t before = stream.queue_.size();
+  if (before < size) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // after DropQueue
   stream.link_->output->Add({reinterpret_cast<const char*>(head), kFrameHeadBytes});
   const std::size_t held_before = stream.queue_.held_bytes();
   stream.queue_.MoveTo(stream.link_->output, size);
   stream.link_->stream_bytes -= held_before - stream.queue_.held_bytes();
-  if (before >= kQueueHighBytes && stream.queue_.size() < kQueueHighBytes) stream.OnDrained();
+  if (before >= stream.drained_below_ && stream.queue_.size() < stream.drained_below_)
+    stream.OnDrained();
   return 0;
 }
 
@@ -118,6 +120,11 @@ void Http2Stream::SendTrailers(HeaderFields fields) {
 void Http2Stream::Reset(std::uint32_t code) {
   Ignore(nghttp2_submit_rst_stream(link_->nghttp2, NGHTTP2_FLAG_NONE, id_, code));
   link_->ScheduleSend();
+}
+
+void Http2Stream::DropQueue() {
+  link_->stream_bytes -= queue_.held_bytes();
+  queue_ = {};
 }
 
 void Http2Stream::OpenWindow(std::size_t bytes) {

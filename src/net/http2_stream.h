@@ -44,6 +44,8 @@ class Http2Stream {
   virtual ~Http2Stream() = default;
 
   [[nodiscard]] std::size_t queued_bytes() const { return queue_.size(); }
+  /// Replaces kQueueHighBytes for this stream.
+  void set_drained_below(std::size_t bytes) { drained_below_ = bytes; }
 
  protected:
   // --- Receiving ---
@@ -79,6 +81,8 @@ class Http2Stream {
   virtual void OnDrained() {}
   /// `code` is an HTTP/2 error code.
   void Reset(std::uint32_t code);
+  /// Frees the queued bytes at once, which a Reset does only when it is sent. A Reset must follow.
+  void DropQueue();
 
   /// Whether the budget is tight and this connection exceeds its fair share.
   [[nodiscard]] bool IsMemoryTight() const { return link_->IsMemoryTight(); }
@@ -109,6 +113,7 @@ class Http2Stream {
   bool has_trailers_ = false;
   std::size_t held_bytes_ = 0;
   PayloadQueue queue_;
+  std::size_t drained_below_ = kQueueHighBytes;
   Http2Stream* next_ = nullptr;  // in the session's list
   Http2Stream* previous_ = nullptr;
 };

@@ -20,13 +20,20 @@
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
 #include <utility>
 
 namespace sluice::net {
 
 class MemoryBudget {
  public:
-  explicit MemoryBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  /// Gets the address of a peer, on any thread. It must not block.
+  using OnClosed = std::function<void(const std::string&)>;
+
+  explicit MemoryBudget(std::size_t bytes_max, OnClosed on_closed = nullptr)
+      : bytes_max_(bytes_max), on_closed_(std::move(on_closed)) {}
   MemoryBudget(const MemoryBudget&) = delete;
   MemoryBudget& operator=(const MemoryBudget&) = delete;
 
@@ -44,10 +51,19 @@ class MemoryBudget {
     return IsTight() && bytes > fair_share();
   }
 
+  /// Reports that a connection or stream of this peer is closed to free its memory.
+  void ReportClosed(const std::string& peer) {
+    ++closed_;
+    if (on_closed_) on_closed_(peer);
+  }
+  [[nodiscard]] std::int64_t closed() const { return closed_; }
+
  private:
   friend class MemoryShare;
 
   const std::size_t bytes_max_;
+  const OnClosed on_closed_;
+  std::atomic<std::int64_t> closed_{0};
   std::atomic<std::size_t> used_{0};
   std::atomic<std::size_t> holders_{0};  // shares that are not empty
 };

@@ -49,6 +49,7 @@ class Server {
   /// The total numbers of HTTP/2 and HTTP/1.1 connections.
   [[nodiscard]] std::int64_t http2_total() const { return group_.http2_total; }
   [[nodiscard]] std::int64_t http1_total() const { return group_.http1_total; }
+  [[nodiscard]] std::int64_t closed_for_memory() const { return group_.budget.closed(); }
   /// The used part of `memory_bytes_max`.
   [[nodiscard]] std::size_t memory_bytes() const { return group_.budget.used(); }
 

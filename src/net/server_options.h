@@ -11,6 +11,7 @@
 #include "net/http.h"
 #include "net/http2_session.h"
 #include "net/http_options.h"
+#include "net/memory_budget.h"
 
 namespace sluice::net {
 
@@ -22,6 +23,7 @@ struct ServerOptions {
   Http2Options http2 = {};
   HttpOptions http = {};
   KeepAlive keep_alive = {};
+  MemoryBudget::OnClosed on_closed_for_memory = nullptr;
 };
 
 struct IncomingConnection {

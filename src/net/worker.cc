@@ -153,6 +153,7 @@ void Worker::Run() {
             [](auto* a, auto* b) { return a->held_bytes() > b->held_bytes(); });
   for (Connection* connection : oversized) {
     if (!group_->budget.IsExceeded()) return;
+    group_->budget.ReportClosed(connections_.at(connection)->peer.address);
     OnEnd(connection);
   }
 }

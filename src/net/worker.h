@@ -34,7 +34,7 @@ namespace sluice::net {
 struct WorkerGroup {
   WorkerGroup(const ServerOptions& all_options, GrpcMethods all_methods, HttpHandler* http_handler)
       : options(all_options),
-        budget(all_options.memory_bytes_max),
+        budget(all_options.memory_bytes_max, all_options.on_closed_for_memory),
         methods(std::move(all_methods)),
         handler(http_handler) {}
 

@@ -28,6 +28,7 @@
 #include "server/reset.h"
 #include "server/shared_issuer.h"
 #include "server/upkeep.h"
+#include "telemetry/warning_limiter.h"
 
 namespace sluice::server {
 namespace {
@@ -251,6 +252,17 @@ std::optional<Failure> OpenPort(Context& context, PartObjects& objects) {
   // standby replaces the URL when it takes over.
   options.on_bound = [&context](std::uint16_t number) {
     context.issuer->SetIssuer(config::IssuerUrl(context.options, number));
+  };
+  auto* const warnings = objects.Make<telemetry::WarningLimiter>(
+      "closed_for_memory", "peer", context.host.log, context.log_writer);
+  options.on_closed_for_memory = [warnings](const std::string& peer) {
+    warnings->Warn(peer, [peer](telemetry::Logger& log) {
+      log.Warn("closed_for_memory",
+               {{"peer", peer},
+                {"reason", "its connection or stream held memory that other clients needed"},
+                {"advice",
+                 "check that this client reads its responses, or give the server more memory"}});
+    });
   };
   auto port = listener::PortServer::Start(options, std::move(*context.methods), context.routes);
   if (!port.ok()) return SettingsFailure(port.status());

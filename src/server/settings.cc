@@ -56,6 +56,7 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
   options = Overridden(std::move(defaults), file, read_variable, flags);
   if (!options.ok()) return options;
   options->message_limits.push_bytes_max = options->limits.in_flight_bytes_max;
+  options->message_limits.all_unwritten_bytes_max = listener::DefaultConnectionMemoryBytes() / 2;
   options->message_limits.is_one_at_a_time = &api::IsOneAtATime;
   return options;
 }

@@ -182,6 +182,8 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_connections_closed_early_total", kCounter, "connections", "reason",
        "Connections closed before their protocol was served: refused, expired, evicted, hung_up, "
        "out_of_descriptors."},
+      {"sluice_connections_closed_for_memory_total", kCounter, "connections", "",
+       "Connections and streams closed because the memory for connections ran out."},
       {"sluice_connections_open", kGauge, "connections", "", "Open connections."},
       {"sluice_connections_pending", kGauge, "connections", "",
        "Open connections whose protocol is not known yet."},

@@ -159,6 +159,7 @@ void AddConnections(const listener::ListenerStats& stats, Page* page) {
   for (const auto& [reason, count] : early) {
     page->Set("sluice_connections_closed_early_total", count, {{"reason", reason}});
   }
+  page->Set("sluice_connections_closed_for_memory_total", stats.closed_for_memory);
   page->Set("sluice_connections_open", stats.open);
   page->Set("sluice_connections_pending", stats.pending);
 }

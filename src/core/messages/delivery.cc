@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <limits>
+#include <utility>
 #include "core/messages/push.h"
 #include "core/messages/receivers.h"
 #include "core/messages/topic_messages.h"
@@ -74,7 +75,7 @@ bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, Port
   }
   receiver.outstanding += static_cast<std::int64_t>(deliveries.size());
   receiver.outstanding_bytes += static_cast<std::int64_t>(bytes);
-  receiver.unwritten_bytes += bytes;
+  s.stream_budget.Set(&receiver.unwritten_bytes, receiver.unwritten_bytes + bytes);
   return true;
 }
 
@@ -102,7 +103,6 @@ void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
     if (sub.next_receiver >= sub.receivers.size()) sub.next_receiver = 0;
     Receiver& receiver = *sub.receivers[sub.next_receiver];
     const bool is_stream = receiver.is_stream;
-    const bool had_credit = Credit(s, receiver) > 0;
     if (portion.new_keys < s.limits.stream_messages_max && ++turns > sub.receivers.size()) {
       turns = 1;
       portion.new_keys *= 2;
@@ -114,12 +114,24 @@ void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
     }
     // Without ordering keys, no other receiver can get messages that one with credit could not get,
     // unless its own limit of bytes stopped it.
-    if (had_credit && !sub.resource.config.is_ordered && receiver.outstanding_bytes_max == 0) {
+    if (Credit(s, receiver) > 0 && !sub.resource.config.is_ordered &&
+        receiver.outstanding_bytes_max == 0) {
       return;
     }
     ++idle;
     ++sub.next_receiver;
   }
+}
+
+// A stream that holds messages is served again when it has written them. Any other depends on the
+// writes of other streams.
+void WaitForBudget(MessageState& s, SubscriptionState& sub) {
+  if (!s.stream_budget.is_nearly_full()) return;
+  const bool waits = std::ranges::any_of(sub.receivers, [&s](const Receiver* each) {
+    return each->is_stream && each->unwritten_bytes < kReportedBytesMin && IsOutOfBuffer(s, *each);
+  });
+  if (waits && !std::exchange(sub.is_waiting_for_budget, true))
+    s.waiting_for_budget.push_back(sub.resource.incarnation);
 }
 
 // When the receiver ends. A pull waits a little longer for messages that are being read from disk.
@@ -175,6 +187,7 @@ void ServeSubscription(MessageState& s, SubscriptionState& sub) {
   }
   if (sub.resource.config.push && !sub.resource.is_detached) SendPushes(s, sub);
   DeliverToReceivers(s, sub);
+  WaitForBudget(s, sub);
   EndExpiredReceivers(s, sub);
   if (sub.load_needed_at) RequestLoad(s, sub.topic, *sub.load_needed_at);
   Reschedule(s, sub);

@@ -30,6 +30,8 @@ struct MessageLimits {
   /// The most bytes that may be delivered to a stream but not yet written to its connection. At
   /// this limit, the stream gets no more messages.
   std::size_t unwritten_bytes_max = 8u << 20;
+  /// The same for all streams together (stream_budget.h).
+  std::size_t all_unwritten_bytes_max = 512u << 20;
   /// The most bytes of messages in one response to a pull, and in one response on a stream. Even
   /// with their acknowledgement ids and the framing of their attributes, 1,000 messages then stay
   /// below the 4 MiB that gRPC clients accept by default.

@@ -7,7 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include <random>
 #include "core/messages/machine.h"
+#include "core/messages/stream_budget.h"
 #include "core/messages/testing/message_machine_harness.h"
 
 // Receivers: waiting pulls, and streams with their credit.
@@ -363,7 +365,8 @@ TEST(Burst, IsSharedByIdleStreamsWhetherItIsPublishedOrReplayed) {
       config.retains_acked = true;
       h.MakeSubscription("sub", "top", config);
       std::vector<ReceiverId> streams(3);
-      for (ReceiverId& each : streams) each = h.OpenStream("sub", {.lease = testing::kLease})->stream;
+      for (ReceiverId& each : streams)
+        each = h.OpenStream("sub", {.lease = testing::kLease})->stream;
       const auto expect_shared = [&] {
         for (const ReceiverId each : streams) {
           const auto messages = h.Take(each);
@@ -377,6 +380,51 @@ TEST(Burst, IsSharedByIdleStreamsWhetherItIsPublishedOrReplayed) {
       ASSERT_TRUE(h.SeekToTime("sub", h.now() - absl::Seconds(1)).ok());
       expect_shared();
     }
+  }
+}
+
+TEST(StreamBudget, StreamsThatReadGetTheirBacklogsWithinTheBudgetBesideStoppedOnes) {
+  constexpr std::size_t kBudget = 1u << 20;
+  constexpr int kMessages = 20;
+  for (unsigned seed = 0; seed < 20; ++seed) {
+    std::mt19937 random(seed);
+    MessageMachineHarness h({.all_unwritten_bytes_max = kBudget});
+    h.DisableChecks();
+    h.MakeTopic("top");
+    const std::size_t largest = std::size_t{4096} << (seed % 10);  // up to twice the budget
+    const std::size_t stopped = largest <= kBudget / 8 ? 3 : 0;
+    struct Stream {
+      ReceiverId id = 0;
+      std::size_t unwritten = 0;
+      int received = 0;
+    };
+    std::vector<Stream> streams(4 + random() % 40);
+    for (std::size_t n = 0; n < streams.size(); ++n) {
+      h.MakeSubscription(std::to_string(n), "top");
+      streams[n].id = h.OpenStream(std::to_string(n), {.lease = testing::kLease})->stream;
+    }
+    for (int n = 0; n < kMessages; ++n)
+      h.PublishData("top", {std::string(1 + random() % largest, 'm')});
+    for (;;) {
+      std::size_t held = 0;
+      std::vector<Stream*> writing;
+      for (Stream& each : streams) {
+        for (const DeliveredMessage& message : h.Take(each.id)) {
+          each.unwritten += message.batch.payload->SizeOf(0);
+          ++each.received;
+        }
+        if (each.unwritten < kReportedBytesMin) continue;
+        held += each.unwritten;
+        if (&each >= &streams[stopped]) writing.push_back(&each);
+      }
+      ASSERT_LE(held, kBudget * 5 / 4 + largest + 2 * kReportedBytesMin) << seed;
+      if (writing.empty()) break;
+      Stream& next = *writing[random() % writing.size()];
+      h.machine().StreamWritten(next.id, std::exchange(next.unwritten, 0));
+      h.Settle();
+    }
+    for (std::size_t n = stopped; n < streams.size(); ++n)
+      EXPECT_EQ(streams[n].received, kMessages) << seed;
   }
 }
 

@@ -111,7 +111,7 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
   const bool is_reliable = !sub.pushes.has_failed() || sub.pushes.has_few_failures();
   if (s.is_winding_down && (!sub.pushes.IsQuick(s.now) || !is_reliable)) return;
   const Duration timeout = absl::Seconds(sub.resource.config.ack_deadline_seconds);
-  const Receiver endpoint;
+  Receiver endpoint;
   sub.window.OnUse(s.now, sub.pushes.open());
   while (sub.pushes.open() < sub.window.Allowed(s.now) && sub.machine->backlog() > 0) {
     const std::optional<ReserveClass> reserve_class = ReserveClassOrWait(s, sub);

@@ -11,7 +11,20 @@
 namespace sluice::core {
 namespace {
 
-void RecordStreamEnd(MessageState& s, const Receiver& receiver) {
+/// Frees a part of the budget. The streams that have waited for it are served first.
+void ReleaseUnwritten(MessageState& s, Receiver& receiver, std::size_t bytes) {
+  if (bytes == 0) return;
+  s.stream_budget.Set(&receiver.unwritten_bytes, receiver.unwritten_bytes - bytes);
+  for (const Incarnation id : std::exchange(s.waiting_for_budget, {})) {
+    const auto found = s.subscriptions_by_incarnation.find(id);
+    if (found == s.subscriptions_by_incarnation.end()) continue;
+    found->second->is_waiting_for_budget = false;
+    MarkDue(s, *found->second);
+  }
+}
+
+void RecordStreamEnd(MessageState& s, Receiver& receiver) {
+  ReleaseUnwritten(s, receiver, receiver.unwritten_bytes);
   const auto owner =
       s.key_owners.find({receiver.subscription->resource.incarnation, receiver.client_id});
   if (owner != s.key_owners.end()) owner->second.last_stream_end = s.now;
@@ -28,7 +41,7 @@ void RemoveReceiver(MessageState& s, ReceiverId id) {
 }
 
 void EndReceivers(MessageState& s, SubscriptionState& subscription, const Status& status) {
-  for (const Receiver* receiver : std::exchange(subscription.receivers, {})) {
+  for (Receiver* receiver : std::exchange(subscription.receivers, {})) {
     s.effects.ends.push_back({receiver->id, status});
     RecordStreamEnd(s, *receiver);
     s.receivers.erase(receiver->id);
@@ -43,9 +56,14 @@ std::optional<std::int64_t> OutstandingLimit(const MessageState& s, const Receiv
   return std::min(asked, allowed);
 }
 
+bool IsOutOfBuffer(const MessageState& s, const Receiver& receiver) {
+  return receiver.unwritten_bytes >= s.limits.unwritten_bytes_max ||
+         !s.stream_budget.Admits(receiver.unwritten_bytes, receiver.refused_bytes);
+}
+
 std::int64_t Credit(const MessageState& s, const Receiver& receiver) {
   if (!receiver.is_stream) return static_cast<std::int64_t>(receiver.messages_max);
-  if (receiver.unwritten_bytes >= s.limits.unwritten_bytes_max) return 0;
+  if (IsOutOfBuffer(s, receiver)) return 0;
   const std::int64_t most = static_cast<std::int64_t>(s.limits.stream_messages_max);
   const std::optional<std::int64_t> limit = OutstandingLimit(s, receiver);
   return limit ? std::min(most, *limit - receiver.outstanding) : most;
@@ -118,8 +136,12 @@ void MessageMachine::StreamWritten(ReceiverId stream, std::size_t bytes) {
   const auto found = state_->receivers.find(stream);
   if (found == state_->receivers.end()) return;
   Receiver& receiver = *found->second;
-  receiver.unwritten_bytes -= std::min(bytes, receiver.unwritten_bytes);
+  ReleaseUnwritten(*state_, receiver, std::min(bytes, receiver.unwritten_bytes));
   MarkDue(*state_, *receiver.subscription);
+}
+
+bool MessageMachine::IsShortOfStreamMemory() const {
+  return state_->stream_budget.is_nearly_full();
 }
 
 void MessageMachine::CloseStream(ReceiverId stream) {

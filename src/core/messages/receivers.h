@@ -19,4 +19,7 @@ std::optional<std::int64_t> OutstandingLimit(const MessageState& s, const Receiv
 /// Returns the number of messages that the receiver can take now.
 std::int64_t Credit(const MessageState& s, const Receiver& receiver);
 
+/// Whether the stream must wait until it, or other streams, have written some of their messages.
+bool IsOutOfBuffer(const MessageState& s, const Receiver& receiver);
+
 }  // namespace sluice::core

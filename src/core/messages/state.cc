@@ -136,6 +136,11 @@ std::optional<std::uint32_t> SubscriptionState::Admit(MessageSequence sequence) 
           filling->outstanding_bytes_max) {
     return std::nullopt;
   }
+  if (filling->is_stream) {
+    const bool fits = state.stream_budget.Admits(filling->unwritten_bytes + filled_bytes, bytes);
+    filling->refused_bytes = fits ? 0 : bytes;
+    if (!fits) return std::nullopt;
+  }
   filled_bytes += bytes;
   return static_cast<std::uint32_t>(bytes);
 }

@@ -32,6 +32,7 @@
 #include "core/messages/push_window.h"
 #include "core/messages/recent_items.h"
 #include "core/messages/requests.h"
+#include "core/messages/stream_budget.h"
 #include "core/messages/subscription_machine.h"
 #include "core/sharing.h"
 
@@ -111,7 +112,8 @@ struct Receiver {
   std::int64_t outstanding_bytes_max = 0;  // zero means no limit
   std::int64_t outstanding = 0;
   std::int64_t outstanding_bytes = 0;
-  std::size_t unwritten_bytes = 0;
+  std::size_t unwritten_bytes = 0;  // only StreamBudget::Set changes it
+  std::size_t refused_bytes = 0;    // the size of its next message, if the budget has refused that
   /// The index of the stream's last response in MessageEffects::deliveries, so that further
   /// messages can join that response. The engine may have taken that response since, so the index
   /// must be checked before use.
@@ -177,13 +179,14 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   std::optional<MessageSequence> load_needed_at;
   // During a pull, these fields hold the receiver that is being served, the bytes in its response
   // so far, and the limit on these bytes.
-  const Receiver* filling = nullptr;
+  Receiver* filling = nullptr;
   std::size_t filled_bytes = 0;
   std::size_t fill_bytes_max = 0;
 
   // These fields apply only to push subscriptions.
   PushWindow window;
   Responsiveness pushes;
+  bool is_waiting_for_budget = false;       // true while listed in MessageState::waiting_for_budget
   bool is_waiting_to_push = false;          // true while listed in MessageState::waiting_to_push
   std::optional<PushFailure> push_failure;  // the latest failure, without its response
   std::uint64_t pushes_failed_in_row = 0;
@@ -321,6 +324,9 @@ struct MessageState {
                           static_cast<std::int64_t>(limits.push_bytes_max)}};
   /// The subscriptions that wait for room in `push_capacity`.
   std::deque<Incarnation> waiting_to_push;
+  StreamBudget stream_budget{limits.all_unwritten_bytes_max};
+  /// The subscriptions with a stream that holds nothing, and waits for room in `stream_budget`.
+  std::vector<Incarnation> waiting_for_budget;
   absl::flat_hash_map<std::uint64_t, TimeQuery> queries;
   /// The subscriptions by their Subscription::delivery. The map is used only until Start.
   absl::flat_hash_map<Incarnation, SubscriptionState*> restoring;

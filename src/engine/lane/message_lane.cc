@@ -135,6 +135,8 @@ class MessageLane::CommandRunner {
   }
   OptionalReply operator()(const StreamWritten& c) {
     m_.StreamWritten(c.stream, c.bytes);
+    if (c.is_stalled && m_.IsShortOfStreamMemory())
+      return ToMessageReply(ResourceExhausted("other streams need the memory"));
     return ToMessageReply(absl::OkStatus());
   }
   OptionalReply operator()(const CloseStream& c) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/messages/stream_budget.h"
 #include "front/pubsub/methods.h"
 #include "front/pubsub/unless_missing.h"
 #include "front/tasks/names.h"
@@ -15,9 +16,6 @@ namespace {
 
 // The number of pending commands at which a stream stops reading.
 constexpr int kCommandsMax = 16;
-// Written bytes are reported in portions, to save wake-ups of the lane. The smallest limit of
-// unwritten bytes that can be configured is twice this.
-constexpr std::size_t kReportedBytesMin = 32u << 10;
 
 }  // namespace
 
@@ -52,7 +50,23 @@ void PullStream::OnWritten(bool is_ok) {
   mutex_.lock();
   is_writing_ = false;
   if (!is_ok) Advance(Phase::kEnded);
+  must_give_way_ = false;
+  if (unreported_bytes_ >= core::kReportedBytesMin && id_ != 0) {
+    Send(engine::StreamWritten{id_, std::exchange(unreported_bytes_, 0)});
+  }
   Step();
+}
+
+bool PullStream::OnStalled() {
+  mutex_.lock();
+  const bool must_give_way = must_give_way_;
+  if (!must_give_way && id_ != 0) {
+    Send(engine::StreamWritten{.stream = id_, .is_stalled = true},
+         [](PullStream& self, const engine::Reply& reply) ABSL_EXCLUSIVE_LOCKS_REQUIRED(
+             self.mutex_) { self.must_give_way_ = absl::IsResourceExhausted(reply.status()); });
+  }
+  Step();
+  return must_give_way;
 }
 
 void PullStream::OnWoken() {
@@ -373,11 +387,7 @@ void PullStream::WriteNext() {
   }
   if (!outbox_.IsReady() || (has_messages && !PassGate(GatePoint::kMessages))) return;
   StreamOutbox::Taken taken = outbox_.TakeResponse();
-  // The engine may send more while these are being written.
   unreported_bytes_ += taken.message_bytes;
-  if (unreported_bytes_ >= kReportedBytesMin && id_ != 0) {
-    Send(engine::StreamWritten{id_, std::exchange(unreported_bytes_, 0)});
-  }
   is_writing_ = true;
   transport_->Write(std::move(taken.response));
 }

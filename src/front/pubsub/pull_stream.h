@@ -85,6 +85,9 @@ class PullStream final : public engine::StreamSink,
   void OnWritten(bool is_ok);
   void OnWoken();
   void OnKeepaliveTimer();
+  /// Call this repeatedly while a write makes no progress. Returns true once the transport must
+  /// abort the call, because other streams need the memory of its messages.
+  bool OnStalled();
   /// Ends an open stream whose client has lost its credentials or its permission. Requests and
   /// messages are checked anyway; this is for a stream that has neither.
   void RecheckAccess();
@@ -196,7 +199,8 @@ class PullStream final : public engine::StreamSink,
   std::string resource_ ABSL_GUARDED_BY(mutex_);   // the same as in the request
   std::optional<engine::OpenStream> to_open_ ABSL_GUARDED_BY(mutex_);
   std::optional<Duration> new_lease_ ABSL_GUARDED_BY(mutex_);
-  core::ReceiverId id_ ABSL_GUARDED_BY(mutex_) = 0;  // zero: not open in the engine
+  core::ReceiverId id_ ABSL_GUARDED_BY(mutex_) = 0;     // zero: not open in the engine
+  bool must_give_way_ ABSL_GUARDED_BY(mutex_) = false;  // see OnStalled
   std::size_t unreported_bytes_ ABSL_GUARDED_BY(mutex_) =
       0;  // written, but the engine does not know
   StreamOutbox outbox_ ABSL_GUARDED_BY(mutex_);

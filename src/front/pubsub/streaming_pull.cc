@@ -28,6 +28,11 @@ constexpr std::chrono::seconds kKeepaliveInterval(1);
 
 // How long an idle stream can outlive its credentials.
 constexpr std::chrono::seconds kRecheckAccessAfter(2);
+// A response counts as written once less than this is left, which is one frame of HTTP/2.
+constexpr std::size_t kWrittenBelowBytes = std::size_t{16} * 1024;
+// A client has stopped reading if a write makes no progress for this many seconds. The kernel's
+// buffers can hide the progress of a slow client for a few.
+constexpr int kStalledSeconds = 10;
 
 // As gRPC libraries write addresses.
 std::string NameOf(const net::PeerInfo& peer) {
@@ -56,6 +61,7 @@ class StreamingPull::Stream final : public StreamTransport,
   void Begin() {
     context_.BeginWork();
     call_->PauseReading();
+    call_->set_drained_below(kWrittenBelowBytes);
     method_->Add(this);
     if (method_->parts_.access != nullptr) access_timer_.Start();
     Proceed();
@@ -79,6 +85,38 @@ class StreamingPull::Stream final : public StreamTransport,
 
    private:
     Stream& stream_;
+  };
+
+  /// Checks each second whether the current write makes progress.
+  class StallTimer final : public net::Timer {
+   public:
+    explicit StallTimer(Stream* stream) : stream_(*stream) {}
+    ~StallTimer() override = default;
+    void OnWrite() {
+      queued_bytes_ = 0;
+      if (!is_running_) Start();
+    }
+    void OnTimer() override {
+      is_running_ = false;
+      if (!stream_.is_writing_ || stream_.call_ == nullptr) return;
+      Start();
+      const std::size_t queued = stream_.call_->queued_bytes();
+      seconds_ = std::exchange(queued_bytes_, queued) == queued ? seconds_ + 1 : 0;
+      stream_.is_stalled_ = seconds_ >= kStalledSeconds;
+      stream_.Proceed();
+    }
+
+   private:
+    void Start() {
+      is_running_ = true;
+      auto& loop = *stream_.context_.loop;
+      loop.timers().Set(this, loop.now() + std::chrono::seconds(1));
+    }
+
+    Stream& stream_;
+    bool is_running_ = false;
+    std::size_t queued_bytes_ = 0;
+    int seconds_ = 0;  // without progress
   };
 
   ~Stream() override = default;
@@ -122,6 +160,7 @@ class StreamingPull::Stream final : public StreamTransport,
   }
   void Write(net::Payload response) override {
     call_->Send(std::move(response));
+    stall_timer_.OnWrite();
     is_writing_ = true;
   }
   void WriteEnd(const Status& status) override {
@@ -152,6 +191,7 @@ class StreamingPull::Stream final : public StreamTransport,
   const std::string peer_;
   net::GrpcCall* call_;  // null when the call is over
   AccessTimer access_timer_{this};
+  StallTimer stall_timer_{this};
 
   Request* request_ = nullptr;  // where the next request goes, while PullStream reads
   Status read_status_;
@@ -165,6 +205,7 @@ class StreamingPull::Stream final : public StreamTransport,
   bool has_read_ = false;
   bool is_writing_ = false;
   bool is_woken_ = false;
+  bool is_stalled_ = false;
   bool is_over_reported_ = false;
   bool has_left_ = false;
 };
@@ -178,6 +219,7 @@ void StreamingPull::Stream::Proceed() {
   method_->Remove(this);
   context_.loop->timers().Clear(this);
   context_.loop->timers().Clear(&access_timer_);
+  context_.loop->timers().Clear(&stall_timer_);
   context_.EndWork();
   delete this;
 }
@@ -191,10 +233,11 @@ bool StreamingPull::Stream::ReportNext() {
     pull_->OnCallEnded();  // first, since nothing can be written or read any more
   } else if (std::exchange(is_woken_, false)) {
     pull_->OnWoken();
-  } else if (is_writing_ &&
-             (is_over || call_->queued_bytes() < net::Http2Stream::kQueueHighBytes)) {
+  } else if (is_writing_ && (is_over || call_->queued_bytes() < kWrittenBelowBytes)) {
     is_writing_ = false;
     pull_->OnWritten(!is_over);
+  } else if (std::exchange(is_stalled_, false)) {
+    if (pull_->OnStalled() && call_ != nullptr) std::exchange(call_, nullptr)->AbortForMemory();
   } else if (std::exchange(has_read_, false)) {
     if (!read_status_.ok()) {
       pull_->OnInvalidRequest(std::move(read_status_));
