@@ -41,6 +41,7 @@ struct Options {
   log::Options log;
   std::size_t inbox_commands_max = 20'000;
   std::size_t inbox_bytes_max = 256u << 20;
+  std::size_t overlay_bytes_max = 256u << 20;  // as in LaneOptions
   std::size_t task_cache_bytes = 16u << 20;
   std::size_t message_cache_bytes = 64u << 20;
   std::uint64_t flush_log_bytes = 64u << 20;  // ARCHITECTURE.md, rule 6

@@ -51,8 +51,8 @@ std::uint64_t MemoryLimitBytes(const std::string& root) {
   return limit;
 }
 
-std::uint64_t DefaultConnectionMemoryBytes() {
-  return std::clamp(MemoryLimitBytes() / 4, kConnectionBytesMin, kConnectionBytesMax);
+std::uint64_t ConnectionMemoryBytes(std::uint64_t limit_bytes) {
+  return std::clamp(limit_bytes / 4, kConnectionBytesMin, kConnectionBytesMax);
 }
 
 }  // namespace sluice::listener

@@ -17,6 +17,6 @@ namespace sluice::listener {
 
 /// What connections may hold together by default. A quarter of the limit: the rest is for the
 /// engine and the store, and for what the allocator keeps.
-[[nodiscard]] std::uint64_t DefaultConnectionMemoryBytes();
+[[nodiscard]] std::uint64_t ConnectionMemoryBytes(std::uint64_t limit_bytes);
 
 }  // namespace sluice::listener

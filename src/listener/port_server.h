@@ -74,7 +74,7 @@ struct PortServerOptions {
   GrpcOptions grpc;
   net::HttpOptions http;
   /// For what clients send and what they have not yet taken (net/memory_budget.h).
-  std::size_t memory_bytes_max = DefaultConnectionMemoryBytes();
+  std::size_t memory_bytes_max = ConnectionMemoryBytes(MemoryLimitBytes());
   net::MemoryBudget::OnClosed on_closed_for_memory = nullptr;
   /// The time for open calls and requests to finish when the server stops.
   Duration drain_deadline = absl::Seconds(10);

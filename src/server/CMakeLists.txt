@@ -25,7 +25,7 @@ sluice_library(sluice_server
     front_parts.cc
     http_fetch.cc
     membership.cc
-    memory_engine.cc
+    memory_engine.cc memory_plan.cc
     near_misses.cc
     process_stats.cc
     project_ids.cc
@@ -49,5 +49,6 @@ sluice_library(sluice_server
     sluice_gcp_rest sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES backup/aws_credentials_test.cc backup/choice_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc memory_engine_test.cc part_list_test.cc settings_test.cc
+  SOURCES backup/aws_credentials_test.cc backup/choice_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
+    memory_engine_test.cc memory_plan_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

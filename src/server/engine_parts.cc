@@ -34,6 +34,7 @@
 #include "server/declarations.h"
 #include "server/failure_log.h"
 #include "server/memory_engine.h"
+#include "server/memory_plan.h"
 #include "server/parts.h"
 #include "server/scrubber.h"
 #include "server/shared_issuer.h"
@@ -78,7 +79,10 @@ Status CheckCurrentExists(const env::FileSystem& files, const std::string& dir) 
 /// Most damage to a store appears only when a block is read, and ends the process. A node then
 /// reads the whole store at its next start, instead of failing in the same way again.
 StatusOr<std::unique_ptr<store::Store>> OpenStore(const Context& context) {
-  store::RocksDbOptions options{.path = context.data->store_dir()};
+  const MemoryPlan& memory = MemoryPlan::OfProcess();
+  store::RocksDbOptions options{.path = context.data->store_dir(),
+                                .block_cache_bytes = memory.block_cache_bytes,
+                                .write_buffer_bytes = memory.write_buffer_bytes};
   env::FileSystem& files = *context.host.files;
   SLUICE_RETURN_IF_ERROR(CheckCurrentExists(files, options.path));
   if (!context.options.cluster.is_on()) return store::OpenRocksDb(options);
@@ -224,6 +228,12 @@ engine::Options EngineOptionsOf(const Context& context) {
   engine.jobs = JobOptionsOf(context.settings);
   engine.message_limits = options.message_limits;
   engine.limits.compatibility = engine.message_limits.compatibility = context.compatibility;
+  const MemoryPlan& memory = MemoryPlan::OfProcess();
+  engine.inbox_bytes_max = memory.inbox_bytes;
+  engine.frame_bytes_soft_max = memory.frame_bytes;
+  engine.overlay_bytes_max = memory.overlay_bytes;
+  engine.task_cache_bytes = memory.task_cache_bytes;
+  engine.message_cache_bytes = memory.message_cache_bytes;
   engine.log.durability = options.durability;
   engine.log.segment_bytes_first = kFirstSegmentBytes;
   engine.log.executor = context.log_preallocator;

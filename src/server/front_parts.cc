@@ -22,6 +22,7 @@
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
 #include "pages/pages.h"
+#include "server/memory_plan.h"
 #include "server/parts.h"
 #include "server/process_stats.h"
 #include "server/project_ids.h"
@@ -46,6 +47,7 @@ listener::PortServerOptions PortOptionsOf(const Context& context) {
   port.grpc.receive_bytes_max =
       std::max(port.grpc.receive_bytes_max, static_cast<int>(publish_bytes_max + kRequestSlack));
   port.http.body_bytes_max = std::max(port.http.body_bytes_max, in_base64 + kRequestSlack);
+  port.memory_bytes_max = MemoryPlan::OfProcess().connection_bytes;
   port.listen.clear();
   for (const config::ListenAddress& address : options.listen) {
     port.listen.push_back(address.ToString());

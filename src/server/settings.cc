@@ -9,8 +9,8 @@
 #include "config/short_declarations.h"
 #include "core/tasks/flows/queue_options.h"
 #include "env/file_system.h"
-#include "listener/memory_limit.h"
 #include "server/delivery_settings.h"
+#include "server/memory_plan.h"
 #include "server/node_tls.h"
 #include "server/project_ids.h"
 
@@ -50,13 +50,14 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
       options->strict ? config::StrictDefaults() : config::ServerOptions();
   if (options->in_memory && !flags.contains("data_dir"))
     defaults.limits.history_bytes_max = kHistoryBytesInMemory;
-  // Tasks and pushes each have this budget.
-  std::size_t& in_flight_bytes = defaults.limits.in_flight_bytes_max;
-  in_flight_bytes = std::min<std::size_t>(in_flight_bytes, listener::MemoryLimitBytes() / 8);
+  const MemoryPlan& memory = MemoryPlan::OfProcess();
+  defaults.limits.in_flight_bytes_max = memory.in_flight_bytes;
+  defaults.limits.flow_cache_bytes = memory.flow_cache_bytes;
+  defaults.message_limits.all_unwritten_bytes_max = memory.unwritten_bytes;
+  defaults.message_limits.pull_bytes_max = memory.pull_bytes;
   options = Overridden(std::move(defaults), file, read_variable, flags);
   if (!options.ok()) return options;
   options->message_limits.push_bytes_max = options->limits.in_flight_bytes_max;
-  options->message_limits.all_unwritten_bytes_max = listener::DefaultConnectionMemoryBytes() / 2;
   options->message_limits.is_one_at_a_time = &api::IsOneAtATime;
   return options;
 }

@@ -33,6 +33,7 @@
 #include "env/posix/file_system.h"
 #include "server/descriptor_limit.h"
 #include "server/file_watch.h"
+#include "server/memory_plan.h"
 #include "server/restart.h"
 #include "server/server.h"
 #include "server/settings.h"
@@ -83,6 +84,15 @@ StatusOr<server::Settings> Load(const FlagValues& flags, env::FileSystem& files)
         return std::getenv(name);  // NOLINT(concurrency-mt-unsafe)
       },
       files);
+}
+
+void WarnOfLittleMemory(telemetry::Logger& log) {
+  const std::uint64_t limit = server::MemoryPlan::OfProcess().limit_bytes;
+  if (limit >= server::kMemoryLimitMin) return;
+  log.Warn("memory_limit_low",
+           {{"limit", limit},
+            {"needed", server::kMemoryLimitMin},
+            {"effect", "under load, the server may exceed its limit and be killed"}});
 }
 
 void WarnOfFewDescriptors(std::uint64_t limit, const config::ServerOptions& options,
@@ -223,6 +233,7 @@ ExitCode Serve(const FlagValues& flags) {
   telemetry::Logger log(options.log_level, options.log_format, clock);
   log.Debug("starting", {{"version", kVersion}, {"pid", ::getpid()}});
   WarnOfFewDescriptors(descriptor_limit, options, log);
+  WarnOfLittleMemory(log);
   if (!options.port_file.empty()) {
     // A script that waits for the file must not read the port of an earlier run.
     const Status status = files.Remove(options.port_file);

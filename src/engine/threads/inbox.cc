@@ -45,7 +45,12 @@ std::size_t InboxBytesOf(const Command& command) {
 Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
   const std::size_t bytes = InboxBytesOf(command);
   mutex_.lock();
-  const bool is_full = commands_.size() >= commands_max_ || command_bytes_ + bytes > bytes_max_;
+  // The limit on bytes holds back only new work, and a command of any size gets in once the inbox
+  // has emptied. The budget of the connections bounds the size of the other commands.
+  const bool is_too_large = command_bytes_ + bytes > bytes_max_ &&
+                            command_bytes_ > bytes_max_ / 8 &&
+                            TraitsOf(command).effect == DataEffect::kNeedsSpace;
+  const bool is_full = commands_.size() >= commands_max_ || is_too_large;
   Refusal refusal = Refusal::kNone;
   if (is_closed_) {
     refusal = Refusal::kClosed;

@@ -148,5 +148,12 @@ TEST(Inbox, ManyWritersLoseNothing) {
   EXPECT_EQ(got, kWriters * kEach);
 }
 
+TEST(Inbox, ItsBytesLimitNeitherTheSizeOfACommandNorAcknowledgements) {
+  Inbox inbox(100, 10'000);
+  EXPECT_EQ(Put(inbox, SomeCommand(50'000)), Inbox::Refusal::kNone);
+  EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kFull);
+  EXPECT_EQ(Put(inbox, MessageCommand(Acknowledge{.ids = {core::AckId()}})), Inbox::Refusal::kNone);
+}
+
 }  // namespace
 }  // namespace sluice::engine

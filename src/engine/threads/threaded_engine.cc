@@ -39,6 +39,7 @@ LaneOptions LaneOptionsOf(const Options& options, std::uint64_t random_seed) {
   lane.random_seed = random_seed;
   lane.limits = options.limits;
   lane.message_limits = options.message_limits;
+  lane.overlay_bytes_max = options.overlay_bytes_max;
   lane.task_cache_bytes = options.task_cache_bytes;
   lane.message_cache_bytes = options.message_cache_bytes;
   lane.frame_bytes_soft_max = options.frame_bytes_soft_max;
