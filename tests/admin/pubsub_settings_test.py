@@ -46,7 +46,7 @@ class Counts(Settings):
                        lambda: snapshot("second"), lambda: create_schema("second")):
             with self.refused(exceptions.ResourceExhausted) as error:
                 create()
-            self.assertRegex(error.exception.message, "the limit is [12]$")
+            self.assertRegex(error.exception.message, r"the limit is [12] \(limits\.\w+_max\)$")
 
 
 class Behaviour(Settings):

@@ -77,8 +77,10 @@ Status CheckMessages(const google::protobuf::RepeatedPtrField<pubsub::PubsubMess
     bytes += message.ByteSizeLong();
   }
   if (bytes > bytes_max) {
-    return AtField("messages",
-                   InvalidArgument("messages: {} bytes in all; the limit is {}", bytes, bytes_max));
+    return AtField(
+        "messages",
+        InvalidArgument("messages: {} bytes in all; the limit is {} (limits.publish_bytes_max)",
+                        bytes, bytes_max));
   }
   return absl::OkStatus();
 }

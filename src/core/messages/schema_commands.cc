@@ -42,8 +42,8 @@ StatusOr<Schema> MessageMachine::CreateSchema(const SchemaName& name, SchemaDraf
   s.Observe(now);
   if (s.schemas.contains(name)) return AlreadyExists("schema \"{}\" exists", name.ToString());
   if (s.schemas.size() >= s.limits.schemas_max) {
-    return ResourceExhausted("there are {} schemas; the limit is {}", s.schemas.size(),
-                             s.limits.schemas_max);
+    return ResourceExhausted("there are {} schemas; the limit is {} (limits.schemas_max)",
+                             s.schemas.size(), s.limits.schemas_max);
   }
   Schema& schema = s.schemas[name] = MakeSchema(name.ToString(), std::move(draft),
                                                 FirstRevisionId(name, s.next_incarnation++), s.now);

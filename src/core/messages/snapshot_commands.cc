@@ -35,8 +35,8 @@ StatusOr<Snapshot> MessageMachine::CreateSnapshot(const SnapshotName& name,
   if (s.snapshots.contains(name)) return AlreadyExists("snapshot \"{}\" exists", name.ToString());
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * sub, FindAttached(s, source));
   if (s.snapshots.size() >= s.limits.snapshots_max) {
-    return ResourceExhausted("there are {} snapshots; the limit is {}", s.snapshots.size(),
-                             s.limits.snapshots_max);
+    return ResourceExhausted("there are {} snapshots; the limit is {} (limits.snapshots_max)",
+                             s.snapshots.size(), s.limits.snapshots_max);
   }
   Snapshot snapshot;
   snapshot.name = name;

@@ -62,8 +62,9 @@ StatusOr<Subscription> MessageMachine::CreateSubscription(const SubscriptionName
   SLUICE_ASSIGN_OR_RETURN(TopicState * topic, FindTopic(s, topic_name));
   SLUICE_RETURN_IF_ERROR(CheckDeadLetterTopic(s, config));
   if (s.subscriptions.size() >= s.limits.subscriptions_max) {
-    return ResourceExhausted("there are {} subscriptions; the limit is {}", s.subscriptions.size(),
-                             s.limits.subscriptions_max);
+    return ResourceExhausted(
+        "there are {} subscriptions; the limit is {} (limits.subscriptions_max)",
+        s.subscriptions.size(), s.limits.subscriptions_max);
   }
   Subscription resource;
   resource.name = name;

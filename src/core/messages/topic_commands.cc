@@ -61,8 +61,8 @@ StatusOr<Topic> MessageMachine::CreateTopic(const TopicName& name, TopicConfig c
   MessageState& s = *state_;
   if (s.topics.contains(name)) return AlreadyExists("topic \"{}\" exists", name.ToString());
   if (s.topics.size() >= s.limits.topics_max) {
-    return ResourceExhausted("there are {} topics; the limit is {}", s.topics.size(),
-                             s.limits.topics_max);
+    return ResourceExhausted("there are {} topics; the limit is {} (limits.topics_max)",
+                             s.topics.size(), s.limits.topics_max);
   }
   SLUICE_RETURN_IF_ERROR(CheckSchema(s, config));
   auto state = std::make_unique<TopicState>();

@@ -86,8 +86,9 @@ StatusOr<Queue> CreateQueue(MachineState& state, const QueueName& name, const Qu
                               absl::FormatTime(*reserved_until, absl::UTCTimeZone()));
   }
   if (state.catalogue.size() >= state.limits.queues_max) {
-    return ResourceExhausted("queue {} cannot be created: there are {} queues, the limit is {}",
-                             name.ToString(), state.catalogue.size(), state.limits.queues_max);
+    return ResourceExhausted(
+        "queue {} cannot be created: there are {} queues, the limit is {} (limits.queues_max)",
+        name.ToString(), state.catalogue.size(), state.limits.queues_max);
   }
   SLUICE_ASSIGN_OR_RETURN(const QueueConfig config,
                           MergeQueueConfig(name, DefaultQueueConfig(state.limits), settings,

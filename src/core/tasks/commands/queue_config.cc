@@ -36,18 +36,24 @@ Status CheckRateLimits(std::string_view owner, const QueuePatch& patch, const Ra
   if (patch.max_dispatches_per_second &&
       !(rate.max_dispatches_per_second > 0 &&
         rate.max_dispatches_per_second <= limits.dispatches_per_second_max)) {
-    return InvalidArgument("{}: rate_limits.max_dispatches_per_second must be in [0, {}], got {}",
-                           owner, limits.dispatches_per_second_max, rate.max_dispatches_per_second);
+    return InvalidArgument(
+        "{}: rate_limits.max_dispatches_per_second must be in [0, {}], got {}; to go higher, raise "
+        "the server's limits.dispatches_per_second_max",
+        owner, limits.dispatches_per_second_max, rate.max_dispatches_per_second);
   }
   if (patch.max_burst_size && (rate.max_burst_size < 1 || rate.max_burst_size > BurstMax(limits))) {
-    return InvalidArgument("{}: rate_limits.max_burst_size must be in [0, {}], got {}", owner,
-                           BurstMax(limits), rate.max_burst_size);
+    return InvalidArgument(
+        "{}: rate_limits.max_burst_size must be in [0, {}], got {}; the limit grows with the "
+        "server's limits.dispatches_per_second_max",
+        owner, BurstMax(limits), rate.max_burst_size);
   }
   if (patch.max_concurrent_dispatches &&
       (rate.max_concurrent_dispatches < 1 ||
        rate.max_concurrent_dispatches > limits.concurrent_dispatches_max)) {
-    return InvalidArgument("{}: rate_limits.max_concurrent_dispatches must be in [0, {}], got {}",
-                           owner, limits.concurrent_dispatches_max, rate.max_concurrent_dispatches);
+    return InvalidArgument(
+        "{}: rate_limits.max_concurrent_dispatches must be in [0, {}], got {}; to go higher, raise "
+        "the server's limits.concurrent_dispatches_max",
+        owner, limits.concurrent_dispatches_max, rate.max_concurrent_dispatches);
   }
   return absl::OkStatus();
 }

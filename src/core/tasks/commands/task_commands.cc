@@ -181,7 +181,8 @@ StatusOr<Task> RunTask(MachineState& state, const TaskName& name, Time now) {
   const std::int32_t attempts_max = state.limits.in_flight_max + kForcedAttemptsMax;
   if (state.attempts.count() >= attempts_max) {
     return ResourceExhausted(
-        "task {} cannot be run: {} attempts are in flight, which is the limit for RunTask",
+        "task {} cannot be run: {} attempts are in flight, which is the limit for RunTask; it "
+        "grows with the server's limits.in_flight_max",
         name.ToString(), attempts_max);
   }
   Task started = BeginAttempt(state, *QueueChange(state, *found.queue), found.task,
