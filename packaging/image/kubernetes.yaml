@@ -22,13 +22,19 @@ spec:
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8085"}
     spec:
       terminationGracePeriodSeconds: 60
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        seccompProfile: {type: RuntimeDefault}
       containers:
         - name: sluice
           image: sluice:latest
           ports: [{containerPort: 8085}]
-          # Only at the start: /healthz also fails while the disk is nearly full, when receivers must still be served.
-          startupProbe: {httpGet: {path: /healthz, port: 8085}, periodSeconds: 2, failureThreshold: 300}
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+          # Not /healthz, which fails while the disk is nearly full, when the server must run so that its backlog can drain.
+          startupProbe: {httpGet: {path: /, port: 8085}, periodSeconds: 2, failureThreshold: 300}
           livenessProbe: {httpGet: {path: /, port: 8085}, periodSeconds: 10, failureThreshold: 6}
           volumeMounts: [{name: data, mountPath: /data}]
   volumeClaimTemplates:

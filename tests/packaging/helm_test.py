@@ -92,6 +92,17 @@ class Objects(unittest.TestCase):
             output = helm("lint", "--strict", CHART, values=json.dumps({**REQUIRED, **values}))
             self.assertIn("1 chart(s) linted, 0 chart(s) failed", output)
 
+    def test_the_plain_manifest_is_restricted_and_has_the_same_startup_probe(self):
+        documents = re.split(r"^---$", (ROOT / "packaging/image/kubernetes.yaml").read_text(), flags=re.MULTILINE)
+        [pod] = [each["spec"]["template"]["spec"] for each in parse_yaml(*documents) if each and each["kind"] == "StatefulSet"]
+        [container] = pod["containers"]
+        self.assertTrue(pod["securityContext"]["runAsNonRoot"])
+        self.assertEqual(pod["securityContext"]["seccompProfile"], {"type": "RuntimeDefault"})
+        self.assertEqual(container["securityContext"], {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}})
+        [rendered] = render({})["StatefulSet"].values()
+        [of_chart] = rendered["spec"]["template"]["spec"]["containers"]
+        self.assertEqual(container["startupProbe"]["httpGet"]["path"], of_chart["startupProbe"]["httpGet"]["path"])
+
     def test_one_server_is_unprivileged_and_has_no_budget(self):
         objects = render({})
         self.assertEqual({kind: set(names) for kind, names in objects.items()}, {
