@@ -180,8 +180,10 @@ CommandResult RestoreCommand::Run() const {
     return NotFound("{} has no backups of {}; --from takes a name that --list shows", source_,
                     series_);
   const auto exact_time = std::bind_front(&server::BackupArchive::ExactTimeOf, &*archive);
+  const auto is_held = std::bind_front(&server::BackupArchive::IsOfHeldCopy, &*archive);
   // The time must not make the choice between servers.
-  if (!only_lists_) SLUICE_RETURN_IF_ERROR(server::ChooseNewest(backups, exact_time).status());
+  if (!only_lists_)
+    SLUICE_RETURN_IF_ERROR(server::ChooseNewest(backups, exact_time, is_held).status());
   std::erase_if(backups, [&through](const StoredBackup& each) { return each.time > through; });
   if (backups.empty())
     return NotFound("all backups in {} are later than {}; see --list", source_, time_);
@@ -190,9 +192,16 @@ CommandResult RestoreCommand::Run() const {
     return ExitCode::kOk;
   }
 
-  SLUICE_ASSIGN_OR_RETURN(const StoredBackup backup, server::ChooseNewest(backups, exact_time));
+  SLUICE_ASSIGN_OR_RETURN(const StoredBackup backup,
+                          server::ChooseNewest(backups, exact_time, is_held));
   const std::string name =
       fmt::format("the backup of {} from {}", TimeText(backup.time), backup.series);
+  if (is_held(backup)) {
+    PrintError(
+        "warning: a server with hold_deliveries wrote {}, so work may be missing; if that was a "
+        "rehearsal, choose another backup with --list and --from",
+        name);
+  }
   if (const Time now = env::SystemClock().Now();
       time_.empty() && backup.time > now &&
       std::ranges::min(backups, {}, &StoredBackup::time).time <= now) {

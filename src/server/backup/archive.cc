@@ -183,6 +183,12 @@ std::optional<Time> BackupArchive::ExactTimeOf(const StoredBackup& backup) const
   return manifest.ok() ? std::optional(manifest->time) : std::nullopt;
 }
 
+bool BackupArchive::IsOfHeldCopy(const StoredBackup& backup) const {
+  if (backup.manifest.empty()) return false;
+  const StatusOr<Manifest> manifest = ManifestOf(backup);
+  return manifest.ok() && manifest->is_of_held_copy;
+}
+
 StatusOr<std::string> BackupArchive::ClusterNameOf(const StoredBackup& backup) const {
   if (!backup.manifest.empty()) {
     SLUICE_ASSIGN_OR_RETURN(Manifest manifest, ManifestOf(backup));

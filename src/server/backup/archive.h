@@ -80,6 +80,8 @@ class BackupArchive {
   /// Returns the backup's time from its manifest, including the fraction of a second that the name
   /// lacks. Returns nullopt if there is no manifest or it cannot be read.
   [[nodiscard]] std::optional<Time> ExactTimeOf(const StoredBackup& backup) const;
+  /// Returns Manifest::is_of_held_copy, or false if there is no manifest or it cannot be read.
+  [[nodiscard]] bool IsOfHeldCopy(const StoredBackup& backup) const;
   /// Looks for a backup of the cluster `name`. Returns its path or URL, or an empty string if none
   /// exists.
   [[nodiscard]] StatusOr<std::string> FindCluster(const std::string& name) const;

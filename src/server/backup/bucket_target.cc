@@ -74,6 +74,8 @@ class BucketTarget final : public BackupTarget {
       pruner_->ContinueGrace(*newest);
       return std::nullopt;
     }
+    // A held copy that has been released must show at once that it is no rehearsal.
+    if (newest->is_of_held_copy && !parts_.context.options.hold_deliveries) return std::nullopt;
     if (newest->mark != mark || !std::ranges::all_of(newest->files, is_stored)) return std::nullopt;
     return manifests_.back().time;
   }
@@ -86,7 +88,10 @@ class BucketTarget final : public BackupTarget {
     if (mark.cluster_id != 0) {
       manifest.cluster_name = parts_.context.options.cluster.name;
     } else {
-      manifest.is_last = parts_.is_last();
+      // A held copy may lack the work of its predecessor, so none of its backups counts as
+      // complete.
+      manifest.is_of_held_copy = parts_.takeover != nullptr && parts_.takeover->is_held_copy();
+      manifest.is_last = parts_.is_last() && !manifest.is_of_held_copy;
     }
     if (parts_.is_last()) manifest.unneeded = pruner_->UnneededPieces();
     if (parts_.takeover != nullptr) manifest.takeover = parts_.takeover->name();

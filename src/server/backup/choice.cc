@@ -65,15 +65,19 @@ bool HadEndedBefore(const SeriesEnds& earlier, const SeriesEnds& later,
   return end && begin && *end < *begin;
 }
 
-Status AskForChoice(std::string_view reason, const std::vector<SeriesEnds>& all) {
+Status AskForChoice(std::string_view reason, const std::vector<SeriesEnds>& all,
+                    const IsOfHeldCopy& is_held) {
   std::vector<std::string> choices;
   for (const SeriesEnds& each : all) {
     if (choices.size() == kChoicesNamedMax) {
       choices.emplace_back("and older ones that --list shows");
       break;
     }
-    choices.push_back(
-        fmt::format("{} (newest: {})", each.latest->series, TimeText(each.last_written->time)));
+    const bool is_marked = is_held && is_held(*each.last_written);
+    choices.push_back(fmt::format(
+        "{} (newest: {}{})", each.latest->series, TimeText(each.last_written->time),
+        is_marked ? "; written with hold_deliveries, so do not choose it if that was a rehearsal"
+                  : ""));
   }
   return InvalidArgument("{}; choose one with `sluice restore --from`: {}", reason,
                          fmt::join(choices, ", "));
@@ -82,9 +86,11 @@ Status AskForChoice(std::string_view reason, const std::vector<SeriesEnds>& all)
 }  // namespace
 
 StatusOr<StoredBackup> ChooseNewest(std::span<const StoredBackup> backups,
-                                    const ExactBackupTime& exact_time) {
+                                    const ExactBackupTime& exact_time,
+                                    const IsOfHeldCopy& is_held) {
   const std::vector<SeriesEnds> all = EndsOfEachSeries(backups);
-  if (!AreOfOneServer(all)) return AskForChoice("there are backups of several servers", all);
+  if (!AreOfOneServer(all))
+    return AskForChoice("there are backups of several servers", all, is_held);
   for (const SeriesEnds& candidate : all) {
     if (candidate.latest->time < all.front().latest->time) break;
     const auto precedes = [&](const SeriesEnds& other) {
@@ -95,7 +101,25 @@ StatusOr<StoredBackup> ChooseNewest(std::span<const StoredBackup> backups,
   return AskForChoice(
       "the backups come from copies of the server that overlap in time; either two copies ran at "
       "once, or their clocks differed",
-      all);
+      all, is_held);
+}
+
+std::vector<StoredBackup> FindRehearsals(std::span<const StoredBackup> backups,
+                                         const ExactBackupTime& exact_time,
+                                         const IsOfHeldCopy& is_held) {
+  const std::vector<SeriesEnds> all = EndsOfEachSeries(backups);
+  if (!AreOfOneServer(all)) return {};
+  const auto is_marked = [&is_held](const SeriesEnds& each) { return is_held(*each.last_written); };
+  const auto production = std::ranges::find_if_not(all, is_marked);
+  if (production == all.end()) return {};
+  const SeriesEnds newest{production->latest, production->latest, production->last_written};
+  std::vector<StoredBackup> rehearsals;
+  for (const SeriesEnds& each : all) {
+    const bool overlaps = &each != &*production && !HadEndedBefore(each, *production, exact_time);
+    if (overlaps && HadEndedBefore(each, newest, exact_time) && is_marked(each))
+      rehearsals.push_back(*each.earliest);
+  }
+  return rehearsals;
 }
 
 }  // namespace sluice::server

@@ -46,6 +46,7 @@ StatusOr<Manifest> ReadManifest(const nlohmann::json& json) {
   if (!time.ok() || !cluster) return DataLoss("its time or its cluster is invalid");
   Manifest manifest{*time, {*cluster, json.at("recoveries")}, {}, json.value("cluster_name", "")};
   if (json.contains("last")) manifest.is_last = json.at("last").get<bool>();
+  manifest.is_of_held_copy = json.value("held_copy", false);
   manifest.takeover = json.value("takeover", "");
   for (const auto& [digest, text] : json.value("unneeded", std::map<std::string, std::string>())) {
     if (const StatusOr<Time> since = ParseTime(text); since.ok())
@@ -91,6 +92,7 @@ std::string Manifest::Encode() const {
                                  {"recoveries", mark.recoveries}};
   if (!cluster_name.empty()) json["cluster_name"] = cluster_name;
   if (is_last) json["last"] = *is_last;
+  if (is_of_held_copy) json["held_copy"] = true;
   if (!takeover.empty()) json["takeover"] = takeover;
   for (const auto& [digest, since] : unneeded) json["unneeded"][digest] = TimeText(since);
   for (const File& file : files)

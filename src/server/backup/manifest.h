@@ -55,6 +55,9 @@ struct Manifest {
   std::string takeover = {};  // the name of its server's record (takeover.h), if it has one
   /// In a last backup, the pieces that no backup needs any more, and since when (bucket_pruner.h).
   std::map<std::string, Time> unneeded = {};
+  /// Whether a held server wrote it after reporting that work may be missing. Such a server may be
+  /// a rehearsal beside a production server that is still running.
+  bool is_of_held_copy = false;
 };
 
 struct ManifestName {

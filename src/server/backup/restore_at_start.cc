@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <algorithm>
 #include "base/status.h"
 #include "base/value_text.h"
 #include "engine/recovery/backup.h"
@@ -29,14 +30,21 @@ std::string ServerOrShard(const std::string& shard) {
   return shard.empty() ? "a server that is not a shard" : "the shard " + shard;
 }
 
-/// The newest backup if it is this server's, or nothing if there are no backups at all.
+/// The newest backup if it is this server's, or nothing if there are no backups at all. `ignored`
+/// gets the rehearsals whose generations would otherwise make the choice ambiguous.
 StatusOr<std::optional<StoredBackup>> FindOwnNewest(const BackupArchive& archive,
-                                                    const std::string& shard) {
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<StoredBackup> backups, archive.List());
+                                                    const std::string& shard,
+                                                    std::vector<StoredBackup>* ignored) {
+  SLUICE_ASSIGN_OR_RETURN(std::vector<StoredBackup> backups, archive.List());
   if (backups.empty()) return std::nullopt;
-  SLUICE_ASSIGN_OR_RETURN(
-      StoredBackup newest,
-      ChooseNewest(backups, std::bind_front(&BackupArchive::ExactTimeOf, &archive)));
+  const auto exact_time = std::bind_front(&BackupArchive::ExactTimeOf, &archive);
+  const auto is_held = std::bind_front(&BackupArchive::IsOfHeldCopy, &archive);
+  if (!ChooseNewest(backups, exact_time).ok())
+    *ignored = FindRehearsals(backups, exact_time, is_held);
+  std::erase_if(backups, [ignored](const StoredBackup& each) {
+    return std::ranges::count(*ignored, each.series, &StoredBackup::series) > 0;
+  });
+  SLUICE_ASSIGN_OR_RETURN(StoredBackup newest, ChooseNewest(backups, exact_time, is_held));
   const BackupWriter writer = BackupWriter::Of(newest.series);
   if (!writer.is_cluster && writer.shard == shard) return newest;
   return InvalidArgument(
@@ -99,11 +107,34 @@ Failure DownloadFailure(const StoredBackup& backup, const Status& status) {
           : fmt::format("{}: {}", backup.place, Message(status))};
 }
 
+/// The restored data lacks whatever an ignored copy has accepted. So this changes `manifest` into
+/// that of an incomplete backup, for which the takeover reports that work may be missing.
+void ReportHeldCopies(telemetry::Logger& log, const StoredBackup& restored,
+                      const std::vector<StoredBackup>& ignored, Manifest* manifest) {
+  if (manifest->is_of_held_copy) {
+    log.Warn("held_copy_restored",
+             {{"generation", restored.series},
+              {"reason", "a server with hold_deliveries wrote the newest backup"},
+              {"advice",
+               "if that was a rehearsal, stop this server, and restore the generation before it "
+               "with `sluice restore --from`"}});
+  }
+  for (const StoredBackup& each : ignored) {
+    log.Warn("held_copy_ignored",
+             {{"generation", each.series},
+              {"reason", "a server with hold_deliveries wrote it while another server was running"},
+              {"effect", "its changes are not restored, but its backups stay in the bucket"}});
+    manifest->is_last = false;
+    manifest->time = std::min(manifest->time, each.time);
+  }
+}
+
 std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive& archive) {
   telemetry::Logger& log = *context.host.log;
   std::string downloaded;
   while (true) {
-    const auto newest = FindOwnNewest(archive, context.options.shard.name);
+    std::vector<StoredBackup> ignored;
+    const auto newest = FindOwnNewest(archive, context.options.shard.name, &ignored);
     if (!newest.ok()) return SettingsFailure(newest.status());
     if (!newest->has_value()) {
       log.Warn("no_backup_to_restore",
@@ -113,9 +144,10 @@ std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive
     }
     const StoredBackup& backup = **newest;
     if (backup.place == downloaded) {
-      const StatusOr<Manifest> manifest = archive.ManifestOf(backup);
+      StatusOr<Manifest> manifest = archive.ManifestOf(backup);
       if (!manifest.ok()) return DownloadFailure(backup, manifest.status());
       WaitForClockToPass(context, manifest->time);
+      ReportHeldCopies(log, backup, ignored, &*manifest);
       if (const Status status = InstallDownload(context, backup, *manifest); !status.ok())
         return DataFailure(status);
       log.Info("backup_restored",
@@ -193,11 +225,14 @@ std::optional<Failure> RefuseOutdatedData(const Context& context) {
   const auto newer = FindNewerBackup(files, options.data_dir,
                                      archive->List().value_or(std::vector<StoredBackup>()));
   if (!newer) return std::nullopt;
-  return SettingsFailure(
-      InvalidArgument("the data in {0} is outdated, because another copy of this server has since "
-                      "written the backup {1}. To use that backup, move {0} aside and start again. "
-                      "To keep using {0} instead, start once without backup.restore_if_empty",
-                      options.data_dir, newer->place));
+  return SettingsFailure(InvalidArgument(
+      "the data in {0} is outdated, because another copy of this server has since "
+      "written the backup {1}. To use that backup, move {0} aside and start again. "
+      "To keep using {0} instead, start once without backup.restore_if_empty{2}",
+      options.data_dir, newer->place,
+      archive->IsOfHeldCopy(*newer)
+          ? ". That copy ran with hold_deliveries, so keep this data if it was a rehearsal"
+          : ""));
 }
 
 }  // namespace sluice::server

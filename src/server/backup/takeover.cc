@@ -130,9 +130,12 @@ Status Takeover::ReportIfMissing(const std::vector<TakeoverName>& records) {
   }
   if (const std::optional<Loss> noted = loss(); noted && !noted->reported_at) {
     since = std::min(since, noted->since);
-    reason = "the restored backup is not the last backup of a clean stop";
+    reason =
+        "the restored backup is not the last backup of a clean stop, or a held copy has changed "
+        "the data";
   }
   if (reason.empty()) return {};
+  is_held_copy_ = context_.options.hold_deliveries;
 
   env::FileSystem& files = *context_.host.files;
   const Time now = context_.clock->Now();

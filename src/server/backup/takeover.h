@@ -66,6 +66,8 @@ class Takeover {
   Status RemoveEarlier(const BucketOptions& options);
 
   [[nodiscard]] bool is_recorded() const { return is_recorded_; }
+  /// Whether this server is held, and has found that its predecessor may still be running.
+  [[nodiscard]] bool is_held_copy() const { return is_held_copy_; }
   /// The name of this server's record. Requires: Record has succeeded.
   [[nodiscard]] std::string name() const { return known_->ToString(); }
   /// Returns the time from which work may be missing, for a day after that was found.
@@ -88,6 +90,7 @@ class Takeover {
   std::optional<TakeoverName> known_;
   bool has_tried_to_add_ = false;  // `known_` is then this process
   bool is_recorded_ = false;
+  bool is_held_copy_ = false;
   std::vector<TakeoverName> earlier_;
   mutable env::Mutex mutex_;
   std::optional<Loss> loss_ ABSL_GUARDED_BY(mutex_);
