@@ -49,6 +49,6 @@ sluice_library(sluice_server
     sluice_gcp_rest sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES backup/aws_credentials_test.cc backup/choice_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
+  SOURCES backup/aws_credentials_test.cc backup/bucket_test.cc backup/choice_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
     memory_engine_test.cc memory_plan_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

@@ -18,6 +18,7 @@ namespace sluice::server {
 namespace {
 
 constexpr Duration kAwsKeysLife = absl::Minutes(5);
+constexpr Duration kAwsRenewalRetry = absl::Minutes(1);
 constexpr std::size_t kAwsResponseBytesMax = 1u << 20;
 constexpr Duration kAwsSourceTimeout = absl::Seconds(10);
 constexpr Duration kInstanceTimeout = absl::Seconds(2);  // most machines have no such service
@@ -54,19 +55,19 @@ std::string AwsEndpoint(const Variables& variables, const char* of_service) {
   return url;
 }
 
-StatusOr<AwsKeys> AwsCredentials::Get() {
+StatusOr<AwsKeys> AwsCredentials::Get(env::MonotonicTime now) {
   const env::MutexLock lock(mutex_);
-  const env::MonotonicTime now = std::chrono::steady_clock::now();
-  if (now >= renew_at_) {
-    SLUICE_ASSIGN_OR_RETURN(keys_, Find(/*had_keys=*/!keys_.id.empty()));
-    renew_at_ = env::After(now, kAwsKeysLife);
-  }
+  if (renew_at_ && now < *renew_at_) return keys_;
+  StatusOr<AwsKeys> found = Find(/*had_keys=*/!keys_.id.empty());
+  if (!found.ok() && !renew_at_) return found;
+  renew_at_ = env::After(now, found.ok() ? kAwsKeysLife : kAwsRenewalRetry);
+  if (found.ok()) keys_ = *std::move(found);
   return keys_;
 }
 
 void AwsCredentials::Forget() {
   const env::MutexLock lock(mutex_);
-  renew_at_ = {};
+  renew_at_.reset();
 }
 
 StatusOr<AwsKeys> AwsCredentials::Find(bool had_keys) const {

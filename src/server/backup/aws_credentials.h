@@ -14,6 +14,8 @@
 #include <string>
 #include <utility>
 
+#include <chrono>
+#include <optional>
 #include "server/backup/bucket.h"
 #include "server/http_fetch.h"
 #include "sluice/env/monotonic_clock.h"
@@ -34,7 +36,8 @@ class AwsCredentials {
   AwsCredentials(Variables variables, env::FileSystem& files, Send send = Fetch)
       : variables_(std::move(variables)), files_(files), send_(std::move(send)) {}
 
-  StatusOr<AwsKeys> Get();
+  /// If a renewal fails, this returns the previous keys, which are usually valid for much longer.
+  StatusOr<AwsKeys> Get(env::MonotonicTime now = std::chrono::steady_clock::now());
   /// Makes the next Get fetch the keys again. Call this when the service has refused them.
   void Forget();
 
@@ -57,7 +60,8 @@ class AwsCredentials {
   const Send send_;
   env::Mutex mutex_;
   AwsKeys keys_ ABSL_GUARDED_BY(mutex_);
-  env::MonotonicTime renew_at_ ABSL_GUARDED_BY(mutex_);
+  /// Unset while there are no keys, or the service has refused them.
+  std::optional<env::MonotonicTime> renew_at_ ABSL_GUARDED_BY(mutex_);
 };
 
 /// Returns the value of AWS_REGION, or else of AWS_DEFAULT_REGION, or else an empty string.

@@ -121,5 +121,20 @@ TEST_F(AwsCredentialsTest, ASourceThatIsBusyOrBrieflyAwayIsWorthARetry) {
   EXPECT_FALSE(is_transient(FetchResponse{400, "<Code>InvalidIdentityToken</Code>"}));
 }
 
+TEST_F(AwsCredentialsTest, KeysOutliveAFailedRenewalUntilTheyAreRefused) {
+  std::map<std::string, std::string> variables = {
+      {"AWS_CONTAINER_CREDENTIALS_FULL_URI", "http://127.0.0.1/keys"}};
+  int calls = 0;
+  AwsCredentials credentials(
+      [&](const char* name) { return variables[name]; }, files_,
+      [&](const FetchRequest&) { return FetchResponse{++calls == 1 ? 200 : 403, kKeysJson}; });
+  const env::MonotonicTime later = env::MonotonicTime() + std::chrono::minutes(6);
+  ASSERT_TRUE(credentials.Get(env::MonotonicTime()).ok());
+  for (int n = 0; n < 2; ++n) EXPECT_EQ(credentials.Get(later).value_or(AwsKeys()).id, "id");
+  EXPECT_EQ(calls, 2);
+  credentials.Forget();
+  EXPECT_FALSE(credentials.Get(later).ok());
+}
+
 }  // namespace
 }  // namespace sluice::server::aws_test

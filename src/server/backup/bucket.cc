@@ -75,16 +75,20 @@ std::unique_ptr<Bucket> OpenFolderAsBucket(env::FileSystem& files, std::string d
   return std::make_unique<FolderBucket>(files, std::move(dir));
 }
 
-StatusOr<std::string> WithRetries(const BucketOptions& options,
+StatusOr<std::string> WithRetries(const BucketOptions& options, bool is_deletion,
                                   const std::function<StatusOr<std::string>()>& request) {
   env::SystemRandom random;
   env::Backoff backoff({.initial = absl::Milliseconds(200), .multiplier = 2});
   const env::MonotonicTime began = std::chrono::steady_clock::now();
+  int unknown_errors = 0;
   for (int attempt = 1; !options.is_cancelled(); ++attempt) {
     StatusOr<std::string> result = request();
-    if (!absl::IsUnavailable(result.status()) || options.is_cancelled()) return result;
     const Duration spent = absl::FromChrono(std::chrono::steady_clock::now() - began);
-    if (attempt >= kBucketAttemptsMin && !options.keeps_trying(spent)) return result;
+    const bool retries = absl::IsUnavailable(result.status())
+                             ? attempt < kBucketAttemptsMin || options.keeps_trying(spent)
+                             : absl::IsUnknown(result.status()) && !is_deletion &&
+                                   ++unknown_errors < kBucketAttemptsMin;
+    if (!retries || options.is_cancelled()) return result;
     if (options.on_retry) options.on_retry(result.status());
     if (env::PollUntil(backoff.Next(random), options.is_cancelled)) return result;
   }

@@ -80,8 +80,10 @@ StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions
 // The functions below are for the implementations of Bucket.
 StatusOr<std::unique_ptr<Bucket>> OpenS3Bucket(const BucketUrl& url, BucketOptions options);
 StatusOr<std::unique_ptr<Bucket>> OpenGcsBucket(const BucketUrl& url, BucketOptions options);
-/// Repeats `request` with backoff while it returns UNAVAILABLE, as long as `options` allow.
-StatusOr<std::string> WithRetries(const BucketOptions& options,
+/// Repeats `request` with backoff while it returns UNAVAILABLE, as long as `options` allow. A
+/// response that is not known to be permanent or transient gets five attempts, except in a
+/// deletion, where it usually comes from a retention policy.
+StatusOr<std::string> WithRetries(const BucketOptions& options, bool is_deletion,
                                   const std::function<StatusOr<std::string>()>& request);
 /// Whether a request to a bucket or to a source of credentials is worth retrying after this status.
 [[nodiscard]] bool IsTransientHttpStatus(long http_status);

@@ -90,7 +90,7 @@ class GcsBucket final : public Bucket {
 
   StatusOr<std::string> Send(gcp::RestClient::Request request) {
     request.is_cancelled = options_.is_cancelled;
-    return WithRetries(options_, [&]() -> StatusOr<std::string> {
+    return WithRetries(options_, request.method == "DELETE", [&]() -> StatusOr<std::string> {
       StatusOr<gcp::RestClient::Response> response = client_->Send(request);
       if (absl::IsDeadlineExceeded(response.status()) || absl::IsCancelled(response.status()))
         return Unavailable("{}", Message(response.status()));

@@ -105,7 +105,9 @@ class S3Bucket final : public Bucket {
     request.stall_max = kS3StallMax;
     request.keeps_connection = true;
     request.wanted_header = "x-amz-bucket-region";
-    return WithRetries(options_, [&]() -> StatusOr<std::string> {
+    const bool is_deletion =
+        request.method != nullptr && std::string_view(request.method) == "DELETE";
+    return WithRetries(options_, is_deletion, [&]() -> StatusOr<std::string> {
       SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
       const std::string signed_region = region();
       const std::string base = BaseUrl(signed_region);
