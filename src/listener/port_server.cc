@@ -15,7 +15,8 @@ namespace {
 
 constexpr Duration kFirstBytesWait = absl::Milliseconds(100);
 
-StatusOr<std::vector<BoundSocket>> Bind(const PortServerOptions& options) {
+StatusOr<std::vector<BoundSocket>> Bind(const PortServerOptions& options,
+                                        const BindFunction& bind) {
   if (options.listen.empty()) return InvalidArgument("no listen address is given");
   std::vector<ListenEntry> entries;
   for (const std::string& text : options.listen) {
@@ -29,7 +30,7 @@ StatusOr<std::vector<BoundSocket>> Bind(const PortServerOptions& options) {
     }
     entries.push_back(entry);
   }
-  return BindSockets(entries);
+  return BindSockets(entries, bind);
 }
 
 StatusOr<std::shared_ptr<const net::TlsServerContext>> LoadTls(const TlsFiles& files) {
@@ -70,7 +71,7 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
   if (options.tls) {
     SLUICE_RETURN_IF_ERROR(server->ReloadTls());
   }
-  SLUICE_ASSIGN_OR_RETURN(std::vector<BoundSocket> bound, Bind(options));
+  SLUICE_ASSIGN_OR_RETURN(std::vector<BoundSocket> bound, Bind(options, net::BindAndListen));
   server->port_ = bound.front().address.Port();
   std::vector<ListenSocket> sockets;
   for (BoundSocket& socket : bound) {
@@ -87,6 +88,11 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
   SLUICE_ASSIGN_OR_RETURN(server->listener_,
                           Listener::Start(std::move(sockets), options.connections, server.get()));
   return server;
+}
+
+Status PortServer::Check(const PortServerOptions& options) {
+  if (options.tls) SLUICE_RETURN_IF_ERROR(LoadTls(*options.tls).status());
+  return Bind(options, net::BindOnly).status();
 }
 
 PortServer::PortServer(const PortServerOptions& options)

@@ -91,6 +91,9 @@ class PortServer : private ConnectionSink {
   static StatusOr<std::unique_ptr<PortServer>> Start(const PortServerOptions& options,
                                                      net::GrpcMethods methods,
                                                      net::HttpHandler* handler);
+  /// Returns the error that Start would return now for a file or an address. Clients notice
+  /// nothing.
+  static Status Check(const PortServerOptions& options);
   PortServer(const PortServer&) = delete;
   PortServer& operator=(const PortServer&) = delete;
   ~PortServer() override;

@@ -114,7 +114,7 @@ std::string SocketAddress::ToString() const {
 
 const sockaddr* SocketAddress::get() const { return reinterpret_cast<const sockaddr*>(&storage_); }
 
-StatusOr<UniqueFd> BindAndListen(const SocketAddress& address) {
+static StatusOr<UniqueFd> BindSocket(const SocketAddress& address, bool listens) {
   UniqueFd fd(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd) {
     return Unavailable("listen address {}: no socket: {}", address.ToString(), ErrorText(errno));
@@ -125,7 +125,8 @@ StatusOr<UniqueFd> BindAndListen(const SocketAddress& address) {
   if (address.family() == AF_INET6) {
     ::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
   }
-  if (::bind(fd.get(), address.get(), address.length()) != 0 || ::listen(fd.get(), kBacklog) != 0) {
+  if (::bind(fd.get(), address.get(), address.length()) != 0 ||
+      (listens && ::listen(fd.get(), kBacklog) != 0)) {
     const int error = errno;
     if (error == EADDRINUSE) {
       return AlreadyExists("listen address {} is in use by another process", address.ToString());
@@ -133,6 +134,14 @@ StatusOr<UniqueFd> BindAndListen(const SocketAddress& address) {
     return Unavailable("listen address {}: {}", address.ToString(), ErrorText(error));
   }
   return fd;
+}
+
+StatusOr<UniqueFd> BindAndListen(const SocketAddress& address) {
+  return BindSocket(address, /*listens=*/true);
+}
+
+StatusOr<UniqueFd> BindOnly(const SocketAddress& address) {
+  return BindSocket(address, /*listens=*/false);
 }
 
 StatusOr<SocketAddress> BoundAddress(int fd) {

@@ -45,6 +45,8 @@ class SocketAddress {
 /// after another server has stopped. An IPv6 socket accepts IPv6 only, so that `0.0.0.0:P` and
 /// `[::]:P` can be combined. Errors: ALREADY_EXISTS for a port in use; otherwise UNAVAILABLE.
 StatusOr<UniqueFd> BindAndListen(const SocketAddress& address);
+/// The same without listening, so that clients are still refused.
+StatusOr<UniqueFd> BindOnly(const SocketAddress& address);
 
 /// The address of a bound socket, with the port that the kernel chose for port 0.
 StatusOr<SocketAddress> BoundAddress(int fd);

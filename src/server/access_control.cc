@@ -59,8 +59,12 @@ StatusOr<std::unique_ptr<AccessControl>> AccessControl::Start(const Settings& se
   return access;
 }
 
+Status AccessControl::CheckFiles(const Settings& settings, const Dependencies& dependencies) {
+  return AccessControl(settings, dependencies).sources_.ReadFiles();
+}
+
 Status AccessControl::Check(const Settings& settings, const Dependencies& dependencies) {
-  SLUICE_RETURN_IF_ERROR(AccessControl(settings, dependencies).sources_.ReadFiles());
+  SLUICE_RETURN_IF_ERROR(CheckFiles(settings, dependencies));
   WarnOfMissingAuthentication(settings, *dependencies.log);
   WarnOfMissingActAs(settings.options.access, *dependencies.log);
   return {};

@@ -44,6 +44,8 @@ class AccessControl {
 
   /// Returns the same errors and logs the same warnings as Start, but does not fetch any URL.
   static Status Check(const Settings& settings, const Dependencies& dependencies);
+  /// The same without the warnings. It needs no engine.
+  static Status CheckFiles(const Settings& settings, const Dependencies& dependencies);
 
   AccessControl(const Settings& settings, const Dependencies& dependencies);
 

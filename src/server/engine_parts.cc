@@ -121,9 +121,6 @@ std::optional<Failure> CompareWithBackups(Context& context) {
 }
 
 std::optional<Failure> OpenDisk(Context& context, PartObjects& objects) {
-  auto opened = DataDirectory::Open(*context.host.files, context.options.data_dir);
-  if (auto* failure = std::get_if<Failure>(&opened)) return std::move(*failure);
-  context.data = objects.Make<DataDirectory>(std::get<DataDirectory>(std::move(opened)));
   const DataDirectory& data = *context.data;
   if (const Status status = data.RestrictToOwner(); !status.ok()) {
     context.host.log->Warn("data_open_to_others", {{"reason", Message(status)}});
@@ -262,6 +259,13 @@ Status KeepSharedValues(const Context& context, const store::Store& store) {
 }
 
 }  // namespace
+
+std::optional<Failure> LockDataDirectory(Context& context, PartObjects& objects) {
+  auto opened = DataDirectory::Open(*context.host.files, context.options.data_dir);
+  if (auto* failure = std::get_if<Failure>(&opened)) return std::move(*failure);
+  context.data = objects.Make<DataDirectory>(std::get<DataDirectory>(std::move(opened)));
+  return std::nullopt;
+}
 
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects) {
   if (context.options.in_memory) {

@@ -5,12 +5,15 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "admin/issuer_api.h"
+#include "env/executor.h"
 #include "front/jobs/service.h"
 #include "front/pubsub/grpc.h"
 #include "front/pubsub/rest.h"
@@ -28,6 +31,7 @@
 #include "server/project_ids.h"
 #include "server/reset.h"
 #include "server/shared_issuer.h"
+#include "server/start_check.h"
 #include "server/upkeep.h"
 #include "telemetry/warning_limiter.h"
 
@@ -159,6 +163,38 @@ net::GrpcMethods MakeGrpcMethods(const ApiServices& services, const Context& con
 }
 
 }  // namespace
+
+/// Whether a secret comes from a pipe, as in `--tls-key <(command)`, which can be read only once.
+static bool HasPipedSecret(const config::ServerOptions& options) {
+  std::vector<std::string> paths = {options.tls_cert, options.tls_key, options.access.client_ca,
+                                    options.access.tokens};
+  for (const std::string& issuer : options.access.issuers) {
+    if (const auto parsed = config::ParseIssuerKeys(issuer); parsed.ok())
+      paths.push_back(parsed->keys);
+  }
+  return std::ranges::any_of(paths, [](const std::string& path) {
+    std::error_code ignored;
+    return std::filesystem::is_fifo(path, ignored);
+  });
+}
+
+std::optional<Failure> CheckPortAndFiles(Context& context, PartObjects& /*objects*/) {
+  const Host& host = context.host;
+  env::InlineExecutor at_once;
+  Status status;
+  listener::PortServerOptions port = PortOptionsOf(context);
+  if (HasPipedSecret(context.options)) {
+    port.tls.reset();
+  } else if (context.settings.is_access_controlled()) {
+    // The warnings about these files are logged later, when access control starts.
+    telemetry::Logger silent({}, {}, *host.clock, [](std::string_view) {});
+    status = AccessControl::CheckFiles(
+        context.settings, {nullptr, host.clock, host.files, &silent, &at_once, &at_once});
+  }
+  status.Update(listener::PortServer::Check(port));
+  status.Update(CheckPortFile(context.options.port_file, *host.files));
+  return status.ok() ? std::nullopt : std::optional(SettingsFailure(status));
+}
 
 std::optional<Failure> GuardProjectIds(Context& context, PartObjects& objects) {
   const config::ClusterOptions& cluster = context.options.cluster;

@@ -175,6 +175,7 @@ std::vector<std::string> ApplyChangedDeclarations(const Context& context, config
                                                   engine::Engine& engine);
 
 // --- engine_parts.cc ---
+std::optional<Failure> LockDataDirectory(Context& context, PartObjects& objects);
 std::optional<Failure> OpenStorage(Context& context, PartObjects& objects);
 std::optional<Failure> MakeInstruments(Context& context, PartObjects& objects);
 std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects);
@@ -197,6 +198,7 @@ std::optional<Failure> OpenShardState(Context& context);
 [[nodiscard]] config::Config OwnDeclarations(const Context& context);
 
 // --- front_parts.cc ---
+std::optional<Failure> CheckPortAndFiles(Context& context, PartObjects& objects);
 std::optional<Failure> GuardProjectIds(Context& context, PartObjects& objects);
 std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects);
 std::optional<Failure> StartAccessControl(Context& context, PartObjects& objects);

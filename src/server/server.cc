@@ -202,8 +202,13 @@ void FlushEventLog(Context& context) {
 /// `stop` from the bottom to the top, and then destroys the parts from the bottom to the top.
 std::vector<Part<Context>> PartsOf(const Settings& settings) {
   const bool is_node = settings.options.cluster.is_on();
+  const bool has_disk = !settings.options.in_memory;
   return {
       // Holds the lock of the data directory until everything else is destroyed.
+      {.is_enabled = has_disk, .start = LockDataDirectory},
+      // Opening the data can change it for good, so mistakes in these settings must show before
+      // that.
+      {.is_enabled = has_disk, .start = CheckPortAndFiles},
       {.start = OpenStorage},
       // Follows every other stop, so that nothing changes the data afterwards. A node needs no last
       // backup, because the journal has its work.

@@ -64,11 +64,6 @@ Status CheckClusterFiles(const config::ServerOptions& options) {
   return TlsBetweenNodes(options).status();
 }
 
-Status CheckPortFile(const std::string& path, const env::FileSystem& files) {
-  if (path.empty() || !absl::IsNotFound(files.Stat(env::ParentPath(path)).status())) return {};
-  return NotFound("port file {}: its folder does not exist", path);
-}
-
 /// Whether the server may have resources that are not declared.
 bool MayHaveData(const config::ServerOptions& options, const env::FileSystem& files) {
   if (options.in_memory) return false;
@@ -152,6 +147,11 @@ std::vector<std::string> TryDeclarations(const config::Config& declared, bool ma
 }
 
 }  // namespace
+
+Status CheckPortFile(const std::string& path, const env::FileSystem& files) {
+  if (path.empty() || !absl::IsNotFound(files.Stat(env::ParentPath(path)).status())) return {};
+  return NotFound("port file {}: its folder does not exist", path);
+}
 
 std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files, env::Clock& clock,
                                 telemetry::Logger& log) {

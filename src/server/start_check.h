@@ -10,6 +10,7 @@
 
 #include <vector>
 
+#include <string>
 #include "env/file_system.h"
 #include "server/failure.h"
 #include "server/settings.h"
@@ -21,5 +22,8 @@ namespace sluice::server {
 /// Logs the warnings that a start would log, and returns the failures that a start would have.
 std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files, env::Clock& clock,
                                 telemetry::Logger& log);
+
+/// Fails if the folder of the port file does not exist. An empty `path` stands for no file.
+Status CheckPortFile(const std::string& path, const env::FileSystem& files);
 
 }  // namespace sluice::server
