@@ -3,6 +3,7 @@ sluice_library(sluice_commands SOURCES command_traits.cc commands.cc DEPS sluice
 
 sluice_library(sluice_engine
   SOURCES
+    require.cc
     cluster/cluster_node.cc cluster/member_thread.cc cluster/replica.cc cluster/standby.cc
     lane/engine_time.cc lane/job_lane.cc lane/lane.cc lane/message_lane.cc lane/outbox.cc lane/pending_reads.cc
     lane/publish_times.cc lane/queue_events.cc lane/task_lane.cc

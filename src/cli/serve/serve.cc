@@ -30,6 +30,7 @@
 #include "cli/serve/startup_message.h"
 #include "cli/version.h"
 #include "config/option_table.h"
+#include "engine/require.h"
 #include "env/posix/file_system.h"
 #include "server/descriptor_limit.h"
 #include "server/file_watch.h"
@@ -238,6 +239,13 @@ ExitCode Serve(const FlagValues& flags) {
     // A script that waits for the file must not read the port of an earlier run.
     const Status status = files.Remove(options.port_file);
     if (!status.ok() && !absl::IsNotFound(status)) return FailPortFile(options.port_file, status);
+  }
+
+  // A node of a cluster must be restarted instead, so that it can fetch a copy from another node.
+  if (!options.cluster.is_on() && !options.in_memory) {
+    engine::SetDamagedRecordHandler([dir = options.data_dir](const Status& damage) {
+      std::_Exit(static_cast<int>(FailServer(server::RecoveryFailure(dir, damage))));
+    });
   }
 
   ServerProcess process(flags, signals, log);
