@@ -44,7 +44,9 @@ struct Failure {
           ? fmt::format(
                 "a file in {}/store is damaged or missing. That folder holds all queues, "
                 "tasks and subscriptions, and Sluice cannot repair it. If a file was moved or not "
-                "copied, put it back. Details: {}",
+                "copied, put it back. If another build of Sluice last ran on this data, the store "
+                "may be intact but written by a newer RocksDB, so try that build first. Details: "
+                "{}",
                 dir, Message(status))
           : std::string(Message(status));
   return {Failure::Kind::kDataDamaged,

@@ -94,6 +94,16 @@ class LimitedFile final : public rocksdb::FSWritableFileOwnerWrapper {
   std::uint64_t allowed_bytes_ = 0;
 };
 
+/// Whether the file is a manifest, and the file CURRENT beside it names it or cannot be read.
+bool MayBeCurrentManifest(rocksdb::FileSystem& files, const std::string& path) {
+  const std::size_t name_at = path.rfind('/') + 1;
+  const std::string name = path.substr(name_at);
+  if (!name.starts_with("MANIFEST-")) return false;
+  std::string current;
+  return !rocksdb::ReadFileToString(&files, path.substr(0, name_at) + "CURRENT", &current).ok() ||
+         current == name + "\n";
+}
+
 class LimitedFileSystem final : public rocksdb::FileSystemWrapper {
  public:
   LimitedFileSystem(const std::shared_ptr<rocksdb::FileSystem>& files, std::uint64_t free_bytes_min,
@@ -117,6 +127,9 @@ class LimitedFileSystem final : public rocksdb::FileSystemWrapper {
 
   rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
                                rocksdb::IODebugContext* dbg) override {
+    // Before version 9.5, RocksDB deletes the manifest even if CompactFiles has failed to replace
+    // it.
+    if (MayBeCurrentManifest(*target(), name)) return rocksdb::IOStatus::OK();
     const env::GradualRemoval removal(name);
     rocksdb::IOStatus status = target()->DeleteFile(name, options, dbg);
     env::PosixFileSystem files;
