@@ -364,12 +364,14 @@ struct Task {
   std::optional<bool> no_retry;
   /// The webhook-id header with which the task was created, if it has one.
   std::optional<std::string> own_webhook_id;
+  /// Has EXPIRES_BEFORE_DUE if the queue's `task_ttl` ends before the task's schedule time.
+  std::optional<std::vector<Reason>> warnings;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
                          purged_tasks, webhook_id, request, match, sent_url, no_retry,
-                         own_webhook_id);
+                         own_webhook_id, warnings);
 };
 
 /// `tasks:list`

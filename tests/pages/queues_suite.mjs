@@ -88,6 +88,9 @@ test('a queue is created, edited, operated and deleted', async () => {
   await tab.submit('Create task', {URL: `${target.url}/created`, Headers: 'X-Note: mine', Body: 'line 1\nline 2', Name: 'first', Delay: '1d12h'});
   assert.equal(Math.round((Date.parse((await data.explain(`${queue}/tasks/first`)).schedule_time) - Date.now()) / HOUR_MS), 36);
   await tab.press('Run first');
+  await tab.says('This task is scheduled for later.');
+  assert.equal((await data.explain(`${queue}/tasks/first`)).state, 'SCHEDULED');
+  await tab.submit('Run task', {});
   await data.until(`${queue}/tasks/first`, ({state}) => state === 'COMPLETED');
   assert.deepEqual(target.to('/created').map(({body, headers}) => [body, headers['x-note']]), [['line 1\nline 2', 'mine']]);
   await tab.press('History');

@@ -295,6 +295,13 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
     result.last_attempt = LastAttemptOf(*progress.last_attempt);
   }
   if (explanation.key) result.key = explanation.key->key;
+  if (explanation.early_expiry) {
+    result.warnings.emplace().push_back(
+        {"EXPIRES_BEFORE_DUE",
+         fmt::format(
+             "the task will expire at {}, before it is due; to keep it, raise the queue's task_ttl",
+             TimeText(*explanation.early_expiry))});
+  }
   AddWaitsAndSummary(name, explanation, now, responses, &result);
   return result;
 }

@@ -85,6 +85,7 @@ void PrintExplainedName(const std::string& name, const char* label,
 void PrintTask(const responses::Task& response) {
   PrintExplainedName(response.name, "state", response.state);
   PrintWaits(response.waits, response.summary);
+  PrintReasons(OrEmpty(response.warnings));
   if (!response.end_time && !responses::OrEmpty(response.url).empty()) {
     PrintLine("  {} {}", response.method.value_or(""), response.url.value_or(""));
   }

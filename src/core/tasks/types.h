@@ -180,6 +180,8 @@ struct Explanation {
   Task task;
   std::vector<Wait> waits;
   std::optional<KeyStatus> key = std::nullopt;  // only set if the queue uses flow control
+  /// When the task expires, if that is before it is due.
+  std::optional<Time> early_expiry = std::nullopt;
 };
 
 struct QueueStats {

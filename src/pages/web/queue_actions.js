@@ -161,10 +161,20 @@ export const createTask = (queue) =>
     },
   });
 
-/** @param {string} name */
-export async function runTask(name) {
-  await post(`${tasksPath(name)}:run`);
-  return `Started an attempt of ${idOf(name)}.`;
+/** Asks first if the task is scheduled for later, because it loses that time even if the attempt fails.
+ * @param {Admin.Task} task */
+export function runTask(task) {
+  const submit = async () => {
+    await post(`${tasksPath(task.name)}:run`);
+    return `Started an attempt of ${idOf(task.name)}.`;
+  };
+  if (task.state !== 'SCHEDULED' || task.dispatch_count) return submit();
+  return ask({
+    title: `Run ${titleOf(task)} now?`,
+    action: 'Run task',
+    text: 'This task is scheduled for later. If you run it now, it will not be sent at that time, and a failed attempt is retried as usual.',
+    submit,
+  });
 }
 
 /** Replays one finished task, and opens the search, which shows it with its copies.

@@ -146,7 +146,7 @@ class Task {
     }
     if (task.state !== 'DEAD_LETTER') {
       return [
-        action(['cloudtasks.tasks.run', name], 'Run now', () => runTask(name), {icon: 'play', style: 'primary'}),
+        action(['cloudtasks.tasks.run', name], 'Run now', () => runTask(task), {icon: 'play', style: 'primary'}),
         action(['cloudtasks.tasks.delete', name], 'Delete', () => deleteTask(task, () => go('queue', {name: queue})), {style: 'danger'}),
       ];
     }

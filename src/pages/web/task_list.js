@@ -47,7 +47,7 @@ function backlogTable(tasks, now, showsKey, otherwise) {
         count(row.dispatch_count),
         responseCell(row.attempts.at(-1)),
         [
-          action(['cloudtasks.tasks.run', row.name], '', () => runTask(row.name), {icon: 'play', style: 'quiet', label: `Run ${titleOf(row)}`}),
+          action(['cloudtasks.tasks.run', row.name], '', () => runTask(row), {icon: 'play', style: 'quiet', label: `Run ${titleOf(row)}`}),
           action(['cloudtasks.tasks.delete', row.name], '', () => deleteTask(row), {icon: 'trash', style: 'quiet', label: `Delete ${titleOf(row)}`}),
         ],
       ],

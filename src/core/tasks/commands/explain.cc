@@ -89,7 +89,10 @@ StatusOr<Explanation> ExplainTask(MachineState& state, const TaskName& name, Tim
   } else if (is_due) {
     ExplainDue(state, queue, flow, key, now, &waits);
   }
-  return Explanation{std::move(found.task), std::move(waits), std::move(status)};
+  std::optional<Time> early_expiry;
+  if (queue.IsExpired(*found.task.body, due))
+    early_expiry = found.task.body->create_time + queue.queue.config.task_ttl;
+  return Explanation{std::move(found.task), std::move(waits), std::move(status), early_expiry};
 }
 
 }  // namespace sluice::core

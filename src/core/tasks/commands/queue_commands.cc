@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/value_text.h"
 #include "core/tasks/commands/queue_config.h"
 #include "core/tasks/commands/signing.h"
 #include "core/tasks/flows/flow_control.h"
@@ -117,6 +118,16 @@ StatusOr<Queue> UpdateQueue(MachineState& state, const QueueName& name, const Qu
                                                            state.limits, /*is_new=*/false));
   SLUICE_RETURN_IF_ERROR(ActivateOptions(state, queue->queue.config.targets, &changed));
   SLUICE_RETURN_IF_ERROR(CheckQueueSigning(state, changed, queue->queue.config.targets));
+  if (changed.config.task_ttl < queue->queue.config.task_ttl && queue->counters.task_count > 0) {
+    state.effects.warnings.push_back(
+        {"task_ttl_lowered", name,
+         fmt::format("task_ttl was lowered from {} to {}, so tasks that are already in the queue "
+                     "may expire before they are due; "
+                     "to keep them, raise it again, also in the configuration file if that "
+                     "declares the queue",
+                     DurationText(queue->queue.config.task_ttl),
+                     DurationText(changed.config.task_ttl))});
+  }
   ReplaceSettings(state, *QueueChange(state, *queue), std::move(changed));
   return queue->queue;
 }
