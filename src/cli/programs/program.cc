@@ -13,12 +13,17 @@
 #include <system_error>
 #include <utility>
 
+#include <filesystem>
+#include <fstream>
+#include "absl/strings/numbers.h"
 #include "cli/common/status_line.h"
+#include "cli/common/terminal.h"
 #include "cli/programs/group_watchdog.h"
 #include "cli/programs/stop_of_all.h"
 #include "env/posix/signal_handler.h"
 #include "env/sleep.h"
 #include "env/thread_pool.h"
+#include "env/warnings.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -26,6 +31,8 @@ namespace {
 
 // Another worker may soon start the work whose lease was lost.
 constexpr Duration kLostGrace = absl::Seconds(1);
+constexpr Duration kLeftoverGrace = absl::Seconds(1);
+constexpr Duration kLeftoverPauseMax = absl::Milliseconds(20);
 constexpr Duration kStartRetryDelay = absl::Seconds(1);
 
 GroupWatchdog& ProcessWatchdog() {
@@ -91,6 +98,51 @@ void ReapOrphans(pid_t group) {
   }
 }
 
+/// Requires: the group's leader is reaped. The id stays reserved while the group has any member.
+bool IsGroupEmpty(pid_t group) {
+  while (::waitpid(-group, nullptr, WNOHANG) > 0) {  // see ReapOrphans
+  }
+  return ::kill(-group, 0) != 0;
+}
+
+/// A process that has exited stays in its group until it is reaped, which the first process of a
+/// container may do late or never. Returns false if /proc does not show the group.
+bool HasOnlyZombies(pid_t group) {
+  bool has_zombie = false;
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
+       entry.increment(error)) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(entry->path().filename().string(), &pid) || ::getpgid(pid) != group)
+      continue;
+    std::string stat;  // "PID (NAME) STATE ..."
+    std::getline(std::ifstream(entry->path() / "stat"), stat);
+    if (!stat.substr(stat.rfind(')') + 1).starts_with(" Z")) return false;
+    has_zombie = true;
+  }
+  return has_zombie && !error;
+}
+
+/// Gives the processes that a command has left behind a moment to finish, and then kills them. A
+/// shell does not wait for `>(tee log)`, which may still be writing the command's output.
+void EndLeftovers(pid_t group, const std::stop_token& lost) {
+  const env::SteadyClock clock;
+  const env::MonotonicTime end = env::After(clock.Now(), kLeftoverGrace);
+  bool has_ended = false;
+  for (Duration pause = absl::Milliseconds(1);; pause = std::min(2 * pause, kLeftoverPauseMax)) {
+    if (IsGroupEmpty(group)) return;
+    has_ended = HasOnlyZombies(group);
+    if (has_ended || clock.Now() >= end || !env::SleepFor(pause, lost)) break;
+  }
+  ::kill(-group, SIGKILL);  // in any case, because the search can miss a process that is just born
+  if (has_ended) return;
+  static env::Warnings warnings([](std::string_view text) { PrintError("{}", text); });
+  warnings.Add(
+      "warning: killed processes that the command left running; if they must finish, end the "
+      "command with `wait`",
+      clock.Now());
+}
+
 /// Sets `obstacle` if the program could not be started, for a reason that applies to any run.
 ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string* obstacle) {
   GroupWatchdog& watchdog = ProcessWatchdog();
@@ -123,9 +175,11 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
 
   const bool was_interrupted = Supervise(child, program.grace, run);
   const pid_t group = child.pid();
-  child.SignalGroup(SIGKILL);  // what the program left behind would overlap with the next run
-  watchdog.Remove(group);
+  // What the program has left behind must not overlap with the next run.
+  if (was_interrupted) child.SignalGroup(SIGKILL);
   const env::ExitStatus status = child.Reap();
+  if (!was_interrupted) EndLeftovers(group, run.lost);
+  watchdog.Remove(group);
   ReapOrphans(group);
   if (!was_interrupted && ProcessStop().HasReached(began)) {
     return {.kind = ProgramResult::Kind::kInterrupted,
