@@ -12,6 +12,8 @@
 #include <optional>
 #include <thread>
 
+#include <filesystem>
+#include <system_error>
 #include "base/http_headers.h"
 #include "cli/common/backlog_wait.h"
 #include "cli/common/client_token.h"
@@ -228,6 +230,15 @@ Status RunWithProgress(const std::function<Status()>& run, const runner::HostSta
   return run();
 }
 
+/// Whether the shell has made the path for `<(command)`. Nobody checks that command's exit code, so
+/// a script learns only from ours that Ctrl-C has cut the input short.
+bool IsProcessSubstitution(const std::string& path) {
+  const bool is_descriptor = path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/");
+  std::error_code error;
+  return is_descriptor && !path.ends_with("/0") &&
+         std::filesystem::read_symlink(path, error).string().starts_with("pipe:");
+}
+
 /// The part of a run that is the same for all sources. `backlog` is null for a table.
 ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry& metrics,
                       const runner::HostStats& stats, const BacklogWait* backlog,
@@ -266,6 +277,8 @@ ExitCode RunAndReport(const runner::RunnerOptions& options, sink::MetricRegistry
       progress.Line(stats, clock.Now(), /*is_last=*/true) + (left.empty() ? "" : "; " + left));
   WriteErrorLines(runner::QueuesText(metrics));
   if (!status.ok()) return FailSink(ExitCodeOfRun(status), status);
+  if (signals.stop_signal() == SIGINT && std::ranges::any_of(options.from, IsProcessSubstitution))
+    return Interrupted(signals);
   const bool is_cut_short = has_end ? !stats.has_reached_end : stats.has_abandoned_records.load();
   return is_cut_short ? Interrupted(signals) : ExitCode::kOk;
 }
