@@ -22,6 +22,7 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
+#include "env/posix/signal_handler.h"
 
 namespace sluice::cli {
 namespace {
@@ -134,10 +135,10 @@ Status GroupWatchdog::EnsureRunning() {
 }
 
 bool GroupWatchdog::HasStopSignal() {
-  constexpr std::uint64_t kStopSignals =
-      1U << (SIGTERM - 1) | 1U << (SIGINT - 1) | 1U << (SIGHUP - 1);
+  const std::uint64_t stop_signals =
+      1U << (SIGTERM - 1) | 1U << (SIGINT - 1) | (env::IsHangupIgnored() ? 0 : 1U << (SIGHUP - 1));
   const env::MutexLock lock(mutex_);  // also keeps many workers from needing a descriptor each
-  return watchdog_ > 0 && (PendingSignalsOf(watchdog_) & kStopSignals) != 0;
+  return watchdog_ > 0 && (PendingSignalsOf(watchdog_) & stop_signals) != 0;
 }
 
 void GroupWatchdog::Add(pid_t group) {

@@ -22,9 +22,14 @@ void SetSignalAction(int signal, void (*function)(int), struct sigaction* previo
 
 }  // namespace
 
+bool IsHangupIgnored() {
+  struct sigaction action = {};
+  return ::sigaction(SIGHUP, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
 SignalHandler::SignalHandler(SignalOptions options)
     : options_(std::move(options)), watched_{{SIGTERM, true}, {SIGINT, true}} {
-  if (options_.stops_on_hangup || options_.on_hangup) {
+  if (options_.stops_on_hangup ? !IsHangupIgnored() : options_.on_hangup != nullptr) {
     watched_.push_back({SIGHUP, options_.stops_on_hangup});
   }
   if (options_.blocks_signals) SetMask(SIG_BLOCK);

@@ -80,4 +80,7 @@ class SignalHandler {
   std::jthread thread_;
 };
 
+/// Whether the process ignores SIGHUP, as under `nohup`. A hangup then requests no stop.
+[[nodiscard]] bool IsHangupIgnored();
+
 }  // namespace sluice::env
