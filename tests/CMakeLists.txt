@@ -164,6 +164,13 @@ sluice_pytest(reset_soak admin/reset_test.py::Reset::test_memory_does_not_grow -
 add_library(clock_shift MODULE support/clock_shift.cc)
 sluice_pytest(clock admin/clock_test.py LABELS server PROGRAMS clock_shift)
 
+# Shows a server less memory, more cores or a slower disk.
+add_library(other_machine MODULE support/other_machine.cc)
+sluice_pytest(small_memory admin/small_memory_test.py LABELS server PROGRAMS other_machine)
+
+sluice_pytest(messaging_combinations messaging/combinations_test.py LABELS server TIMEOUT 600)
+sluice_pytest(messaging_combinations_soak messaging/combinations_test.py --soak LABELS soak-only TIMEOUT 7200)
+
 foreach(suite compaction full_disk log_loss)
   sluice_pytest(${suite} crash/${suite}_test.py LABELS server soak)
 endforeach()

@@ -112,6 +112,8 @@ RULES = [
     Rule("work_(services.*|takeover|.*cloud)", WORK),
 
     Rule("sink_.*|conformance_google_sink_here", SINK),
+    Rule("messaging_combinations", f"{ENGINE} {SINK} {CONSUMER}"),
+    Rule("small_memory", f"{ENGINE} {TRANSPORT} src/front src/server"),
     Rule("consume", CONSUMER),
     Rule("client_endings", f"{SINK} {CONSUMER} {WORK}"),
     Rule("consumer_outage", f"{CONSUMER} {WORK}"),

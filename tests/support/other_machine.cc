@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+// A library for LD_PRELOAD that makes a program see another machine. Each variable is optional:
+//
+//   SHOWN_MEMORY_MIB  the physical memory, which is not enforced
+//   SHOWN_CORES       the number of cores
+//   SYNC_DELAY_MS     a delay that is added to each sync of a file
+
+#include <sched.h>
+#include <sys/syscall.h>
+#include <sys/sysinfo.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <cstring>
+#include <thread>
+
+namespace {
+
+int ReadVariable(const char* name) {
+  const char* text = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): no thread sets one
+  return text == nullptr ? 0 : static_cast<int>(std::strtol(text, nullptr, 10));
+}
+
+int SyncSlowly(int call, int file) {
+  std::this_thread::sleep_for(std::chrono::milliseconds(ReadVariable("SYNC_DELAY_MS")));
+  return static_cast<int>(syscall(call, file));
+}
+
+}  // namespace
+
+// NOLINTBEGIN: the C library fixes these names and types.
+extern "C" {
+
+// The allocator calls sysconf while it starts, when dlsym cannot be used yet.
+long __sysconf(int name) noexcept;
+
+long sysconf(int name) noexcept {
+  long shown = 0;
+  if (name == _SC_PHYS_PAGES) shown = ReadVariable("SHOWN_MEMORY_MIB") * (1L << 20) / getpagesize();
+  if (name == _SC_NPROCESSORS_ONLN || name == _SC_NPROCESSORS_CONF)
+    shown = ReadVariable("SHOWN_CORES");
+  return shown > 0 ? shown : __sysconf(name);
+}
+
+int get_nprocs() noexcept { return static_cast<int>(sysconf(_SC_NPROCESSORS_ONLN)); }
+
+int sched_getaffinity(pid_t, size_t size, cpu_set_t* cores) noexcept {
+  std::memset(cores, 0, size);
+  for (auto core = static_cast<size_t>(get_nprocs()); core > 0; --core)
+    CPU_SET_S(core - 1, size, cores);
+  return 0;
+}
+
+int fsync(int file) { return SyncSlowly(SYS_fsync, file); }
+int fdatasync(int file) { return SyncSlowly(SYS_fdatasync, file); }
+}
+// NOLINTEND
