@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import functools
+import os
+import unittest.mock
 from collections.abc import Callable
 from typing import Any
 
@@ -49,5 +51,17 @@ def bench_brokers(b: Any, judge: Callable[..., None]) -> None:
     judge("memory at full load, MB", max(memory["single"], memory["batches"]), 160, at_most=True)
 
 
+def bench_slow_disk(b: Any) -> None:
+    print("slow-disk: the full loads of `brokers` beside Valkey, with a simulated delay of 2 ms in each sync")
+    brokers = choose(b, [Valkey()])
+    if not brokers:
+        return
+    loads = [load for load in LOADS if "rate" not in load.flags]
+    with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(b.build / "tests" / "libother_machine.so"), SYNC_DELAY_MS="2"):
+        rounds = run_rounds(b, brokers, lambda broker: run_loads(b, broker, loads))
+    for load in loads:
+        print_table(rounds, brokers, load)
+
+
 def parts(judge: Callable[..., None]) -> dict[str, Callable[[Any], None]]:
-    return {"brokers": functools.partial(bench_brokers, judge=judge)}
+    return {"brokers": functools.partial(bench_brokers, judge=judge), "slow-disk": bench_slow_disk}

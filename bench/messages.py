@@ -153,10 +153,12 @@ def bench_one_at_a_time(b, judge, cpu_seconds, memory):
     labelled = {**ordered, "labels": {"sluice-ordering": "one-at-a-time"}}
     servers = {"label": messaging(b, 0), "no label": messaging(b, 0)}
     if b.baseline:
-        servers["baseline"] = Server(b.baseline, b.scratch / "ordered-baseline").start()
-        call(servers["baseline"].port, "PUT", TOPIC)
+        for name in ("baseline", "exact baseline"):
+            servers[name] = Server(b.baseline, b.scratch / f"ordered {name}").start()
+            call(servers[name].port, "PUT", TOPIC)
+    settings = {"label": labelled, "exact baseline": {**labelled, "enableExactlyOnceDelivery": True}}
     for name, server in servers.items():
-        call(server.port, "PUT", SUBSCRIPTION, labelled if name == "label" else ordered)
+        call(server.port, "PUT", SUBSCRIPTION, settings.get(name, ordered))
     runs = {name: [] for name in servers}
     count = int(500_000 * b.scale)
     for _ in range(b.pairs):
@@ -172,6 +174,7 @@ def bench_one_at_a_time(b, judge, cpu_seconds, memory):
     judge("label / no label, rate", ratio("label", "no label", "message_rate"), 0.7, at_most=False)
     if b.baseline:
         judge("no label / baseline, server CPU", ratio("no label", "baseline", "cpu_us"), 1.03, at_most=True)
+        judge("label / baseline with label and exactly-once, rate", ratio("label", "exact baseline", "message_rate"), 1, at_most=False)
     costs = [pull_cost(cpu_seconds, servers["label"], keys, int(10_000 * b.scale)) for keys in (100, 10_000)]
     judge("a pull beside 90,000 blocked messages / beside 900, server CPU", costs[1] / costs[0], 1.25, at_most=True)
     for server in servers.values():

@@ -24,6 +24,8 @@ LOADS: dict[str, tuple[str, dict[str, Any]]] = {
     "publish": ("create_load", {"calls": 10_000, "kind": "publish", "messages": 100, "per_call": 100,
                                 "outstanding": 8, "channels": 2}),
     "deliver": ("deliver_load", {"messages": 500_000, "streams": 4}),
+    "1 stream": ("deliver_load", {"messages": 500_000, "streams": 1}),
+    "8 streams": ("deliver_load", {"messages": 500_000, "streams": 8}),
 }
 
 
