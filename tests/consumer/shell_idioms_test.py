@@ -1,0 +1,208 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`consume`, `work` and `sink` in shell scripts: process substitution, background processes, Ctrl-C and nohup."""
+
+import fcntl
+import itertools
+import os
+import signal
+import subprocess
+import sys
+
+from commands import NOWHERE, CommandTest
+from pubsub import SOON
+from server import READY_SECONDS, wait_until
+
+AS_PROCESS_ONE = "unshare", "--user", "--map-root-user", "--pid", "--kill-child"
+# It adopts orphans (36 is PR_SET_CHILD_SUBREAPER) and never reaps them, like process 1 of many containers.
+BELOW_A_LAZY_INIT = sys.executable, "-c", "import ctypes, subprocess, sys; ctypes.CDLL(None).prctl(36, 1, 0, 0, 0); subprocess.call(sys.argv[1:])"
+AFTER_THE_COMMAND = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done"  # in a subshell, $$ is still the command
+UNTIL_GO = "until [ -e go ]; do sleep 0.02; done"
+KILLED = "killed processes that the command left running"
+
+
+class ShellCase(CommandTest):
+    def launch(self, *words, stdin=subprocess.DEVNULL):
+        """Starts a job in its own process group, with default signals even if the tests run in the background or under nohup."""
+        with open(self.folder / "out", "ab") as out:
+            process = subprocess.Popen(["env", "--default-signal=INT,HUP", *words], cwd=self.folder, env=self.environment,
+                                       stdin=stdin, stdout=out, stderr=out, start_new_session=True)
+        self.addCleanup(process.wait)
+        self.addCleanup(lambda: process.poll() is None and os.killpg(process.pid, signal.SIGKILL))
+        return process
+
+    def assert_ends(self, process, code=0):
+        self.assertEqual(process.wait(READY_SECONDS), code, self.read("out"))
+
+
+class Commands:
+    """Subclasses provide `RUNNER`, which runs one command at a time, `add`, and `unfinished`."""
+
+    def start(self, script, count=1, launcher=()):
+        self.add([str(n) for n in range(count)])
+        return self.launch(*launcher, self.binary, *self.RUNNER, "--", "bash", "-c", script)
+
+    def wait_until_done(self):
+        wait_until(lambda: self.unfinished() == 0, READY_SECONDS, lambda: self.read("out"))
+
+    def assert_no_delay(self, script, launcher=()):
+        self.start(f"date +%s.%N >>times; {script}", 6, launcher)
+        self.wait_until_done()
+        gaps = [later - earlier for earlier, later in itertools.pairwise(map(float, self.read("times").split()))]
+        self.assertLess(min(gaps), 0.5, "a busy machine delays some runs, but a wait delays all")
+        self.assertNotIn(KILLED, self.read("out"))
+
+    def test_output_through_tee_is_complete(self):
+        self.start(f"exec > >({AFTER_THE_COMMAND}; exec tee log); seq 20")
+        self.wait_until_done()
+        self.assertEqual(self.read("log").split(), [str(n) for n in range(1, 21)])
+
+    def test_the_work_is_not_finished_while_leftovers_run(self):
+        process = self.start(f"({AFTER_THE_COMMAND}; kill -STOP $PPID; echo suspended) &")
+        self.wait_for("suspended")
+        self.assertEqual(self.unfinished(), 1)
+        process.send_signal(signal.SIGCONT)
+        self.wait_until_done()
+
+    def test_leftovers_are_killed(self):
+        self.start("exec 9>lock; flock 9; sleep 600 &")
+        self.wait_until_done()
+        lock = self.enterContext(open(self.folder / "lock"))
+
+        def is_free():
+            try:
+                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return False
+            return True
+        wait_until(is_free, SOON, lambda: "the background process still holds its lock")
+
+    def test_killed_leftovers_get_one_warning(self):
+        self.start("sleep 600 &", 2)
+        self.wait_until_done()
+        self.assertRegex(self.read("out"), f"{KILLED}.*`wait`")
+        self.assertEqual(self.read("out").count(KILLED), 1)
+
+    def test_an_empty_group_costs_no_delay(self):
+        self.assert_no_delay("true")
+
+    def test_orphans_that_have_exited_cost_process_one_no_delay(self):
+        if subprocess.call([*AS_PROCESS_ONE, "true"]) != 0:
+            self.skipTest("this user may not create namespaces")
+        self.assert_no_delay("exec > >(cat)", AS_PROCESS_ONE)
+
+    def test_orphans_that_have_exited_cost_no_delay_if_nobody_reaps_them(self):
+        self.assert_no_delay("exec > >(cat)", BELOW_A_LAZY_INIT)
+
+    def test_a_hangup_stops_it(self):
+        process = self.start("true")
+        self.wait_until_done()
+        process.send_signal(signal.SIGHUP)
+        self.assert_ends(process)
+
+    def test_under_nohup_a_hangup_stops_and_repeats_nothing(self):
+        process = self.start(f"echo begun >>runs; {UNTIL_GO}", launcher=["nohup"])
+        self.wait_for("begun", "runs")
+        os.killpg(process.pid, signal.SIGHUP)
+        self.write("go", "")
+        self.add(["later"])
+        wait_until(lambda: process.poll() is not None or self.unfinished() == 0, READY_SECONDS, lambda: self.read("out"))
+        self.assertEqual((process.poll(), self.read("runs").count("begun")), (None, 2), self.read("out"))
+        process.terminate()
+        self.assert_ends(process)
+
+
+class Consume(Commands, ShellCase):
+    RUNNER = "consume", "jobs", "--workers", "1"
+
+    def setUp(self):
+        super().setUp()
+        self.serve("--topics", "jobs:jobs")
+
+    def add(self, items):
+        self.sluice("publish", "jobs", *items)
+
+    def unfinished(self):
+        return self.backlog("jobs")
+
+
+class Work(Commands, ShellCase):
+    RUNNER = "work", "run", "--store", "queue"
+
+    def add(self, items):
+        self.sluice("work", "enqueue", "--store", "queue", *items)
+
+    def unfinished(self):
+        return len(self.rows("work", "ls", "--store", "queue"))
+
+
+class SeveralConsumers(ShellCase):
+    def test_all_end_when_the_work_is_done(self):
+        """Each message fails once, so some consumer returns a message that another finishes. It must not await that retry."""
+        self.serve()
+        self.subscription(range(18), "--min-retry-delay", "1s", "--max-retry-delay", "600s")
+        script = f'echo >>begun; {UNTIL_GO}; ! mkdir "failed-$(cat)" 2>/dev/null'
+        consume = "consume", "jobs", "--until-empty", "--idle", "1s", "--workers", "1", "--max-messages", "1", "--backoff", "10ms", "--no-pause"
+        consumers = [self.launch(self.binary, *consume, "--", "sh", "-c", script) for _ in range(3)]
+        self.wait_for("\n" * len(consumers), "begun")
+        self.write("go", "")
+        for each in consumers:
+            self.assert_ends(each)
+        self.assertEqual(self.backlog("jobs"), 0)
+
+
+class ServerUnderNohup(ShellCase):
+    def test_it_reloads_on_a_hangup(self):
+        self.write("sluice.yaml", "queues: [{name: first}]")
+        server = self.launch("nohup", self.binary, "serve", "--listen", "127.0.0.1:0", "--data-dir", "data", "--config", "sluice.yaml")
+        self.wait_for("INFO ready")
+        self.write("sluice.yaml", "queues: [{name: first}, {name: second}]")
+        server.send_signal(signal.SIGHUP)
+        self.wait_for("queues/second")
+
+
+class StoppedSink(ShellCase):
+    SINK = f'"$0" sink --queue orders --http.url {NOWHERE} --from'
+    WRITER = "echo {}; exec sleep 600"
+
+    def setUp(self):
+        super().setUp()
+        self.serve()
+        self.paused_queue("orders")
+
+    def stop(self, script, number, stdin=subprocess.DEVNULL):
+        """Signals the whole job, as a terminal does, once the sink has created a task. Returns the script's exit code."""
+        before = len(self.tasks("orders"))
+        process = self.launch("bash", "-c", script, self.binary, stdin=stdin)
+        wait_until(lambda: len(self.tasks("orders")) > before, SOON, lambda: self.read("out"))
+        os.killpg(process.pid, number)
+        return process.wait(SOON)
+
+    def test_ctrl_c_on_a_process_substitution_ends_the_script(self):
+        orders = self.write("orders", "")
+        self.assertEqual(self.stop(f"{self.SINK} <({self.WRITER}); rm orders", signal.SIGINT), -signal.SIGINT)
+        self.assertTrue(orders.exists())
+
+    def test_a_process_substitution_that_ends_by_itself_is_a_success(self):
+        self.assert_ends(self.launch("bash", "-c", self.SINK + " <(echo {})", self.binary))
+        self.assertEqual(self.bodies("orders"), ["{}"])
+
+    def test_sigterm_on_a_process_substitution_is_a_success(self):
+        self.assertEqual(self.stop(f"exec {self.SINK} <({self.WRITER})", signal.SIGTERM), 0)
+
+    def test_sigint_on_standard_input_is_a_success(self):
+        for source in "-", "/dev/stdin", "/dev/fd/0":
+            self.assertEqual(self.stop(f"exec {self.SINK} {source} < <({self.WRITER})", signal.SIGINT), 0, source)
+
+    def test_sigint_on_a_named_pipe_is_a_success(self):
+        os.mkfifo(self.folder / "pipe")
+        pipe = self.enterContext(open(self.folder / "pipe", "r+b", buffering=0))
+        for source in "pipe", "/dev/fd/7 7<pipe":
+            pipe.write(b"{}\n")
+            self.assertEqual(self.stop(f"exec {self.SINK} {source}", signal.SIGINT), 0, source)
+
+    def test_sigint_on_a_terminal_is_a_success(self):
+        keyboard, terminal = os.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"{}\n")
+        self.assertEqual(self.stop(f"exec {self.SINK} -", signal.SIGINT, terminal), 0)
