@@ -212,3 +212,34 @@ class Reminders(CommandTest):
         self.sluice("tasks", "create", "reminders", NOWHERE, "--id", "third", "--delay", "90d")
         self.server.stop()
         self.assertEqual(re.findall(r"task_expires_before_due .*task (\w+) is due.*--task-ttl", self.server.whole_output()), ["first", "third"])
+
+    def lowered_queues(self):
+        self.server.stop()
+        return re.findall(r"WARN task_ttl_lowered \S*/queues/(\w+)", self.server.whole_output())
+
+    def test_only_a_lower_ttl_on_a_queue_with_tasks_gets_a_warning(self):
+        self.serve()
+        for queue, ttl in ("empty", "20d"), ("raised", "40d"), ("lowered", "20d"):
+            self.paused_queue(queue)
+            if queue != "empty":
+                self.sluice("tasks", "create", queue, NOWHERE)
+            self.sluice("queues", "update", queue, "--task-ttl", ttl)
+        self.assertEqual(self.lowered_queues(), ["lowered"])
+
+    def test_a_start_warns_if_the_configuration_file_lowers_the_ttl(self):
+        config = self.write("sluice.yaml", "queues: [{name: reminders, task_ttl: 100d}]")
+        self.serve("--config", config)
+        self.sluice("queues", "update", "reminders", "--task-ttl", "302d")
+        self.sluice("tasks", "create", "reminders", NOWHERE, "--delay", "300d")
+        for _ in range(2):  # the second start lowers nothing
+            self.serve("--config", config)
+        self.assertEqual(self.lowered_queues(), ["reminders"])
+
+    def test_explain_says_if_a_task_will_expire_before_it_is_due(self):
+        self.serve("--queues", "reminders")
+        self.sluice("tasks", "create", "reminders", NOWHERE, "--id", "renewal", "--delay", "25d")
+        explain = "explain", "queues/reminders/tasks/renewal"
+        for ttl, is_doomed in ("20d", True), ("26d", False):
+            self.sluice("queues", "update", "reminders", "--task-ttl", ttl)
+            self.assertEqual("EXPIRES_BEFORE_DUE" in self.sluice(*explain, "--json").stdout, is_doomed)
+            self.assertEqual("before it is due" in self.sluice(*explain).stdout, is_doomed)
