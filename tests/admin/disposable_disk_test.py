@@ -19,6 +19,7 @@ import time
 
 from buckets import MockS3
 from commands import NOWHERE, QUEUES, CommandTest
+from ports import free_ports
 from pubsub import SOON, http_call, metric
 from server import Server, Target, wait_until
 
@@ -173,6 +174,17 @@ class LastBackup(MockBucketCase):
         self.start("second", RESTORE)
         self.assertEqual((self.bodies("q"), self.is_reported()), (["first"], False))
 
+    def test_it_outlasts_a_conflict(self):
+        self.start_with_task("first", RESTORE)
+        self.back_up()
+        self.add_task("late")
+        errors = [(409, "OperationAborted")]
+        self.bucket.refuse = lambda method, name: errors.pop() if errors and method == "PUT" and "/backups/" in name else None
+        self.server.stop()
+        self.assertEqual(errors, [])
+        self.start("second", RESTORE)
+        self.assertEqual((self.bodies("q"), self.is_reported()), (["first", "late"], False))
+
     def test_on_a_disposable_disk_a_second_signal_or_a_refusal_ends_it_with_an_error(self):
         self.start_with_task("data", RESTORE)
         self.hold(lambda _method, _name: True)
@@ -219,6 +231,7 @@ class HeldServer(MockBucketCase):
             change()
             self.back_up()
             self.server.stop()
+            self.assertNotIn("held_copy", self.newest_manifest())
         self.start("next", RESTORE)
         self.assertEqual((self.bodies("q"), self.backlog("billing")), (["held", "original"], 0))
         self.assertEqual((self.is_reported(), len(self.generations())), (False, 1))
@@ -246,6 +259,93 @@ class HeldServer(MockBucketCase):
             self.server.stop()
             self.assertRegex(self.server.output(), "(?s)backups_held .*only on this disk.* stopping .*backups_held .*only on this disk")
         self.assertEqual(self.bucket.stored, before)
+
+
+class Rehearsal(MockBucketCase):
+    """A held copy that restores itself while production runs, and is then changed."""
+
+    def setUp(self):
+        super().setUp()
+        self.production = self.start_with_task("production", RESTORE)
+        self.original = self.back_up().split("/")[0]
+        self.copy = self.start("copy", RESTORE, HOLD)
+        self.assertEqual(self.add_task("rehearsal"), 200)
+        self.rehearsal = self.back_up().split("/")[0]
+
+    def manifests(self, generation):
+        return [json.loads(self.bucket.stored[name].content) for name in self.bucket.names("backups") if name.startswith(generation)]
+
+    def let_production_outlive_the_copy(self):
+        self.copy.stop()
+        self.server = self.production
+        self.add_task("later")
+        self.production.stop()
+
+    def let_the_copy_outlive_production(self):
+        """Outdated data is detected by the times in the backups' names, so the copy stops in a later second."""
+        self.production.stop()
+        second = int(time.time())
+        wait_until(lambda: int(time.time()) > second, SOON, lambda: "the clock stands still")
+        self.copy.stop()
+
+    def test_only_the_backups_of_the_copy_are_marked(self):
+        self.assertTrue(self.is_reported(self.copy))
+        self.let_production_outlive_the_copy()
+        self.assertEqual({(each.get("held_copy"), each["last"]) for each in self.manifests(self.rehearsal)}, {(True, False)})
+        self.assertEqual({each.get("held_copy") for each in self.manifests(self.original)}, {None})
+
+    def test_a_successor_ignores_it_if_production_has_a_later_backup(self):
+        self.let_production_outlive_the_copy()
+        self.start("next", RESTORE)
+        self.assertEqual((self.bodies("q"), self.is_reported()), (["later", "production"], True))
+        self.assertIn(f"WARN held_copy_ignored generation={self.rehearsal} ", self.server.whole_output())
+        self.server.stop()
+        self.start("last", RESTORE)
+        self.assertEqual((self.bodies("q"), self.is_reported()), (["later", "production"], False))
+        self.sluice("restore", self.bucket.url, "--from", self.rehearsal, "--verify")
+
+    def test_a_restore_of_its_backup_is_reported(self):
+        self.production.kill()
+        self.copy.stop()
+        self.assertRegex(self.sluice("restore", self.bucket.url, "by-hand").stderr, "hold_deliveries .*work may be missing.*--from")
+        self.assertTrue(self.is_reported(self.start("next", RESTORE)))
+        self.assertIn(f"WARN held_copy_restored generation={self.rehearsal} ", self.server.whole_output())
+
+    def test_its_changes_survive_if_production_had_crashed(self):
+        self.production.kill()
+        self.copy.stop()
+        self.start("next", RESTORE)
+        self.assertEqual(self.bodies("q"), ["production", "rehearsal"])
+        self.server.stop()
+        self.assertLessEqual({self.original, self.rehearsal}, self.generations())
+
+    def test_a_copy_that_was_released_is_no_rehearsal(self):
+        self.copy.stop()
+        self.start("copy", RESTORE).stop()
+        self.production.stop()
+        self.assertNotIn("held_copy", self.manifests(self.rehearsal)[-1])
+        self.assertIn("overlap", self.sluice(*self.restoring("next"), code=2).stderr)
+
+    def test_a_restore_by_hand_refuses_to_choose(self):
+        self.let_production_outlive_the_copy()
+        self.assertIn("overlap", self.sluice("restore", self.bucket.url, "next", code=2).stderr)
+        self.sluice("restore", self.bucket.url, "next", "--from", self.original)
+        self.start("next", RESTORE)
+        self.assertEqual(self.bodies("q"), ["later", "production"])
+
+    def test_starts_are_refused_if_the_copy_has_the_later_backup(self):
+        self.let_the_copy_outlive_production()
+        self.assertIn("overlap", self.sluice(*self.restoring("next"), code=2).stderr)
+        self.assertIn("production is outdated", self.sluice(*self.restoring("production"), code=2).stderr)
+
+    def test_refusals_name_the_hold_and_how_to_continue(self):
+        self.let_the_copy_outlive_production()
+        for words in self.restoring("next"), ("restore", self.bucket.url, "by-hand"):
+            self.assertRegex(self.sluice(*words, code=2).stderr, rf"--from.*{self.rehearsal} \([^)]*hold_deliveries")
+        self.assertRegex(self.sluice(*self.restoring("production"), code=2).stderr, "start once without.*hold_deliveries")
+        self.start("production").stop()
+        self.start("next", RESTORE)
+        self.assertEqual(self.bodies("q"), ["production"])
 
 
 class Succession(MockBucketCase):
@@ -391,6 +491,14 @@ class RestoreIfEmpty(MockBucketCase):
         self.start("second", RESTORE)
         self.assertEqual((self.bodies("q"), metric(self.server, "sluice_started_empty")), (["first"], 0))
 
+    def test_its_port_refuses_connections_during_the_restore(self):
+        self.start_with_task("first").stop()
+        reached = self.hold(lambda _method, name: "/pieces/" in name)
+        [port] = free_ports(1)
+        self.spawn("serve", "--listen", f"127.0.0.1:{port}", *self.restoring("second")[3:])
+        self.assertTrue(reached.wait(SOON))
+        self.assertRaises(ConnectionRefusedError, http.client.HTTPConnection("127.0.0.1", port).connect)
+
     def test_it_never_replaces_data(self):
         self.start_with_task("data", RESTORE)
         self.assertIn("no_backup_to_restore", self.server.output())
@@ -418,7 +526,9 @@ class RestoreIfEmpty(MockBucketCase):
     def test_a_restore_from_before_the_old_server_stopped_is_outdated(self):
         old = self.start_with_task("old", "--virtual-time")
         self.back_up()
-        self.assertIn("backup_restored", self.sluice("serve", "--listen", old.address, *self.restoring("early")[3:], code=1).stderr)
+        self.assertIn("backup_restored", self.start("early", RESTORE, HOLD).output())
+        self.server.stop()
+        self.server = old
         self.sluice("restore", self.bucket.url, "by-hand")
         self.add_task("late")
         self.call("POST", "/admin/v1/time:advance", {"by": "1m"})
