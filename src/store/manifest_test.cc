@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "store/all_rows.h"
+#include "store/compaction_space.h"
 #include "store/faulty_files_testing.h"
 #include "store/rocksdb_options.h"
 #include "store/scratch_dir.h"
@@ -142,6 +143,29 @@ TEST_F(ManifestTest, ACrashDuringAReplacementLosesOnlyTheRunningFlush) {
   ASSERT_EQ(crashes.size(), 2U);
   EXPECT_TRUE(RowsOf(crashes[0]) == (Rows{{key_, std::to_string(value - 2)}}));
   EXPECT_TRUE(RowsOf(crashes[1]) == (Rows{{key_, std::to_string(value - 1)}}));
+}
+
+// RocksDB 7.8 asks for this deletion after it has failed to write a replacement.
+TEST(ManifestDeletion, TheManifestThatCurrentNamesIsNeverDeleted) {
+  const ScratchDir dir;
+  rocksdb::Options options;
+  const std::unique_ptr<rocksdb::Env> limited = LimitCompactionSpace(0, &options);
+  const auto survives_deletion = [&](const std::string& name) {
+    const std::string path = dir.path() + "/" + name;
+    std::ofstream(path) << "content";
+    EXPECT_TRUE(limited->DeleteFile(path).ok()) << name;
+    return std::filesystem::exists(path) && std::filesystem::file_size(path) > 0;
+  };
+  EXPECT_TRUE(survives_deletion("MANIFEST-000005")) << "an unreadable CURRENT may name it";
+  EXPECT_FALSE(survives_deletion("000005.sst"));
+
+  std::ofstream(dir.path() + "/CURRENT") << "MANIFEST-000005\n";
+  EXPECT_TRUE(survives_deletion("MANIFEST-000005"));
+  EXPECT_FALSE(survives_deletion("MANIFEST-000009"));
+
+  std::ofstream(dir.path() + "/CURRENT") << "MANIFEST-000009\n";
+  EXPECT_FALSE(survives_deletion("MANIFEST-000005"));
+  EXPECT_TRUE(survives_deletion("MANIFEST-000009"));
 }
 
 }  // namespace
