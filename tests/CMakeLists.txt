@@ -237,6 +237,7 @@ endforeach()
 sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800)
 sluice_pytest(disposable_disk admin/disposable_disk_test.py LABELS server TIMEOUT 600)
 sluice_pytest(damage crash/damage_test.py LABELS server)
+sluice_pytest(failed_start crash/failed_start_test.py LABELS server)
 sluice_pytest(refused_start crash/refused_start_test.py LABELS server)
 sluice_pytest(released_buckets released/bucket_test.py LABELS server)
 sluice_pytest(work_queue_cloud workqueue/cloud_test.py LABELS libraries PROGRAMS workqueue_cloud_server)
@@ -245,6 +246,7 @@ sluice_pytest(work_queue_kill_rounds_cloud workqueue/kill_test.py -k cloud
 
 sluice_pytest(consume consumer/consume_test.py LABELS server)
 sluice_pytest(client_endings consumer/endings_test.py LABELS server TIMEOUT 600)
+sluice_pytest(shell_idioms consumer/shell_idioms_test.py LABELS server)
 sluice_pytest(consumer_outage consumer/outage_test.py LABELS server TIMEOUT 600)
 
 # The consumer framework with real services.
