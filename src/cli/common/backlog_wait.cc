@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/common/backlog_wait.h"
 
+#include <algorithm>
 #include "base/counted.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -9,10 +10,21 @@
 
 namespace sluice::cli {
 
+/// Whether leases exist on a one-at-a-time subscription, but no open stream holds one. These leases
+/// outlive a reboot and block all later messages, so consumers must not leave them to each other.
+static bool IsBlockedByOldLeases(const responses::Subscription& subscription) {
+  return subscription.ordering == "ONE_AT_A_TIME" && subscription.leased > 0 &&
+         subscription.receivers &&
+         std::ranges::none_of(*subscription.receivers, [](const responses::Receiver& each) {
+           return each.outstanding_messages > 0;
+         });
+}
+
 Backlog BacklogOf(const responses::Subscription& subscription) {
   Backlog backlog{.messages = subscription.backlog,
                   .has_leased = subscription.leased > 0,
-                  .has_other_consumers = subscription.receiver_count > 1};
+                  .has_other_consumers =
+                      subscription.receiver_count > 1 && !IsBlockedByOldLeases(subscription)};
   for (const responses::Reason& wait : subscription.waits) {
     if (wait.reason != "ALL_RETRIED") continue;
     // Both times are the server's, whose clock may differ from ours.

@@ -53,5 +53,17 @@ TEST(BacklogWait, SubscriptionAtGoogleCountsAsEmptyUnlessTheRunIsStopping) {
   EXPECT_TRUE(wait.ShouldWait(stop.get_token()));
 }
 
+TEST(BacklogWait, IdleConsumersDoNotLeaveOneAtATimeLeasesToEachOther) {
+  responses::Subscription subscription;
+  subscription.backlog = subscription.leased = subscription.receiver_count = 2;
+  subscription.receivers.emplace(2);
+  const auto waits = [&] { return WaitOfAMinute().ShouldWaitFor(BacklogOf(subscription), At(0)); };
+  EXPECT_FALSE(waits());
+  subscription.ordering = "ONE_AT_A_TIME";
+  EXPECT_TRUE(waits());
+  subscription.receivers->back().outstanding_messages = 1;
+  EXPECT_FALSE(waits());
+}
+
 }  // namespace
 }  // namespace sluice::cli::backlog_wait_test
