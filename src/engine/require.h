@@ -4,10 +4,10 @@
 // Ends the process if a read of a record fails, because the engine would give wrong replies without
 // that record.
 
+#include <functional>
 #include <string_view>
 #include <utility>
 
-#include <functional>
 #include "sluice/status.h"
 
 namespace sluice::engine {

@@ -206,8 +206,7 @@ std::vector<Part<Context>> PartsOf(const Settings& settings) {
   return {
       // Holds the lock of the data directory until everything else is destroyed.
       {.is_enabled = has_disk, .start = LockDataDirectory},
-      // Opening the data can change it for good, so mistakes in these settings must show before
-      // that.
+      // Opening the data can change it permanently, so mistakes in these settings must show first.
       {.is_enabled = has_disk, .start = CheckPortAndFiles},
       {.start = OpenStorage},
       // Follows every other stop, so that nothing changes the data afterwards. A node needs no last

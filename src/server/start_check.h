@@ -8,9 +8,9 @@
 //
 // Threading: call it from one thread. It blocks.
 
+#include <string>
 #include <vector>
 
-#include <string>
 #include "env/file_system.h"
 #include "server/failure.h"
 #include "server/settings.h"

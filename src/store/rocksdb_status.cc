@@ -2,6 +2,7 @@
 #include "store/rocksdb_status.h"
 
 #include <string>
+
 #include "store/damage.h"
 
 namespace sluice::store {

@@ -2,6 +2,7 @@
 #include "cli/common/backlog_wait.h"
 
 #include <algorithm>
+
 #include "base/counted.h"
 #include "base/text.h"
 #include "base/value_text.h"

@@ -22,6 +22,7 @@
 #include <string_view>
 #include <system_error>
 #include <utility>
+
 #include "env/posix/signal_handler.h"
 
 namespace sluice::cli {

@@ -10,11 +10,11 @@
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
+#include <filesystem>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
-#include <filesystem>
-#include <fstream>
 #include "absl/strings/numbers.h"
 #include "cli/common/status_line.h"
 #include "cli/common/terminal.h"

@@ -8,12 +8,12 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <functional>
 #include <optional>
+#include <system_error>
 #include <thread>
 
-#include <filesystem>
-#include <system_error>
 #include "base/http_headers.h"
 #include "cli/common/backlog_wait.h"
 #include "cli/common/client_token.h"

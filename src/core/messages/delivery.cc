@@ -2,10 +2,10 @@
 #include "core/messages/delivery.h"
 
 #include <algorithm>
-#include <vector>
-
 #include <limits>
 #include <utility>
+#include <vector>
+
 #include "core/messages/push.h"
 #include "core/messages/receivers.h"
 #include "core/messages/topic_messages.h"

@@ -3,11 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include <random>
 #include "core/messages/machine.h"
 #include "core/messages/stream_budget.h"
 #include "core/messages/testing/message_machine_harness.h"

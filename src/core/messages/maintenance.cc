@@ -2,11 +2,11 @@
 #include "core/messages/maintenance.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include <map>
 #include "core/messages/release.h"
 #include "core/messages/seek.h"
 #include "core/messages/snapshot_commands.h"

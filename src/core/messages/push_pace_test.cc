@@ -3,11 +3,11 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <map>
 #include <random>
 #include <utility>
 
-#include <algorithm>
-#include <map>
 #include "core/messages/testing/message_machine_harness.h"
 
 namespace sluice::core::push_pace_test {

@@ -20,8 +20,8 @@
 // Threading: one thread. The class does no I/O and reads no clock.
 
 #include <algorithm>
-
 #include <cstdint>
+
 #include "sluice/time.h"
 
 namespace sluice::core {

@@ -10,12 +10,12 @@
 // Failure: UNAVAILABLE if a source of credentials is overloaded, or if it is known to exist but
 // does not respond. Any other failure is PERMISSION_DENIED.
 
+#include <chrono>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
-#include <chrono>
-#include <optional>
 #include "server/backup/bucket.h"
 #include "server/http_fetch.h"
 #include "sluice/env/monotonic_clock.h"

@@ -74,7 +74,7 @@ class BucketTarget final : public BackupTarget {
       pruner_->ContinueGrace(*newest);
       return std::nullopt;
     }
-    // A held copy that has been released must show at once that it is no rehearsal.
+    // A held copy that has been released must show at once that it is not a rehearsal.
     if (newest->is_of_held_copy && !parts_.context.options.hold_deliveries) return std::nullopt;
     if (newest->mark != mark || !std::ranges::all_of(newest->files, is_stored)) return std::nullopt;
     return manifests_.back().time;

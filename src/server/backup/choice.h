@@ -12,8 +12,8 @@
 #include <functional>
 #include <optional>
 #include <span>
-
 #include <vector>
+
 #include "server/backup/archive.h"
 
 namespace sluice::server {

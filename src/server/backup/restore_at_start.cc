@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/backup/restore_at_start.h"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <string>
 #include <vector>
 
-#include <algorithm>
 #include "base/status.h"
 #include "base/value_text.h"
 #include "engine/recovery/backup.h"
