@@ -37,9 +37,9 @@ class ShellCase(CommandTest):
 class Commands:
     """Subclasses provide `RUNNER`, which runs one command at a time, `add`, and `unfinished`."""
 
-    def start(self, script, count=1, launcher=()):
+    def start(self, script, count=1, launcher=(), flags=()):
         self.add([str(n) for n in range(count)])
-        return self.launch(*launcher, self.binary, *self.RUNNER, "--", "bash", "-c", script)
+        return self.launch(*launcher, self.binary, *self.RUNNER, *flags, "--", "bash", "-c", script)
 
     def wait_until_done(self):
         wait_until(lambda: self.unfinished() == 0, READY_SECONDS, lambda: self.read("out"))
@@ -75,6 +75,10 @@ class Commands:
                 return False
             return True
         wait_until(is_free, SOON, lambda: "the background process still holds its lock")
+
+    def test_the_wait_for_leftovers_causes_no_timeout(self):
+        self.start("sleep 600 &", flags=["--timeout", "1s"])
+        self.wait_until_done()
 
     def test_killed_leftovers_get_one_warning(self):
         self.start("sleep 600 &", 2)

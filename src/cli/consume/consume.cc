@@ -333,6 +333,7 @@ CommandResult ConsumeCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(program.grace, ParseSpan("grace", grace_));
   SLUICE_ASSIGN_OR_RETURN(const Duration later, ParseSpan("later", later_));
   SLUICE_ASSIGN_OR_RETURN(consumer::HandlerSettings settings, Settings(later));
+  program.timeout = settings.timeout;
   settings.circuit_breaker = program.breaker = failures_.MakeBreaker(stops_when_empty_);
   SLUICE_ASSIGN_OR_RETURN(const std::string url, BaseUrl(server_));
   SLUICE_ASSIGN_OR_RETURN(gcp::ServiceOptions service, gcp::ParseServiceAddress("--server", url));

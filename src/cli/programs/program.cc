@@ -125,9 +125,9 @@ bool HasOnlyZombies(pid_t group) {
 
 /// Gives the processes that a command has left behind a moment to finish, and then kills them. A
 /// shell does not wait for `>(tee log)`, which may still be writing the command's output.
-void EndLeftovers(pid_t group, const std::stop_token& lost) {
+void EndLeftovers(pid_t group, Duration grace, const std::stop_token& lost) {
   const env::SteadyClock clock;
-  const env::MonotonicTime end = env::After(clock.Now(), kLeftoverGrace);
+  const env::MonotonicTime end = env::After(clock.Now(), grace);
   bool has_ended = false;
   for (Duration pause = absl::Milliseconds(1);; pause = std::min(2 * pause, kLeftoverPauseMax)) {
     if (IsGroupEmpty(group)) return;
@@ -178,7 +178,8 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
   // What the program has left behind must not overlap with the next run.
   if (was_interrupted) child.SignalGroup(SIGKILL);
   const env::ExitStatus status = child.Reap();
-  if (!was_interrupted) EndLeftovers(group, run.lost);
+  const Duration time_left = program.timeout - absl::FromChrono(env::SteadyClock().Now() - began);
+  if (!was_interrupted) EndLeftovers(group, std::min(kLeftoverGrace, time_left / 2), run.lost);
   watchdog.Remove(group);
   ReapOrphans(group);
   if (!was_interrupted && ProcessStop().HasReached(began)) {

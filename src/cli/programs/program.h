@@ -37,6 +37,9 @@ struct Program {
   Duration grace = absl::Seconds(10);
   /// If set, a program that cannot be started pauses it, and the start is retried during the pause.
   std::shared_ptr<env::CircuitBreaker> breaker = nullptr;
+  /// The time after which the caller counts a run as failed. The wait for leftover processes ends
+  /// before that.
+  Duration timeout = absl::InfiniteDuration();
 };
 
 struct ProgramRun {
