@@ -71,7 +71,7 @@ void GrpcCall::Finish(const GrpcStatus& status) {
 void GrpcCall::AbortForMemory() {
   context_->budget->ReportClosed(peer().address);
   DropQueue();
-  Abort();
+  Refuse();  // Clients see UNAVAILABLE and reconnect. After CANCELLED, they would give up.
 }
 
 void GrpcCall::Abort() {

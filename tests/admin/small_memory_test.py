@@ -5,6 +5,7 @@ import base64
 import concurrent.futures
 import itertools
 
+import grpc
 from commands import QUEUES, CommandTest
 from options import BUILD
 from pubsub import SOON, http_call, metric
@@ -45,11 +46,15 @@ class SmallMemory(CommandTest):
     def test_clients_that_have_stopped_reading_give_way(self):
         self.serve_with(256)
         healthy, *stopped = self.fill(5, [LARGEST])
-        self.unread = [stream_messages(self.enterContext(open_channel(self.server.address)), name) for name in stopped]
+        unread = [stream_messages(self.enterContext(open_channel(self.server.address)), name) for name in stopped]
         wait_until(lambda: all(metric(self.server, "sluice_subscription_streams", name) for name in stopped), SOON, self.server.output)
         stream = stream_messages(self.enterContext(open_channel(self.server.address)), healthy)
         self.assertEqual(len(next(stream)), LARGEST)
         wait_until(lambda: metric(self.server, CLOSED) and "closed_for_memory" in self.server.whole_output(), SOON, self.server.output)
+        with self.assertRaises(grpc.RpcError) as closed:
+            for each in unread:
+                next(each)
+        self.assertEqual(closed.exception.code(), grpc.StatusCode.UNAVAILABLE)  # which Google's clients retry
 
     def test_below_the_smallest_limit_the_server_warns_and_runs(self):
         self.serve_with(128)

@@ -31,8 +31,8 @@ constexpr std::chrono::seconds kRecheckAccessAfter(2);
 // A response counts as written once less than this is left, which is one frame of HTTP/2.
 constexpr std::size_t kWrittenBelowBytes = std::size_t{16} * 1024;
 // A client has stopped reading if a write makes no progress for this many seconds. The kernel's
-// buffers can hide the progress of a slow client for a few.
-constexpr int kStalledSeconds = 10;
+// buffers and the windows of HTTP/2 hide a slow client's progress until it has read about 2 MiB.
+constexpr int kStalledSeconds = 30;
 
 // As gRPC libraries write addresses.
 std::string NameOf(const net::PeerInfo& peer) {
