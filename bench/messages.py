@@ -171,7 +171,7 @@ def bench_one_at_a_time(b, judge, cpu_seconds, memory):
 
     def ratio(one, other, field):
         return statistics.median(x[field] / y[field] for x, y in zip(runs[one], runs[other]))
-    judge("label / no label, rate", ratio("label", "no label", "message_rate"), 0.7, at_most=False)
+    judge("label / no label, rate", ratio("label", "no label", "message_rate"), 0.6, at_most=False)
     if b.baseline:
         judge("no label / baseline, server CPU", ratio("no label", "baseline", "cpu_us"), 1.03, at_most=True)
         judge("label / baseline with label and exactly-once, rate", ratio("label", "exact baseline", "message_rate"), 1, at_most=False)

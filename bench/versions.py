@@ -17,6 +17,7 @@ from server import Server
 QUEUE = "projects/p/locations/l/queues/bench"
 CONFIG = f"queues: [{{name: {QUEUE}, state: PAUSED}}]\n"
 AT_MOST = 1.05  # relative CPU time; repeated runs of one build differ by this much
+SHARED_AT_MOST = 1.1  # streams that share a burst get more, smaller responses
 
 # Name: the load generator and its options. `scale` multiplies the first option.
 LOADS: dict[str, tuple[str, dict[str, Any]]] = {
@@ -57,7 +58,7 @@ def bench_versions(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[in
             if pair > 0:  # the first is a warm-up
                 print(f"    {kind:8} baseline {cpu['baseline']:6.2f} us   this {cpu['this']:6.2f} us", flush=True)
                 ratios.append(cpu["this"] / cpu["baseline"])
-        judge(f"{kind}: CPU / baseline", statistics.median(ratios), AT_MOST, at_most=True)
+        judge(f"{kind}: CPU / baseline", statistics.median(ratios), SHARED_AT_MOST if kind == "8 streams" else AT_MOST, at_most=True)
     for server in servers.values():
         server.stop()
 
