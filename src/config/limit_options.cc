@@ -43,7 +43,7 @@ void AddTaskLimits(std::vector<Option>* table) {
       &O::limits, &L::in_flight_max));
   add(IntegerOption("limits.in_flight_bytes_max", kMebibyte, std::int64_t{1} << 40,
                     "Maximum total size of the task bodies in flight, in bytes. Pushes have a "
-                    "separate limit of the same size. The default is capped at 12.5% of memory.",
+                    "separate limit of the same size. The default shrinks below 2 GiB of memory.",
                     &O::limits, &L::in_flight_bytes_max));
   add(IntegerOption(
       "limits.window_rows_max", 1, 1'000'000,

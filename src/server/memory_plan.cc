@@ -21,7 +21,7 @@ MemoryPlan MemoryPlan::For(std::uint64_t limit_bytes) {
           .connection_bytes = connection_bytes,
           .unwritten_bytes = connection_bytes / 2,
           .pull_bytes = between(1, 3),
-          .in_flight_bytes = std::min(limit_bytes, kAmpleMemory) / 8,
+          .in_flight_bytes = between(16, 256),
           .inbox_bytes = between(16, 256),
           .frame_bytes = between(2, 8),
           .overlay_bytes = between(16, 256),
