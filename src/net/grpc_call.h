@@ -61,7 +61,7 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   void Finish(const GrpcStatus& status);
   /// Resets the stream without a status. The handler gets no more callbacks.
   void Abort();
-  /// The same for a client that does not read. It also frees the queued messages, and is reported.
+  /// Frees the queued messages of a client that does not read, which then sees UNAVAILABLE.
   void AbortForMemory();
   /// Like Abort, but tells the client that the call has not begun, so that it may send it again.
   void Refuse();

@@ -31,7 +31,7 @@ constexpr std::uint64_t kUnsyncedBytesMax = 1u << 20;
 /// to have work during the sync.
 constexpr std::size_t kSmallFrameBytesMax = 32u << 10;
 /// After the store's thread has applied frames, it lets the next ones gather for this time or up to
-/// this size. A task that is created and delivered meanwhile never reaches the store.
+/// this size. If a task is created and delivered meanwhile, the store never gets its body.
 constexpr Duration kApplyInterval = absl::Milliseconds(200);
 constexpr std::size_t kApplyBytes = 2u << 20;
 /// Consecutive frames are joined into batches of about this size.
