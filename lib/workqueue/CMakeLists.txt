@@ -20,7 +20,7 @@ sluice_package_libraries(sluice_workqueue)
 sluice_package_headers("${CMAKE_CURRENT_SOURCE_DIR}/include")
 
 sluice_library(sluice_workqueue_cloud
-  SOURCES src/cloud_transport.cc
+  SOURCES src/cloud_transport.cc src/open_queue.cc
   DEPS sluice_workqueue sluice_gcp_rest)
 sluice_package_libraries(sluice_workqueue_cloud)
 

@@ -19,8 +19,8 @@
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/work/commands.h"
-#include "cli/work/work_queue.h"
 #include "sluice/workqueue/key_metadata.h"
+#include "sluice/workqueue/open_queue.h"
 
 namespace sluice::cli {
 namespace {
@@ -139,7 +139,7 @@ Status ForEach(workqueue::ObjectStore& store, KeyState state,
 }
 
 /// Requeues a key that is in progress, if its process has exited or `is_forced`.
-Status RequeueRunning(OpenQueue& open, const std::string& key, bool is_forced) {
+Status RequeueRunning(workqueue::OpenQueue& open, const std::string& key, bool is_forced) {
   if (key.empty()) return workqueue::ValidateKey(key);
   SLUICE_RETURN_IF_ERROR(workqueue::ValidateStoredKey(KeyState::kInProgress, key));
   SLUICE_ASSIGN_OR_RETURN(const Object held,
@@ -230,7 +230,8 @@ void WorkCommands::AddTo(Registry& registry) {
 CommandResult WorkCommands::Enqueue() const {
   workqueue::EnqueueOptions options = {.priority = priority_};
   SLUICE_ASSIGN_OR_RETURN(const Duration delay, ParseSpan("delay", delay_.empty() ? "0s" : delay_));
-  const auto open = OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
+  const auto open =
+      workqueue::OpenQueue::Open(stores_, MissingFolder::kCreate, {.leaves_hints = true});
   if (workqueue::IsStoreFull(open.status())) {
     return ResourceExhausted("{}; 0 keys were stored", Message(open.status()));
   }
@@ -244,7 +245,8 @@ CommandResult WorkCommands::Enqueue() const {
 }
 
 CommandResult WorkCommands::List() const {
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          workqueue::OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   if (!is_json_) {
     PrintLine("{:<11} {:>8} {:>8} {:<20} {}", "STATE", "PRIORITY", "ATTEMPTS", "TIME", "KEY");
   }
@@ -264,14 +266,16 @@ CommandResult WorkCommands::List() const {
 }
 
 CommandResult WorkCommands::Get() const {
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          workqueue::OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   SLUICE_ASSIGN_OR_RETURN(const auto info, open->queue().Get(keys_.front()));
   PrintResource(JsonOf(info.state, info.object), is_json_);
   return ExitCode::kOk;
 }
 
 CommandResult WorkCommands::Requeue() const {
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          workqueue::OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   return ForEachName(
       keys_, [&](const std::string& key) { return RequeueRunning(*open, key, is_forced_); });
 }
@@ -279,7 +283,8 @@ CommandResult WorkCommands::Requeue() const {
 CommandResult WorkCommands::Revive() const {
   if (keys_.empty() && !has_all_)
     return InvalidArgument("specify keys or --all to choose which dead letters to revive");
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          workqueue::OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   std::vector<std::string> keys = keys_;
   if (has_all_) {
     Status status = ForEach(open->store(), KeyState::kDeadLetter, [&](const Object& dead) {
@@ -299,7 +304,8 @@ CommandResult WorkCommands::Revive() const {
 }
 
 CommandResult WorkCommands::Depth() const {
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores_, MissingFolder::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto open,
+                          workqueue::OpenQueue::Open(stores_, MissingFolder::kFail, {}));
   SLUICE_ASSIGN_OR_RETURN(const auto depth, open->queue().QueuedDepth(limit_));
   PrintLine("{}", depth);
   return ExitCode::kOk;

@@ -15,7 +15,7 @@
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/work/commands.h"
-#include "cli/work/work_queue.h"
+#include "sluice/workqueue/open_queue.h"
 
 namespace sluice::cli {
 namespace {
@@ -48,7 +48,8 @@ Status DeleteOneKey(workqueue::WorkQueue& queue, const std::string& key,
 }
 
 CommandResult RunWorkDelete(const std::vector<std::string>& stores, const WorkDeleteFlags& flags) {
-  SLUICE_ASSIGN_OR_RETURN(const auto open, OpenQueue::Open(stores, OpenQueue::Missing::kFail, {}));
+  SLUICE_ASSIGN_OR_RETURN(const auto open, workqueue::OpenQueue::Open(
+                                               stores, workqueue::OpenQueue::Missing::kFail, {}));
   ExitCode code = ExitCode::kOk;
   const auto delete_key = [&](std::string_view key) {
     return DeleteOneKey(open->queue(), std::string(key), flags, &code);

@@ -13,13 +13,13 @@
 #include "cli/common/signals.h"
 #include "cli/common/terminal.h"
 #include "cli/work/work_events.h"
-#include "cli/work/work_queue.h"
 #include "cli/work/work_report.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
 #include "sluice/env/mutex.h"
 #include "sluice/workqueue/dispatcher.h"
 #include "sluice/workqueue/key.h"
+#include "sluice/workqueue/open_queue.h"
 #include "sluice/workqueue/sharded_store.h"
 
 namespace sluice::cli {
@@ -199,12 +199,13 @@ CommandResult RunDispatcher(const std::vector<std::string>& stores,
   settings.dispatcher.circuit_breaker = std::move(breaker);
   const env::SignalHandler signals = HandleSignals();
   // A mistyped store would be empty, and the run would seem to have succeeded.
-  const auto missing =
-      flags.stops_when_empty ? OpenQueue::Missing::kFail : OpenQueue::Missing::kCreate;
+  const auto missing = flags.stops_when_empty ? workqueue::OpenQueue::Missing::kFail
+                                              : workqueue::OpenQueue::Missing::kCreate;
   MisplacedKeys misplaced(stores);
-  SLUICE_ASSIGN_OR_RETURN(const auto open,
-                          OpenQueue::Open(stores, missing, settings.queue,
-                                          std::bind_front(&MisplacedKeys::Report, &misplaced)));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto open,
+      workqueue::OpenQueue::Open(stores, missing, settings.queue,
+                                 std::bind_front(&MisplacedKeys::Report, &misplaced)));
   SLUICE_ASSIGN_OR_RETURN(const workqueue::Handler handler, make_handler(open->store()));
   SLUICE_ASSIGN_OR_RETURN(const auto events, OpenFailureEvents(flags.event_url, flags.name));
   WorkReport report(open.get(), stores, flags.concurrency);

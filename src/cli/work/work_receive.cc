@@ -14,10 +14,10 @@
 #include "cli/common/signals.h"
 #include "cli/common/terminal.h"
 #include "cli/work/commands.h"
-#include "cli/work/work_queue.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
 #include "sluice/workqueue/listen_options.h"
+#include "sluice/workqueue/open_queue.h"
 #include "sluice/workqueue/receiver.h"
 
 namespace sluice::cli {
@@ -39,9 +39,9 @@ Status WritePort(const std::string& file, std::string_view address) {
 CommandResult RunWorkReceive(const std::vector<std::string>& stores,
                              const WorkReceiveFlags& flags) {
   const env::SignalHandler signals = HandleSignals();
-  SLUICE_ASSIGN_OR_RETURN(const auto open,
-                          OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
-                                          {.name = flags.name, .leaves_hints = true}));
+  SLUICE_ASSIGN_OR_RETURN(
+      const auto open, workqueue::OpenQueue::Open(stores, workqueue::FolderStore::Missing::kCreate,
+                                                  {.name = flags.name, .leaves_hints = true}));
   workqueue::ReceiverOptions options{.listen = flags.listen,
                                      .metrics = [&open] { return open->metrics().Text(); }};
   // Unlike a bucket, a folder does not limit the write rate of a key.

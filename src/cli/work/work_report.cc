@@ -22,7 +22,7 @@ constexpr std::size_t kBucketDepthMax = workqueue::kPageMax;
 
 }  // namespace
 
-WorkReport::WorkReport(OpenQueue* open, const std::vector<std::string>& stores,
+WorkReport::WorkReport(workqueue::OpenQueue* open, const std::vector<std::string>& stores,
                        std::uint64_t workers)
     : open_(*open) {
   report_.Begin(fmt::format("working on {} ({}{}) with {}", fmt::join(stores, ", "),

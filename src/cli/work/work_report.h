@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "cli/programs/run_report.h"
-#include "cli/work/work_queue.h"
 #include "sluice/workqueue/handler.h"
+#include "sluice/workqueue/open_queue.h"
 #include "sluice/workqueue/queue.h"
 
 namespace sluice::cli {
@@ -20,7 +20,8 @@ namespace sluice::cli {
 class WorkReport {
  public:
   /// Prints the first line.
-  WorkReport(OpenQueue* open, const std::vector<std::string>& stores, std::uint64_t workers);
+  WorkReport(workqueue::OpenQueue* open, const std::vector<std::string>& stores,
+             std::uint64_t workers);
 
   /// Wraps the handler, so that its runs are counted.
   [[nodiscard]] workqueue::Handler Counting(workqueue::Handler handler);
@@ -35,7 +36,7 @@ class WorkReport {
   /// "12 queued".
   [[nodiscard]] std::string DepthText();
 
-  OpenQueue& open_;
+  workqueue::OpenQueue& open_;
   RunReport report_;
   std::atomic<bool> has_awaited_lease_ = false;
   std::atomic<bool> has_awaited_retry_ = false;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "cli/work/work_queue.h"
+#include "sluice/workqueue/open_queue.h"
 
 #include <sys/stat.h>
 
@@ -16,13 +16,14 @@
 #include "sluice/workqueue/retrying_store.h"
 #include "sluice/workqueue/sharded_store.h"
 
-namespace sluice::cli {
+namespace sluice::workqueue {
 namespace {
 
 constexpr std::string_view kBucketScheme = "gs://";
 
 std::string Variable(const char* name) {
-  const char* const value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): never set
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the variables
+  const char* const value = std::getenv(name);  // tidy: allow(banned-call) names the service
   return value == nullptr ? "" : value;
 }
 
@@ -61,39 +62,37 @@ OpenQueue::OpenQueue(const std::string& queue_name)
                 {"revision_name", FirstSet({"K_REVISION", "CLOUD_RUN_EXECUTION"})},
                 {"queue_name", queue_name}}) {}
 
-StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenBucket(const std::string& bucket) {
+StatusOr<std::unique_ptr<ObjectStore>> OpenQueue::OpenBucket(const std::string& bucket) {
   constexpr std::string_view kNameCharacters = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
   if (bucket.empty() || bucket.find_first_not_of(kNameCharacters) != std::string::npos) {
-    return InvalidArgument("--store {}{}: invalid bucket name", kBucketScheme, bucket);
+    return InvalidArgument("store {}{}: invalid bucket name", kBucketScheme, bucket);
   }
   if (transport_ == nullptr) {
-    SLUICE_ASSIGN_OR_RETURN(transport_,
-                            workqueue::CloudTransport::Make(Variable("STORAGE_EMULATOR_HOST")));
+    SLUICE_ASSIGN_OR_RETURN(transport_, CloudTransport::Make(Variable("STORAGE_EMULATOR_HOST")));
   }
-  auto cloud = std::make_unique<workqueue::CloudStore>(bucket, transport_.get());
-  workqueue::CloudStore* const unretried = cloud.get();
-  auto store = std::make_unique<workqueue::RetryingStore>(std::move(cloud));
+  auto cloud = std::make_unique<CloudStore>(bucket, transport_.get());
+  CloudStore* const unretried = cloud.get();
+  auto store = std::make_unique<RetryingStore>(std::move(cloud));
   const Status checked = store->Read([unretried] { return unretried->CheckBucket(); });
   if (checked.ok()) return store;
   return Status(checked.code(),
-                fmt::format("--store {}{}: {}", kBucketScheme, bucket, Message(checked)));
+                fmt::format("store {}{}: {}", kBucketScheme, bucket, Message(checked)));
 }
 
-StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std::string& location,
-                                                                       Missing missing) {
+StatusOr<std::unique_ptr<ObjectStore>> OpenQueue::OpenStore(const std::string& location,
+                                                            Missing missing) {
   if (location.starts_with(kBucketScheme)) return OpenBucket(location.substr(kBucketScheme.size()));
   if (location.find("://") != std::string::npos) {
-    return InvalidArgument("--store {}: expected a directory or {}BUCKET", location, kBucketScheme);
+    return InvalidArgument("store {}: expected a directory or {}BUCKET", location, kBucketScheme);
   }
   if (std::error_code error; !std::filesystem::exists(location, error)) is_new_ = true;
   if (missing == Missing::kFail && DatabaseInode(location) == 0 && HasForeignFiles(location)) {
     return NotFound(
-        "--store {}: this directory has other files, but no work queue; check the path, or use an "
+        "store {}: this directory has other files, but no work queue; check the path, or use an "
         "empty directory for a new queue",
         location);
   }
-  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<workqueue::ObjectStore> store,
-                          workqueue::FolderStore::Open(location, missing));
+  SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<ObjectStore> store, FolderStore::Open(location, missing));
   database_inodes_[location] = DatabaseInode(location);
   return store;
 }
@@ -101,33 +100,33 @@ StatusOr<std::unique_ptr<workqueue::ObjectStore>> OpenQueue::OpenStore(const std
 Status OpenQueue::CheckFolders() const {
   for (const auto& [folder, inode] : database_inodes_) {
     if (DatabaseInode(folder) == inode) continue;
-    return FailedPrecondition("--store {}: the queue was removed or replaced during this run",
+    return FailedPrecondition("store {}: the queue was removed or replaced during this run",
                               folder);
   }
   return absl::OkStatus();
 }
 
-StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(
-    const std::vector<std::string>& locations, Missing missing,
-    const workqueue::QueueOptions& options, workqueue::ShardedStore::OnMisplaced on_misplaced) {
+StatusOr<std::unique_ptr<OpenQueue>> OpenQueue::Open(const std::vector<std::string>& locations,
+                                                     Missing missing, const QueueOptions& options,
+                                                     ShardedStore::OnMisplaced on_misplaced) {
+  if (locations.empty()) return InvalidArgument("a work queue needs a folder or a bucket");
   std::unique_ptr<OpenQueue> open(new OpenQueue(options.name));
-  std::vector<std::unique_ptr<workqueue::ObjectStore>> shards;
+  std::vector<std::unique_ptr<ObjectStore>> shards;
   for (const std::string& location : locations) {
     const auto is_same = [&](const std::string& other) { return IsSameStore(location, other); };
     if (std::ranges::count_if(locations, is_same) > 1) {
-      return InvalidArgument("--store {}: specified more than once", location);
+      return InvalidArgument("store {}: specified more than once", location);
     }
     SLUICE_ASSIGN_OR_RETURN(shards.emplace_back(), open->OpenStore(location, missing));
   }
-  open->store_ = shards.size() == 1 ? std::move(shards.front())
-                                    : std::make_unique<workqueue::ShardedStore>(
-                                          std::move(shards), std::move(on_misplaced));
-  workqueue::WorkQueue::Environment environment{.store = open->store_.get(),
-                                                .metrics = &open->metrics_};
+  open->store_ = shards.size() == 1
+                     ? std::move(shards.front())
+                     : std::make_unique<ShardedStore>(std::move(shards), std::move(on_misplaced));
+  WorkQueue::Environment environment{.store = open->store_.get(), .metrics = &open->metrics_};
   // A lease extension over the network occasionally takes 100 ms.
   if (open->transport_ != nullptr) environment.refresh_threads = 8;
-  SLUICE_ASSIGN_OR_RETURN(open->queue_, workqueue::WorkQueue::Make(environment, options));
+  SLUICE_ASSIGN_OR_RETURN(open->queue_, WorkQueue::Make(environment, options));
   return open;
 }
 
-}  // namespace sluice::cli
+}  // namespace sluice::workqueue
