@@ -45,8 +45,6 @@ std::string EnvironmentVariable(const char* name) {
   return value == nullptr ? "" : value;
 }
 
-Status NotConnected() { return FailedPrecondition("the broker is not connected"); }
-
 class PubSubReceiver final : public Receiver {
  public:
   PubSubReceiver(std::shared_ptr<gcp::ChannelPool> pool, ReceiverOptions options)
@@ -92,20 +90,25 @@ class PubSubReceiver final : public Receiver {
   gcp::Subscriber subscriber_;
 };
 
-/// Receives nothing, since the broker was not connected.
+/// Receives nothing, since the broker could not connect.
 class FailedReceiver final : public Receiver {
  public:
+  explicit FailedReceiver(Status status) : status_(std::move(status)) {}
+
   std::vector<Delivery> Take(std::size_t /*count_max*/) override { return {}; }
-  [[nodiscard]] Status status() const override { return NotConnected(); }
+  [[nodiscard]] Status status() const override { return status_; }
   [[nodiscard]] std::optional<SubscriptionProperties> properties() const override { return {}; }
   void Acknowledge(std::uint64_t /*lease*/, Settled settled) override {
-    if (settled) settled(NotConnected());
+    if (settled) settled(status_);
   }
   void Return(std::uint64_t /*lease*/, Duration /*delay*/, Settled settled) override {
-    if (settled) settled(NotConnected());
+    if (settled) settled(status_);
   }
   void Stop() override {}
   std::size_t Close(Duration /*limit*/) override { return 0; }
+
+ private:
+  const Status status_;
 };
 
 /// The channels, and the client that uses them.
@@ -135,14 +138,7 @@ class PubSubBroker final : public Broker {
     return IsGoogleHost(target.substr(0, target.rfind(':')));
   }
 
-  Status Connect() override {
-    const env::MutexLock lock(mutex_);
-    if (connection_ != nullptr) return absl::OkStatus();
-    SLUICE_ASSIGN_OR_RETURN(std::shared_ptr<gcp::ChannelPool> pool,
-                            gcp::ChannelPool::Make(place_.address, channels_));
-    connection_ = std::make_unique<Connection>(std::move(pool));
-    return absl::OkStatus();
-  }
+  Status Connect() override { return EnsureConnection().status(); }
 
   StatusOr<pubsub::Topic> GetTopic(const std::string& name) override {
     pubsub::GetTopicRequest request;
@@ -181,32 +177,37 @@ class PubSubBroker final : public Broker {
 
   void Publish(const pubsub::PublishRequest& request, Duration timeout,
                Published published) override {
-    Connection* const connection = this->connection();
-    if (connection == nullptr) return published(NotConnected());
-    connection->client.Ask<pubsub::PublishResponse>(gcp::kPublish, request.topic(), request,
-                                                    timeout, std::move(published));
+    const StatusOr<Connection*> connection = EnsureConnection();
+    if (!connection.ok()) return published(connection.status());
+    (*connection)
+        ->client.Ask<pubsub::PublishResponse>(gcp::kPublish, request.topic(), request, timeout,
+                                              std::move(published));
   }
 
   std::unique_ptr<Receiver> Receive(ReceiverOptions options) override {
-    Connection* const connection = this->connection();
-    if (connection == nullptr) return std::make_unique<FailedReceiver>();
-    return std::make_unique<PubSubReceiver>(connection->pool, std::move(options));
+    const StatusOr<Connection*> connection = EnsureConnection();
+    if (!connection.ok()) return std::make_unique<FailedReceiver>(connection.status());
+    return std::make_unique<PubSubReceiver>((*connection)->pool, std::move(options));
   }
 
   [[nodiscard]] Timers& timers() override { return timers_; }
 
  private:
-  /// Null before Connect.
-  [[nodiscard]] Connection* connection() const {
+  /// Connects at the first call. After a failure, the next call tries again.
+  StatusOr<Connection*> EnsureConnection() {
     const env::MutexLock lock(mutex_);
+    if (connection_ == nullptr) {
+      SLUICE_ASSIGN_OR_RETURN(std::shared_ptr<gcp::ChannelPool> pool,
+                              gcp::ChannelPool::Make(place_.address, channels_));
+      connection_ = std::make_unique<Connection>(std::move(pool));
+    }
     return connection_.get();
   }
 
   template <typename Response>
   StatusOr<Response> Call(const Method& method, const std::string& resource,
                           const MessageLite& request) {
-    Connection* const connection = this->connection();
-    if (connection == nullptr) return NotConnected();
+    SLUICE_ASSIGN_OR_RETURN(Connection* const connection, EnsureConnection());
     env::SystemRandom random;
     env::Backoff backoff;
     const env::MonotonicTime end = env::After(timers_.Now(), retry_max_);
@@ -224,7 +225,7 @@ class PubSubBroker final : public Broker {
   const int channels_;
   const Duration retry_max_;
   SystemTimers timers_;
-  mutable env::Mutex mutex_;
+  env::Mutex mutex_;
   std::unique_ptr<Connection> connection_ ABSL_GUARDED_BY(mutex_);  // never replaced
 };
 

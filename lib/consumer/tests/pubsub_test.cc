@@ -48,13 +48,24 @@ class PubSubTest : public ::testing::Test {
   net::testing::TestServer server;
 };
 
-TEST_F(PubSubTest, CallsBeforeConnectFail) {
+TEST_F(PubSubTest, TheFirstCallConnects) {
+  server.Add("/google.pubsub.v1.Publisher/Publish", [](TestCall& call) { call.Reply(""); });
   const std::shared_ptr<Broker> broker = Start();
   EXPECT_EQ(broker->project(), "p");
-  EXPECT_TRUE(absl::IsFailedPrecondition(broker->GetTopic(kTopic).status()));
-  EXPECT_TRUE(absl::IsFailedPrecondition(Publish(*broker).status()));
+  EXPECT_EQ(Publish(*broker).status(), absl::OkStatus());
+}
+
+TEST_F(PubSubTest, EachCallReportsWhyTheBrokerCannotConnect) {
+  PubSubOptions options = {.project = "p", .service = {.host_port = "127.0.0.1:1"}};
+  options.service.is_tls = true;
+  options.service.key_file = "no-such-key.json";
+  const std::shared_ptr<Broker> broker = PubSub(options);
+  const Status cause = broker->Connect();
+  ASSERT_FALSE(cause.ok());
+  EXPECT_EQ(broker->GetTopic(kTopic).status(), cause);
+  EXPECT_EQ(Publish(*broker).status(), cause);
   const std::unique_ptr<Receiver> receiver = broker->Receive({.subscription = kSubscription});
-  EXPECT_TRUE(absl::IsFailedPrecondition(receiver->status()));
+  EXPECT_EQ(receiver->status(), cause);
   EXPECT_EQ(receiver->Close(absl::InfiniteDuration()), 0U);
 }
 

@@ -36,9 +36,9 @@ struct PubSubOptions {
   Duration retry_max = absl::Seconds(30);
 };
 
-/// Returns a broker that is not connected yet. This function opens no connection, reads no file and
-/// starts no thread; that is left to Broker::Connect. Consumer::Start connects its broker, but a
-/// Publisher does not.
+/// Returns a broker that connects when it is first used. This function opens no connection, reads
+/// no file and starts no thread. To find out earlier whether the address and the credentials file
+/// are well-formed, call Broker::Connect.
 std::shared_ptr<Broker> PubSub(const PubSubOptions& options = {});
 
 }  // namespace sluice::consumer
