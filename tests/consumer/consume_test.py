@@ -211,7 +211,7 @@ class ConsumeTest(unittest.TestCase):
         self.stop(second)
         first.send_signal(signal.SIGCONT)
         self.wait_for_lines(4)
-        self.assertIn("its lease has expired", self.stop(first))
+        self.assertRegex(self.stop(first), "its lease has expired.*raise --max-lease")
         self.assertEqual(self.read(), ["first m1", "second m1", "second m2", "stopped"])
 
     def test_without_permission_to_read_the_policy_nothing_is_dropped(self):

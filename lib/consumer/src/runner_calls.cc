@@ -287,9 +287,11 @@ void Runner::CheckLeases(Job& job) {
     if (job.is_expired.exchange(true)) return;
     stats_.Count(HandlerStats::kLeaseExpired);
     context_.log(
-        fmt::format("message {} of {}: its lease has expired; {}", job.messages[i].id(),
-                    registration_.subscription,
-                    job.stops_on_expiry ? "stopping the handler" : "it may be handled twice"));
+        fmt::format("message {} of {}: its lease has expired; {}. If messages need longer than {}, "
+                    "raise --max-lease (lease_max in C++)",
+                    job.messages[i].id(), registration_.subscription,
+                    job.stops_on_expiry ? "stopping the handler" : "it may be handled twice",
+                    absl::FormatDuration(settings_.lease_max)));
     if (job.stops_on_expiry) job.stop.request_stop();
     return;
   }
