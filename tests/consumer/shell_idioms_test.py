@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 import sys
+import time
 
 from commands import NOWHERE, CommandTest
 from pubsub import SOON
@@ -57,11 +58,9 @@ class Commands:
         self.assertEqual(self.read("log").split(), [str(n) for n in range(1, 21)])
 
     def test_the_work_is_not_finished_while_leftovers_run(self):
-        process = self.start(f"({AFTER_THE_COMMAND}; kill -STOP $PPID; echo suspended) &")
-        self.wait_for("suspended")
-        self.assertEqual(self.unfinished(), 1)
-        process.send_signal(signal.SIGCONT)
+        self.start("sleep 600 & date +%s.%N >ended")
         self.wait_until_done()
+        self.assertGreaterEqual(time.time() - float(self.read("ended")), 1)
 
     def test_leftovers_are_killed(self):
         self.start("exec 9>lock; flock 9; sleep 600 &")
@@ -136,7 +135,8 @@ class Work(Commands, ShellCase):
         self.sluice("work", "enqueue", "--store", "queue", *items)
 
     def unfinished(self):
-        return len(self.rows("work", "ls", "--store", "queue"))
+        """Lists the states in the order in which a key passes through them, so that a moving key is not missed."""
+        return sum(len(self.rows("work", "ls", "--store", "queue", "--state", state)) for state in ("queued", "in-progress", "dead-letter"))
 
 
 class SeveralConsumers(ShellCase):
