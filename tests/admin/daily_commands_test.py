@@ -45,6 +45,14 @@ class DailyCommands(unittest.TestCase):
     def data(self, received):
         return [base64.b64decode(each["message"]["data"]).decode() for each in received]
 
+    def test_a_long_wait_is_in_days_except_in_json(self):
+        self.sluice("queues", "create", "later")
+        self.sluice("tasks", "create", "later", "http://127.0.0.1:1/", "--id", "reminder", "--delay", "20d")
+        queue = f"projects/{self.project}/locations/local/queues/later"
+        for name in queue, f"{queue}/tasks/reminder":
+            self.assertIn("(in 20 days)", self.sluice("explain", name))
+            self.assertIn("(in 479h", self.sluice("explain", name, "--json"))
+
     def test_a_message_goes_from_publish_to_pull(self):
         topic = f"projects/{self.project}/topics/orders"
         worker = f"projects/{self.project}/subscriptions/worker"

@@ -17,6 +17,8 @@ namespace sluice::cli {
 namespace {
 
 constexpr std::size_t kPreviewBytesMax = 60;
+constexpr Duration kWholeDay = absl::Hours(24);
+constexpr Duration kLongSpanMin = absl::Hours(48);
 
 /// Bell to carriage return, and escape, are the control characters that texts have.
 bool OccursInText(char c) {
@@ -78,6 +80,26 @@ std::string RateText(double per_second) {
 std::string RateText(double effective, double configured) {
   if (effective >= configured) return RateText(configured);
   return fmt::format("{} of {}", RateText(effective), RateText(configured));
+}
+
+std::string AgeCell(Duration age) {
+  if (age < kLongSpanMin) return absl::FormatDuration(absl::Trunc(age, absl::Seconds(1)));
+  return fmt::format("{}d{}h", age / kWholeDay, absl::ToInt64Hours(age % kWholeDay));
+}
+
+std::string WaitText(std::string explanation) {
+  // Only the spans after these words are rewritten, because a key or a task may be named "72h".
+  for (const std::string_view lead : {"Z (in ", " has been blocked for "}) {
+    for (std::size_t at = 0; (at = explanation.find(lead, at)) != std::string::npos;) {
+      at += lead.size();
+      const std::string word = explanation.substr(at, explanation.find_first_of(") ", at) - at);
+      Duration span;
+      if (!absl::ParseDuration(word, &span) || span < kLongSpanMin) continue;
+      explanation.replace(at, word.size(),
+                          fmt::format("{:.0f} days", absl::FDivDuration(span, kWholeDay)));
+    }
+  }
+  return explanation;
 }
 
 }  // namespace sluice::cli

@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
+#include "sluice/time.h"
 
 namespace sluice::cli {
 
@@ -37,5 +38,12 @@ using Attributes = std::map<std::string, std::string>;
 [[nodiscard]] std::string RateText(double per_second);
 /// `3.0 of 10` while a queue is throttled.
 [[nodiscard]] std::string RateText(double effective, double configured);
+
+/// An age as one word, for tables: `5m3s`, and from two days on `6d23h`.
+[[nodiscard]] std::string AgeCell(Duration age);
+
+/// The server's explanation of a wait, with spans of two days or more rounded to days. The server
+/// itself writes hours, because programs may read them from its JSON.
+[[nodiscard]] std::string WaitText(std::string explanation);
 
 }  // namespace sluice::cli

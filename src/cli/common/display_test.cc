@@ -31,5 +31,20 @@ TEST(Display, OnlyBinaryDataStaysInBase64) {
   EXPECT_EQ(DataPreview(absl::Base64Escape(start + "ä")), start + "...");
 }
 
+TEST(Display, LongAgesAreInDays) {
+  EXPECT_EQ(AgeCell(absl::Hours(48) - absl::Milliseconds(1)), "47h59m59s");
+  EXPECT_EQ(AgeCell(absl::Hours(48)), "2d0h");
+  EXPECT_EQ(AgeCell(absl::Hours(167.5)), "6d23h");
+}
+
+TEST(Display, OnlyLongWaitsAreRewritten) {
+  EXPECT_EQ(WaitText("at 10:00:00Z (in 7199h59m56.890524s); x"), "at 10:00:00Z (in 300 days); x");
+  EXPECT_EQ(WaitText("72h has been blocked for 72h1s by 96h"),
+            "72h has been blocked for 3 days by 96h");
+  for (const char* text : {"10:00:00Z (in 47h59m)", "10:00:00Z (now)", "Z (in ", ""}) {
+    EXPECT_EQ(WaitText(text), text);
+  }
+}
+
 }  // namespace
 }  // namespace sluice::cli::display_test

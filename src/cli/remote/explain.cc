@@ -23,11 +23,12 @@ namespace {
 constexpr std::size_t kFailuresExplainedMax = 5;
 
 void PrintReasons(const std::vector<responses::Reason>& reasons) {
-  for (const responses::Reason& each : reasons) PrintLine("  {:<19} {}", each.reason, each.text);
+  for (const responses::Reason& each : reasons)
+    PrintLine("  {:<19} {}", each.reason, WaitText(each.text));
 }
 
 void PrintWaits(const std::vector<responses::Reason>& waits, const std::string& summary) {
-  if (waits.empty()) PrintLine("  {}", summary);
+  if (waits.empty()) PrintLine("  {}", WaitText(summary));
   PrintReasons(waits);
 }
 

@@ -53,7 +53,7 @@ void PrintKeyDetails(const responses::Key& key) {
   PrintLine("  status {}", key.status.value_or("-"));
   if (health.failing_since) PrintLine("  every attempt has failed since {}", *health.failing_since);
   if (health.blocked_since) PrintLine("  blocked since {}", *health.blocked_since);
-  for (const responses::Reason& wait : key.waits) PrintLine("  {}", wait.text);
+  for (const responses::Reason& wait : key.waits) PrintLine("  {}", WaitText(wait.text));
   if (health.last_success) PrintLine("  last success at {}", *health.last_success);
   if (health.last_error)
     PrintLine("  last error at {}: {}", health.last_error->time, health.last_error->text);

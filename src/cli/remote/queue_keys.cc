@@ -29,7 +29,7 @@ void PrintKeyWithReason(const responses::Key& key) {
   if (health.failing_since && health.last_error)
     PrintLine("  every attempt has failed since {} ({})", *health.failing_since,
               health.last_error->text);
-  for (const responses::Reason& wait : key.waits) PrintLine("  {}", wait.text);
+  for (const responses::Reason& wait : key.waits) PrintLine("  {}", WaitText(wait.text));
 }
 
 }  // namespace

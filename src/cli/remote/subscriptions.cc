@@ -81,11 +81,11 @@ void PrintPeeked(const responses::Message& message) {
     PrintLine("{:<19} key {}", "", message.ordering_key.value_or(""));
   }
   for (const responses::Reason& wait : OrEmpty(message.waits)) {
-    PrintLine("{:<19} {}", "", wait.text);
+    PrintLine("{:<19} {}", "", WaitText(wait.text));
   }
 }
 
-/// Age of the oldest unacknowledged message in whole seconds.
+/// Age of the oldest unacknowledged message.
 std::string AgeText(const responses::Subscription& subscription) {
   Time now;
   Time oldest;
@@ -94,7 +94,7 @@ std::string AgeText(const responses::Subscription& subscription) {
                        nullptr)) {
     return "-";
   }
-  return absl::FormatDuration(absl::Trunc(now - oldest, absl::Seconds(1)));
+  return AgeCell(now - oldest);
 }
 
 void PrintSubscriptionRow(const responses::Subscription& subscription) {

@@ -5,6 +5,7 @@
 #include "base/cluster_format.h"
 #include "base/counted.h"
 #include "base/names.h"
+#include "cli/common/display.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/output.h"
@@ -56,7 +57,7 @@ Listing<responses::Task> HistoryListing(bool is_json) {
 
 void PrintFoundTask(const responses::Task& task) {
   PrintLine("{}", task.name);
-  PrintLine("  {}: {}", task.state.value_or("-"), task.summary);
+  PrintLine("  {}: {}", task.state.value_or("-"), WaitText(task.summary));
   if (task.key) PrintLine("  key {}", *task.key);
   PrintSentRequest(task);
 }
@@ -93,7 +94,7 @@ void PrintFoundTasks(const responses::FoundTasks& found, bool is_json) {
     PrintFoundTask(task);
     for (const responses::Task& copy : copies) {
       PrintLine("  copied as {}", copy.name.substr(copy.name.rfind('/') + 1));
-      PrintLine("    {}: {}", copy.state.value_or("-"), copy.summary);
+      PrintLine("    {}: {}", copy.state.value_or("-"), WaitText(copy.summary));
       if (copy.webhook_id) PrintLine("    webhook-id {}", *copy.webhook_id);
     }
     if (task.replayable.value_or(false) && !task.dead_letter)
@@ -282,7 +283,7 @@ CommandResult HistoryCommands::Replay() const {
         "task {} is a dead letter; `sluice tasks dead-letters redrive` sends it again", task.name);
   }
   if (!task.end_time)
-    return FailedPrecondition("task {} has not finished: {}", task.name, task.summary);
+    return FailedPrecondition("task {} has not finished: {}", task.name, WaitText(task.summary));
   if (!task.replayable.value_or(false)) {
     return FailedPrecondition(
         "the history has not kept the request of task {}. Either its queue did not have `--history "

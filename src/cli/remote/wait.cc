@@ -14,6 +14,7 @@
 #include "base/counted.h"
 #include "base/value_text.h"
 #include "cli/common/admin_client.h"
+#include "cli/common/display.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/short_names.h"
@@ -58,10 +59,10 @@ void PrintBusy(const responses::IdleReport& report) {
   constexpr std::string_view kRow = "{:>9} {:>9}  {}: {}";
   PrintLine("{:>9} {:>9}  {}", "BACKLOG", "IN FLIGHT", "NAME");
   for (const responses::Queue& row : report.queues) {
-    PrintLine(kRow, row.tasks, row.in_flight, row.name, row.summary);
+    PrintLine(kRow, row.tasks, row.in_flight, row.name, WaitText(row.summary));
   }
   for (const responses::Subscription& row : report.subscriptions) {
-    PrintLine(kRow, row.backlog, row.leased, row.name, row.summary);
+    PrintLine(kRow, row.backlog, row.leased, row.name, WaitText(row.summary));
   }
   for (const std::string& job : responses::OrEmpty(report.jobs)) {
     PrintLine(kRow, "-", "-", job, "a run has not ended");

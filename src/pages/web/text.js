@@ -160,6 +160,7 @@ export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1
 export function sentence(text, now) {
   const short = capitalised(text.replace(/^projects\/\S+\/queues\//, 'the queue $&'))
     .replace(/\b[Pp]rojects\/[^\s/]+\/(?:locations\/[^\s/]+\/queues|topics|subscriptions)\/([^\s/]+)/g, '$1')
+    .replace(/( has been blocked for )(\d+)h\w*/, (all, lead, hours) => (hours < 48 ? all : lead + span(hours * 3600)))
     .replace(/(\d{4}-\d\d-\d\dT[\d:.]+Z)(?: \((?:now|in [\w.]+)\))?/g, (all, time) =>
       Number.isNaN(Date.parse(time))
         ? all
