@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Nodes of the previous release and of this build run together during a rolling upgrade, and that release refuses
-the data that it may be unable to read.
+"""Nodes of the previous release and of this build run together during a rolling upgrade, and that release still
+opens the data that this build has written.
 
 SLUICE_PREVIOUS_BINARY names the server of that release. Without it, the test builds one from the git history, in the
 folder of this build, and is skipped if the clone lacks that commit.
@@ -24,7 +24,7 @@ from commands import NOWHERE, CommandTest
 from options import BINARY
 from server import READY_SECONDS, Server, Target, wait_until
 
-PREVIOUS = "86dd332"
+PREVIOUS = "74c01db"
 EARLIER_FORMAT = 6  # below this build's, so that there is a format to raise
 BACKLOG_KEYS = 3000  # several times as many as the scheduler's wait lists hold
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
@@ -243,7 +243,7 @@ class UpgradeUnderTraffic(PostgresCase):
         print(f"{len(self.tasks)} tasks in {self.target.count()} attempts ({len(self.refused)} refused), {len(self.messages)} messages; "
               f"the last backlog took {time.monotonic() - began:.0f} s")
 
-    def test_the_data_of_a_single_server_keeps_its_format_in_a_cluster(self):
+    def test_the_previous_release_runs_a_cluster_that_has_adopted_a_single_server(self):
         cluster = self.new_cluster(self.database.journal_url(self.table + "_adopted"), size=0)
         founder = cluster.add("--cluster-adopt")
         Server(self.binary, founder.data_dir).start().stop()
@@ -251,10 +251,13 @@ class UpgradeUnderTraffic(PostgresCase):
         seeded = cluster.add()
         cluster.start()
         self.command(seeded, "cluster", "hand-over")
-        self.binary = previous_binary()
+        cluster.settle()
+        NodeClients(seeded).create_paused_queue()
+        NodeClients(seeded).create_task(b"kept")
         for node in founder, seeded:
             node.stop()
-            self.assert_refused(node, "format version")
+            node.binary = previous_binary()
+        self.assertEqual(NodeClients(cluster.start().owner()).task_bodies(), [b"kept"])
 
 
 class SingleServer(CommandTest):
@@ -272,20 +275,14 @@ class SingleServer(CommandTest):
         self.serve()
         self.sluice("tasks", "create", "mail", NOWHERE, "--id", "after", "--body", "after")
 
-    def assert_previous_refuses(self, folder):
-        done = run_program(previous_binary(), "serve", "--listen", "127.0.0.1:0", "--data-dir", self.folder / folder, code=4)
-        self.assertIn("format version", done.stderr)
-
-    def test_the_previous_release_refuses_upgraded_data_and_leaves_it_intact(self):
+    def test_the_previous_release_opens_upgraded_data(self):
         self.upgrade()
-        for end in Server.kill, Server.stop:  # after the kill, only the log has the new format
-            end(self.server)
-            self.assert_previous_refuses("data")
-            self.server = None
-            self.serve()
-            self.assertEqual(self.bodies("mail"), ["after", "before"])
         self.sluice("backup", self.folder / "later-backup")
-        self.assert_previous_refuses("later-backup")
+        for end, folder in (Server.kill, "data"), (Server.stop, "data"), (Server.stop, "later-backup"):
+            end(self.server)
+            self.serve_previous(folder)
+            self.assertEqual(self.bodies("mail"), ["after", "before"])
+            self.serve()
 
     def test_a_backup_and_an_export_lead_back(self):
         self.upgrade()
