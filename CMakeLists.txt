@@ -45,6 +45,10 @@ endforeach()
 sluice_cold_code(
   sluice_admin sluice_api_jobs sluice_cli sluice_config sluice_consumer_testing sluice_gcp_credentials sluice_gcp_rest
   sluice_listener_services sluice_server sluice_workqueue sluice_workqueue_cloud sluice_workqueue_service)
+if(NOT PROJECT_IS_TOP_LEVEL)  # the other project compiles only the libraries that it links
+  sluice_targets("${PROJECT_SOURCE_DIR}" libraries OBJECT_LIBRARY STATIC_LIBRARY)
+  set_target_properties(${libraries} PROPERTIES EXCLUDE_FROM_ALL ON)
+endif()
 sluice_check_links()
 sluice_write_package()
 sluice_select_archives()  # last: the steps above read the plain names of linked libraries

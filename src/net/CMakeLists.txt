@@ -16,6 +16,11 @@ else()
   set(llhttp_roots /usr/share "${SLUICE_DEPS_DIR}/llhttp/usr/share")
   set(llhttp_search NO_DEFAULT_PATH CMAKE_FIND_ROOT_PATH_BOTH)  # sources suit a cross build, too
   find_path(LLHTTP_SOURCE_DIR llhttp.c PATHS ${llhttp_roots} PATH_SUFFIXES llhttp ${llhttp_search})
+  if(NOT LLHTTP_SOURCE_DIR AND NOT PROJECT_IS_TOP_LEVEL)  # tools/bootstrap has run in another clone
+    message(STATUS "Fetching llhttp")
+    execute_process(COMMAND "${PROJECT_SOURCE_DIR}/tools/fetch-llhttp" "${Python3_EXECUTABLE}" "${SLUICE_DEPS_DIR}/llhttp")
+    find_path(LLHTTP_SOURCE_DIR llhttp.c PATHS ${llhttp_roots} PATH_SUFFIXES llhttp ${llhttp_search})
+  endif()
   find_path(LLHTTP_INCLUDE_DIR llhttp.h PATHS ${llhttp_roots} PATH_SUFFIXES include/llhttp ${llhttp_search})
   if(NOT LLHTTP_SOURCE_DIR OR NOT LLHTTP_INCLUDE_DIR)
     message(FATAL_ERROR "llhttp is missing: install version 9 or later (libllhttp-dev), or run tools/bootstrap server")

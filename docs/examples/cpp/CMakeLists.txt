@@ -10,7 +10,7 @@ if(SLUICE_REPOSITORY)
   FetchContent_Declare(Sluice GIT_REPOSITORY "${SLUICE_REPOSITORY}" GIT_TAG "${SLUICE_REVISION}")
   FetchContent_MakeAvailable(Sluice)
 else()
-  find_package(Sluice 0.2 REQUIRED COMPONENTS consumer gcp sink_client workqueue_service)
+  find_package(Sluice 0.6 REQUIRED COMPONENTS consumer gcp sink_client workqueue_cloud workqueue_service)
 endif()
 
 add_executable(create_task create_task.cc)
@@ -21,6 +21,9 @@ target_link_libraries(consume PRIVATE Sluice::consumer)
 
 add_executable(send_orders send_orders.cc)
 target_link_libraries(send_orders PRIVATE Sluice::sink_client)
+
+add_executable(check_keys check_keys.cc)
+target_link_libraries(check_keys PRIVATE Sluice::workqueue_cloud)
 
 add_executable(worker ../worker.cc)
 target_link_libraries(worker PRIVATE Sluice::workqueue_service)
