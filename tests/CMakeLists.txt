@@ -345,6 +345,7 @@ set_tests_properties(
 sluice_pytest(packaging packaging/packages_test.py LABELS packages TIMEOUT 600)
 sluice_pytest(packaging_npm packaging/npm_test.py LABELS packages TIMEOUT 600)
 sluice_pytest(packaging_helm packaging/helm_test.py LABELS packages)
+sluice_pytest(packaging_pytest_plugin packaging/pytest_plugin_test.py LABELS packages TIMEOUT 600)
 
 # It compiles the server once more: only in `make soak`.
 sluice_binary_test(wheel_from_git

@@ -8,7 +8,9 @@
         pubsub_v1.PublisherClient().create_topic(name="projects/local/topics/orders")
 
 Inside the block, environment variables point Google's clients at the server. With pytest, the fixture `sluice_server`
-does the same for one test; `@pytest.mark.sluice(virtual_time=True)` passes arguments to `running`.
+does the same for one test; `@pytest.mark.sluice(virtual_time=True)` passes arguments to `running`. With
+`extend=True`, a marker adds to those of its class and module. The ini option `sluice_keep_address = true` gives all
+servers of a pytest process the same address, so that an application can keep its clients.
 """
 
 from __future__ import annotations
@@ -70,7 +72,8 @@ class Server:
         from google.cloud import tasks_v2
         from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
-        channel = grpc.insecure_channel(self.address)
+        # With a shared connection, calls would fail while another client backs off from an earlier server at this address.
+        channel = grpc.insecure_channel(self.address, [("grpc.use_local_subchannel_pool", 1)])
         return tasks_v2.CloudTasksClient(transport=CloudTasksGrpcTransport(channel=channel))
 
     def advance(self, seconds: float) -> None:
@@ -113,16 +116,16 @@ class Server:
 
 
 @contextlib.contextmanager
-def running(*arguments: str, virtual_time: bool = False, data_dir: str | os.PathLike[str] | None = None
-            ) -> Iterator[Server]:
+def running(*arguments: str, virtual_time: bool = False, data_dir: str | os.PathLike[str] | None = None,
+            port: int = 0) -> Iterator[Server]:
     """Starts a server, waits until it is ready, and stops it at the end of the block.
 
-    `arguments` are flags of `sluice serve`. Data is in memory, or in `data_dir`.
+    `arguments` are flags of `sluice serve`. Data is in memory, or in `data_dir`. Port 0 picks a free port.
     """
     with tempfile.TemporaryDirectory(prefix="sluice-") as folder:
         port_file = pathlib.Path(folder, "port")
         place = ["--in-memory"] if data_dir is None else ["--data-dir", os.fspath(data_dir)]
-        command = [binary(), "serve", "--listen", "127.0.0.1:0", "--port-file", str(port_file), *place,
+        command = [binary(), "serve", "--listen", f"127.0.0.1:{port}", "--port-file", str(port_file), *place,
                    *(["--virtual-time"] if virtual_time else []), *arguments]
         log_file = pathlib.Path(folder, "log")
         with open(log_file, "w+b") as log:
