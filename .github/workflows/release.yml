@@ -1,4 +1,4 @@
-# docs/releasing.md describes the one-time setup. PyPI and npm trust this file by its name.
+# docs/releasing.md describes the variables that enable the registries. PyPI and npm trust this file by its name.
 name: Release
 
 on:
@@ -28,11 +28,15 @@ jobs:
             echo "::error::the tag is $GITHUB_REF_NAME, but CMakeLists.txt has version $version"
             exit 1
           fi
-      - name: Require a container registry
+      - name: Report that PyPI is skipped
+        if: vars.PUBLISH_PYPI != 'true'
+        run: echo "::notice::Skipping PyPI, because the repository variable PUBLISH_PYPI is not true; see docs/releasing.md"
+      - name: Report that npm is skipped
+        if: vars.PUBLISH_NPM != 'true'
+        run: echo "::notice::Skipping npm, because the repository variable PUBLISH_NPM is not true; see docs/releasing.md"
+      - name: Report that the container registry is skipped
         if: vars.CONTAINER_REGISTRY == ''
-        run: |
-          echo "::error::set the repository variable CONTAINER_REGISTRY; see docs/releasing.md"
-          exit 1
+        run: echo "::notice::Skipping the container registry, because the repository variable CONTAINER_REGISTRY is not set; see docs/releasing.md"
 
   test:
     needs: check
@@ -98,6 +102,7 @@ jobs:
               subprocess.run([sys.executable, "tests/packaging/official_clients.py", "local"], check=True)
 
   # The publishing jobs are independent of each other, and run no code from the repository.
+  # Their environment needs no setup: GitHub creates it on first use, without protection rules.
   github:
     needs: [test, arm64]
     runs-on: ubuntu-24.04
@@ -121,6 +126,7 @@ jobs:
             --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)."
 
   pypi:
+    if: vars.PUBLISH_PYPI == 'true'
     needs: [test, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -139,6 +145,7 @@ jobs:
           skip-existing: true
 
   npm:
+    if: vars.PUBLISH_NPM == 'true'
     needs: [test, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
@@ -167,6 +174,7 @@ jobs:
           done
 
   image:
+    if: vars.CONTAINER_REGISTRY != ''
     needs: [test, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
