@@ -24,3 +24,25 @@ queues:
   # Paused: tasks are accepted and kept, and sent once somebody resumes the queue.
   - name: nightly
     state: PAUSED
+
+# The README's examples use these topics and subscriptions.
+topics:
+  - name: demo-signups
+  - name: demo-payments
+  - name: demo-failed
+
+subscriptions:
+  - name: demo-welcome
+    topic: demo-signups
+
+  # After five failed deliveries, a message moves to the topic demo-failed.
+  - name: demo-billing
+    topic: demo-payments
+    enable_exactly_once_delivery: true
+    dead_letter_policy:
+      dead_letter_topic: demo-failed
+      max_delivery_attempts: 5
+
+  # Keeps the dead letters, so that you can list and redrive them.
+  - name: demo-failed
+    topic: demo-failed
