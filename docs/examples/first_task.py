@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Creates a task with Google's client on the server that `make run` starts. The README shows these lines."""
+"""Creates a task with Google's client on the server that `make run` starts."""
 
 import grpc
 from google.cloud.tasks_v2 import CloudTasksClient

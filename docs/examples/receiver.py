@@ -16,7 +16,7 @@ class Receiver(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         # With its line break in one piece: several requests may be here at once.
-        print(f"{time.strftime('%H:%M:%S')} {self.headers.get('X-CloudTasks-TaskName')} {body.decode()}\n",
+        print(f"{time.strftime('%H:%M:%S')} {self.headers.get('X-CloudTasks-TaskName', '-')} {body.decode()}\n",
               end="", flush=True)
         self.send_response(200)  # any 2xx: done; anything else: tried again later
         self.send_header("Content-Length", "0")
