@@ -54,7 +54,8 @@ class ConsumeTest(unittest.TestCase):
         return int(line.removeprefix(series))
 
     def wait_for_metric(self, name, value):
-        wait_until(lambda: self.metric(name) == value, 60, lambda: f"{name} is {self.metric(name)}, not {value}")
+        wait_until(lambda: self.metric(name) == value, 60, lambda: f"{name} is {self.metric(name)}, not {value}\n"
+                   + self.sluice("explain", f"projects/local/subscriptions/{self.name}"))
 
     def consume(self, body, *arguments):
         """Starts a consumer that runs `body`, whose output becomes lines of a file."""
