@@ -6,13 +6,14 @@ import concurrent.futures
 import itertools
 import json
 import pathlib
+import shutil
 import socket
 
 from commands import QUEUES, CommandTest
 from customer_story import SECRETS, run_story
 from erased_customer import SECRET, ErasedCustomer, await_sweeps, files_with_secret
 from pubsub import SOON, http_call, metric
-from server import Server, Target, wait_until
+from server import Server, Target, wait_for_value, wait_until
 
 HOOKS = f"{QUEUES}/hooks"
 
@@ -50,8 +51,13 @@ class Erasure(KeysCase):
     def test_the_bytes_leave_an_idle_server_and_its_new_backups(self):
         self.serve("--virtual-time")
         customer = ErasedCustomer(self, self.server)
-        self.sluice("backup", self.folder / "before")  # which also flushes the store
-        self.assertEqual({pathlib.Path(each).parent.name for each in files_with_secret(self.server.data_dir)}, {"log", "store"})
+
+        def back_up_and_find_secret():
+            shutil.rmtree(self.folder / "before", ignore_errors=True)
+            self.sluice("backup", self.folder / "before")
+            return {pathlib.Path(each).parent.name for each in files_with_secret(self.server.data_dir)}
+        # A backup flushes the store, but the store gets each change a moment after the log, so one may not be enough.
+        wait_for_value(back_up_and_find_secret, lambda folders: folders == {"log", "store"}, SOON)
         customer.erase()
         await_sweeps(self.server, 1)
         self.assertEqual(metric(self.server, "sluice_erasure_pending_timestamp_seconds"), 0)
