@@ -309,5 +309,18 @@ TEST(Lines, AFloodEvictsRegularCustomersLastAndWithinTheBoundOfTheCache) {
   }
 }
 
+TEST(Lines, ADeferredKeyHasAReasonToWaitEvenAfterItsEviction) {
+  for (const std::size_t cache_bytes : {kSmallCacheBytes, std::size_t{0}}) {
+    MachineHarness h({.flow_cache_bytes = cache_bytes});
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    AddKeys(h, "slow", 2);
+    h.RunFor(absl::Seconds(2));
+    h.machine().WindDown();  // which defers the keys of a slow host
+    const std::string id = AddKeys(h, "slow", 1, 2);
+    h.Settle();
+    EXPECT_EQ(ReasonOf(h, id), Reason::kTurn) << cache_bytes;
+  }
+}
+
 }  // namespace
 }  // namespace sluice::core::lines_test

@@ -45,8 +45,10 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
                                                ? std::optional(flow.NextTaskTime())
                                                : std::nullopt});
     }
-  } else if (flow.turn && flow.turn->due_time() <= now && queue.counters.flow_count > 0) {
-    waits->push_back({Reason::kTurn, std::nullopt});
+  } else if (flow.turn && queue.counters.flow_count > 0) {
+    // A later turn usually has its reason above, but a deferred flow may not know why it waits.
+    if (flow.turn->due_time() <= now || waits->empty())
+      waits->push_back({Reason::kTurn, std::nullopt});
   }
   // A queue whose keys take turns sends nothing while it reads whose turn is next.
   const bool awaits_turns =
