@@ -87,6 +87,7 @@ class Combinations(CommandTest):
 
     def prepare(self, kind, receiver):
         self.serve()
+        self.write("handled", "")
         self.dropped_pushes = []
         self.target = self.enterContext(Target(self.handle_request))
         self.call("POST", f"/v2/{QUEUES}", {"name": f"{QUEUES}/events"})

@@ -4,6 +4,8 @@
 Usage: timed_subscriber.py NAME
 """
 
+import contextlib
+import os
 import pathlib
 import sys
 import time
@@ -14,7 +16,8 @@ from google.cloud.pubsub_v1.subscriber.message import Message
 
 def handle(receiver: str, text: str, path: pathlib.Path) -> None:
     time.sleep(float(text.split()[2]))
-    with open(path, "a") as file:
+    # The handler of a duplicate can outlive its test, and must not create the file in a folder that is being removed.
+    with contextlib.suppress(FileNotFoundError), open(os.open(path, os.O_WRONLY | os.O_APPEND), "a") as file:
         file.write(f"{receiver} {text}\n")
 
 
