@@ -364,7 +364,8 @@ class S3(BothStores, BucketCase):
 
     def test_pieces_outlive_their_manifest_by_an_hour(self):
         self.back_up()
-        self.next_backup()
+        self.advance_to_fixed_date()  # so that `old` is not the first backup of an hour, which is kept for a day
+        wait_until(lambda: len(self.written()) == 2, SOON, self.server.output)
         self.paused_queue("q")
         old = self.next_backup()
         pieces = {piece for file in json.loads(self.store.call("GET", old))["files"] for piece in file["pieces"]}

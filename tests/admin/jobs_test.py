@@ -163,6 +163,7 @@ class Runs(JobTest):
 
     def test_a_missed_run_waits_for_its_receiver_and_the_other_occurrences_are_reported(self):
         self.serve("--virtual-time")
+        self.advance_to_fixed_date()  # so that no minute begins during the restart, and no year during the test
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             self.create("--url", f"http://127.0.0.1:{closed.getsockname()[1]}", schedule="* * * * *")

@@ -8,6 +8,7 @@ import pathlib
 import socket
 import subprocess
 import tempfile
+import time
 import unittest
 
 from calls import run_program
@@ -70,6 +71,10 @@ class CommandTest(unittest.TestCase):
         status, response = http_call(self.server, method, path, body)
         self.assertEqual(status, 200, response)
         return response
+
+    def advance_to_fixed_date(self) -> None:
+        """Moves the virtual clock, which starts at the real time, to noon UTC on 1 February of next year."""
+        self.call("POST", "/admin/v1/time:advance", {"to": f"{time.gmtime().tm_year + 1}-02-01T12:00:00Z"})
 
     def paused_queue(self, name):
         self.call("POST", f"/v2/{QUEUES}", {"name": f"{QUEUES}/{name}"})
