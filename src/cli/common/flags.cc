@@ -44,6 +44,12 @@ std::string CheckNotEmpty(const std::string& text) {
   return text.empty() ? "the value is empty" : "";
 }
 
+CLI::Option* AddOptionalText(CLI::App* command, const char* name, std::optional<std::string>* value,
+                             const char* help) {
+  return command->add_option_function<std::string>(
+      name, [value](const std::string& text) { *value = text; }, help);
+}
+
 void AddSearchOption(CLI::App* command, std::string* text, const char* help) {
   command->add_option("--search,--filter", *text, help)->check(&CheckNotEmpty);
 }

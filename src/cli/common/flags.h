@@ -6,6 +6,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,11 @@ void AddJsonFlag(CLI::App* command, bool* is_json);
 
 /// Refuses an empty value, such as that of an unset shell variable, which would select everything.
 [[nodiscard]] std::string CheckNotEmpty(const std::string& text);
+
+/// Adds an option for which an empty value differs from none. With `add_option`, newer versions of
+/// CLI11 would leave `value` unset, so an unset shell variable would go unnoticed.
+CLI::Option* AddOptionalText(CLI::App* command, const char* name, std::optional<std::string>* value,
+                             const char* help);
 
 /// `--search`, which is also called `--filter`, as in the admin API.
 void AddSearchOption(CLI::App* command, std::string* text, const char* help);

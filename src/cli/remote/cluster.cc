@@ -174,7 +174,8 @@ void ClusterCommands::AddTo(Registry& registry) {
                                         "Continue after the journal has lost confirmed records. "
                                         "Without --from, only show the choices.",
                                         this, &ClusterCommands::Recover);
-  recover->add_option("--from", from_, "Whose data to keep: the address of a node, or \"journal\"")
+  AddOptionalText(recover, "--from", &from_,
+                  "Whose data to keep: the address of a node, or \"journal\"")
       ->type_name("SOURCE");
   for (CLI::App* command : {cluster.parser(), hand_over, raise_format, recover}) {
     AddServerOption(command, &server_);

@@ -96,10 +96,9 @@ void ShardsCommand::AddTo(Registry& registry) {
                    "Require this version of the shard list (shards.version), to confirm that a "
                    "change has taken effect")
       ->type_name("N");
-  command
-      ->add_option(
-          "--check", file_,
-          "Only check whether the running shards would adopt the list in this configuration file")
+  AddOptionalText(
+      command, "--check", &file_,
+      "Only check whether the running shards would adopt the list in this configuration file")
       ->type_name("FILE")
       ->excludes("--wait", "--list-version");
   command->add_flag("--json", is_json_, "Print JSON");

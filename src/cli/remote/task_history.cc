@@ -147,9 +147,8 @@ class HistoryCommands {
 };
 
 void HistoryCommands::AddPageToken(CLI::App* command, const char* search_flag) {
-  command
-      ->add_option("--page-token", page_token_,
-                   "Continue a search, using the token that it printed")
+  AddOptionalText(command, "--page-token", &page_token_,
+                  "Continue a search, using the token that it printed")
       ->type_name("TOKEN")
       ->needs(search_flag);
 }

@@ -176,8 +176,8 @@ void TaskCommands::AddCreate(Registry& tasks) {
           ->add_option("--body-raw", new_.raw_body,
                        "Request body, taken literally even if it begins with @ or is -")
           ->excludes(body);
-  create
-      ->add_option("--body-file", new_.body_file, "File with the request body; - is standard input")
+  AddOptionalText(create, "--body-file", &new_.body_file,
+                  "File with the request body; - is standard input")
       ->type_name("FILE")
       ->excludes(body, raw);
   create->add_option("--delay", new_.delay, "Delay before the first attempt")
