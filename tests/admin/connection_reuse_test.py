@@ -3,10 +3,8 @@
 
 import concurrent.futures
 import contextlib
-import ctypes
 import socket
 import ssl
-import struct
 import threading
 import time
 
@@ -21,9 +19,9 @@ ANNOUNCING = OK + b"Keep-Alive: timeout=30\r\n\r\n"
 
 
 def drop_all_packets(connection):
-    """Like a NAT that has forgotten the connection."""
-    attach_filter, program = 26, ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))  # return 0
-    connection.setsockopt(socket.SOL_SOCKET, attach_filter, struct.pack("HP", 1, ctypes.addressof(program)))
+    """Like a NAT that has forgotten the connection. No packet has this TTL, and unlike a filter, it needs no privilege."""
+    ip_minttl = 21
+    connection.setsockopt(socket.IPPROTO_IP, ip_minttl, 255)
 
 
 class Receiver:

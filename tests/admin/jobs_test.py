@@ -3,6 +3,7 @@
 
 import base64
 import json
+import pathlib
 import shutil
 import signal
 import socket
@@ -245,14 +246,18 @@ class Runs(JobTest):
         self.assertEqual((self.target.count(), self.backlog("ticks")), (0, 0))
 
     def test_a_job_whose_zone_is_missing_does_not_run_in_utc(self):
-        self.serve()
-        self.create("--time-zone", "Asia/Tokyo")
-        self.server.stop()
-        self.server = Server(self.binary, self.folder / "data", "--virtual-time", environment={"TZDIR": str(self.folder)}
-                             ).start(self.server.port)
+        # The name is invented, because a packaged binary brings all real zones with it.
+        zone = shutil.copy("/usr/share/zoneinfo/Asia/Tokyo", self.folder / "Edo")
+        self.server = Server(self.binary, self.folder / "data", "--virtual-time", environment={"TZDIR": str(self.folder)}).start()
         self.addCleanup(self.server.kill)
+        self.environment["SLUICE_SERVER"] = self.server.address
+        self.create("--time-zone", "Edo")
+        self.server.stop()
+        zone.unlink()
+        self.server.start(self.server.port)
         self.advance(by="2d")
-        self.assertIn("install tzdata", self.explain()["summary"])
+        is_packaged = (pathlib.Path(self.binary).parents[1] / "share/sluice/zoneinfo").exists()
+        self.assertIn("use a name of the tz database" if is_packaged else "install tzdata", self.explain()["summary"])
         self.assertEqual((self.target.count(), metric(self.server, "sluice_job_failing", JOB)), (0, 1))
 
 
