@@ -187,6 +187,41 @@ class OtherToolsTest(FolderTest):
         for present in ("g++", "protoc", "RocksDB", "libcurl"):
             self.assertNotIn(present, done.stderr)
 
+    def test_micromamba_gets_no_configuration_file_and_shows_its_error(self):
+        self.write("bin/micromamba", '#!/bin/sh\necho "failed with [$CONDARC$MAMBARC] $*" >&2; exit 1\n').chmod(0o755)
+        done = subprocess.run([HERE / "install-helm", self.folder], capture_output=True, text=True, check=False,
+                              env={"PATH": f"{self.folder}/bin:/usr/bin", "CONDARC": "a", "MAMBARC": "b"})
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("failed with [] create", done.stderr)
+        self.assertNotIn("--quiet", done.stderr)
+
+
+class SudoWithPasswordTest(FolderTest):
+    def on_terminal(self, command):
+        """The output for a user who lacks all libraries. The run ends where it would install them."""
+        shutil.copytree(HERE, self.folder / "tools", dirs_exist_ok=True)
+        sudo = '[ "$1" != -n ] || exit 1; echo "password for $1" >/dev/tty; [ "$1" = true ]'
+        for name, script in {"id": "echo 1000", "dpkg-query": "exit 1", "sudo": sudo}.items():
+            self.write(f"bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
+        return subprocess.run(["script", "--quiet", "--command", command, "/dev/null"], cwd=self.folder, check=False,
+                              env={"PATH": f"{self.folder}/bin:/usr/bin", "SHELL": "/bin/bash"},
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
+
+    def test_sudo_asks_after_the_packages_are_named(self):
+        self.assertRegex(self.on_terminal("tools/bootstrap server"), "(?s)librocksdb-dev.*password for true.*password for apt-get")
+
+    def test_sudo_does_not_ask_in_the_background_or_with_redirected_errors(self):
+        for command in ("set -m; tools/bootstrap server & wait", "tools/bootstrap server 2>&1 | cat"):
+            output = self.on_terminal(command)
+            self.assertIn("this user cannot install them", output)
+            self.assertNotIn("password", output)
+
+    def test_a_user_with_micromamba_gets_the_tools_of_conda_forge(self):
+        self.write("bin/micromamba", "#!/bin/sh\necho no such channel; exit 1\n").chmod(0o755)
+        output = self.on_terminal("tools/bootstrap server")
+        self.assertIn("no such channel", output)
+        self.assertNotIn("password", output)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -30,7 +30,7 @@ TOOLS = {
     "manual": "all",
 }
 
-# These need an account at Google or its SDK, which tools/bootstrap cannot install. Any other skip fails in CI.
+# These need an account at Google or its SDK, which tools/bootstrap cannot install.
 ALLOWED_SKIPS = {
     "conformance_gcloud", "conformance_gcloud_beta", "conformance_gcloud_strict",
     "conformance_google", "conformance_google_flink", "conformance_google_pubsub",
@@ -151,6 +151,15 @@ class Test:
         if self.folder == "tests":
             raise SystemExit(f"the test {self.name} covers no module; add it to RULES in tools/suites.py")
         return Rule(self.name)
+
+
+def missing_programs(programs: set[str]) -> str:
+    """The reason with which a test is skipped after it has run everything that does not need these programs."""
+    return f"missing or too old: {', '.join(sorted(programs))}"
+
+
+def may_skip_in_ci(test: str, reason: str) -> bool:
+    return test in ALLOWED_SKIPS or reason == missing_programs({"gcloud"})
 
 
 def suite_of(name: str, labels: list[str]) -> str:

@@ -94,16 +94,16 @@ class CheckTest(unittest.TestCase):
 
 
 class ReportTest(FolderTest):
-    def report(self, skipped, ci):
+    def report(self, skipped, ci, reason="no such tool"):
         shutil.copytree(HERE, self.folder / "tools", dirs_exist_ok=True)
-        self.write("CTestTestfile.cmake", f'add_test({skipped} sh -c "echo no such tool; exit 77")\nadd_test(fine true)\n'
+        self.write("CTestTestfile.cmake", f'add_test({skipped} sh -c "echo {reason}; exit 77")\nadd_test(fine true)\n'
                                           f"set_tests_properties({skipped} PROPERTIES SKIP_RETURN_CODE 77)\n")
         tool = self.folder / "tools/test-report"
         run = subprocess.run([tool, "ctest", "some", "--test-dir", self.folder], env={**os.environ, "CI": ci},
                              capture_output=True, text=True, check=False)
-        self.assertEqual(f"{skipped} must not be skipped in CI: no such tool" in run.stderr, run.returncode != 0)
+        self.assertEqual(f"{skipped} must not be skipped in CI: {reason}" in run.stderr, run.returncode != 0)
         done = subprocess.run([tool, "print"], capture_output=True, text=True, check=True)
-        self.assertIn(f"Skipped {skipped}: no such tool\n", done.stdout)
+        self.assertIn(f"Skipped {skipped}: {reason}\n", done.stdout)
         self.assertRegex(done.stdout, r"100% tests passed.*\nTotal Test time .*\n$")
         return run.returncode
 
@@ -111,6 +111,10 @@ class ReportTest(FolderTest):
         self.assertEqual(self.report("conformance_go", ci=""), 0)
         self.assertEqual(self.report("conformance_go", ci="true"), 1)
         self.assertEqual(self.report("conformance_google", ci="true"), 0)
+
+    def test_a_page_may_lack_gcloud_in_ci_but_no_other_program(self):
+        for programs, code in (({"gcloud"}, 0), ({"go"}, 1), ({"gcloud", "go"}, 1)):
+            self.assertEqual(self.report("manual_connect", "true", suites.missing_programs(programs)), code)
 
     def test_a_failed_run_ends_with_its_failed_cases(self):
         shutil.copytree(HERE, self.folder / "tools")

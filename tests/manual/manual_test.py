@@ -20,6 +20,7 @@ import time
 
 import pytest
 
+import suites
 from kafka import Brokers
 from loopback import ONLY_LOOPBACK, enable_loopback
 from options import BINARY, BUILD, DEPS, NAMESPACE_FOLDER, SOAK
@@ -137,4 +138,5 @@ def test_page(path: pathlib.Path) -> None:
         unusable = reader.unusable_sections(page)
         reader.follow(setup + [step for step in page if step.block.section not in unusable])
     if unusable:
-        pytest.skip("; ".join(f"{section}: {program} is missing or too old" for section, program in unusable.items()))
+        print("These sections did not run:", ", ".join(unusable))
+        pytest.skip(suites.missing_programs(set(unusable.values())))
