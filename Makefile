@@ -30,7 +30,7 @@ toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest install-rest prepare
 .PHONY: build-unit build-simulation build-sanitized lint-and-build-sanitized
-.PHONY: test-all test-rest test-sanitizers soak-simulations soak-tests soak-sanitizers
+.PHONY: test-all test-dist test-rest test-sanitizers soak-simulations soak-tests soak-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint clean
 
 help: ## list the targets
@@ -113,6 +113,13 @@ test-rest:
 	@$(timed) "build for the other suites" tools/run-suites build $(SUITES)
 	@$(timed) "the other suites, and beside them lint and the builds with sanitizers" $(MAKE) -j 2 run-rest lint-and-build-sanitized
 	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
+	@tools/test-report print
+
+test-dist: prepare ## the tests of the server against the packaged binary, after make packages
+	@rm -rf build/packaged
+	@dpkg-deb --extract dist/sluice_*_$$(dpkg --print-architecture).deb build/packaged
+	@cmake --build build --target clock_shift other_machine
+	@TEST_BINARY="$(CURDIR)/build/packaged/usr/bin/sluice" $(timed) "tests of the server" $(MAKE) run-server
 	@tools/test-report print
 
 test-dev: build ## checks and all tests of the ordinary build

@@ -40,7 +40,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     vars(options).update({name: value for name, value in vars(config.option).items() if name.isupper() and value})
-    options.BINARY = options.BINARY or str(options.BUILD / "sluice")
+    # `make test-dist` sets the variable, to replace the binary that ctest names.
+    options.BINARY = os.environ.get("TEST_BINARY") or options.BINARY or str(options.BUILD / "sluice")
     options.CLOCK_SHIFT = options.CLOCK_SHIFT or str(options.BUILD / "tests/libclock_shift.so")
     # Google's clients are in this environment, so any other pytest hands over to the one there.
     venv = options.DEPS / "venv"

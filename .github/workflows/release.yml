@@ -67,9 +67,31 @@ jobs:
           path: dist/
           if-no-files-found: error
           compression-level: 0
-      - run: make bootstrap
+      - run: tools/bootstrap node
       - run: .deps/venv/bin/pytest tests/packaging/release_test.py --packages=dist
       - run: .deps/venv/bin/pytest tests/packaging/npm_test.py --packages=dist
+
+  # The x86-64 packages have another compiler and newer libraries than the build of the job `test`.
+  test-dist:
+    needs: packages
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    permissions:
+      contents: read
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/prepare
+      - uses: actions/download-artifact@v8
+        with:
+          name: dist
+          path: dist
+      - run: make test-dist
 
   arm64:
     needs: packages
@@ -104,7 +126,7 @@ jobs:
   # The publishing jobs are independent of each other, and run no code from the repository.
   # Their environment needs no setup: GitHub creates it on first use, without protection rules.
   github:
-    needs: [test, arm64]
+    needs: [test, test-dist, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -127,7 +149,7 @@ jobs:
 
   pypi:
     if: vars.PUBLISH_PYPI == 'true'
-    needs: [test, arm64]
+    needs: [test, test-dist, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -146,7 +168,7 @@ jobs:
 
   npm:
     if: vars.PUBLISH_NPM == 'true'
-    needs: [test, arm64]
+    needs: [test, test-dist, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
@@ -175,7 +197,7 @@ jobs:
 
   image:
     if: vars.CONTAINER_REGISTRY != ''
-    needs: [test, arm64]
+    needs: [test, test-dist, arm64]
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     environment: release
