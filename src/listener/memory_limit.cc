@@ -13,13 +13,16 @@ namespace {
 constexpr std::uint64_t kConnectionBytesMin = std::uint64_t{32} << 20;
 constexpr std::uint64_t kConnectionBytesMax = std::uint64_t{1} << 30;
 
-// The smallest number in the files `name` of a control group and the groups around it. A container
-// may see its own group as the root and still be told the path from outside; then only the
-// file at the root exists.
-std::uint64_t SmallestLimit(const std::string& mount, std::string path, std::string_view name) {
+// The smallest number in the files `name` of a control group and the groups around it. With a
+// `label`, it is the number after that word. A container may see its own group as the root and
+// still be told the path from outside; then only the file at the root exists.
+std::uint64_t SmallestLimit(const std::string& mount, std::string path, std::string_view name,
+                            std::string_view label = "") {
   std::uint64_t smallest = UINT64_MAX;
   while (true) {
     std::ifstream file(mount + path + "/" + std::string(name));
+    for (std::string word; word != label && file >> word;) {
+    }
     std::uint64_t limit = 0;
     if (file >> limit) smallest = std::min(smallest, limit);  // "max" is not a number
     const std::size_t parent = path.rfind('/');
@@ -44,8 +47,12 @@ std::uint64_t MemoryLimitBytes(const std::string& root) {
       limit =
           std::min(limit, SmallestLimit(root + "/sys/fs/cgroup", line.substr(path), "memory.max"));
     } else if (list.find(",memory,") != std::string::npos) {
-      limit = std::min(limit, SmallestLimit(root + "/sys/fs/cgroup/memory", line.substr(path),
-                                            "memory.limit_in_bytes"));
+      // Only memory.stat shows the limit of a hidden parent, such as the task of a container on
+      // ECS.
+      const std::string mount = root + "/sys/fs/cgroup/memory";
+      limit = std::min(
+          {limit, SmallestLimit(mount, line.substr(path), "memory.limit_in_bytes"),
+           SmallestLimit(mount, line.substr(path), "memory.stat", "hierarchical_memory_limit")});
     }
   }
   return limit;

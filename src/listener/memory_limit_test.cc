@@ -51,5 +51,14 @@ TEST_F(MemoryLimitTest, VersionOneNamesItsControllers) {
   EXPECT_EQ(MemoryLimitBytes(root_), 50 * kMiB);
 }
 
+TEST_F(MemoryLimitTest, VersionOneShowsTheLimitOfAHiddenParentInItsStatistics) {
+  Write("/proc/self/cgroup", "9:memory:/ecs/task/container");
+  Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
+  Write("/sys/fs/cgroup/memory/memory.stat", "cache 1\nrss 2");
+  EXPECT_GT(MemoryLimitBytes(root_), 64 * kMiB);
+  Write("/sys/fs/cgroup/memory/memory.stat", "rss 2\nhierarchical_memory_limit 1048576\nswap 3");
+  EXPECT_EQ(MemoryLimitBytes(root_), kMiB);
+}
+
 }  // namespace
 }  // namespace sluice::listener
