@@ -310,6 +310,9 @@ class Rehearsal(MockBucketCase):
         self.assertRegex(self.sluice("restore", self.bucket.url, "by-hand").stderr, "hold_deliveries .*work may be missing.*--from")
         self.assertTrue(self.is_reported(self.start("next", RESTORE)))
         self.assertIn(f"WARN held_copy_restored generation={self.rehearsal} ", self.server.whole_output())
+        since = self.manifests(self.rehearsal)[-1]["missing_since"]
+        self.assertIn(since, [each["time"] for each in self.manifests(self.original)])
+        self.assertIn(f"work_may_be_missing since={since} ", self.server.whole_output())
 
     def test_its_changes_survive_if_production_had_crashed(self):
         self.production.kill()

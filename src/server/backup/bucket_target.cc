@@ -94,7 +94,10 @@ class BucketTarget final : public BackupTarget {
       manifest.is_last = parts_.is_last() && !manifest.is_of_held_copy;
     }
     if (parts_.is_last()) manifest.unneeded = pruner_->UnneededPieces();
-    if (parts_.takeover != nullptr) manifest.takeover = parts_.takeover->name();
+    if (parts_.takeover != nullptr) {
+      manifest.takeover = parts_.takeover->name();
+      manifest.missing_since = parts_.takeover->LossOfHeldServer(now);
+    }
     const Status uploaded = UploadFiles(&manifest);
     const Status allowed = CheckMayContinue();
     held_.clear();

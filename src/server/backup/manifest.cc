@@ -47,6 +47,8 @@ StatusOr<Manifest> ReadManifest(const nlohmann::json& json) {
   Manifest manifest{*time, {*cluster, json.at("recoveries")}, {}, json.value("cluster_name", "")};
   if (json.contains("last")) manifest.is_last = json.at("last").get<bool>();
   manifest.is_of_held_copy = json.value("held_copy", false);
+  if (const StatusOr<Time> since = ParseTime(json.value("missing_since", "")); since.ok())
+    manifest.missing_since = *since;
   manifest.takeover = json.value("takeover", "");
   for (const auto& [digest, text] : json.value("unneeded", std::map<std::string, std::string>())) {
     if (const StatusOr<Time> since = ParseTime(text); since.ok())
@@ -93,6 +95,7 @@ std::string Manifest::Encode() const {
   if (!cluster_name.empty()) json["cluster_name"] = cluster_name;
   if (is_last) json["last"] = *is_last;
   if (is_of_held_copy) json["held_copy"] = true;
+  if (missing_since) json["missing_since"] = TimeText(*missing_since);
   if (!takeover.empty()) json["takeover"] = takeover;
   for (const auto& [digest, since] : unneeded) json["unneeded"][digest] = TimeText(since);
   for (const File& file : files)

@@ -58,6 +58,8 @@ struct Manifest {
   /// Whether a held server wrote it after reporting that work may be missing. Such a server may be
   /// a rehearsal beside a production server that is still running.
   bool is_of_held_copy = false;
+  /// In a backup of a held server, the time from which that server may already have lacked work.
+  std::optional<Time> missing_since = {};
 };
 
 struct ManifestName {

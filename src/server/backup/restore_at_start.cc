@@ -109,15 +109,17 @@ Failure DownloadFailure(const StoredBackup& backup, const Status& status) {
 
 /// The restored data lacks whatever an ignored copy has accepted. So this changes `manifest` into
 /// that of an incomplete backup, for which the takeover reports that work may be missing.
-void ReportHeldCopies(telemetry::Logger& log, const StoredBackup& restored,
-                      const std::vector<StoredBackup>& ignored, Manifest* manifest) {
+void ReportHeldCopies(telemetry::Logger& log, const BackupArchive& archive,
+                      const StoredBackup& restored, const std::vector<StoredBackup>& ignored,
+                      Manifest* manifest) {
   if (manifest->is_of_held_copy) {
     log.Warn("held_copy_restored",
              {{"generation", restored.series},
               {"reason", "a server with hold_deliveries wrote the newest backup"},
               {"advice",
                "if that was a rehearsal, stop this server, and restore the generation before it "
-               "with `sluice restore --from`"}});
+               "with `sluice restore --from`. In either case, send the work again that "
+               "work_may_be_missing names"}});
   }
   for (const StoredBackup& each : ignored) {
     log.Warn("held_copy_ignored",
@@ -125,7 +127,8 @@ void ReportHeldCopies(telemetry::Logger& log, const StoredBackup& restored,
               {"reason", "a server with hold_deliveries wrote it while another server was running"},
               {"effect", "its changes are not restored, but its backups stay in the bucket"}});
     manifest->is_last = false;
-    manifest->time = std::min(manifest->time, each.time);
+    const auto start = TakeoverName::Parse(archive.ManifestOf(each).value_or(Manifest()).takeover);
+    manifest->time = std::min(manifest->time, start ? start->time : each.time);
   }
 }
 
@@ -147,7 +150,7 @@ std::optional<Failure> RestoreNewest(const Context& context, const BackupArchive
       StatusOr<Manifest> manifest = archive.ManifestOf(backup);
       if (!manifest.ok()) return DownloadFailure(backup, manifest.status());
       WaitForClockToPass(context, manifest->time);
-      ReportHeldCopies(log, backup, ignored, &*manifest);
+      ReportHeldCopies(log, archive, backup, ignored, &*manifest);
       if (const Status status = InstallDownload(context, backup, *manifest); !status.ok())
         return DataFailure(status);
       log.Info("backup_restored",

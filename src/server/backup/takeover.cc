@@ -54,10 +54,11 @@ bool TakeoverName::Misses(const TakeoverName& other) const {
 
 Status Takeover::NoteOrigin(env::FileSystem& files, const std::string& dir,
                             const Manifest& backup) {
+  const Time since = std::min(backup.time, backup.missing_since.value_or(backup.time));
   // Nothing is known about a backup without the mark, so it raises no alert.
   return Save(files, dir,
               TakeoverName::Parse(backup.takeover).value_or(TakeoverName{0, backup.time}),
-              backup.is_last.value_or(true) ? std::nullopt : std::optional(Loss{backup.time}));
+              backup.is_last.value_or(true) ? std::nullopt : std::optional(Loss{since}));
 }
 
 Status Takeover::Forget(env::FileSystem& files, const std::string& dir) {
@@ -180,6 +181,11 @@ std::optional<Time> Takeover::ReportedLoss(Time now) const {
   if (!found || !found->reported_at || now >= *found->reported_at + kLossReportSpan)
     return std::nullopt;
   return found->since;
+}
+
+std::optional<Time> Takeover::LossOfHeldServer(Time now) const {
+  if (const std::optional<Loss> found = loss(); found && is_held_copy_) return found->since;
+  return context_.options.hold_deliveries ? ReportedLoss(now) : std::nullopt;
 }
 
 }  // namespace sluice::server

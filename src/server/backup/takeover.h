@@ -72,6 +72,9 @@ class Takeover {
   [[nodiscard]] std::string name() const { return known_->ToString(); }
   /// Returns the time from which work may be missing, for a day after that was found.
   [[nodiscard]] std::optional<Time> ReportedLoss(Time now) const;
+  /// Returns that time if the server is held. Nobody sends work again to a rehearsal, so a server
+  /// that restores its backup must report the same time.
+  [[nodiscard]] std::optional<Time> LossOfHeldServer(Time now) const;
 
  private:
   struct Loss {
