@@ -37,7 +37,7 @@ bool IsEmptyFolder(const env::FileSystem& files, const std::string& path) {
 }
 
 Failure CannotUse(const std::string& path, const Status& status, Failure::Kind kind) {
-  return {kind, fmt::format("data directory {}: {}", path, Message(status))};
+  return {kind, fmt::format("data directory {}: {}", path, DataErrorText(status))};
 }
 
 /// A start on the folder above a backup would look like a restore that has lost everything.
@@ -91,6 +91,12 @@ std::variant<DataDirectory, Failure> DataDirectory::Open(env::FileSystem& files,
   DataDirectory directory(path, *std::move(lock));
   if (const Status status = directory.InstallCopy(files); !status.ok()) {
     return CannotUse(path, status, Failure::Kind::kOther);
+  }
+  // RocksDB would report this as a general I/O error, or as a lock that another process holds.
+  const Status store_lock =
+      env::ReadFile(files, env::JoinPath(directory.store_dir(), kLockName), 1).status();
+  if (absl::IsPermissionDenied(store_lock)) {
+    return CannotUse(path, store_lock, Failure::Kind::kOther);
   }
   return directory;
 }

@@ -4,6 +4,8 @@
 // Describes why a server cannot start or continue. Each kind of failure has an exit code
 // (docs/reference/cli.md).
 
+#include <unistd.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -22,6 +24,16 @@ struct Failure {
   std::string message;
 };
 
+/// The message of an error in the data directory. It names the server's user if that lacks access,
+/// because the operator of a container or service seldom knows its id.
+[[nodiscard]] inline std::string DataErrorText(const Status& status) {
+  if (!absl::IsPermissionDenied(status)) return std::string(Message(status));
+  return fmt::format(
+      "{}; the server runs with user id {}, which must be able to read and write the data "
+      "directory and everything in it",
+      Message(status), ::geteuid());
+}
+
 /// Converts an error from the log, the store or the journal into a Failure.
 [[nodiscard]] inline Failure DataFailure(const Status& status) {
   const bool is_damage = absl::IsDataLoss(status) || absl::IsFailedPrecondition(status);
@@ -31,7 +43,7 @@ struct Failure {
 
 /// Returns the Failure for data in `where` that could not be opened.
 [[nodiscard]] inline Failure DataFailure(std::string_view where, const Status& status) {
-  return {DataFailure(status).kind, fmt::format("data in {}: {}", where, Message(status))};
+  return {DataFailure(status).kind, fmt::format("data in {}: {}", where, DataErrorText(status))};
 }
 
 /// Returns the Failure for a single server whose log or store in `dir` could not be opened. For

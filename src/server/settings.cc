@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/settings.h"
 
+#include <filesystem>
+
 #include "api/pubsub/subscription_codec.h"
 #include "config/header_options.h"
 #include "config/messaging_rules.h"
@@ -62,6 +64,25 @@ StatusOr<config::ServerOptions> FinalOptions(const config::Config& file,
   return options;
 }
 
+/// The container image sets the variable, so its users may not know that it overrides their file.
+void NoteOverriddenDataDir(Settings* settings) {
+  config::ServerOptions of_file;
+  const std::string& used = settings->options.data_dir;
+  of_file.data_dir = used;
+  IgnoreError(config::ApplySettings(settings->config, &of_file), "the file has been accepted");
+  const auto normal = [](const std::string& path) {
+    std::error_code ignored;
+    return (std::filesystem::absolute(path, ignored) / "").lexically_normal();
+  };
+  if (normal(of_file.data_dir) == normal(used)) return;
+  settings->config.notes.push_back(
+      {.text = fmt::format("{0}: data_dir is {1}, but the variable SLUICE_DATA_DIR overrides it, "
+                           "so the data is in {2}. To use {1}, stop the server, move the data "
+                           "there, and set the variable to {1}. To keep {2}, make sure that it is "
+                           "on a persistent volume, and remove data_dir from the file",
+                           settings->options.config, of_file.data_dir, used)});
+}
+
 Status LoadShardSettings(env::FileSystem& files, Settings* settings) {
   config::ServerOptions& options = settings->options;
   SLUICE_RETURN_IF_ERROR(config::CheckShards(settings->config, options));
@@ -106,7 +127,11 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   }
   SLUICE_ASSIGN_OR_RETURN(settings.options, FinalOptions(settings.config, read_variable, flags));
   // A data directory on the command line overrides in_memory of the file.
-  if (flags.contains("data_dir")) settings.options.in_memory = false;
+  if (flags.contains("data_dir")) {
+    settings.options.in_memory = false;
+  } else if (!settings.options.in_memory) {
+    NoteOverriddenDataDir(&settings);
+  }
   config::Config& config = settings.config;
   SLUICE_RETURN_IF_ERROR(
       config::AddShortDeclarations(settings.options, &config.queues, &config.messaging));

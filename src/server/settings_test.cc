@@ -45,6 +45,23 @@ TEST_F(SettingsTest, WithoutSettingsTheDefaultsApply) {
   EXPECT_THAT(Differences(settings->options, config::ServerOptions()), ElementsAre());
 }
 
+TEST_F(SettingsTest, AVariableThatOverridesAnotherDataDirectoryWinsWithAWarning) {
+  flags_ = {{"config", "c.yaml"}};
+  variables_ = {{"SLUICE_DATA_DIR", "/data"}};
+  for (const char* quiet : {"strict: false", "data_dir: /data", "data_dir: /data/"}) {
+    WriteConfig(quiet);
+    EXPECT_TRUE(Load().value().config.notes.empty()) << quiet;
+  }
+  WriteConfig("data_dir: /srv");
+  const Settings settings = Load().value();
+  EXPECT_EQ(settings.options.data_dir, "/data");
+  ASSERT_EQ(settings.config.notes.size(), 1u);
+  EXPECT_THAT(settings.config.notes[0].text,
+              ::testing::ContainsRegex("/srv.*SLUICE_DATA_DIR.*/data"));
+  flags_["data_dir"] = "/flag";
+  EXPECT_TRUE(Load().value().config.notes.empty());
+}
+
 TEST_F(SettingsTest, StrictModeChangesOnlyTheDefaultsThatAreNotSet) {
   WriteConfig("strict: true\n");
   flags_ = {{"config", "c.yaml"}};
