@@ -61,7 +61,7 @@ class ConsumeTest(unittest.TestCase):
         """Starts a consumer that runs `body`, whose output becomes lines of a file."""
         script = f"cd {self.folder}; exec >>{self.lines}\n{body}\n"
         process = subprocess.Popen([BINARY, "consume", self.name, "--server", self.server.address, *arguments, "--",
-                                    "sh", "-c", script], stderr=subprocess.PIPE, text=True)
+                                    "sh", "-c", script], stderr=subprocess.PIPE, text=True, process_group=0)
         self.addCleanup(process.stderr.close)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)

@@ -48,7 +48,7 @@ class Store:
                             "AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET, "STORAGE_EMULATOR_HOST": self.origin}
 
     def start(self, arguments: list[str], variables: dict[str, str]) -> None:
-        self.process = subprocess.Popen([str(self.program), *arguments], env=variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.process = subprocess.Popen([str(self.program), *arguments], env=variables, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, process_group=0)
         end_with_the_test(self.process)
 
         def is_created() -> bool:

@@ -19,6 +19,8 @@ from server import READY_SECONDS, Server, wait_until
 class Node(Server):
     """A server with a journal. It keeps its port and its data over restarts. `token` is for its admin API."""
 
+    PROCESS_GROUP = 0  # a group of its own, because tests freeze it
+
     def __init__(self, binary, data_dir, journal, *arguments, token=None):
         super().__init__(binary, data_dir, "--journal", journal, *arguments)
         self.token = token

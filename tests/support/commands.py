@@ -50,7 +50,7 @@ class CommandTest(unittest.TestCase):
         """Starts a command whose output goes to the file `out`."""
         with open(self.folder / "out", "wb") as out:
             process = subprocess.Popen([self.binary, *map(str, words)], cwd=self.folder, env=self.environment,
-                                       stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+                                       stdin=subprocess.DEVNULL, stdout=out, stderr=out, process_group=0)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process

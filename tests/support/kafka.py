@@ -119,7 +119,7 @@ class _Node:
         assert self.process is None, f"broker {self.index} is running"
         with open(self.folder / "log", "wb") as log:
             self.process = subprocess.Popen(["java", *jvm, "-cp", f"{LIBRARIES}/*", "kafka.Kafka", "server.properties"],
-                                            cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                                            cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
         end_with_the_test(self.process)
 
     def is_ready(self) -> bool:

@@ -57,7 +57,7 @@ class OutboxTestCase(sink.SinkTestCase):  # type: ignore[misc]  # that module ha
 
     def start(self, changes: Mapping[str, object]) -> subprocess.Popen[bytes]:
         with open(f"{self.folder}/log", "a") as log:
-            process = subprocess.Popen([sink.BINARY, "sink", *self.arguments(changes)], stderr=log)
+            process = subprocess.Popen([sink.BINARY, "sink", *self.arguments(changes)], stderr=log, process_group=0)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process

@@ -125,7 +125,7 @@ class Postgres:
         command = [*self._launcher, *_as_owner(), str(self._programs / "postgres"), "-D", str(self._data),
                    *(f"--{name}={value}" for name, value in self._settings.items())]
         with open(self.folder / "log", "ab") as log:
-            self._process = subprocess.Popen(command, cwd="/", stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self._process = subprocess.Popen(command, cwd="/", stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
         wait_until(self._is_ready, WAIT_SECONDS, lambda: f"PostgreSQL did not get ready:\n{self.output()}")
 
     def kill(self) -> None:

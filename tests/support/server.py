@@ -25,6 +25,8 @@ class Server:
     """A `sluice serve` process. The data directory outlives it. Listens on 127.0.0.1, or with `host` 0.0.0.0
     on all addresses."""
 
+    PROCESS_GROUP: int | None = None
+
     def __init__(self, binary, data_dir, *arguments, host="127.0.0.1", environment=None):
         self.binary = str(binary)
         self.data_dir = str(data_dir)
@@ -43,7 +45,7 @@ class Server:
         self.process = subprocess.Popen(
             [self.binary, "serve", "--listen", f"{self.host}:{port}", "--data-dir", self.data_dir,
              "--port-file", str(port_file), *self.arguments],
-            stdout=self._output, stderr=subprocess.STDOUT, env=self.environment)
+            stdout=self._output, stderr=subprocess.STDOUT, env=self.environment, process_group=self.PROCESS_GROUP)
         end_with_the_test(self.process)
         wait_until(lambda: self._is_started(port_file), READY_SECONDS,
                    lambda: "the server did not get ready:\n" + self.output())

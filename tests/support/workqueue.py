@@ -27,7 +27,7 @@ class Process:
     def start(self):
         command = [part.replace("{address}", self.address) for part in self._command]
         with self._errors.open("a") as errors:
-            self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True)
+            self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=errors, text=True, process_group=0)
         end_with_the_test(self.process)
         line = self.process.stdout.readline()
         assert line.startswith("listening on "), f"{command}: {self._errors.read_text()[-2000:]}"
@@ -53,7 +53,7 @@ class Dispatcher:
 
     def start(self):
         with self._errors.open("a") as errors:
-            self.process = subprocess.Popen(self._command, stderr=errors)
+            self.process = subprocess.Popen(self._command, stderr=errors, process_group=0)
         end_with_the_test(self.process)
 
     kill = Process.kill
