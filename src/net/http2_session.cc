@@ -118,12 +118,13 @@ Http2Session::Http2Session(const Http2Options& options, const MemoryBudget* budg
                                   Callbacks::Options(), allocator_.functions()) == 0,
       "out of memory");
   allocator_.SetBaseline();
-  const std::array<nghttp2_settings_entry, 3> settings{{
+  const auto settings = std::to_array<nghttp2_settings_entry>({
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, options.streams_max},
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
        static_cast<std::uint32_t>(options.stream_window_bytes)},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, options.header_bytes_max},
-  }};
+      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1},  // which Http2Stream::SendHeaders needs
+  });
   nghttp2_submit_settings(nghttp2, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(nghttp2, NGHTTP2_FLAG_NONE, 0,
                                         options.connection_window_bytes);

@@ -79,7 +79,8 @@ int Http2Stream::SendBody(nghttp2_session* /*session*/, nghttp2_frame* /*frame*/
   stream.link_->stream_bytes -= held_before - stream.queue_.held_bytes();
   if (before >= stream.drained_below_ && stream.queue_.size() < stream.drained_below_)
     stream.OnDrained();
-  return 0;
+  // Without a pause, libnghttp2 would move whole queues to the output, where they count as written.
+  return stream.link_->output->IsHigh() ? NGHTTP2_ERR_PAUSE : 0;
 }
 
 void Http2Stream::ResumeBody() {
@@ -92,6 +93,11 @@ void Http2Stream::SendHeaders(HeaderFields fields, bool is_end_stream) {
   NghttpFields converted;
   const std::size_t count = Convert(fields, &converted);
   const nghttp2_data_provider body = Body();
+  // Responses take turns. By default, libnghttp2 1.65 and later serve the oldest stream first, so
+  // on a slow connection a stream with a backlog would starve all others.
+  constexpr nghttp2_extpri kIncremental{.urgency = NGHTTP2_EXTPRI_DEFAULT_URGENCY, .inc = 1};
+  Ignore(nghttp2_session_change_extpri_stream_priority(link_->nghttp2, id_, &kIncremental,
+                                                       /*ignore_client_signal=*/1));
   Ignore(nghttp2_submit_response(link_->nghttp2, id_, converted.data(), count,
                                  is_end_stream ? nullptr : &body));
   link_->ScheduleSend();

@@ -28,7 +28,8 @@ constexpr std::chrono::seconds kKeepaliveInterval(1);
 
 // How long an idle stream can outlive its credentials.
 constexpr std::chrono::seconds kRecheckAccessAfter(2);
-// A response counts as written once less than this is left, which is one frame of HTTP/2.
+// Small responses count as written once less than this is left, which is one frame of HTTP/2. A
+// larger response must leave completely, because all of it stays in memory until then.
 constexpr std::size_t kWrittenBelowBytes = std::size_t{16} * 1024;
 // A client has stopped reading if a write makes no progress for this many seconds. The kernel's
 // buffers and the windows of HTTP/2 hide a slow client's progress until it has read about 2 MiB.
@@ -61,7 +62,6 @@ class StreamingPull::Stream final : public StreamTransport,
   void Begin() {
     context_.BeginWork();
     call_->PauseReading();
-    call_->set_drained_below(kWrittenBelowBytes);
     method_->Add(this);
     if (method_->parts_.access != nullptr) access_timer_.Start();
     Proceed();
@@ -159,6 +159,8 @@ class StreamingPull::Stream final : public StreamTransport,
     is_writing_ = true;
   }
   void Write(net::Payload response) override {
+    written_below_bytes_ = response.size < kWrittenBelowBytes ? kWrittenBelowBytes : 1;
+    call_->set_drained_below(written_below_bytes_);
     call_->Send(std::move(response));
     stall_timer_.OnWrite();
     is_writing_ = true;
@@ -195,6 +197,7 @@ class StreamingPull::Stream final : public StreamTransport,
 
   Request* request_ = nullptr;  // where the next request goes, while PullStream reads
   Status read_status_;
+  std::size_t written_below_bytes_ = kWrittenBelowBytes;
   bool is_cancelled_ = false;    // guarded by the lock of PullStream
   bool is_paused_ = true;        // the call does not read
   bool is_half_closed_ = false;  // no more requests will come
@@ -233,7 +236,7 @@ bool StreamingPull::Stream::ReportNext() {
     pull_->OnCallEnded();  // first, since nothing can be written or read any more
   } else if (std::exchange(is_woken_, false)) {
     pull_->OnWoken();
-  } else if (is_writing_ && (is_over || call_->queued_bytes() < kWrittenBelowBytes)) {
+  } else if (is_writing_ && (is_over || call_->queued_bytes() < written_below_bytes_)) {
     is_writing_ = false;
     pull_->OnWritten(!is_over);
   } else if (std::exchange(is_stalled_, false)) {
