@@ -161,6 +161,7 @@ void MessageReceivers::OpenStream(SubscriptionSlot& subscription, const std::str
   stream->subscription = &subscription;
   stream->record = subscription.record;
   core::StreamRequest request;
+  request.peer = fmt::format("peer{}", streams_.size() % 3);
   request.lease = absl::Seconds(random_.Pick(2, 10));
   request.outstanding_max = random_.Pick(0, 1, 4);
   request.outstanding_bytes = random_.Pick(0, 0, 300);

@@ -119,6 +119,7 @@ void Service::Proceed() {
 
 core::ReceiverId Service::OpenStream(int process, core::StreamRequest request, Sink sink) {
   ++streams_opened_;
+  request.peer = fmt::format("p{}", process);
   request.client_id = world_.scenario.has_sticky_keys ? fmt::format("p{}", process)
                                                       : fmt::format("s{}", streams_opened_);
   world_.Trace("service: p{} opens a stream for {} messages", process, request.outstanding_max);

@@ -125,6 +125,7 @@ sluice_test(core_test
   SOURCES
     id_map_test.cc jobs/machine_test.cc jobs/schedule_test.cc
     messages/batch_test.cc messages/explain_test.cc messages/filter_test.cc messages/key_window_test.cc
+    messages/machine_clients_test.cc
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
     messages/machine_topics_test.cc messages/push_window_test.cc messages/redrive_test.cc messages/schema_test.cc

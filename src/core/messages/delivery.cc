@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "core/messages/push.h"
 #include "core/messages/receivers.h"
+#include "core/messages/retry_turns.h"
 #include "core/messages/topic_messages.h"
 
 namespace sluice::core {
@@ -21,7 +23,9 @@ constexpr std::size_t kMessagesPerTurnMax = 48;
 /// What a receiver may get in one turn.
 struct Portion {
   std::size_t messages = std::numeric_limits<std::size_t>::max();
-  std::size_t new_keys = SubscriptionMachine::kAllKeys;
+  std::size_t new_keys = PullTerms::kAllKeys;
+  bool skips_retries = false;
+  MessageSequence only = 0;
 };
 
 // The response that the messages are added to: a stream gets those of several turns in one
@@ -53,9 +57,15 @@ bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, Port
   sub.filling = &receiver;
   sub.filled_bytes = 0;
   sub.fill_bytes_max = receiver.is_stream ? s.limits.stream_bytes_max : s.limits.pull_bytes_max;
-  const std::vector<Delivery> deliveries =
-      sub.machine->Pull(std::min(static_cast<std::size_t>(credit), portion.messages),
-                        receiver.lease, receiver.id, s.now, receiver.owner, portion.new_keys);
+  const std::vector<Delivery> deliveries = sub.machine->Pull(
+      {.messages_max = std::min(static_cast<std::size_t>(credit), portion.messages),
+       .lease = receiver.lease,
+       .receiver = receiver.id,
+       .owner = receiver.owner,
+       .keys_max = portion.new_keys,
+       .skips_retries = portion.skips_retries,
+       .only = portion.only},
+      s.now);
   sub.filling = nullptr;
   if (deliveries.empty()) return false;
 
@@ -75,7 +85,8 @@ bool DeliverTo(MessageState& s, SubscriptionState& sub, Receiver& receiver, Port
   }
   receiver.outstanding += static_cast<std::int64_t>(deliveries.size());
   receiver.outstanding_bytes += static_cast<std::int64_t>(bytes);
-  s.stream_budget.Set(&receiver.unwritten_bytes, receiver.unwritten_bytes + bytes);
+  s.stream_budget.Set(&receiver.unwritten_bytes, &receiver.client->unwritten_bytes,
+                      receiver.unwritten_bytes + bytes);
   return true;
 }
 
@@ -95,8 +106,9 @@ Portion FirstPortion(const MessageState& s, const SubscriptionState& sub) {
 }
 
 // Round robin, until no receiver can take more messages.
-void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
+void DeliverInTurns(MessageState& s, SubscriptionState& sub, bool skips_retries) {
   Portion portion = FirstPortion(s, sub);
+  portion.skips_retries = skips_retries;
   std::size_t turns = 0;
   std::size_t idle = 0;
   while (idle < sub.receivers.size() && !sub.load_needed_at) {
@@ -123,10 +135,68 @@ void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
   }
 }
 
+/// A receiver that has room, and the number of retries that it may still get in this pass.
+struct RetryTaker {
+  Receiver* receiver;
+  std::int64_t places;
+};
+
+// Gives each retry to the first receiver in its turn that takes it, until all receivers are full.
+// With `leaves_half`, this ends when a receiver would fill more than half of its room.
+void DeliverRetries(MessageState& s, SubscriptionState& sub, bool leaves_half) {
+  // As in SubscriptionMachine::Pull, a single place goes to a retry every other time.
+  const auto odd = static_cast<std::int64_t>(sub.machine->stats().delivered % 2);
+  std::vector<RetryTaker> takers;
+  for (Receiver* each : sub.receivers) {
+    if (const std::int64_t credit = Credit(s, *each); credit > 0)
+      takers.push_back({each, (credit + odd) / 2});
+  }
+  ReadyRetry blocked;  // the last retry whose ordering key allowed none of the takers
+  while (!takers.empty() && !sub.load_needed_at) {
+    const std::optional<ReadyRetry> retry = sub.machine->NextRetry(s.now, blocked);
+    if (!retry) return;
+    const RetryTurns turns(s, *retry);
+    auto first = takers.end();
+    for (auto each = takers.begin(); each != takers.end(); ++each) {
+      const Receiver& receiver = *each->receiver;
+      if ((first == takers.end() || turns.TurnOf(receiver) < turns.TurnOf(*first->receiver)) &&
+          sub.machine->MayLease(*retry, receiver.id, receiver.owner, s.now)) {
+        first = each;
+      }
+    }
+    if (first == takers.end()) {
+      blocked = *retry;
+    } else if (!first->receiver->is_stream) {  // it has only one response, so it takes all it can
+      DeliverTo(s, sub, *first->receiver, Portion());
+      takers.erase(first);
+    } else if (leaves_half && first->places-- == 0) {
+      return;
+    } else if (!DeliverTo(s, sub, *first->receiver, {.only = retry->sequence})) {
+      takers.erase(first);
+    }
+  }
+}
+
+bool HasStreamsOfSeveralClients(const SubscriptionState& sub) {
+  const auto first = std::ranges::find_if(sub.receivers, &Receiver::is_stream);
+  return std::any_of(first, sub.receivers.end(), [first](const Receiver* each) {
+    return each->is_stream && each->client != (*first)->client;
+  });
+}
+
+void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
+  if (sub.machine->NextRetry(s.now) && HasStreamsOfSeveralClients(sub)) {
+    // New messages keep half of the room, so that messages that always fail cannot starve them.
+    DeliverRetries(s, sub, /*leaves_half=*/true);
+    DeliverInTurns(s, sub, /*skips_retries=*/true);
+    DeliverRetries(s, sub, /*leaves_half=*/false);
+  }
+  DeliverInTurns(s, sub, /*skips_retries=*/false);
+}
+
 // A stream that holds messages is served again when it has written them. Any other depends on the
 // writes of other streams.
 void WaitForBudget(MessageState& s, SubscriptionState& sub) {
-  if (!s.stream_budget.is_nearly_full()) return;
   const bool waits = std::ranges::any_of(sub.receivers, [&s](const Receiver* each) {
     return each->is_stream && each->unwritten_bytes < kReportedBytesMin && IsOutOfBuffer(s, *each);
   });

@@ -64,7 +64,8 @@ ReceiverStats StatsOf(const MessageState& s, const Receiver& receiver) {
   stats.outstanding_bytes = receiver.outstanding_bytes;
   stats.outstanding_max = OutstandingLimit(s, receiver).value_or(0);
   stats.outstanding_bytes_max = receiver.outstanding_bytes_max;
-  stats.is_behind = receiver.unwritten_bytes > 0 && IsOutOfBuffer(s, receiver);
+  stats.is_behind =
+      receiver.unwritten_bytes + receiver.client->unwritten_bytes > 0 && IsOutOfBuffer(s, receiver);
   return stats;
 }
 

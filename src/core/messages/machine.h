@@ -145,8 +145,8 @@ class MessageMachine {
   void SetStreamLease(ReceiverId stream, Duration lease);
   /// Reports that `bytes` bytes of messages were written to the client's connection.
   void StreamWritten(ReceiverId stream, std::size_t bytes);
-  /// Whether unwritten messages take so much of their budget that streams may have to wait.
-  [[nodiscard]] bool IsShortOfStreamMemory() const;
+  /// Whether other streams may have to wait for the memory of this stream's unwritten messages.
+  [[nodiscard]] bool IsShortOfStreamMemory(ReceiverId stream) const;
   void CloseStream(ReceiverId stream);
   /// Acknowledges messages. An id of a deleted subscription always gets the outcome kStale.
   /// Errors: INVALID_ARGUMENT if an id is not valid or belongs to another subscription. The other

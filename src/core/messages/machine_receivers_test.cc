@@ -401,7 +401,10 @@ TEST(StreamBudget, StreamsThatReadGetTheirBacklogsWithinTheBudgetBesideStoppedOn
     std::vector<Stream> streams(4 + random() % 40);
     for (std::size_t n = 0; n < streams.size(); ++n) {
       h.MakeSubscription(std::to_string(n), "top");
-      streams[n].id = h.OpenStream(std::to_string(n), {.lease = testing::kLease})->stream;
+      streams[n].id =
+          h.OpenStream(std::to_string(n),
+                       testing::StreamOf(std::to_string(n < stopped || seed % 2 == 0 ? n : 99)))
+              ->stream;
     }
     for (int n = 0; n < kMessages; ++n)
       h.PublishData("top", {std::string(1 + random() % largest, 'm')});

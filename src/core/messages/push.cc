@@ -86,7 +86,7 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
                 Time now) {
   if (!outcome.counts) {
     // Every other message would fail in the same way, so the whole subscription pauses.
-    sub.window.OnFailure(now, /*pauses=*/true, push.request.start_time);
+    sub.window.OnFailure(now, {.pauses = true, .started_at = push.request.start_time});
     sub.machine->Return(push.token, now);
     return;
   }
@@ -94,8 +94,11 @@ void PushFailed(SubscriptionState& sub, const OpenPush& push, const PushOutcome&
   const bool has_policy = sub.resource.config.retry.has_value();
   const bool has_few_failures = sub.pushes.has_few_failures();
   if (!has_few_failures) {
-    sub.window.OnFailure(now, !has_policy, push.request.start_time, MayBeBadMessage(outcome),
-                         !sub.pushes.keeps_failing(), /*is_first_attempt=*/push.attempt == 1);
+    sub.window.OnFailure(now, {.pauses = !has_policy,
+                               .started_at = push.request.start_time,
+                               .may_be_bad_message = MayBeBadMessage(outcome),
+                               .is_mostly_healthy = !sub.pushes.keeps_failing(),
+                               .is_first_attempt = push.attempt == 1});
   }
   Duration delay;
   if (!has_policy && (has_few_failures || (MayBeBadMessage(outcome) && push.attempt > 1)))
@@ -119,9 +122,12 @@ void SendPushes(MessageState& s, SubscriptionState& sub) {
     sub.filling = &endpoint;
     sub.filled_bytes = 0;
     sub.fill_bytes_max = s.limits.pull_bytes_max;
-    const std::vector<Delivery> deliveries = sub.machine->Pull(
-        1, timeout + kPushLeaseMargin, s.next_receiver++, s.now, /*owner=*/0,
-        SubscriptionMachine::kAllKeys, /*skips_retries=*/s.now < sub.window.retries_paused_until());
+    const std::vector<Delivery> deliveries =
+        sub.machine->Pull({.messages_max = 1,
+                           .lease = timeout + kPushLeaseMargin,
+                           .receiver = s.next_receiver++,
+                           .skips_retries = s.now < sub.window.retries_paused_until()},
+                          s.now);
     sub.filling = nullptr;
     if (deliveries.empty()) return;
     const LeaseToken token = deliveries.front().token;

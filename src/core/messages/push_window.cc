@@ -36,26 +36,25 @@ void PushWindow::OnSuccess(const PushSuccess& push) {
   size_ = std::min<double>(size_ + 1, options_.most);
 }
 
-void PushWindow::OnFailure(Time now, bool pauses, Time started_at, bool may_be_bad_message,
-                           bool is_mostly_healthy, bool is_first_attempt) {
+void PushWindow::OnFailure(Time now, const PushSetback& push) {
   // Failures of requests that were open together count as one.
-  if (now < paused_until_ || started_at < halved_at_) return;
+  if (now < paused_until_ || push.started_at < halved_at_) return;
   halved_at_ = now;
-  size_ = std::max(is_mostly_healthy ? std::min(2.0, size_) : 1.0, size_ / 2);
-  if (!pauses) return;
+  size_ = std::max(push.is_mostly_healthy ? std::min(2.0, size_) : 1.0, size_ / 2);
+  if (!push.pauses) return;
   const auto next_pause = [&] {
-    pause_ = std::clamp(pause_ * (may_be_bad_message ? kSlowPauseGrowth : 2), options_.pause_min,
-                        options_.pause_max);
+    pause_ = std::clamp(pause_ * (push.may_be_bad_message ? kSlowPauseGrowth : 2),
+                        options_.pause_min, options_.pause_max);
     return pause_;
   };
-  if (!may_be_bad_message || pause_ <= options_.first_attempt_pause_max) {
+  if (!push.may_be_bad_message || pause_ <= options_.first_attempt_pause_max) {
     paused_until_ = retries_paused_until_ = FloorToMicros(now + next_pause());
     return;
   }
   // First attempts go ahead, but retries keep the pace that they would have if both took turns.
   // More retries would use up attempts, and fewer would starve messages that succeed only later.
   paused_until_ = FloorToMicros(now + options_.first_attempt_pause_max);
-  if (is_first_attempt) {
+  if (push.is_first_attempt) {
     ++owed_pauses_;
     retries_paused_until_ = std::max(retries_paused_until_, paused_until_);
     return;

@@ -44,6 +44,19 @@ struct PushSuccess {
   int open_at_end = 1;
 };
 
+struct PushSetback {
+  /// Whether the endpoint is also paused. Callers set it if there is no retry policy to delay the
+  /// message, or if this server could not send the request.
+  bool pauses = false;
+  Time started_at = absl::InfiniteFuture();
+  /// Makes the pause grow slowly, so that the subscription soon gets past a run of bad messages.
+  bool may_be_bad_message = false;
+  /// Keeps the window at two or more, so that one lost request cannot fill it.
+  bool is_mostly_healthy = false;
+  /// With `may_be_bad_message`, keeps the failure from postponing the next retry.
+  bool is_first_attempt = false;
+};
+
 class PushWindow {
  public:
   explicit PushWindow(const PushWindowOptions& options)
@@ -59,17 +72,8 @@ class PushWindow {
   [[nodiscard]] Time retries_paused_until() const { return retries_paused_until_; }
 
   void OnSuccess(const PushSuccess& push);
-  /// Halves the window after a failed request that began at `started_at`. Failures of requests that
-  /// were in flight together count as one failure.
-  /// If `pauses` is true, the endpoint is also paused. Callers set it if there is no retry policy
-  /// to delay the message, or if this server could not send the request.
-  /// If `may_be_bad_message` is true, the pause grows only slowly, so that the subscription soon
-  /// gets past a run of bad messages. If `is_first_attempt` is true as well, the next retry is not
-  /// postponed. If `is_mostly_healthy` is true, the window does not shrink below two, so that one
-  /// lost request cannot fill it.
-  void OnFailure(Time now, bool pauses, Time started_at = absl::InfiniteFuture(),
-                 bool may_be_bad_message = false, bool is_mostly_healthy = false,
-                 bool is_first_attempt = false);
+  /// Halves the window. Failures of requests that were in flight together count as one failure.
+  void OnFailure(Time now, const PushSetback& push);
   /// Shrinks the window if it has been unused for a while. Call this before the number of requests
   /// in flight changes, and pass that number as `open`.
   void OnUse(Time now, int open);

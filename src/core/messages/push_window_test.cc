@@ -44,7 +44,8 @@ PushRun PushToHandler(PushWindow& window, int messages, std::size_t workers,
 TEST(PushWindow, KeepsRoomBesideALostRequestWhileTheEndpointIsMostlyHealthy) {
   PushWindow window({});
   for (const bool is_mostly_healthy : {true, false}) {
-    for (int i = 0; i < 4; ++i) window.OnFailure(kOpened, false, kOpened, false, is_mostly_healthy);
+    for (int i = 0; i < 4; ++i)
+      window.OnFailure(kOpened, {.started_at = kOpened, .is_mostly_healthy = is_mostly_healthy});
     EXPECT_EQ(window.Allowed(kOpened), is_mostly_healthy ? 2 : 1);
   }
 }
@@ -54,7 +55,7 @@ TEST(PushWindow, GrowsToItsLimitWhateverTheLatencyAndRecoversAfterFailures) {
   for (const Duration latency : {absl::Milliseconds(5), absl::Seconds(2), absl::Seconds(9)}) {
     EXPECT_LE(PushToHandler(window, 5000, 1000, latency).total, 16 * latency);
     EXPECT_EQ(window.Allowed(kOpened), 1000);
-    for (int i = 0; i < 20; ++i) window.OnFailure(kOpened, false);
+    for (int i = 0; i < 20; ++i) window.OnFailure(kOpened, {.pauses = false});
   }
 }
 
@@ -76,18 +77,18 @@ TEST(PushWindow, ATrickleDoesNotPrepareABurstForASlowHandler) {
 TEST(PushWindow, PausesLongerWithEachFailure) {
   PushWindow window({.first = 8});
   Time now = kOpened;
-  window.OnFailure(now, true);
+  window.OnFailure(now, {.pauses = true});
   EXPECT_EQ(window.Allowed(now), 0);
   EXPECT_EQ(window.paused_until(), now + absl::Milliseconds(100));
-  window.OnFailure(now, true);  // of the same moment
+  window.OnFailure(now, {.pauses = true});  // of the same moment
   EXPECT_EQ(window.paused_until(), now + absl::Milliseconds(100));
   now = window.paused_until();
   EXPECT_EQ(window.Allowed(now), 4);
-  window.OnFailure(now, true);
+  window.OnFailure(now, {.pauses = true});
   EXPECT_EQ(window.paused_until(), now + absl::Milliseconds(200));
   for (int i = 0; i < 20; ++i) {
     now = window.paused_until();
-    window.OnFailure(now, true);
+    window.OnFailure(now, {.pauses = true});
   }
   EXPECT_EQ(window.paused_until(), now + absl::Seconds(60));
   window.OnSuccess({absl::Milliseconds(5), kPushTimeout});
@@ -96,7 +97,7 @@ TEST(PushWindow, PausesLongerWithEachFailure) {
 
 TEST(PushWindow, DoesNotPauseWithARetryPolicy) {
   PushWindow window({.first = 8});
-  window.OnFailure(kOpened, false);
+  window.OnFailure(kOpened, {.pauses = false});
   EXPECT_EQ(window.Allowed(kOpened), 4);
 }
 
@@ -105,7 +106,7 @@ TEST(PushWindow, ASlowResponseNeverClosesTheWindow) {
   const Time now = absl::UnixEpoch();
   const Duration timeout = absl::Seconds(10);
   for (int i = 0; i < 4; ++i) window.OnSuccess({absl::Milliseconds(1), timeout});
-  for (int i = 0; i < 2; ++i) window.OnFailure(now, /*pauses=*/false);
+  for (int i = 0; i < 2; ++i) window.OnFailure(now, {.pauses = false});
   window.OnSuccess({.latency = timeout, .timeout = timeout, .open_at_start = 2});
   EXPECT_EQ(window.Allowed(now), 1);
 }

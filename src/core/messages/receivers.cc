@@ -11,20 +11,25 @@
 namespace sluice::core {
 namespace {
 
-/// Frees a part of the budget. The streams that have waited for it are served first.
+/// Frees a part of the budget. The other subscriptions that have waited for it are served first.
 void ReleaseUnwritten(MessageState& s, Receiver& receiver, std::size_t bytes) {
   if (bytes == 0) return;
-  s.stream_budget.Set(&receiver.unwritten_bytes, receiver.unwritten_bytes - bytes);
+  s.stream_budget.Set(&receiver.unwritten_bytes, &receiver.client->unwritten_bytes,
+                      receiver.unwritten_bytes - bytes);
+  const bool own_waits = receiver.subscription->is_waiting_for_budget;
   for (const Incarnation id : std::exchange(s.waiting_for_budget, {})) {
     const auto found = s.subscriptions_by_incarnation.find(id);
     if (found == s.subscriptions_by_incarnation.end()) continue;
     found->second->is_waiting_for_budget = false;
-    MarkDue(s, *found->second);
+    if (found->second != receiver.subscription) MarkDue(s, *found->second);
   }
+  if (own_waits) MarkDue(s, *receiver.subscription);
 }
 
 void RecordStreamEnd(MessageState& s, Receiver& receiver) {
+  if (!receiver.is_stream) return;
   ReleaseUnwritten(s, receiver, receiver.unwritten_bytes);
+  if (--receiver.client->streams == 0) s.clients.erase(receiver.peer);
   const auto owner =
       s.key_owners.find({receiver.subscription->resource.incarnation, receiver.client_id});
   if (owner != s.key_owners.end()) owner->second.last_stream_end = s.now;
@@ -58,7 +63,8 @@ std::optional<std::int64_t> OutstandingLimit(const MessageState& s, const Receiv
 
 bool IsOutOfBuffer(const MessageState& s, const Receiver& receiver) {
   return receiver.unwritten_bytes >= s.limits.unwritten_bytes_max ||
-         !s.stream_budget.Admits(receiver.unwritten_bytes, receiver.refused_bytes);
+         !s.stream_budget.Admits(receiver.unwritten_bytes, receiver.client->unwritten_bytes,
+                                 receiver.refused_bytes);
 }
 
 std::int64_t Credit(const MessageState& s, const Receiver& receiver) {
@@ -115,6 +121,8 @@ StatusOr<StreamOpened> MessageMachine::OpenStream(const SubscriptionName& name,
   receiver->is_stream = true;
   receiver->client_id = request.client_id;
   receiver->peer = request.peer;
+  receiver->client = &s.clients[request.peer];
+  if (receiver->client->streams++ == 0) receiver->client->id = receiver->id;
   receiver->lease = request.lease;
   if (s.limits.stream_life > absl::ZeroDuration()) receiver->until = s.now + s.limits.stream_life;
   receiver->outstanding_max = request.outstanding_max;
@@ -140,8 +148,10 @@ void MessageMachine::StreamWritten(ReceiverId stream, std::size_t bytes) {
   MarkDue(*state_, *receiver.subscription);
 }
 
-bool MessageMachine::IsShortOfStreamMemory() const {
-  return state_->stream_budget.is_nearly_full();
+bool MessageMachine::IsShortOfStreamMemory(ReceiverId stream) const {
+  const auto found = state_->receivers.find(stream);
+  return state_->stream_budget.IsShort(
+      found == state_->receivers.end() ? 0 : found->second->client->unwritten_bytes);
 }
 
 void MessageMachine::CloseStream(ReceiverId stream) {

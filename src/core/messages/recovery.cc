@@ -99,6 +99,8 @@ void MessageMachine::Start(Time now) {
     for (const SequenceRange& range : sub->topic.released.Ranges())
       sub->machine->RestoreDone(range);
     sub->machine->SetTopicEnd(extent.end);
+    const bool is_time_virtual = s.limits.pause_min == absl::InfiniteDuration();
+    if (!is_time_virtual) sub->machine->ExtendRestoredLeases(s.now);
     ReportUnreadDeadLetters(s, *sub);
     MarkDue(s, *sub);
   }

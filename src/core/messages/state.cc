@@ -137,7 +137,8 @@ std::optional<std::uint32_t> SubscriptionState::Admit(MessageSequence sequence) 
     return std::nullopt;
   }
   if (filling->is_stream) {
-    const bool fits = state.stream_budget.Admits(filling->unwritten_bytes + filled_bytes, bytes);
+    const bool fits = state.stream_budget.Admits(filling->unwritten_bytes + filled_bytes,
+                                                 filling->client->unwritten_bytes, bytes);
     filling->refused_bytes = fits ? 0 : bytes;
     if (!fits) return std::nullopt;
   }

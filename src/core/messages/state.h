@@ -95,6 +95,13 @@ struct TopicState {
   }
 };
 
+/// What the streams with the same Receiver::peer share, across all subscriptions.
+struct StreamClient {
+  ReceiverId id = 0;  // that of its first stream
+  std::size_t streams = 0;
+  std::size_t unwritten_bytes = 0;  // only StreamBudget::Set changes it
+};
+
 /// A stream or a waiting pull.
 struct Receiver {
   ReceiverId id = 0;
@@ -105,9 +112,10 @@ struct Receiver {
   SubscriptionState* subscription = nullptr;
   bool is_stream = false;
   std::string client_id;
-  std::string peer;  // the client's address, for explanations
+  std::string peer;  // the address and port of the client's connection
   Duration lease;
   // The fields from here to `response_bytes` apply only to streams.
+  StreamClient* client = nullptr;          // in MessageState::clients
   std::int64_t outstanding_max = 0;        // zero means no limit
   std::int64_t outstanding_bytes_max = 0;  // zero means no limit
   std::int64_t outstanding = 0;
@@ -304,6 +312,7 @@ struct MessageState {
   std::map<SchemaName, Schema> schemas;
 
   absl::flat_hash_map<ReceiverId, std::unique_ptr<Receiver>> receivers;
+  std::map<std::string, StreamClient> clients;  // those with open streams, by Receiver::peer
   /// The id under which a client owns ordering keys. It lets a client that reconnects get the keys
   /// of its ended stream back. Only one open stream of the client uses this id at a time.
   struct KeyOwner {

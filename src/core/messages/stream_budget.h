@@ -10,6 +10,9 @@
 // up, so the budget can be exceeded by one message. Small messages have a further reserve, so that
 // they need not wait while slow streams hold large ones.
 //
+// The streams of one client stop getting messages once they hold half of the budget together, so
+// that one slow client cannot delay the others. Small messages have a reserve here too.
+//
 // Threading: one thread.
 
 #include <algorithm>
@@ -25,30 +28,41 @@ class StreamBudget {
  public:
   explicit StreamBudget(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Whether a stream that holds `held` bytes may get a message of `bytes` bytes.
-  [[nodiscard]] bool Admits(std::size_t held, std::size_t bytes) const {
-    if (held >= kReportedBytesMin) return held + bytes <= share_;
-    return used_ < bytes_max_ + (bytes <= kReportedBytesMin ? bytes_max_ / 4 : 0);
+  /// Whether a stream that holds `held` bytes may get a message of `bytes` bytes. All streams of
+  /// its client hold `client_held` bytes.
+  [[nodiscard]] bool Admits(std::size_t held, std::size_t client_held, std::size_t bytes) const {
+    if (held < kReportedBytesMin && bytes <= kReportedBytesMin)
+      return used_ < bytes_max_ + bytes_max_ / 4 && !IsNearlyAll(client_held);
+    if (IsAtClientLimit(client_held)) return false;
+    return held < kReportedBytesMin ? used_ < bytes_max_ : held + bytes <= share_;
   }
 
-  /// Changes what a stream holds.
-  void Set(std::size_t* held, std::size_t bytes) {
+  /// Changes what a stream holds, and with it the sum of its client.
+  void Set(std::size_t* held, std::size_t* client_held, std::size_t bytes) {
     if (*held >= kReportedBytesMin) {
       used_ -= *held;
+      *client_held -= *held;
       --holders_;
     }
     *held = bytes;
     if (bytes >= kReportedBytesMin) {
       used_ += bytes;
+      *client_held += bytes;
       ++holders_;
     }
     share_ = (bytes_max_ - std::min(used_, bytes_max_)) / (kSharesMin + holders_);
   }
 
-  [[nodiscard]] bool is_nearly_full() const { return used_ >= bytes_max_ - bytes_max_ / 8; }
+  /// Whether streams may have to wait for the memory that a client holds.
+  [[nodiscard]] bool IsShort(std::size_t client_held) const {
+    return IsNearlyAll(used_) || IsAtClientLimit(client_held);
+  }
 
  private:
   static constexpr std::size_t kSharesMin = 8;
+
+  bool IsNearlyAll(std::size_t bytes) const { return bytes >= bytes_max_ - bytes_max_ / 8; }
+  bool IsAtClientLimit(std::size_t bytes) const { return bytes >= bytes_max_ / 2; }
 
   std::size_t bytes_max_;
   std::size_t used_ = 0;

@@ -12,6 +12,11 @@ namespace sluice::core {
 namespace {
 
 constexpr int kLeasesExpiredPerCall = 512;
+/// Google's clients take up to 12 seconds to resume after a restart.
+constexpr Duration kRestoredLeaseMin = absl::Seconds(30);
+/// A lease that ended longer ago is not extended, so that a crash loop cannot hold a key for ever.
+/// For the same reason, the extension is not recorded.
+constexpr Duration kRestoredLeaseAgeMax = absl::Minutes(5);
 
 }  // namespace
 
@@ -110,6 +115,16 @@ void SubscriptionMachine::ExtendLeases(Duration pause, Duration grace, Time now)
     if (key.busy_until == absl::InfinitePast()) continue;
     key.busy_until = later(key.busy_until);
     key_releases_.insert(key.busy_until);
+  }
+}
+
+void SubscriptionMachine::ExtendRestoredLeases(Time now) {
+  if (!config_.records_key_leases()) return;
+  for (const auto& [until, sequence] : std::exchange(deadlines_, {})) {
+    Held& held = held_.find(sequence)->second;
+    if (HasKey(held) && now - until <= kRestoredLeaseAgeMax)
+      held.until = std::max(until, now + kRestoredLeaseMin);
+    deadlines_.emplace(held.until, sequence);
   }
 }
 

@@ -126,6 +126,30 @@ class DeliveryRecords {
   [[nodiscard]] virtual bool IsOpen(ReceiverId owner) const = 0;
 };
 
+/// Who pulls, and what they may get.
+struct PullTerms {
+  static constexpr std::size_t kAllKeys = std::numeric_limits<std::size_t>::max();
+
+  std::size_t messages_max = 0;
+  Duration lease;
+  ReceiverId receiver = 0;
+  /// The messages of an ordering key all go to one owner. Zero makes the receiver the owner.
+  ReceiverId owner = 0;
+  /// The most keys that the owner gets in addition to its own. A message without a key counts as
+  /// one. Messages of further keys wait for the next pull.
+  std::size_t keys_max = kAllKeys;
+  bool skips_retries = false;
+  /// If this is not zero, the pull gets no other message. Requires: MayLease allows it.
+  MessageSequence only = 0;
+};
+
+/// A message that has failed, and whose backoff is over.
+struct ReadyRetry {
+  Time ready_at = absl::InfinitePast();
+  MessageSequence sequence = std::numeric_limits<MessageSequence>::max();
+  ReceiverId last_receiver = 0;  // zero if an earlier process delivered it
+};
+
 class SubscriptionMachine {
  public:
   /// Each lease gets a serial number, called its generation, so that the acknowledgement id of an
@@ -143,15 +167,14 @@ class SubscriptionMachine {
   /// Changes the configuration for everything that happens from now on.
   void SetConfig(const DeliveryConfig& config);
 
-  static constexpr std::size_t kAllKeys = std::numeric_limits<std::size_t>::max();
-  /// Returns up to `messages_max` messages, each leased until `now + lease`. The messages of an
-  /// ordering key all go to one `owner`. If `owner` is zero, the receiver is the owner. The owner
-  /// gets at most `keys_max` keys that it does not own already, where a message without a key
-  /// counts as one. Messages of further keys wait for the next pull. With `skips_retries`, so do
-  /// the messages that have failed.
-  std::vector<Delivery> Pull(std::size_t messages_max, Duration lease, ReceiverId receiver,
-                             Time now, ReceiverId owner = 0, std::size_t keys_max = kAllKeys,
-                             bool skips_retries = false);
+  /// Returns messages, each leased until `now + request.lease`.
+  std::vector<Delivery> Pull(const PullTerms& request, Time now);
+  /// Returns the retry that became ready next after `previous`, or by default the earliest.
+  [[nodiscard]] std::optional<ReadyRetry> NextRetry(Time now,
+                                                    const ReadyRetry& previous = {}) const;
+  /// Returns whether the rules for ordering keys let the retry go to this receiver.
+  [[nodiscard]] bool MayLease(const ReadyRetry& retry, ReceiverId receiver, ReceiverId owner,
+                              Time now) const;
   /// Returns one outcome for each token, in the order given. The tokens are applied in the order of
   /// their messages, so a request may name messages of one key in any order.
   std::vector<AckOutcome> Acknowledge(std::span<const LeaseToken> tokens, Time now);
@@ -179,6 +202,9 @@ class SubscriptionMachine {
   /// Extends all leases by `pause`, a time in which the process did not run. Afterwards, every
   /// lease lasts at least until `now + grace`.
   void ExtendLeases(Duration pause, Duration grace, Time now);
+  /// Gives the holders of restored one-at-a-time leases time to reconnect, because they could not
+  /// extend their leases while the server was down. Call this once, after recovery.
+  void ExtendRestoredLeases(Time now);
 
   /// Ends expired leases, a bounded number in each call.
   void Advance(Time now);
@@ -333,6 +359,8 @@ class SubscriptionMachine {
   /// Delivers waiting messages that are ready. Returns false if the source refused a message, which
   /// ends the pull.
   bool PullWaiting(std::size_t messages_max, Puller& puller, std::vector<Delivery>* deliveries);
+  /// Delivers one waiting message, unless the source refuses it.
+  bool LeaseWaiting(Entry& entry, Puller& puller, std::vector<Delivery>* deliveries);
   /// Delivers fresh messages. Stops after it has met `blocked_max` messages that are blocked by
   /// their ordering keys.
   void PullFresh(std::size_t messages_max, std::size_t blocked_max, Puller& puller,

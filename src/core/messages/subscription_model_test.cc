@@ -105,7 +105,7 @@ class History {
   void Pull(ReceiverId receiver, std::size_t max) {
     const std::vector<MessageSequence> expected = model_.Deliverable(receiver, now_);
     const Duration lease = kTick * (1 + Below(40));
-    const auto got = harness_.machine().Pull(max, lease, receiver, now_);
+    const auto got = harness_.machine().Pull({max, lease, receiver}, now_);
     ASSERT_LE(got.size(), std::min(max, expected.size()));
     // The machine may order keys as it likes, but not the messages of a key.
     std::map<std::string, std::vector<MessageSequence>> by_key;

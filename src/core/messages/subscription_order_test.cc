@@ -82,15 +82,15 @@ TEST_F(SubscriptionOrder, FailedKeyStaysWithItsStreamWhileWithdrawnLeasesRun) {
   for (int i = 0; i < 3; ++i) harness().Publish("key");
   harness().open_streams() = {kStream, kOther};
   const auto take = [&](ReceiverId stream) {
-    return Sequences(machine().Pull(10, kLease, stream, now_));
+    return Sequences(machine().Pull({10, kLease, stream}, now_));
   };
-  const auto held = machine().Pull(10, kLease, kStream, now_);
+  const auto held = machine().Pull({10, kLease, kStream}, now_);
   ASSERT_THAT(held, SizeIs(3));
   EXPECT_TRUE(Nack(held[0]));
   EXPECT_THAT(take(kOther), IsEmpty());
   EXPECT_THAT(take(kStream), ElementsAre(1, 2, 3));
 
-  const auto again = machine().Pull(10, kLease, kStream, now_);
+  const auto again = machine().Pull({10, kLease, kStream}, now_);
   ASSERT_THAT(again, IsEmpty());
   RunFor(kLease);  // all of them expire, one after the other
   EXPECT_THAT(take(kOther), ElementsAre(1, 2, 3)) << "nothing is with the first any more";
@@ -103,10 +103,10 @@ TEST_F(SubscriptionOrder, FailedKeyMovesWhenItsStreamClosesOrWithdrawnLeasesEnd)
   for (int i = 0; i < 2; ++i) harness().Publish("key");
   for (const bool is_closed : {true, false}) {
     harness().open_streams() = {kStream, kOther};
-    const auto held = machine().Pull(10, kLease, kStream, now_);
+    const auto held = machine().Pull({10, kLease, kStream}, now_);
     ASSERT_THAT(held, SizeIs(2));
     EXPECT_TRUE(Nack(held[0]));
-    EXPECT_THAT(machine().Pull(10, kLease, kOther, now_), IsEmpty());
+    EXPECT_THAT(machine().Pull({10, kLease, kOther}, now_), IsEmpty());
     if (is_closed) {
       harness().open_streams() = {kOther};
     } else {
@@ -114,7 +114,7 @@ TEST_F(SubscriptionOrder, FailedKeyMovesWhenItsStreamClosesOrWithdrawnLeasesEnd)
       now_ += kLease;
       machine().Advance(now_);
     }
-    const auto taken = machine().Pull(10, kLease, kOther, now_);
+    const auto taken = machine().Pull({10, kLease, kOther}, now_);
     EXPECT_THAT(Sequences(taken), ElementsAre(1, 2));
     for (const Delivery& each : {taken[1], taken[0]}) EXPECT_TRUE(Nack(each));
     now_ += kLease;
@@ -282,7 +282,7 @@ TEST_F(SubscriptionOrder, PullIsLimitedInNewKeys) {
   Open({.is_ordered = true});
   for (const char* key : {"a", "a", "b", "a", "c"}) harness().Publish(key);
   const auto pull = [this](ReceiverId receiver, std::size_t keys_max) {
-    return Sequences(machine().Pull(10, kLease, receiver, now_, 0, keys_max));
+    return Sequences(machine().Pull({10, kLease, receiver, 0, keys_max}, now_));
   };
   EXPECT_THAT(pull(1, 1), ElementsAre(1, 2));
   EXPECT_THAT(pull(2, 1), ElementsAre(3));
@@ -314,7 +314,7 @@ class SubscriptionReconnect : public testing::SubscriptionMachineTest,
     harness().Publish("key");
   }
   std::vector<Delivery> PullOn(ReceiverId stream) {
-    return machine().Pull(100, kLease, stream, now_, /*owner=*/1);
+    return machine().Pull({100, kLease, stream, /*owner=*/1}, now_);
   }
   bool Extend(const Delivery& delivery) {
     return machine().ModifyDeadline(delivery.token, kLease, now_);
@@ -361,7 +361,7 @@ TEST_P(SubscriptionReconnect, EachNewStreamWaitsForWhatTheLastOneSent) {
 TEST_P(SubscriptionReconnect, EarlierLeaseProvesNothingAboutARedelivery) {
   EXPECT_TRUE(Extend(sent_[1]));
   EXPECT_TRUE(Nack(sent_[0]));
-  ASSERT_THAT(Sequences(machine().Pull(2, kLease, 2, now_, /*owner=*/1)), ElementsAre(1, 2));
+  ASSERT_THAT(Sequences(machine().Pull({2, kLease, 2, /*owner=*/1}, now_)), ElementsAre(1, 2));
   EXPECT_FALSE(Extend(sent_[1]));
   EXPECT_THAT(PullOn(3), IsEmpty());
 }

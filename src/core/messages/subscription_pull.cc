@@ -14,18 +14,23 @@ constexpr Duration kScanInterval = absl::Milliseconds(100);
 
 }  // namespace
 
-std::vector<Delivery> SubscriptionMachine::Pull(std::size_t messages_max, Duration lease,
-                                                ReceiverId receiver, Time now, ReceiverId owner,
-                                                std::size_t keys_max, bool skips_retries) {
-  SLUICE_CHECK(receiver != 0, "a receiver id of zero");
+std::vector<Delivery> SubscriptionMachine::Pull(const PullTerms& request, Time now) {
+  SLUICE_CHECK(request.receiver != 0, "a receiver id of zero");
+  std::size_t messages_max = request.messages_max;
+  std::size_t keys_max = request.keys_max;
   if (config_.is_one_at_a_time) {
     // Each message takes a key, so the pull need not search for keys that its owner had before.
-    messages_max = std::min(messages_max, std::exchange(keys_max, kAllKeys));
+    messages_max = std::min(messages_max, std::exchange(keys_max, PullTerms::kAllKeys));
   }
   std::vector<Delivery> deliveries;
   // Only a failure makes a message wait for a finite time.
-  const Time ready_by = skips_retries ? absl::InfinitePast() : now;
-  Puller puller{receiver, owner == 0 ? receiver : owner, now, now + lease, keys_max, ready_by};
+  const Time ready_by = request.skips_retries ? absl::InfinitePast() : now;
+  const ReceiverId owner = request.owner == 0 ? request.receiver : request.owner;
+  Puller puller{request.receiver, owner, now, now + request.lease, keys_max, ready_by};
+  if (request.only != 0) {
+    LeaseWaiting(*held_.find(request.only), puller, &deliveries);
+    return deliveries;
+  }
   const MessageSequence before = cursor_;
   // Half of the places are for fresh messages (a single place every other time): a key that always
   // fails would otherwise starve the others.
@@ -43,6 +48,27 @@ std::vector<Delivery> SubscriptionMachine::Pull(std::size_t messages_max, Durati
   return deliveries;
 }
 
+std::optional<ReadyRetry> SubscriptionMachine::NextRetry(Time now,
+                                                         const ReadyRetry& previous) const {
+  const auto next = ready_.upper_bound({previous.ready_at, previous.sequence});
+  if (next == ready_.end() || next->first > now) return std::nullopt;
+  return ReadyRetry{next->first, next->second, held_.find(next->second)->second.receiver};
+}
+
+bool SubscriptionMachine::MayLease(const ReadyRetry& retry, ReceiverId receiver, ReceiverId owner,
+                                   Time now) const {
+  return !config_.is_ordered || CanDeliver(*held_.find(retry.sequence), {receiver, owner, now});
+}
+
+bool SubscriptionMachine::LeaseWaiting(Entry& entry, Puller& puller,
+                                       std::vector<Delivery>* deliveries) {
+  const std::optional<std::uint32_t> bytes = source_.Admit(entry.first);
+  if (!bytes) return false;
+  Unlink(entry);
+  deliveries->push_back(Lease(entry, puller, *bytes));
+  return true;
+}
+
 bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
                                       std::vector<Delivery>* deliveries) {
   auto at = ready_.begin();
@@ -52,11 +78,8 @@ bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
     while (entry != nullptr && entry->second.until <= puller.ready_by &&
            deliveries->size() < messages_max && CanDeliver(*entry, puller) &&
            !IsOverKeyLimit(*entry, puller)) {
-      const std::optional<std::uint32_t> bytes = source_.Admit(entry->first);
-      if (!bytes) return false;
       const Keys::iterator key = entry->second.key;
-      Unlink(*entry);
-      deliveries->push_back(Lease(*entry, puller, *bytes));
+      if (!LeaseWaiting(*entry, puller, deliveries)) return false;
       const bool is_last = key == keys_.end() || key->second.waiting.empty();
       entry = is_last ? nullptr : &*held_.find(*key->second.waiting.begin());
     }

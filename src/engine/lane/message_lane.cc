@@ -135,7 +135,7 @@ class MessageLane::CommandRunner {
   }
   OptionalReply operator()(const StreamWritten& c) {
     m_.StreamWritten(c.stream, c.bytes);
-    if (c.is_stalled && m_.IsShortOfStreamMemory())
+    if (c.is_stalled && m_.IsShortOfStreamMemory(c.stream))
       return ToMessageReply(ResourceExhausted("other streams need the memory"));
     return ToMessageReply(absl::OkStatus());
   }

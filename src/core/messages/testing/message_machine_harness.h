@@ -35,6 +35,13 @@ inline constexpr Duration kLease = absl::Seconds(10);
 }
 [[nodiscard]] inline SchemaName TestSchema(std::string_view id) { return {"p", std::string(id)}; }
 
+/// A stream on the connection `peer`.
+[[nodiscard]] inline StreamRequest StreamOf(std::string peer, std::int64_t outstanding_max = 0) {
+  StreamRequest request{.lease = kLease, .outstanding_max = outstanding_max};
+  request.peer = std::move(peer);
+  return request;
+}
+
 /// One message to publish.
 struct TestMessage {
   std::string data;

@@ -20,7 +20,7 @@ class SubscriptionMachineTest : public ::testing::Test {
   SubscriptionMachineHarness& harness() { return *harness_; }
   SubscriptionMachine& machine() { return harness_->machine(); }
   std::vector<Delivery> Pull(ReceiverId receiver = 1, std::size_t max = 100) {
-    return machine().Pull(max, kLease, receiver, now_);
+    return machine().Pull({max, kLease, receiver}, now_);
   }
   AckOutcome Ack(const Delivery& delivery) {
     return machine().Acknowledge(std::vector{delivery.token}, now_)[0];
