@@ -168,8 +168,8 @@ sluice_pytest(clock admin/clock_test.py LABELS server PROGRAMS clock_shift)
 add_library(other_machine MODULE support/other_machine.cc)
 sluice_pytest(small_memory admin/small_memory_test.py LABELS server PROGRAMS other_machine)
 
-sluice_pytest(messaging_combinations messaging/combinations_test.py LABELS server TIMEOUT 600)
-sluice_pytest(messaging_combinations_soak messaging/combinations_test.py --soak LABELS soak-only TIMEOUT 7200)
+sluice_pytest(messaging_combinations messaging LABELS server TIMEOUT 600 PROGRAMS other_machine)
+sluice_pytest(messaging_combinations_soak messaging --soak LABELS soak-only TIMEOUT 7200)
 
 foreach(suite compaction full_disk log_loss)
   sluice_pytest(${suite} crash/${suite}_test.py LABELS server soak)

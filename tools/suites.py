@@ -113,7 +113,7 @@ RULES = [
     Rule("work_(services.*|takeover|.*cloud)", WORK),
 
     Rule("sink_.*|conformance_google_sink_here", SINK),
-    Rule("messaging_combinations", f"{ENGINE} {SINK} {CONSUMER}"),
+    Rule("messaging_combinations", f"{ENGINE} {TRANSPORT} {SINK} {CONSUMER}"),
     Rule("small_memory", f"{ENGINE} {TRANSPORT} src/front src/server"),
     Rule("consume", CONSUMER),
     Rule("client_endings|shell_idioms", f"{SINK} {CONSUMER} {WORK}"),
