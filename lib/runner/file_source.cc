@@ -52,7 +52,17 @@ StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> 
 }
 
 FileSource::FileSource(std::vector<std::string> names, InputOptions options, Warn warn)
-    : names_(std::move(names)), options_(options), warn_(std::move(warn)) {}
+    : names_(std::move(names)), options_(options), warn_(std::move(warn)) {
+  for (const std::string& name : names_) {
+    const std::optional<std::uint64_t> bytes = RegularFileBytes(name);
+    if (!bytes) {
+      bytes_before_.clear();
+      return;
+    }
+    bytes_before_.push_back(bytes_before_.back() + *bytes);
+  }
+}
+
 FileSource::~FileSource() = default;
 
 void FileSource::CloseCurrent() {
@@ -310,6 +320,16 @@ void FileSource::Emit(Record* record, std::size_t end, std::size_t break_bytes) 
   begin_ = scanned_ = end + break_bytes;
 }
 
+void FileSource::CountInputBytes(const Record& record) {
+  if (bytes_before_.empty()) return;
+  const auto on_disk = [this](std::uint64_t offset) {
+    return bytes_before_[position_.source] +
+           input_->FileOffset(offset, position_.offset + buffer_.size() - begin_);
+  };
+  if (input_bytes_.total == 0) input_bytes_ = {bytes_before_.back(), on_disk(record.begin.offset)};
+  input_bytes_.read = std::max(input_bytes_.read, on_disk(position_.offset));
+}
+
 Status FileSource::CheckNames() const {
   for (std::size_t i = position_.source; i < names_.size(); ++i) {
     if (names_[i] == "-" || ::access(names_[i].c_str(), R_OK) == 0) continue;
@@ -368,6 +388,7 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
       const std::string_view separator = framing_ == Framing::kValues ? ", record " : ":";
       record->place = fmt::format("{}{}{}", input_->name(), separator, record->begin.line + 1);
       record_offset_ = position_.offset;
+      CountInputBytes(*record);
       // The failure policy gets this record, but the next run reads its line again.
       has_half_written_line_ = IsHalfWritten(*record);
       if (has_half_written_line_) Return(record->begin);

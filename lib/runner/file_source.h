@@ -58,6 +58,7 @@ class FileSource final : public RecordSource {
   void Return(const SourcePosition& begin) override;
   bool AbandonsRecord() override;
   [[nodiscard]] std::uint64_t blank_lines() const override { return blank_lines_; }
+  [[nodiscard]] InputBytes input_bytes() const override { return input_bytes_; }
 
  private:
   struct TextChecksum {
@@ -85,6 +86,7 @@ class FileSource final : public RecordSource {
   StatusOr<bool> EmitRow(std::size_t end, Record* record);
   [[nodiscard]] Status RowError(std::string_view what) const;
   void Emit(Record* record, std::size_t end, std::size_t break_bytes);
+  void CountInputBytes(const Record& record);
   void DiscardIfOverlong(std::size_t end);
   /// The digest that identifies the text before `offset`; empty if that text is no longer in the
   /// buffer.
@@ -107,6 +109,10 @@ class FileSource final : public RecordSource {
   std::vector<std::string> names_;
   const InputOptions options_;
   const Warn warn_;
+  /// The bytes on disk before each source, and then their total. Empty unless all are regular
+  /// files.
+  std::vector<std::uint64_t> bytes_before_ = {0};
+  InputBytes input_bytes_;
   bool has_begun_ = false;
   SourcePosition position_;
   std::uint64_t next_offset_ = 0;    // the beginning of the next record

@@ -47,6 +47,25 @@ TEST_F(FileSourceTest, LinesComeInTheOrderOfTheSources) {
   EXPECT_EQ(source->blank_lines(), 2);
 }
 
+TEST_F(FileSourceTest, InputBytesAreThoseOnDiskAlsoAfterARestart) {
+  std::string utf16 = "\xff\xfe";
+  for (int i = 0; i < 100; ++i) utf16.append("{\0}\0\n\0", 6);
+  const std::vector names = {File("a", "{}\n"), File("b", utf16)};
+  auto first = *FileSource::Make(names);
+  Record record;
+  for (int i = 0; i < 51; ++i) ASSERT_TRUE(first->Next(absl::Seconds(5), &record).ok());
+  auto later = *FileSource::Make(names);
+  ASSERT_TRUE(later->Seek(first->position()).ok());
+  EXPECT_EQ(Rest(*later).size(), 50u);
+  EXPECT_NEAR(static_cast<double>(later->input_bytes().resumed), 305, 3);
+  EXPECT_EQ(later->input_bytes().read, 605u);
+  EXPECT_EQ(later->input_bytes().total, 605u);
+
+  auto unknown = *FileSource::Make({names[0], "/dev/null"});
+  Rest(*unknown);
+  EXPECT_EQ(unknown->input_bytes().total, 0u);
+}
+
 TEST_F(FileSourceTest, LinesMayEndWithLfCrOrBoth) {
   const std::string large = "{\"a\":\"" + std::string(5000, 'x') + "\"}";
   for (const std::string end : {"\n", "\r", "\r\n"}) {

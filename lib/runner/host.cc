@@ -127,6 +127,10 @@ Status Host::ReadAll() {
     }
     const StatusOr<RecordSource::Outcome> outcome = parts_.source->Next(kReadTimeout, &record);
     stats_.blank_lines.store(parts_.source->blank_lines(), std::memory_order_relaxed);
+    const RecordSource::InputBytes bytes = parts_.source->input_bytes();
+    stats_.total_bytes.store(bytes.total, std::memory_order_relaxed);
+    stats_.resumed_bytes.store(bytes.resumed, std::memory_order_relaxed);
+    stats_.read_bytes.store(bytes.read, std::memory_order_relaxed);
     stats_.tombstones.store(parts_.source->tombstones(), std::memory_order_relaxed);
     stats_.duplicates.store(parts_.source->duplicates(), std::memory_order_relaxed);
     if (!outcome.ok()) {

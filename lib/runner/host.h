@@ -70,6 +70,10 @@ struct HostStats {
   std::atomic<std::uint64_t> blank_lines{0};  // skipped
   std::atomic<std::uint64_t> tombstones{0};   // skipped
   std::atomic<std::uint64_t> duplicates{0};   // redelivered after they were settled
+  // These three are RecordSource::InputBytes.
+  std::atomic<std::uint64_t> total_bytes{0};
+  std::atomic<std::uint64_t> resumed_bytes{0};
+  std::atomic<std::uint64_t> read_bytes{0};
   std::atomic<std::uint64_t> checkpoints{0};
   std::atomic<std::uint64_t> commits{0};
   std::atomic<std::uint64_t> early_checkpoints{0};

@@ -48,6 +48,8 @@ class InputDecoder {
 
   /// Appends the next part of the text. Returns false if more input is needed.
   StatusOr<bool> Take(std::string* out);
+  /// The bytes that were added, but are not decoded yet.
+  [[nodiscard]] std::size_t pending_bytes() const { return packed_.size() - used_; }
 
  private:
   struct EndInflate {

@@ -27,6 +27,12 @@ std::string RateText(double rate) {
   return rate < 10 ? fmt::format("{:.2g}", rate) : fmt::format("{:.0f}", rate);
 }
 
+std::string TimeLeftText(double seconds) {
+  if (seconds < 100) return fmt::format("{:.0f} s left, ", std::max(seconds, 1.0));
+  if (seconds < 6000) return fmt::format("{:.0f} min left, ", seconds / 60);
+  return fmt::format("{:.1f} h left, ", seconds / 3600);
+}
+
 }  // namespace
 
 ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics) {
@@ -103,6 +109,28 @@ std::string QueuesText(sink::MetricRegistry& metrics) {
 
 std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last) {
   return ProgressText(Measure(stats, now, is_last));
+}
+
+std::string Progress::LiveLine(const HostStats& stats, SteadyTime now) {
+  const ProgressStats shown = Measure(stats, now, /*is_last=*/false);
+  const auto finished = static_cast<std::uint64_t>(shown.tasks + shown.existing + shown.failed);
+  if (shown.records == 0) resumed_ = {now, finished};
+  const auto total = static_cast<double>(stats.total_bytes);
+  const auto resumed = static_cast<double>(stats.resumed_bytes);
+  const auto read = static_cast<double>(stats.read_bytes);
+  // The total of a file that has grown is unknown too.
+  if (shown.records == 0 || total == 0 || read > total) return ProgressText(shown);
+
+  // With exactly-once delivery, reading is far ahead of the tasks, so only finished records count.
+  const Sample start = resumed_.value_or(*began_);
+  const double done = (read - resumed) *
+                      static_cast<double>(std::min(finished - start.records, shown.records)) /
+                      static_cast<double>(shown.records);
+  const double seconds = Seconds(now - start.time);
+  const std::string left =
+      done > 0 && seconds >= 1 ? TimeLeftText(seconds * (total - resumed - done) / done) : "";
+  return fmt::format("{}% done, {}{}", static_cast<int>(100 * (resumed + done) / total), left,
+                     ProgressText(shown));
 }
 
 ProgressStats Progress::Measure(const HostStats& stats, SteadyTime now, bool is_last) {

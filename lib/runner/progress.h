@@ -56,6 +56,9 @@ class Progress {
   /// The text of such a line, for callers that print it themselves. The rate is that since the
   /// previous one.
   std::string Line(const HostStats& stats, SteadyTime now, bool is_last = false);
+  /// The same for a terminal. It begins with the share that is done and the time left, if the size
+  /// of the input is known.
+  std::string LiveLine(const HostStats& stats, SteadyTime now);
 
  private:
   /// Returns the figures of a line, and begins the next interval.
@@ -69,6 +72,8 @@ class Progress {
   };
   std::optional<Sample> began_;
   Sample last_;  // of the last line
+  /// The last live line before the first record, with the finished records of a restored batch.
+  std::optional<Sample> resumed_;
   std::string last_counts_;
   SteadyTime printed_at_;
 };

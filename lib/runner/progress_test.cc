@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "runner/create_results.h"
+
 namespace sluice::runner {
 namespace {
 
@@ -21,6 +23,26 @@ TEST(Progress, ShowsOnlyCountsAboveZero) {
   EXPECT_THAT(ProgressText({.expired_created = 4}), HasSubstr("4 expired and created anyway"));
   EXPECT_THAT(ProgressText({}), Not(HasSubstr("checkpoint")));
   EXPECT_THAT(ProgressText({.checkpoint_age_seconds = 1.25}), HasSubstr("checkpoint 1.2 s old"));
+}
+
+TEST(Progress, TheTimeLeftCountsOnlyTheBytesThatThisRunHasFinished) {
+  sink::MetricRegistry metrics;
+  Progress progress(stderr, &metrics);
+  HostStats stats;
+  SteadyTime now{std::chrono::hours(1)};
+  progress.LiveLine(stats, now);
+  metrics.GetCounter(kTasksCreated).Add(70);  // of a restored batch
+  progress.LiveLine(stats, now += std::chrono::seconds(99));
+  stats.records = 20;
+  metrics.GetCounter(kTasksCreated).Add(10);
+  now += std::chrono::seconds(10);
+  EXPECT_THAT(progress.LiveLine(stats, now), testing::StartsWith("20 records"));
+  stats.total_bytes = 1000;
+  stats.resumed_bytes = 500;
+  stats.read_bytes = 700;
+  EXPECT_THAT(progress.LiveLine(stats, now),
+              testing::StartsWith("60% done, 40 s left, 20 records"));
+  EXPECT_THAT(progress.Line(stats, now), testing::StartsWith("20 records"));
 }
 
 TEST(Progress, WritesALineEveryTenSecondsAndAtTheEnd) {

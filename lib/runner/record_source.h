@@ -95,6 +95,13 @@ class RecordSource {
   /// moves back before it, so that a later run reads it again; a message is redelivered. Nothing is
   /// read after this.
   virtual void Return(const SourcePosition& begin) = 0;
+  /// Bytes on disk, as of the last returned record. They are zero if the total is unknown.
+  struct InputBytes {
+    std::uint64_t total = 0;
+    std::uint64_t resumed = 0;  // before the first record of this run
+    std::uint64_t read = 0;     // including `resumed`
+  };
+  [[nodiscard]] virtual InputBytes input_bytes() const { return {}; }
   [[nodiscard]] virtual std::uint64_t blank_lines() const { return 0; }
   [[nodiscard]] virtual std::uint64_t tombstones() const { return 0; }
   /// The number of redelivered records, which are not returned again.

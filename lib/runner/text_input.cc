@@ -24,10 +24,13 @@ Status ReadError(std::string_view name, int error) {
                             std::system_category().message(error));
 }
 
-bool IsRegularFile(const std::string& name) {
+bool IsRegularFile(const std::string& name) { return RegularFileBytes(name).has_value(); }
+
+std::optional<std::uint64_t> RegularFileBytes(const std::string& name) {
   struct stat facts{};
   const int result = name == "-" ? fstat(STDIN_FILENO, &facts) : stat(name.c_str(), &facts);
-  return result == 0 && S_ISREG(facts.st_mode);
+  if (result != 0 || !S_ISREG(facts.st_mode)) return std::nullopt;
+  return facts.st_size;
 }
 
 StatusOr<std::unique_ptr<TextInput>> TextInput::Open(const std::string& name) {
@@ -100,11 +103,21 @@ StatusOr<bool> TextInput::Read(Duration timeout, std::string* out) {
     if (error == EINTR || error == EAGAIN) return false;
     return Internal("source {} cannot be read: {}", name_, std::system_category().message(error));
   }
+  read_bytes_ += static_cast<std::uint64_t>(n);
   if (!is_form_known_ || decoder_ != nullptr) {
     if (const Status status = Decode(begin, n == 0, out); !status.ok()) return OfSource(status);
   }
   is_end_ = n == 0 && out->size() == begin;
   return true;
+}
+
+std::uint64_t TextInput::FileOffset(std::uint64_t offset, std::uint64_t text_bytes) const {
+  if (decoder_ != nullptr && text_bytes > 0) {
+    const double share = static_cast<double>(offset) / static_cast<double>(text_bytes);
+    offset = static_cast<std::uint64_t>(
+        share * static_cast<double>(read_bytes_ - decoder_->pending_bytes()));
+  }
+  return static_cast<std::uint64_t>(begin_) + offset;
 }
 
 /// Replaces the input in `out` from `begin` on by its decoded text.

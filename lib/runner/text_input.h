@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,8 @@ namespace sluice::runner {
 /// Whether the source is a regular file, unlike a pipe or a terminal, whose input may never end.
 /// `name` is a path, or "-" for standard input.
 [[nodiscard]] bool IsRegularFile(const std::string& name);
+/// Returns the size of the source on disk, if it is a regular file.
+[[nodiscard]] std::optional<std::uint64_t> RegularFileBytes(const std::string& name);
 
 /// An open source.
 class TextInput {
@@ -51,6 +54,9 @@ class TextInput {
   StatusOr<bool> Read(Duration timeout, std::string* out);
   [[nodiscard]] bool is_end() const { return is_end_; }
   [[nodiscard]] bool is_decoded() const { return decoder_ != nullptr; }
+  /// Returns the offset in the file that belongs to an offset in the text. For decoded input, it is
+  /// an estimate from `text_bytes`, the length of all text that Read has returned.
+  [[nodiscard]] std::uint64_t FileOffset(std::uint64_t offset, std::uint64_t text_bytes) const;
 
  private:
   TextInput(std::string_view name, int descriptor);
@@ -60,6 +66,7 @@ class TextInput {
   const std::string name_;
   const int descriptor_;
   off_t begin_ = 0;  // the initial file offset of standard input
+  std::uint64_t read_bytes_ = 0;
   bool is_end_ = false;
   bool is_form_known_ = false;
   std::string start_;                      // input read before the format is known

@@ -222,7 +222,7 @@ Status RunWithProgress(const std::function<Status()>& run, const runner::HostSta
                        runner::Progress& progress) {
   const env::SteadyClock clock;
   progress.Show(stats, clock.Now());  // starts the measurement of the rate
-  const StatusLine line({.text = [&] { return progress.Line(stats, clock.Now()); }});
+  const StatusLine line({.text = [&] { return progress.LiveLine(stats, clock.Now()); }});
   if (line.is_live()) return run();
   const std::jthread reporter([&](const std::stop_token& stop) {
     while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(stats, clock.Now());
