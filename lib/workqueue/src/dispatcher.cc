@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "call_handler.h"
 #include "candidates.h"
 #include "census.h"
 #include "context.h"
@@ -257,7 +258,7 @@ void Dispatcher::Parts::RunClaimed(Claim claim, const std::string& queued_name,
   const Outcome outcome =
       claim.ownership().stop_requested()
           ? Outcome::Failed("not started, since the claim took most of the lease")
-          : handler_(run);
+          : CallHandler(handler_, run);
   gate_.OnOutcome(run, outcome);
   const Status lease = claim.LeaseStatus();
   // Settling takes long with a store that does not respond, so this cannot wait for `on_failure`.

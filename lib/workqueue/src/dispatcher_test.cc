@@ -35,6 +35,14 @@ TEST_F(DispatcherTest, KeysRunByPriorityAndAge) {
   EXPECT_THAT(Names(), IsEmpty());
 }
 
+TEST_F(DispatcherTest, AnExceptionIsAFailedRun) {
+  MustEnqueue("a");
+  handler_ = [](const workqueue::Run&) -> Outcome { throw std::runtime_error("no luck"); };
+  EXPECT_THAT(RunAll(*MakeDispatcher()), ElementsAre("a"));
+  EXPECT_EQ(failures_.size(), 1u);
+  EXPECT_GT(Delay("a"), absl::ZeroDuration());
+}
+
 TEST_F(DispatcherTest, IdleWorkerTakesTheBestKeyOfAPageAndNotTheFirst) {
   EnqueueMany(0, 900);
   MustEnqueue("urgent", {.priority = 1});  // last in the page

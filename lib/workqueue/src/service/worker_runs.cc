@@ -2,12 +2,12 @@
 #include "service/worker_runs.h"
 
 #include <algorithm>
-#include <exception>
 #include <iterator>
 #include <utility>
 #include <vector>
 
 #include "base/text.h"
+#include "call_handler.h"
 
 namespace sluice::workqueue {
 namespace {
@@ -61,19 +61,9 @@ void WorkerRuns::Process(const std::shared_ptr<Pending>& pending) {
   const std::stop_callback on_loss(run.lost, end);
   const std::stop_callback on_drain(drain_.get_token(), end);
   run.stop = ending.get_token();
-  const Outcome outcome = CallHandler(run);
+  const Outcome outcome = CallHandler(handler_, run);
   const bool is_interrupted = IsFailure(outcome) && drain_.stop_requested();
   Respond(pending, is_interrupted ? Postpone() : outcome);
-}
-
-Outcome WorkerRuns::CallHandler(const Run& run) const {
-  try {
-    return handler_(run);
-  } catch (const std::exception& error) {
-    return Outcome::Failed(fmt::format("the handler threw an exception: {}", error.what()));
-  } catch (...) {
-    return Outcome::Failed("the handler threw an exception");
-  }
 }
 
 void WorkerRuns::Respond(const std::shared_ptr<Pending>& pending, const Outcome& outcome) {

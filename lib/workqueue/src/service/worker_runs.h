@@ -46,7 +46,6 @@ class WorkerRuns {
   [[nodiscard]] bool Begin(const std::shared_ptr<Pending>& pending);
   /// Postpones all calls without a response, or only those whose handler has not begun.
   void PostponeAll(bool is_begun_included);
-  [[nodiscard]] Outcome CallHandler(const Run& run) const;
   /// No effect if the call already has a response.
   void Respond(const std::shared_ptr<Pending>& pending, const Outcome& outcome);
   /// Responds that the key must run again after this process has exited.

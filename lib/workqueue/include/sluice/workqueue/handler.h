@@ -85,6 +85,7 @@ struct Outcome {
   bool is_unrelated_to_stop = false;
 };
 
+/// An exception counts as a failed run.
 using Handler = std::function<Outcome(const Run&)>;
 
 /// Describes a failed run, for logs and alerts. A dispatcher passes it to
