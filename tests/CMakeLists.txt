@@ -203,6 +203,11 @@ sluice_pytest(sink_python sink/sink_test.py LABELS server)
 sluice_pytest(sink_pubsub_python sink/pubsub_sink_test.py LABELS server)
 sluice_pytest(sink_mistakes sink/mistakes_test.py LABELS server TIMEOUT 600)
 sluice_pytest(sink_recovery sink/recovery_test.py LABELS server)
+add_library(kill_at_step MODULE support/kill_at_step.cc)
+sluice_executable(send_orders_once
+  SOURCES ../docs/examples/cpp/send_orders_once.cc
+  DEPS sluice_sink_client)
+sluice_pytest(sink_exactly_once_example sink/exactly_once_example_test.py LABELS soak-only PROGRAMS kill_at_step send_orders_once)
 sluice_pytest(sink_outbox sink/outbox_test.py LABELS cluster soak TIMEOUT 1800)
 sluice_pytest(sink_outbox_service sink/outbox_service_test.py LABELS cluster soak TIMEOUT 1800)
 
@@ -264,7 +269,7 @@ sluice_pytest(consumer_kill_rounds consumer/kill_test.py
   LABELS libraries soak TIMEOUT 1800 PROGRAMS consumer_recording_consumer)
 
 sluice_test_code(
-  consumer_conformance consumer_recording_consumer sluice_interop_server workqueue_cloud_server
+  consumer_conformance consumer_recording_consumer send_orders_once sluice_interop_server workqueue_cloud_server
   workqueue_example_worker workqueue_recording_worker)
 
 # One process, so that the brokers start once. Alone, since nodes and brokers that get no CPU are taken for dead.

@@ -22,6 +22,9 @@ target_link_libraries(consume PRIVATE Sluice::consumer)
 add_executable(send_orders send_orders.cc)
 target_link_libraries(send_orders PRIVATE Sluice::sink_client)
 
+add_executable(send_orders_once send_orders_once.cc)
+target_link_libraries(send_orders_once PRIVATE Sluice::sink_client)
+
 add_executable(check_keys check_keys.cc)
 target_link_libraries(check_keys PRIVATE Sluice::workqueue_cloud)
 

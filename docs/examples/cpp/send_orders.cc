@@ -7,36 +7,21 @@
 #include <sluice/sink/http_target.h>
 
 #include <iostream>
-#include <memory>
-#include <optional>
 #include <string>
-#include <string_view>
 
 using namespace sluice;
 using Sink = sink::CloudTasksSink<std::string>;
 
-// Turns a record into the body of its request.
-struct TextBody : sink::ByteSerializer<std::string> {
-  StatusOr<std::optional<std::string>> Serialize(const std::string& text) override { return text; }
-  std::string_view name() const override { return "TextBody"; }
-};
-
 Status SendOrders(const char* server, const char* queue_id, const char* url) {
   SLUICE_ASSIGN_OR_RETURN(auto queue, sink::QueueDestination::Of("local", "local", queue_id));
-  auto target = sink::HttpTarget::To(url).WithBody(std::make_shared<TextBody>());
+  auto target = sink::HttpTarget::To(url).WithBody([](const std::string& order) { return order; });
   SLUICE_ASSIGN_OR_RETURN(auto orders,
                           Sink::Builder().endpoint(server).queue(queue).serializer(target).Build());
-
-  sink::MetricRegistry metrics;
-  const sink::HostServices host{.mailbox = std::make_shared<sink::ThreadMailbox>(),
-                                .metrics = &metrics};
-  SLUICE_ASSIGN_OR_RETURN(auto writer,
-                          orders.OpenWriter(host, sink::MakeClient(orders.settings())));
+  SLUICE_ASSIGN_OR_RETURN(auto writer, orders.Open());
   for (std::string order; std::getline(std::cin, order);) {
-    SLUICE_RETURN_IF_ERROR(writer->Write(Sink::Erase(order)));
+    SLUICE_RETURN_IF_ERROR(writer.Write(order));
   }
-  SLUICE_RETURN_IF_ERROR(writer->Flush(/*end_of_input=*/true));  // all tasks are durable now
-  return writer->Close();
+  return writer.Close();  // OK means that all tasks are durable
 }
 
 int main(int argc, char** argv) {

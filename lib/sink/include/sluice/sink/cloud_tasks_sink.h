@@ -3,16 +3,16 @@
 
 // The entry point of the library: a sink that writes records as tasks to Cloud Tasks or Sluice.
 //
-//   auto sink = CloudTasksSink<Order>::Builder()
-//                   .queue(*QueueDestination::Of("p", "l", "orders"))
-//                   .serializer(HttpTarget::To("https://shop.example/orders").WithBody(body))
-//                   .Build();
-//   auto writer = sink->OpenWriter(host, MakeClient(sink->settings()));
-//   (*writer)->Write(CloudTasksSink<Order>::Erase(order));
+//   auto target = HttpTarget::To(url).WithBody([](const Order& order) { return order.Json(); });
+//   auto builder = CloudTasksSink<Order>::Builder().queue(queue).serializer(target);
+//   SLUICE_ASSIGN_OR_RETURN(auto sink, builder.Build());
+//   SLUICE_ASSIGN_OR_RETURN(auto writer, sink.Open());
+//   for (const Order& order : orders) SLUICE_RETURN_IF_ERROR(writer.Write(order));
+//   return writer.Close();
 //
-// Your program is the sink's "host". An error "fails the job" if the host must restart from its
-// last checkpoint (its saved state) because of it. host.h explains what a host provides, and
-// sink_writer.h explains when to flush a writer.
+// A stream processor, or a program that needs exactly-once delivery, uses OpenWriter instead, and
+// is then the sink's "host". An error "fails the job" if the host must restart from its last
+// checkpoint (its saved state) because of it. host.h explains what a host provides.
 //
 // Threading: a sink is a plain value. All writers of a sink and of its copies share the serializer,
 // the resolver and the functions that you pass in, and call them on their own threads. These
@@ -35,6 +35,7 @@
 #include "sluice/sink/sink_settings.h"
 #include "sluice/sink/staged/staged_committer.h"
 #include "sluice/sink/staged/staged_writer.h"
+#include "sluice/sink/task_writer.h"
 
 namespace sluice::sink {
 
@@ -59,9 +60,21 @@ class CloudTasksSink {
     return std::make_unique<Mapper>(resolver_, serializer_, extractor_);
   }
 
-  /// Opens a writer. With at-least-once delivery, the writer creates tasks through `client`, which
-  /// is usually MakeClient(settings()). With exactly-once delivery, the writer makes no calls: it
-  /// only prepares (stages) the tasks, and a committer creates them later.
+  /// Opens a writer that has its own connection, and delivers at least once.
+  /// Errors: FAILED_PRECONDITION if the sink uses exactly-once delivery.
+  template <typename = void>  // so that an explicit instantiation of the class needs no MakeClient
+  [[nodiscard]] StatusOr<TaskWriter<T>> Open() const {
+    return Open(MakeClient(settings_));
+  }
+  [[nodiscard]] StatusOr<TaskWriter<T>> Open(const SinkClient& client) const {
+    if (client.is_google) SLUICE_RETURN_IF_ERROR(serializer_->CheckForGoogle());
+    SLUICE_ASSIGN_OR_RETURN(auto writer, HostedWriter::Open(settings_, NewMapper(), client));
+    return TaskWriter<T>(std::move(writer));
+  }
+
+  /// Opens a writer for a host. With at-least-once delivery, the writer creates tasks through
+  /// `client`, which is usually MakeClient(settings()). With exactly-once delivery, the writer
+  /// makes no calls: it only prepares (stages) the tasks, and a committer creates them later.
   [[nodiscard]] StatusOr<std::unique_ptr<SinkWriter>> OpenWriter(const HostServices& host,
                                                                  const SinkClient& client) const {
     if (client.is_google) SLUICE_RETURN_IF_ERROR(serializer_->CheckForGoogle());

@@ -45,6 +45,12 @@ class HttpTarget {
   [[nodiscard]] Schema<T> WithBody(std::shared_ptr<ByteSerializer<T>> body) const {
     return Schema<T>(*this, std::move(body));
   }
+  /// Takes a function such as `[](const Order& order) { return order.Json(); }`, whose parameter
+  /// must not be `auto`. It can fail the record with an exception, or with a StatusOr<std::string>.
+  template <typename Function, typename T = RecordOfFunction<Function>>
+  [[nodiscard]] Schema<T> WithBody(Function body) const {
+    return Schema<T>(*this, std::make_shared<FunctionSerializer<T, Function>>(std::move(body)));
+  }
   /// This overload deduces the record type from a class that derives from ByteSerializer.
   template <typename Body>
   [[nodiscard]] auto WithBody(std::shared_ptr<Body> body) const

@@ -11,12 +11,15 @@
 
 #include <google/cloud/tasks/v2/task.pb.h>
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "sluice/sink/failed_task_handler.h"
 #include "sluice/status.h"
 
@@ -51,6 +54,34 @@ class ByteSerializer {
   [[nodiscard]] virtual StatusOr<std::optional<std::string>> Serialize(const T& record) = 0;
   [[nodiscard]] virtual std::string_view name() const = 0;
 };
+
+/// Calls `function`, and turns an exception into INVALID_ARGUMENT.
+[[nodiscard]] Status CatchRecordError(absl::FunctionRef<void()> function);
+
+/// Makes a ByteSerializer of a function that returns std::string or StatusOr<std::string>.
+template <typename T, typename Function>
+class FunctionSerializer final : public ByteSerializer<T> {
+ public:
+  explicit FunctionSerializer(Function function) : function_(std::move(function)) {}
+  [[nodiscard]] StatusOr<std::optional<std::string>> Serialize(const T& record) override {
+    StatusOr<std::string> body;
+    SLUICE_RETURN_IF_ERROR(
+        CatchRecordError([&] { body = StatusOr<std::string>(function_(record)); }));
+    if (!body.ok()) return body.status();
+    return std::optional(*std::move(body));
+  }
+  [[nodiscard]] std::string_view name() const override { return "function"; }
+
+ private:
+  Function function_;
+};
+
+/// Deduces the record type from the parameter of a function. Only for use in decltype.
+template <typename Result, typename Parameter>
+std::remove_cvref<Parameter> ParameterOf(const std::function<Result(Parameter)>& function);
+template <typename Function>
+using RecordOfFunction =
+    typename decltype(ParameterOf(std::function(std::declval<Function>())))::type;
 
 /// Deduces the record type of a serializer. Only for use in decltype.
 template <typename T>

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The writer for an ordinary program, which CloudTasksSink::Open returns. It creates a task for
+// each record, at least once. A stream processor uses sink_writer.h instead.
+//
+// Threading: call a writer from one thread at a time. It handles responses and retries only during
+// your calls, so call Flush before your program pauses.
+// Ownership: the writer needs neither its sink nor a record after the call that took it. Its
+// destructor does not flush, and logs to standard error how many tasks are unconfirmed.
+// Failure: Close returns the first error of any call. After an error, any record since the last
+// successful Flush may lack its task.
+
+#include <memory>
+#include <utility>
+
+#include "sluice/sink/client.h"
+#include "sluice/sink/metrics.h"
+#include "sluice/sink/sink_writer.h"
+#include "sluice/status.h"
+
+namespace sluice::sink {
+
+/// The part of TaskWriter that does not depend on the record type.
+class HostedWriter {
+ public:
+  static StatusOr<std::unique_ptr<HostedWriter>> Open(const SinkSettings& settings,
+                                                      std::unique_ptr<RecordMapper> mapper,
+                                                      const SinkClient& client);
+  ~HostedWriter();
+
+  Status Write(const AnyRecord& record);
+  Status Flush();
+  Status Close();
+  MetricRegistry& metrics() { return metrics_; }
+
+ private:
+  HostedWriter() = default;
+  Status Remember(Status status);
+
+  MetricRegistry metrics_;
+  std::unique_ptr<SinkWriter> writer_;
+  Status first_error_;
+  bool is_closed_ = false;
+};
+
+template <typename T>
+class TaskWriter {
+ public:
+  explicit TaskWriter(std::unique_ptr<HostedWriter> writer) : writer_(std::move(writer)) {}
+
+  /// Starts to create the record's task, and waits only if too many tasks are in flight. An error
+  /// may belong to an earlier record.
+  [[nodiscard]] Status Write(const T& record) {
+    return writer_->Write({.value = std::addressof(record), .context = {}});
+  }
+  /// Waits until each record so far has become a task, or has gone to the failed-task handler.
+  [[nodiscard]] Status Flush() { return writer_->Flush(); }
+  /// Flushes, and closes the connection. Closing again returns the same result.
+  [[nodiscard]] Status Close() { return writer_->Close(); }
+  [[nodiscard]] MetricRegistry& metrics() { return writer_->metrics(); }
+
+ private:
+  std::unique_ptr<HostedWriter> writer_;
+};
+
+}  // namespace sluice::sink

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sluice/sink/task_writer.h"
+
+#include <cstdint>
+#include <cstdio>
+#include <optional>
+#include <string>
+
+#include "base/counted.h"
+#include "sluice/sink/eager_writer.h"
+#include "sluice/sink/serializer.h"
+
+namespace sluice::sink {
+namespace {
+
+/// Makes an exception from the functions for a record's URL, headers or id fail that record.
+class CatchingMapper final : public RecordMapper {
+ public:
+  explicit CatchingMapper(std::unique_ptr<RecordMapper> mapper) : mapper_(std::move(mapper)) {}
+
+  Status Open(const HandlerContext& context) override { return mapper_->Open(context); }
+  StatusOr<const QueueDestination*> Resolve(const AnyRecord& record) override {
+    return mapper_->Resolve(record);
+  }
+  StatusOr<bool> Serialize(const AnyRecord& record, cloudtasks::Task& task) override {
+    StatusOr<bool> is_kept = false;
+    SLUICE_RETURN_IF_ERROR(CatchRecordError([&] { is_kept = mapper_->Serialize(record, task); }));
+    return is_kept;
+  }
+  StatusOr<std::optional<std::string>> TaskKey(const AnyRecord& record) override {
+    StatusOr<std::optional<std::string>> key;
+    SLUICE_RETURN_IF_ERROR(CatchRecordError([&] { key = mapper_->TaskKey(record); }));
+    return key;
+  }
+  bool has_task_ids() const override { return mapper_->has_task_ids(); }
+  const QueueDestination* fixed_queue() const override { return mapper_->fixed_queue(); }
+
+ private:
+  std::unique_ptr<RecordMapper> mapper_;
+};
+
+}  // namespace
+
+StatusOr<std::unique_ptr<HostedWriter>> HostedWriter::Open(const SinkSettings& settings,
+                                                           std::unique_ptr<RecordMapper> mapper,
+                                                           const SinkClient& client) {
+  if (settings.guarantee == DeliveryGuarantee::kExactlyOnce) {
+    return FailedPrecondition(
+        "Open delivers at least once. For exactly-once delivery, your program must save "
+        "checkpoints and use OpenWriter and OpenCommitter, as "
+        "docs/examples/cpp/send_orders_once.cc shows");
+  }
+  std::unique_ptr<HostedWriter> hosted(new HostedWriter());
+  EagerWriterParts parts;
+  parts.mapper = std::make_unique<CatchingMapper>(std::move(mapper));
+  parts.handler = settings.make_handler();
+  parts.make_creator = client.make_creator;
+  parts.options = settings.writer_options;
+  parts.host = {.mailbox = std::make_shared<ThreadMailbox>(), .metrics = &hosted->metrics_};
+  SLUICE_ASSIGN_OR_RETURN(hosted->writer_, OpenEagerWriter(std::move(parts)));
+  return hosted;
+}
+
+HostedWriter::~HostedWriter() {
+  if (is_closed_) return;
+  std::int64_t unconfirmed = 0;
+  for (const char* gauge : {"inFlightTasks", "parkedTasks", "heldTasks"})
+    unconfirmed += metrics_.Sample(gauge).value_or(0);
+  if (unconfirmed == 0) return;
+  std::fprintf(stderr, "warning: a TaskWriter was destroyed without Close, so %s may be lost\n",
+               Counted(unconfirmed, "unconfirmed task").c_str());
+}
+
+Status HostedWriter::Remember(Status status) {
+  if (!status.ok() && !is_closed_) first_error_.Update(status);
+  return status;
+}
+
+Status HostedWriter::Write(const AnyRecord& record) {
+  Status polled = writer_->Poll();
+  return Remember(polled.ok() ? writer_->Write(record) : std::move(polled));
+}
+
+Status HostedWriter::Flush() { return Remember(writer_->Flush(/*end_of_input=*/false)); }
+
+Status HostedWriter::Close() {
+  if (!std::exchange(is_closed_, true)) {
+    first_error_.Update(writer_->Flush(/*end_of_input=*/true));
+    first_error_.Update(writer_->Close());
+  }
+  return first_error_;
+}
+
+}  // namespace sluice::sink

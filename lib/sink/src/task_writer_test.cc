@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "sluice/sink/task_writer.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+
+#include "sluice/sink/app_engine_target.h"
+#include "sluice/sink/cloud_tasks_sink.h"
+#include "sluice/sink/http_target.h"
+#include "testing/writer_harness.h"
+
+namespace sluice::sink::task_writer_test {
+namespace {
+
+using ::testing::HasSubstr;
+
+template <typename Record>
+constexpr bool kWrites =
+    requires(TaskWriter<std::string> writer, Record record) { writer.Write(record); };
+static_assert(kWrites<std::string> && !kWrites<int>);
+
+std::string Body(const std::string& record) {
+  if (record == "bad body") throw std::runtime_error(record);
+  return "<" + record + ">";
+}
+
+class TaskWriterTest : public ::testing::Test {
+ protected:
+  StatusOr<TaskWriter<std::string>> Open(
+      DeliveryGuarantee guarantee = DeliveryGuarantee::kAtLeastOnce) {
+    const auto target =
+        HttpTarget::To("https://shop.example")
+            .WithBody(Body)
+            .WithHeaders([](const std::string& record) {
+              return record == "bad header" ? throw std::runtime_error(record) : Headers();
+            });
+    SinkClient client;
+    client.make_creator = [this]() -> StatusOr<std::unique_ptr<TaskCreator>> {
+      return std::make_unique<testing::ScriptedCreator>(script_);
+    };
+    return CloudTasksSink<std::string>::Builder()
+        .queue(testing::QueueNamed("q"))
+        .serializer(target)
+        .delivery_guarantee(guarantee)
+        .Build()
+        ->Open(client);
+  }
+
+  std::shared_ptr<testing::CreatorScript> script_ = std::make_shared<testing::CreatorScript>();
+};
+
+TEST_F(TaskWriterTest, CloseWaitsForARetry) {
+  script_->Fail(absl::StatusCode::kUnavailable);
+  auto writer = Open().value();
+  EXPECT_TRUE(writer.Write("a").ok());
+  EXPECT_TRUE(writer.Close().ok());
+  ASSERT_EQ(script_->requests.size(), 2u);
+  EXPECT_EQ(script_->requests[1].task().http_request().body(), "<a>");
+  EXPECT_FALSE(writer.Write("late").ok());
+  EXPECT_TRUE(writer.Close().ok());
+}
+
+TEST_F(TaskWriterTest, TheNextWriteAndCloseBothReturnARefusal) {
+  for (const bool writes_again : {false, true}) {
+    script_->Fail(absl::StatusCode::kPermissionDenied);
+    auto writer = Open().value();
+    EXPECT_TRUE(writer.Write("a").ok());
+    EXPECT_FALSE(writes_again && writer.Write("b").ok());
+    EXPECT_THAT(writer.Close().ToString(), HasSubstr("scripted"));
+  }
+}
+
+TEST_F(TaskWriterTest, AnExceptionFailsItsRecordAndClose) {
+  auto writer = Open().value();
+  for (const std::string bad : {"bad body", "bad header"})
+    EXPECT_THAT(writer.Write(bad).ToString(), ::testing::ContainsRegex("serialized.*" + bad));
+  EXPECT_TRUE(writer.Write("good").ok());
+  EXPECT_THAT(writer.Close().ToString(), HasSubstr("bad body"));
+  EXPECT_EQ(script_->requests.size(), 1u);
+
+  testing::Task task;
+  EXPECT_FALSE(
+      AppEngineTarget::To("/").WithBody(Body).Build().value()->Serialize("bad body", task).ok());
+}
+
+TEST_F(TaskWriterTest, ExactlyOnceIsRefusedWithTheNameOfItsExample) {
+  EXPECT_THAT(Open(DeliveryGuarantee::kExactlyOnce).status().ToString(),
+              HasSubstr("send_orders_once.cc"));
+}
+
+TEST_F(TaskWriterTest, TheDestructorWarnsOnlyOfUnconfirmedTasks) {
+  for (const bool flushes : {false, true}) {
+    ::testing::internal::CaptureStderr();
+    {
+      auto writer = Open().value();
+      EXPECT_TRUE(writer.Write("a").ok() && (!flushes || writer.Flush().ok()));
+    }
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+                ::testing::MatchesRegex(flushes ? "" : ".* 1 unconfirmed task .*"));
+  }
+}
+
+}  // namespace
+}  // namespace sluice::sink::task_writer_test
