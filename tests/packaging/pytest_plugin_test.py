@@ -56,6 +56,22 @@ def test_clients_from_an_import_reach_an_empty_server_in_each_test(run_suite):
         """))
 
 
+def test_only_a_kept_server_waits_for_publishes_that_are_on_their_way(run_suite):
+    for keep_address in (False, True):
+        run_suite(f"""
+        from unittest import mock
+
+        clock = mock.patch("sluice.pytest_plugin.time").start()
+        pauses = []
+
+        def test_first(sluice_server):
+            clock.sleep = lambda seconds: pauses.append((seconds, topics(sluice_server)))
+
+        def test_the_server_still_responded_in_the_pause():
+            assert pauses == [(0.05, [])] * {keep_address}
+        """, keep_address=keep_address)
+
+
 def test_a_call_between_tests_does_not_fail_the_next_tests_client(run_suite):
     run_suite("""
         from google.api_core.exceptions import ServiceUnavailable

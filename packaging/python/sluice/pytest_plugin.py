@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import socket
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -68,4 +69,7 @@ def sluice_server(request: pytest.FixtureRequest) -> Iterator[sluice.Server]:
         keywords.setdefault("port", _kept_ports[request.config])
     with sluice.running(*flags, **keywords) as server:
         yield server
+        if request.config in _kept_ports:
+            # Google's publisher sends a message after 10 ms. Without a server, it would retry during the next test.
+            time.sleep(0.05)
         request.node.add_report_section("teardown", "log of Sluice", server.log())  # shown if the test has failed
