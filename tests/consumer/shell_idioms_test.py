@@ -4,12 +4,14 @@
 import fcntl
 import itertools
 import os
+import re
 import signal
 import subprocess
 import sys
 import time
 
 from commands import NOWHERE, CommandTest
+from options import ROOT
 from pubsub import SOON
 from server import READY_SECONDS, wait_until
 
@@ -82,7 +84,7 @@ class Commands:
     def test_killed_leftovers_get_one_warning(self):
         self.start("sleep 600 &", 2)
         self.wait_until_done()
-        self.assertRegex(self.read("out"), f"{KILLED}.*`wait`")
+        self.assertRegex(self.read("out"), f"{KILLED}.*Background processes.*`wait` hides")
         self.assertEqual(self.read("out").count(KILLED), 1)
 
     def test_an_empty_group_costs_no_delay(self):
@@ -137,6 +139,23 @@ class Work(Commands, ShellCase):
     def unfinished(self):
         """Lists the states in the order in which a key passes through them, so that a moving key is not missed."""
         return sum(len(self.rows("work", "ls", "--store", "queue", "--state", state)) for state in ("queued", "in-progress", "dead-letter"))
+
+
+class RecipesOfTheManual(ShellCase):
+    def test_the_work_is_done_only_if_each_step_succeeds(self):
+        section = (ROOT / "docs/clients/consumer.md").read_text().partition("### Background processes")[2].partition("\n### ")[0]
+        with_jobs, with_filter = re.findall(r"```bash\n(.*?)```", section, re.S)
+        steps = ["notify", "resize", "upload"]
+        for step in steps:
+            self.write(step, f'#!/bin/sh\necho {step} for $KEY >&2; [ $KEY != {step} ] || exit 7\n').chmod(0o755)
+        for store, recipe in ("jobs", with_jobs), ("filter", with_filter):
+            self.sluice("work", "enqueue", "--store", store, "good", *steps)
+            self.launch(self.binary, "work", "run", "--store", store, "--until-empty", "--max-attempts", "1", "--",
+                        "bash", "-c", f"export KEY=$0\n{recipe}").wait(READY_SECONDS)
+            self.assertEqual(sorted(row["key"] for row in self.rows("work", "ls", "--store", store)), steps)
+        self.assertEqual(self.read("out").count("exit code 7"), 6, self.read("out"))
+        self.assertNotIn(KILLED, self.read("out"))
+        self.assertIn("notify for good", self.read("log"))
 
 
 class SeveralConsumers(ShellCase):

@@ -18,9 +18,11 @@ int main(int argc, char** argv) {
   }
   const auto broker = PubSub();
   Publisher publisher(broker);
-  const auto id = publisher.Publish("orders", "chair", {.key = "customer-7"}).Get();
-  if (!id.ok()) {
-    std::cerr << id.status() << "\n";
+  auto id = publisher.Publish("orders", "chair", {.key = "customer-7"});
+  sluice::Status status = publisher.Close();    // waits until each message has a result
+  status.Update(std::move(id).Get().status());  // only this says whether the message failed
+  if (!status.ok()) {
+    std::cerr << status << "\n";
     return 1;
   }
 

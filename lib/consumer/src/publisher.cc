@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/consumer/publisher.h"
 
+#include <cstdio>
 #include <utility>
 
+#include "base/counted.h"
 #include "publish_limits.h"
 
 namespace sluice::consumer {
@@ -39,6 +41,13 @@ Publisher::Publisher(std::shared_ptr<Broker> broker, PublisherOptions options)
                 .batch_delay = options.wait,
                 .pending_bytes_max = options.pending_bytes_max,
                 .total_timeout = options.timeout}) {}
+
+Publisher::~Publisher() {
+  const std::size_t unconfirmed = batches_.Abandon();
+  if (unconfirmed == 0) return;
+  std::fprintf(stderr, "warning: a Publisher was destroyed without Close, so %s may be lost\n",
+               Counted(unconfirmed, "unconfirmed message").c_str());
+}
 
 Future<StatusOr<Publisher::MessageId>> Publisher::Refused(const Status& status) {
   Promise<StatusOr<MessageId>> promise;

@@ -58,6 +58,20 @@ class PublisherTest : public ::testing::Test {
   ManualTimers& timers_ = broker_->timers();
 };
 
+TEST_F(PublisherTest, TheDestructorWarnsOfUnconfirmedMessagesUnlessCloseHasFailedThem) {
+  for (const bool closes : {false, true}) {
+    ::testing::internal::CaptureStderr();
+    {
+      Publisher publisher(broker_);
+      Publish(publisher, "a");
+      Publish(publisher, "b");
+      EXPECT_TRUE(!closes || publisher.Close(absl::ZeroDuration()).ok());
+    }
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+                ::testing::MatchesRegex(closes ? "" : ".* 2 unconfirmed messages .*"));
+  }
+}
+
 /// Publishes eight messages in the forms that the manual calls safe, and counts those that succeed.
 internal::Detached AwaitEachForm(Publisher& publisher, std::string key, int& published) {
   const std::string text = "text";

@@ -93,7 +93,8 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
                             absl::FormatDuration(timeout));
   }
 
-  Status Close(Duration timeout) {
+  /// `failed` gets the number of messages that had no result.
+  Status Close(Duration timeout, std::size_t* failed = nullptr) {
     env::MutexLock lock(mutex_);
     is_closed_ = true;
     lock.Unlock();
@@ -102,6 +103,7 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
     lock.Lock();
     PublishQueue::Callbacks left = queue_.TakeAll();
     lock.Unlock();
+    if (failed != nullptr) *failed = left.size();
     FailMessages(std::move(left),
                  Unavailable("the publisher was closed before the service responded"));
     return status;
@@ -224,7 +226,13 @@ BatchPublisher::BatchPublisher(std::shared_ptr<PublishTransport> transport,
                                const BatchPublisherOptions& options)
     : state_(std::make_shared<State>(std::move(transport), options)) {}
 
-BatchPublisher::~BatchPublisher() { IgnoreError(Close(absl::ZeroDuration()), "it does not flush"); }
+BatchPublisher::~BatchPublisher() { Abandon(); }
+
+std::size_t BatchPublisher::Abandon() {
+  std::size_t failed = 0;
+  IgnoreError(state_->Close(absl::ZeroDuration(), &failed), "it does not flush");
+  return failed;
+}
 
 void BatchPublisher::Publish(const std::string& topic, google::pubsub::v1::PubsubMessage message,
                              PublishCallback published) {

@@ -138,8 +138,9 @@ void EndLeftovers(pid_t group, Duration grace, const std::stop_token& lost) {
   if (has_ended) return;
   static env::Warnings warnings([](std::string_view text) { PrintError("{}", text); });
   warnings.Add(
-      "warning: killed processes that the command left running; if they must finish, end the "
-      "command with `wait`",
+      "warning: killed processes that the command left running; if they must finish, use a recipe "
+      "from \"Background processes\" in the consumer's manual, because a bare `wait` hides "
+      "failures",
       clock.Now());
 }
 

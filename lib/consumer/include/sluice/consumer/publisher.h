@@ -18,7 +18,7 @@
 // PublisherOptions::pending_bytes_max), so do not publish from a callback that runs on the broker's
 // thread, such as one passed to Future::Then.
 // Ownership: the publisher shares ownership of the broker. The destructor does not wait for pending
-// messages, so call Close first.
+// messages, so call Close first. Otherwise it logs their number to standard error.
 // Failure: a message fails immediately with INVALID_ARGUMENT if it is empty or too long, or if its
 // headers or ordering key are not UTF-8. After Close, messages fail with FAILED_PRECONDITION. Other
 // errors come from the service.
@@ -46,6 +46,7 @@ class Publisher {
   explicit Publisher(std::shared_ptr<Broker> broker, PublisherOptions options = {});
   Publisher(const Publisher&) = delete;
   Publisher& operator=(const Publisher&) = delete;
+  ~Publisher();
 
   /// Publishes a value of any type that has a codec, which converts it to message data (see
   /// codec.h). The future receives the id that the service gave the message.
@@ -91,7 +92,8 @@ class Publisher {
   /// Errors: DEADLINE_EXCEEDED if that takes longer than `limit`.
   Status Flush(Duration limit) { return batches_.Flush(limit); }
   /// Rejects new messages, and then flushes. Messages that have no result after `limit` fail with
-  /// UNAVAILABLE.
+  /// UNAVAILABLE. OK does not mean that all were published: only its future says if a message
+  /// failed.
   Status Close(Duration limit = absl::Seconds(30)) { return batches_.Close(limit); }
 
  private:

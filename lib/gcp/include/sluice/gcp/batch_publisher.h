@@ -46,6 +46,8 @@ class BatchPublisher {
   /// Rejects new messages from now on, then flushes. Messages that have no result after `timeout`
   /// fail with UNAVAILABLE.
   Status Close(Duration timeout);
+  /// Closes without waiting, as the destructor does. Returns how many messages had no result.
+  std::size_t Abandon();
 
  private:
   class State;
