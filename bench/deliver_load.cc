@@ -5,7 +5,7 @@
 //
 //   sluice_bench_deliver_load --target HOST:PORT [--messages N] [--batch N] [--body N]
 //       [--publishers N] [--streams N] [--rate N] [--topic NAME] [--subscription NAME]
-//       [--skip-one-in N] [--keys N]
+//       [--skip-one-in N] [--keys N] [--one-connection BOOL]
 //
 // The topic and an empty subscription must exist. `rate` is the number of messages published per
 // second; the default is the maximum. Prints the line of latency_report.h, with the time from
@@ -42,6 +42,7 @@ struct Settings {
   std::size_t body_bytes = 1024;
   int publishers = 8;
   int streams = 4;
+  bool has_one_connection = false;  // for all streams, as behind a proxy
   std::int64_t rate = 0;
   std::int64_t skip_one_in = 0;  // one in so many messages is not acknowledged
   std::int64_t keys = 0;
@@ -62,7 +63,11 @@ class Load {
   int Run() {
     const auto begin = SteadyClock::now();
     std::vector<std::thread> threads;
-    for (int i = 0; i < settings_.streams; ++i) threads.emplace_back([this] { Receive(); });
+    std::shared_ptr<grpc::Channel> channel;
+    for (int i = 0; i < settings_.streams; ++i) {
+      if (i == 0 || !settings_.has_one_connection) channel = Connect(settings_.target);
+      threads.emplace_back([this, channel] { Receive(channel); });
+    }
     for (int i = 0; i < settings_.publishers; ++i) {
       threads.emplace_back([this, begin] { Publish(begin); });
     }
@@ -95,8 +100,8 @@ class Load {
     }
   }
 
-  void Receive() {
-    const auto stub = pubsub::Subscriber::NewStub(Connect(settings_.target));
+  void Receive(const std::shared_ptr<grpc::Channel>& channel) {
+    const auto stub = pubsub::Subscriber::NewStub(channel);
     grpc::ClientContext context;
     const auto stream = stub->StreamingPull(&context);
     pubsub::StreamingPullRequest request;
@@ -173,6 +178,7 @@ int main(int argc, char** argv) {
   app.add_option("--streams", s.streams);
   app.add_option("--rate", s.rate);
   app.add_option("--skip-one-in", s.skip_one_in);
+  app.add_option("--one-connection", s.has_one_connection);
   app.add_option("--keys", s.keys);
   CLI11_PARSE(app, argc, argv);
   return Load(s).Run();

@@ -63,5 +63,30 @@ def bench_versions(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[in
         server.stop()
 
 
+def bench_streams(b: Any, judge: Callable[..., None], cpu_seconds: Callable[[int], float]) -> None:
+    """Replays one backlog, so that neither publishing nor the disk hides a change in the cost of delivery."""
+    print("versions-streams: healthy subscribers that read a backlog, beside another build")
+    if not b.has_peer("another build", b.baseline):
+        return
+    for body, count, batch in ((1024, 100_000, 100), (1_000_000, 300, 1)):
+        servers = [serve(b, b.baseline, f"baseline-{body}"), serve(b, b.build / "sluice", f"this-{body}")]
+        for server in servers:
+            call(server.port, "PATCH", SUBSCRIPTION, {"subscription": {"retainAckedMessages": True}, "updateMask": "retainAckedMessages"})
+            drive(b, cpu_seconds, server, "deliver_load", messages=count, body=body, batch=batch)
+        for name, streams, is_shared in (("1 stream", 1, 0), ("8 streams", 8, 0), ("8 on one connection", 8, 1)):
+            runs: dict[Server, list[Any]] = {server: [] for server in servers}
+            for pair in range(b.pairs):
+                for server in servers[::-1 if pair % 2 else 1]:
+                    call(server.port, "POST", SUBSCRIPTION + ":seek", {"time": "2000-01-01T00:00:00Z"})
+                    runs[server].append(drive(b, cpu_seconds, server, "deliver_load", messages=count, batch=batch, publishers=0,
+                                              streams=streams, one_connection=is_shared))
+            for field, goal in (("cpu_us", 1.03), ("rate", 0.97)):
+                ratio = statistics.median(new[field] / old[field] for old, new in zip(*runs.values()))
+                judge(f"{body} bytes, {name}: {field} / baseline", ratio, goal, at_most=goal > 1)
+        for server in servers:
+            server.stop()
+
+
 def parts(judge: Callable[..., None], cpu_seconds: Callable[[int], float]) -> dict[str, Callable[[Any], None]]:
-    return {"versions": functools.partial(bench_versions, judge=judge, cpu_seconds=cpu_seconds)}
+    return {"versions": functools.partial(bench_versions, judge=judge, cpu_seconds=cpu_seconds),
+            "versions-streams": functools.partial(bench_streams, judge=judge, cpu_seconds=cpu_seconds)}
