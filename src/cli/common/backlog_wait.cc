@@ -11,6 +11,9 @@
 
 namespace sluice::cli {
 
+/// What SubscriptionMachine::ExtendRestoredLeases gives a one-at-a-time key after a restart.
+constexpr Duration kRestoredKeyLease = absl::Seconds(30);
+
 /// Whether leases exist on a one-at-a-time subscription, but no open stream holds one. These leases
 /// outlive a reboot and block all later messages, so consumers must not leave them to each other.
 static bool IsBlockedByOldLeases(const responses::Subscription& subscription) {
@@ -26,6 +29,8 @@ Backlog BacklogOf(const responses::Subscription& subscription) {
                   .has_leased = subscription.leased > 0,
                   .has_other_consumers =
                       subscription.receiver_count > 1 && !IsBlockedByOldLeases(subscription)};
+  if (subscription.ordering == "ONE_AT_A_TIME" && backlog.has_leased)
+    backlog.lease_min = kRestoredKeyLease;
   for (const responses::Reason& wait : subscription.waits) {
     if (wait.reason != "ALL_RETRIED") continue;
     // Both times are the server's, whose clock may differ from ours.
@@ -71,11 +76,11 @@ bool BacklogWait::ShouldWait(const std::stop_token& stop) {
 
 bool BacklogWait::ShouldWaitFor(const Backlog& backlog, env::MonotonicTime now) {
   if (backlog.messages == 0 || backlog.has_other_consumers) return false;
-  const Duration left = end_ ? absl::FromChrono(*end_ - now) : lease_;
+  const Duration left = end_ ? absl::FromChrono(*end_ - now) : std::max(lease_, backlog.lease_min);
   if (left <= absl::ZeroDuration() || (!backlog.has_leased && backlog.due_in > left)) return false;
   if (!end_) {
-    end_ = env::After(now, lease_);
-    PrintError("not empty yet: waiting up to {} for {}", absl::FormatDuration(lease_),
+    end_ = env::After(now, left);
+    PrintError("not empty yet: waiting up to {} for {}", absl::FormatDuration(left),
                backlog.has_leased ? Counted(backlog.messages, "message") +
                                         " that an earlier consumer has left unacknowledged"
                                   : "a message that is due soon");

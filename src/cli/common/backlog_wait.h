@@ -30,6 +30,8 @@ struct Backlog {
   /// The time until the first message that is not leased can be delivered.
   Duration due_in = absl::ZeroDuration();
   bool has_other_consumers = false;
+  /// How long the leases may last even if the consumers have asked for less.
+  Duration lease_min = absl::ZeroDuration();
 };
 
 /// Requires: the caller has a stream open on the subscription.
@@ -49,9 +51,10 @@ class BacklogWait {
   /// ask again once the server has refused the caller, because each refusal is logged there.
   [[nodiscard]] bool IsReportedEmpty(const std::stop_token& stop);
 
-  /// Without another consumer, the leases belong to a predecessor and will expire. A run waits for
-  /// leases and retries only once, for the length of a lease, so that it ends whatever holds the
-  /// messages back. It does not wait for a retry that is due later than that.
+  /// Returns whether the run should keep waiting for this backlog. It waits only if no other
+  /// consumer is connected, because the leases then belong to a crashed run and will expire. So
+  /// that it always ends, it waits at most the length of one lease in total, and not for a retry
+  /// that is due later.
   [[nodiscard]] bool ShouldWaitFor(const Backlog& backlog, env::MonotonicTime now);
 
   /// For the summary of a run: "5 messages left", or an empty string if none are known.

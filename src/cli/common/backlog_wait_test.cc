@@ -65,5 +65,16 @@ TEST(BacklogWait, IdleConsumersDoNotLeaveOneAtATimeLeasesToEachOther) {
   EXPECT_FALSE(waits());
 }
 
+TEST(BacklogWaitAfterRestart, OutlastsTheRestoredLeaseOfAKey) {
+  responses::Subscription subscription{};
+  subscription.backlog = 2;
+  subscription.leased = 1;
+  subscription.ordering = "ONE_AT_A_TIME";
+  BacklogWait wait({}, "projects/p/subscriptions/s", absl::Seconds(10));
+  for (const int seconds : {0, 29, 31}) {
+    EXPECT_EQ(wait.ShouldWaitFor(BacklogOf(subscription), At(seconds)), seconds < 30);
+  }
+}
+
 }  // namespace
 }  // namespace sluice::cli::backlog_wait_test
