@@ -147,15 +147,20 @@ class RecipesOfTheManual(ShellCase):
         with_jobs, with_filter = re.findall(r"```bash\n(.*?)```", section, re.S)
         steps = ["notify", "resize", "upload"]
         for step in steps:
-            self.write(step, f'#!/bin/sh\necho {step} for $KEY >&2; [ $KEY != {step} ] || exit 7\n').chmod(0o755)
-        for store, recipe in ("jobs", with_jobs), ("filter", with_filter):
-            self.sluice("work", "enqueue", "--store", store, "good", *steps)
-            self.launch(self.binary, "work", "run", "--store", store, "--until-empty", "--max-attempts", "1", "--",
-                        "bash", "-c", f"export KEY=$0\n{recipe}").wait(READY_SECONDS)
-            self.assertEqual(sorted(row["key"] for row in self.rows("work", "ls", "--store", store)), steps)
-        self.assertEqual(self.read("out").count("exit code 7"), 6, self.read("out"))
+            self.write(step, f'#!/bin/sh\nitem=$1$(cat); echo "{step} of $item" >&2; [ "$item" != {step} ] || exit 7\n').chmod(0o755)
+        self.serve("--topics", "jobs:jobs")
+        for name, recipe, used in ("jobs", with_jobs, steps), ("filter", with_filter, ["notify"]):
+            script = self.write(f"{name}.sh", recipe)
+            script.chmod(0o755)
+            self.sluice("work", "enqueue", "--store", name, "good", *used)
+            self.launch(self.binary, "work", "run", "--store", name, "--until-empty", "--max-attempts", "1", "--", script).wait(READY_SECONDS)
+            self.assertEqual(sorted(row["key"] for row in self.rows("work", "ls", "--store", name)), used)
+            self.sluice("publish", "jobs", name)
+            self.assert_ends(self.launch(self.binary, "consume", "jobs", "--until-empty", "--", script))
+            self.assertEqual(sorted(re.findall(rf"(\w+) of {name}", self.read("out"))), used)
+        self.assertEqual(self.read("out").count("exit code 7"), 4, self.read("out"))
         self.assertNotIn(KILLED, self.read("out"))
-        self.assertIn("notify for good", self.read("log"))
+        self.assertIn("notify of good", self.read("log"))
 
 
 class SeveralConsumers(ShellCase):

@@ -50,3 +50,10 @@ class ExactlyOnceExample(CommandTest):
                 checkpoint.write_bytes(damaged)
                 self.assertIn("is damaged", self.send("q").stderr, at)
         self.assertEqual(self.bodies("q"), [])
+
+    def test_appended_lines_are_sent_and_another_input_is_refused(self):
+        self.prepare("q")
+        for text, code in ("a\nb", 0), ("a\nbc\nd\n", 1), ("x\ny\nz\n", 1), ("a\n", 1), ("a\nb\nc\n", 0):
+            self.write("orders", text)
+            self.assertEqual(self.send("q").returncode, code, text)
+        self.assertEqual(self.bodies("q"), ["a", "b", "c"])

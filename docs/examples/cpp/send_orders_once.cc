@@ -4,8 +4,8 @@
 // Restart it within 54 minutes: then uncommitted tasks expire, because the queue may soon forget
 // their names. Between runs, you may append whole lines to the file, but not change it otherwise.
 //
-// Usage: send_orders_once SERVER QUEUE URL FILE FOLDER   (FOLDER must exist, and keeps the
-// progress)
+// Usage: send_orders_once SERVER QUEUE URL FILE FOLDER
+// FOLDER must exist. It keeps the progress, so use one for each file and queue.
 #include <fcntl.h>
 #include <sluice/sink/cloud_tasks_sink.h>
 #include <sluice/sink/http_target.h>
@@ -27,8 +27,22 @@ using Sink = sink::CloudTasksSink<std::string>;
 
 constexpr int kBatchTasks = 500;  // 64 MiB can be staged, and a task has at most 100 kB
 
+// The hash reveals an input that has changed, and damage to the saved position.
+struct Position {
+  std::uint64_t lines = 0;
+  std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
+
+  bool Read(std::istream& input, std::string& line) {
+    if (!std::getline(input, line)) return false;
+    for (const unsigned char byte : line + '\n') hash = (hash ^ byte) * 0x100000001b3;
+    ++lines;
+    return true;
+  }
+  bool operator==(const Position&) const = default;
+};
+
 struct Checkpoint {
-  std::uint64_t lines = 0;  // the position in the input, after the staged tasks
+  Position position;  // after the staged tasks
   std::vector<sink::Envelope> staged;
 };
 
@@ -45,8 +59,7 @@ Status Save(const std::string& folder, const Checkpoint& checkpoint) {
   const std::string path = folder + "/checkpoint";
   const std::string temporary = path + ".new";
   std::ofstream file(temporary, std::ios::binary);
-  // The batch has its own checksums, and the complement reveals damage to the position.
-  file << checkpoint.lines << ' ' << ~checkpoint.lines << '\n' << batch;
+  file << checkpoint.position.lines << ' ' << checkpoint.position.hash << '\n' << batch;
   file.close();
   if (file && Sync(temporary) && std::rename(temporary.c_str(), path.c_str()) == 0 && Sync(folder))
     return {};
@@ -57,17 +70,17 @@ StatusOr<Checkpoint> Load(const std::string& folder) {
   const std::string path = folder + "/checkpoint";
   if (access(path.c_str(), F_OK) != 0 && errno == ENOENT) return Checkpoint();  // the first run
   std::ifstream file(path, std::ios::binary);
-  std::uint64_t lines = 0;
-  std::uint64_t complement = 0;
-  const bool has_position =
-      file >> lines >> complement && file.get() == '\n' && lines == ~complement;
+  Position position;
+  const bool has_position = file >> position.lines >> position.hash && file.get() == '\n';
   const auto staged = sink::DecodeBatch(std::string(std::istreambuf_iterator<char>(file), {}));
   if (!has_position || !staged.ok()) return DataLoss("{} is damaged or unreadable", path);
-  return Checkpoint{lines, *staged};
+  return Checkpoint{position, *staged};
 }
 
 Status SendOrders(const Sink& orders, std::istream& input, const std::string& folder) {
   const sink::SinkClient client = sink::MakeClient(orders.settings());
+  // The writer stages tasks, and the committer creates them. Each needs metrics of its own, and a
+  // mailbox through which results reach this thread.
   sink::MetricRegistry writer_metrics;
   sink::MetricRegistry committer_metrics;
   const auto host = [](sink::MetricRegistry& metrics) {
@@ -78,20 +91,24 @@ Status SendOrders(const Sink& orders, std::istream& input, const std::string& fo
 
   SLUICE_ASSIGN_OR_RETURN(Checkpoint checkpoint, Load(folder));
   std::string order;
-  for (std::uint64_t line = 0; line < checkpoint.lines; ++line) {
-    if (!std::getline(input, order)) return FailedPrecondition("the input has become shorter");
+  Position position;
+  while (position.lines < checkpoint.position.lines && position.Read(input, order)) {
   }
+  if (position != checkpoint.position)
+    return FailedPrecondition("the input has changed, or the checkpoint in {} is damaged", folder);
   while (true) {
     // Save first, so that a restart commits the same names. Then clear the tasks from the file,
     // where they would expire.
     SLUICE_RETURN_IF_ERROR(Save(folder, checkpoint));
     SLUICE_RETURN_IF_ERROR(sink::CommitBatch(checkpoint.staged, *committer));
-    SLUICE_RETURN_IF_ERROR(Save(folder, {checkpoint.lines, {}}));
+    SLUICE_RETURN_IF_ERROR(Save(folder, {position, {}}));
     if (!input) break;
 
-    for (int n = 0; n < kBatchTasks && std::getline(input, order); ++n, ++checkpoint.lines) {
-      SLUICE_RETURN_IF_ERROR(writer->Write(Sink::Erase(order)));
+    for (int n = 0; n < kBatchTasks && position.Read(input, order); ++n) {
+      const Status status = writer->Write(Sink::Erase(order));  // Erase hides the record's type
+      if (!status.ok()) return InvalidArgument("line {}: {}", position.lines, Message(status));
     }
+    checkpoint.position = position;
     SLUICE_RETURN_IF_ERROR(writer->Flush(/*end_of_input=*/!input));
     SLUICE_ASSIGN_OR_RETURN(checkpoint.staged, writer->PrepareCommit());
   }
