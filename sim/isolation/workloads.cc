@@ -158,6 +158,21 @@ void AddForgetting(Workloads& all) {
   all.push_back(eviction);
 }
 
+/// The cases in which the manual says that good tasks have to wait.
+void AddStatedLimits(Workloads& all) {
+  all.push_back({"failing-batch",
+                 {{"batch", With(Fault::kRefuses, 500, Backlog(2000, 5, 1))},
+                  {"orders", Stream(1, 0, 60, 1), kStartsSoon}},
+                 {.length = absl::Hours(1), .queues = {Queue{}}}});
+  Receiver busy = BusyKeys(100, 3000);
+  busy.latency = absl::Milliseconds(200);
+  Receiver exports = AtHost(kOtherHost, Backlog(500, 15));
+  exports.latency = Seconds(2);
+  all.push_back({"20-slots",
+                 {{"busy", busy}, {"exports", exports}},
+                 {.length = absl::Minutes(5), .queues = {{.slots = 20}}}});
+}
+
 }  // namespace
 
 std::vector<Workload> OrdinaryWorkloads() {
@@ -168,6 +183,7 @@ std::vector<Workload> OrdinaryWorkloads() {
   AddLimitedApis(all);
   AddBadCustomers(all);
   AddForgetting(all);
+  AddStatedLimits(all);
   return all;
 }
 

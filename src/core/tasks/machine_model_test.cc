@@ -160,12 +160,11 @@ class History {
       case 3:
       case 4:
         if (!h_.PauseQueue(id).ok()) Wrong("pause");
-        return model_.QueuePaused(id, true);
+        return model_.QueuePaused(id);
       case 5:
       case 6:
       case 7:
-        if (!h_.ResumeQueue(id).ok()) Wrong("resume");
-        return model_.QueuePaused(id, false);
+        return Resume(id);
       default: {
         const auto updated = h_.UpdateQueue(id, RandomSettings());
         if (updated.ok()) model_.QueueUpdated(id, *updated, h_.now());
@@ -382,12 +381,17 @@ class History {
     if (!wrong_.empty()) model_.Fail(wrong_);
   }
 
+  void Resume(const std::string& id) {
+    Settle();  // The call has no time of its own, so the rate changes as of the last advance.
+    if (!h_.ResumeQueue(id).ok()) Wrong("resume");
+    model_.QueueResumed(id, h_.now());
+  }
+
   /// Without further faults, all tasks must end.
   void Drain() {
     for (const std::string& id : kQueueIds) {
       if (!Exists(id)) continue;
-      model_.QueuePaused(id, false);
-      if (!h_.ResumeQueue(id).ok()) Wrong("resume");
+      Resume(id);
     }
     for (int round = 0; model_.live_count() > 0 && model_.error().empty(); ++round) {
       if (round == kDrainRoundsMax) return model_.Fail("tasks remain");

@@ -74,8 +74,6 @@ class Throttle {
   /// doubling the rate, so that the many keys of one host do not all speed up at once. In either
   /// case, a success restores the full rate once the rate has been rising for 45 seconds.
   bool Succeeded(Time now, bool is_full = true);
-  /// Ends the pause that a Retry-After asked for. Returns true if such a pause was in effect.
-  bool Release(Time now) { return std::exchange(paused_until_, absl::InfinitePast()) > now; }
 
  private:
   double share_ = 1;  // the fraction of the configured rate that is allowed

@@ -155,9 +155,10 @@ Status DeleteQueue(MachineState& state, const QueueName& name, Time now) {
 StatusOr<Queue> SetQueueState(MachineState& state, const QueueName& name, QueueState queue_state) {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
   const QueueChange queue(state, *found);
-  // Resuming also ends the pause that a Retry-After of the target asked for.
+  // Resuming also ends all throttling, including the pause that a Retry-After asked for.
   if (queue_state == QueueState::kRunning) {
-    queue->throttle.Release(state.now);
+    queue->throttle = {};
+    queue->ApplyRate(state.now);
     ResetBackoffs(state, *queue);
   }
   if (queue->queue.state != queue_state) {

@@ -121,10 +121,15 @@ void TaskModel::QueueDeleted(const std::string& id) {
   queues_.erase(id);
 }
 
-void TaskModel::QueuePaused(const std::string& id, bool is_paused) {
+void TaskModel::QueuePaused(const std::string& id) { queues_.at(id).is_paused = true; }
+
+void TaskModel::QueueResumed(const std::string& id, Time now) {
   ModelQueue& queue = queues_.at(id);
-  queue.is_paused = is_paused;
-  if (!is_paused) queue.stopped_until = absl::InfinitePast();
+  Refill(queue, now);
+  queue.is_paused = false;
+  queue.share = 1;
+  queue.halved_at = queue.raised_at = queue.stopped_until = absl::InfinitePast();
+  queue.overloads = {};
 }
 
 void TaskModel::QueuePurged(const std::string& id, const Queue& queue) {

@@ -78,7 +78,8 @@ class TaskModel {
   void QueueCreated(const std::string& id, const Queue& queue, Time now);
   void QueueUpdated(const std::string& id, const Queue& queue, Time now);
   void QueueDeleted(const std::string& id);
-  void QueuePaused(const std::string& id, bool is_paused);
+  void QueuePaused(const std::string& id);
+  void QueueResumed(const std::string& id, Time now);
   void QueuePurged(const std::string& id, const Queue& queue);
   /// Whether a create with this name must succeed.
   [[nodiscard]] bool IsNameFree(const std::string& id, const std::string& task_id, Time now) const;
