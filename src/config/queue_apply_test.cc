@@ -92,13 +92,17 @@ TEST(QueueApply, UndeclaredSettingsAndStatesAreUnchanged) {
 }
 
 TEST(QueueApply, ADeclaredBurstIsKeptWhenTheRateChanges) {
-  engine::testing::FakeEngine engine;
-  ApplyQueues(Declared("    rate_limits: {max_dispatches_per_second: 10, max_burst_size: 3}\n"),
-              engine);
-  engine.queues.begin()->second.config.rate.max_dispatches_per_second = 20;
-  ApplyQueues(Declared("    rate_limits: {max_dispatches_per_second: 10, max_burst_size: 3}\n"),
-              engine);
-  EXPECT_EQ(engine.queues.begin()->second.config.rate.max_burst_size, 3);
+  front::testing::MachineEngine engine;
+  for (const int rate : {10, 200}) {
+    ApplyQueues(
+        Declared(fmt::format(
+            "    rate_limits: {{max_dispatches_per_second: {}, max_burst_size: 3}}\n", rate)),
+        engine);
+    const engine::Reply reply =
+        Call(engine, engine::GetQueue{QueueName::Parse(kDeclaredQueue).value()}, absl::Seconds(5));
+    EXPECT_EQ(std::get<core::Queue>(*reply).config.rate.max_dispatches_per_second, rate);
+    EXPECT_EQ(std::get<core::Queue>(*reply).config.rate.max_burst_size, 3);
+  }
 }
 
 TEST(QueueApply, OneQueueThatCannotBeAppliedDoesNotStopTheOthers) {

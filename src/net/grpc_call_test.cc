@@ -156,7 +156,7 @@ TEST_F(GrpcCallTest, DataForAClosedStreamHarmsNothing) {
   ExpectAlive();
 }
 
-TEST_F(GrpcCallTest, ResponsesToCallsInOnePacketAreBatched) {
+TEST_F(GrpcCallTest, EachOfTheCallsInOnePacketGetsItsResponse) {
   Start();
   for (std::int32_t i = 0; i < 100; ++i) {
     client_->Open(2 * i + 1, "/test/Echo");

@@ -2,11 +2,12 @@
 
 // What a person reads on a laptop screen of 1366 x 768, with names as long as those of the sink and several problems at once.
 import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
 import {createHash} from 'node:crypto';
 import {test} from 'node:test';
 
 import {Data} from './data.mjs';
-import {look, open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+import {look, open, options, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
 
 const LONG = 'customer-webhooks-of-the-european-shops-and-their-partners';
 const hashOf = (text) => createHash('sha256').update(text).digest('hex');
@@ -114,4 +115,20 @@ test('the History tab replaces the completed tasks, unless the server keeps no h
     await tab.button('Retrying').waitFor();
     assert.equal(await tab.button('Completed').count(), flags.length ? 1 : 0);
   }
+});
+
+// The console and the command both find the duration by the words of the server's sentence.
+test('a key that has been blocked for long shows days, in the console and on the command line', async () => {
+  const server = await startServer('--virtual-time');
+  const data = new Data(server);
+  const queue = await data.addQueue('blocked', {retryConfig: {minBackoff: '500000s', maxBackoff: '500000s'},
+                                                ...overriding({'Sluice-Flow-Control': 'ordered'})});
+  responses.set('laptop-blocked', () => ({status: 500}));
+  await data.addTasks(queue, 2, (i) => ({name: `${queue}/tasks/t${i}`,
+    httpRequest: {url: `${target.url}/laptop-blocked`, headers: {'Sluice-Key': 'acme'}}}));
+  await data.until(queue, ({in_flight: open}) => !open && target.to('/laptop-blocked').length === 1);
+  await data.call('POST', '/admin/v1/time:advance', {by: '72h'});
+  const waiting = `${queue}/tasks/t1`;
+  assert.match(String(execFileSync(options.server, ['explain', waiting, '--server', server.address])), /blocked for 3 days/);
+  await (await open(pageOf('task', waiting), server.address)).says('blocked for 3 d');
 });

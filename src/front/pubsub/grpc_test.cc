@@ -41,7 +41,7 @@ TEST_F(PubsubGrpcTest, ErrorsCarryTheirDetails) {
 }
 
 TEST_F(PubsubGrpcTest, ACancelledPullLeavesItsMessagesToOthers) {
-  Subscribe("sub");
+  Subscribe("sub", /*is_exactly_once=*/false, /*lease_seconds=*/600);
   pubsub::PullRequest request;
   request.set_subscription(SubscriptionPath("sub"));
   request.set_max_messages(1);
@@ -54,13 +54,13 @@ TEST_F(PubsubGrpcTest, ACancelledPullLeavesItsMessagesToOthers) {
   log_.WaitForStart(method::kPull);
   cancelled.TryCancel();
   client.join();
+  log_.WaitForEnd(method::kPull);
   Publish({"text"});
   pubsub::PullResponse response;
-  while (response.received_messages().empty()) {
-    grpc::ClientContext context;
-    SetDeadline(&context);
-    ASSERT_TRUE(subscriber_->Pull(&context, request, &response).ok());
-  }
+  grpc::ClientContext context;
+  SetDeadline(&context);
+  ASSERT_TRUE(subscriber_->Pull(&context, request, &response).ok());
+  ASSERT_EQ(response.received_messages_size(), 1);
   EXPECT_EQ(response.received_messages(0).message().data(), "text");
 }
 

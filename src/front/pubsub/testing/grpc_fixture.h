@@ -96,11 +96,12 @@ class PubsubGrpcTest : public engine::RealEngineFixture {
     return fmt::format("projects/p/subscriptions/{}", id);
   }
 
-  void Subscribe(std::string_view id, bool is_exactly_once = false) {
+  void Subscribe(std::string_view id, bool is_exactly_once = false, int lease_seconds = 0) {
     pubsub::Subscription subscription;
     subscription.set_name(SubscriptionPath(id));
     subscription.set_topic(kTopicName);
     subscription.set_enable_exactly_once_delivery(is_exactly_once);
+    subscription.set_ack_deadline_seconds(lease_seconds);
     grpc::ClientContext context;
     const grpc::Status status =
         subscriber_->CreateSubscription(&context, subscription, &subscription);
