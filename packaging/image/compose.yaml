@@ -9,6 +9,6 @@ services:
       SLUICE_QUEUES: mail:10/s # a queue with its rate
     volumes: ["data:/data"]
     stop_grace_period: 60s
-    restart: on-failure
+    restart: unless-stopped # unlike on-failure, also after a reboot
 volumes:
   data:

@@ -10,7 +10,7 @@ if(SLUICE_REPOSITORY)
   FetchContent_Declare(Sluice GIT_REPOSITORY "${SLUICE_REPOSITORY}" GIT_TAG "${SLUICE_REVISION}")
   FetchContent_MakeAvailable(Sluice)
 else()
-  find_package(Sluice 0.6 REQUIRED COMPONENTS consumer gcp sink_client workqueue_cloud workqueue_service)
+  find_package(Sluice 0.7 REQUIRED COMPONENTS consumer gcp sink_client workqueue_cloud workqueue_service)
 endif()
 
 add_executable(create_task create_task.cc)
