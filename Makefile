@@ -180,7 +180,7 @@ soak: ## the long tests, which are the three targets below; the variables SLUICE
 soak-simulations: ## the simulators with many seeds
 soak-tests: ## all other long tests of the ordinary build
 soak-simulations soak-tests: benchmarks
-	@tools/bootstrap rust terraform release
+	@tools/bootstrap rust terraform release machine
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \

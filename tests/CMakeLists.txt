@@ -152,7 +152,7 @@ endforeach()
 sluice_pytest(conformance_google_sink_here conformance/google/google_sink_test.py LABELS server TIMEOUT 120)
 
 foreach(suite access access_methods access_roles audit client_identity commands daily_commands dead_letters deliveries failure_commands
-    connection_reuse flow_control help history http_in_practice https jobs keys openapi operations parser_limits project_hints pubsub_explain pubsub_faults
+    connection_reuse failing_batch flow_control help history http_in_practice https jobs keys openapi operations parser_limits project_hints pubsub_explain pubsub_faults
     pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures unique_ids wrong_server)
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
 endforeach()
@@ -361,6 +361,8 @@ sluice_binary_test(wheel_from_git
 sluice_binary_test(debian_service
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/service_test" "$<TARGET_FILE:sluice>"
   LABELS soak-only SKIP 77)
+
+sluice_pytest(virtual_machine machine/machine_test.py LABELS soak-only TIMEOUT 10800)
 
 # In a new root of each release, which takes minutes: only in `make soak`.
 foreach(release bookworm trixie)

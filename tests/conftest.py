@@ -18,7 +18,7 @@ import pytest
 SKIPPED = 77  # the SKIP_RETURN_CODE of ctest
 # These take many minutes, or build a release.
 LONG_TESTS = ("cluster/soak", "crash/disk_space_test.py", "crash/flink_kill_test.py", "crash/ninety_days_test.py",
-              "packaging/release_test.py", "terraform")
+              "machine", "packaging/release_test.py", "terraform")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

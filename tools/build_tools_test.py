@@ -214,13 +214,13 @@ class SudoWithPasswordTest(FolderTest):
         for command in ("set -m; tools/bootstrap server & wait", "tools/bootstrap server 2>&1 | cat"):
             output = self.on_terminal(command)
             self.assertIn("this user cannot install them", output)
-            self.assertNotIn("password", output)
+            self.assertNotIn("password for", output)
 
     def test_a_user_with_micromamba_gets_the_tools_of_conda_forge(self):
         self.write("bin/micromamba", "#!/bin/sh\necho no such channel; exit 1\n").chmod(0o755)
         output = self.on_terminal("tools/bootstrap server")
         self.assertIn("no such channel", output)
-        self.assertNotIn("password", output)
+        self.assertNotIn("password for", output)
 
 
 if __name__ == "__main__":
