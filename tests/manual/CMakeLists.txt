@@ -6,10 +6,10 @@ foreach(page readme shards ${guides})
   sluice_pytest(manual_${page} "manual/manual_test.py::test_page[${page}]" LABELS manual TIMEOUT 600)
 endforeach()
 # The pages with slow sections.
-foreach(page connect sink)
+foreach(page connect readme sink)
   sluice_pytest(manual_${page}_soak "manual/manual_test.py::test_page[${page}]" --soak LABELS soak-only TIMEOUT 1800)
 endforeach()
-set_tests_properties(manual_sink_soak PROPERTIES RESOURCE_LOCK flink_2)
+set_tests_properties(manual_readme_soak manual_sink_soak PROPERTIES RESOURCE_LOCK flink_2)
 
 sluice_pytest(manual_conventions manual/conventions_test.py LABELS manual TIMEOUT 60)
 sluice_pytest(manual_limits manual/limits_test.py LABELS manual TIMEOUT 60)

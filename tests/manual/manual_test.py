@@ -33,7 +33,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 PAGES = [ROOT / "README.md", *sorted(ROOT.glob("docs/guides/*.md")), ROOT / "docs/operations/shards.md"]
 # Only --soak runs these sections. CMakeLists.txt lists the same pages.
-SLOW = {"connect": {"Terraform"}, "sink": {"From Kafka", "From Flink"}}
+SLOW = {"README": {"Apache Flink"}, "connect": {"Terraform"}, "sink": {"From Kafka", "From Flink"}}
 DEFAULT_PORT, KAFKA_PORT, POSTGRES_PORT = 8085, 9092, 5432
 PORTS = (*range(8080, 8090), 8443, 9000)
 # Programs that tools/bootstrap does not always install, and a command that succeeds if they are usable.

@@ -19,7 +19,7 @@ make() {
     server | test) ;; # the first is done, and the second runs this test
     run) command make -C "$MANUAL_CLONE" --assume-old=server "$@" ;;
     flink-example)
-      "$MANUAL_SOURCE/flink/run" example "${2#ARGS=}" --build "$MANUAL_BUILD" --repository "$MANUAL_DEPS/flink/repository"
+      "$MANUAL_SOURCE/flink/run" example ${2:+"${2#ARGS=}"} --build "$MANUAL_BUILD" --repository "$MANUAL_DEPS/flink/repository"
       ;;
     *) echo "substitutions.sh has no rule for make $1" && return 1 ;;
   esac

@@ -5,7 +5,7 @@ import {base64, Data, Target} from './data.mjs';
 
 const CURRENCIES = ['EUR', 'EUR', 'USD', 'GBP'];
 const PRODUCTS = ['espresso-cup', 'grinder', 'filter-papers', 'kettle', 'scale'];
-const CUSTOMER_LIMITS = {acme: 'rate=10/s', globex: 'rate=2/s', initech: 'rate=10/s', umbrella: 'concurrency=1'};
+const CUSTOMER_LIMITS = {acme: 'rate=10/s', globex: 'rate=10/s', initech: 'rate=10/s', umbrella: 'concurrency=10'};
 const json = (value) => base64(JSON.stringify(value));
 const noise = (i) => Math.abs(Math.sin(i * 12.9898) * 43758.5453) % 1;
 const failure = (status, body, delayMs) => ({status, body: JSON.stringify(body), delayMs});

@@ -120,9 +120,6 @@ void PrintStartupMessage(const server::Settings& settings, const server::Server&
   info.recovery = &server.recovery();
   info.applied = &server.applied();
   info.is_access_controlled = settings.is_access_controlled();
-  const std::string queue =
-      settings.config.queues.empty() ? "" : settings.config.queues.front().name.ToString();
-  info.queue = queue;
   info.is_source_tree = settings.options.config.ends_with(kQuickstartName);
   info.has_examples = info.is_source_tree || ::isatty(STDOUT_FILENO) == 1;
   Print(stdout, StartupMessage(info));

@@ -12,7 +12,6 @@
 namespace sluice::cli {
 namespace {
 
-constexpr std::string_view kExampleQueue = "projects/demo/locations/local/queues/orders";
 constexpr std::string_view kDefaultAddress = "127.0.0.1:8085";  // of the commands
 
 std::string DataSentence(const config::ServerOptions& options) {
@@ -43,24 +42,23 @@ std::string AccessSentence(const StartupInfo& input) {
 void AppendExamples(const StartupInfo& input, std::string* text) {
   const std::string& address = input.addresses->front();
   *text += "\nThree things to try, in another terminal:\n";
-  if (input.is_source_tree) {
-    const std::string_view queue = input.queue.empty() ? kExampleQueue : input.queue;
-    *text += fmt::format(R"(  1. Watch webhooks reach two customers while a third is down:
-       make demo
-  2. Receive tasks, and create three with the official client, which `make demo` installs:
-       python3 docs/examples/receiver.py &
-       .deps/venv/bin/python docs/examples/create_tasks.py {0}
-  3. See what the queues are doing, and why a task has not run yet:
-       curl -s http://{0}/metrics | grep sluice_queue
-       sluice explain {1}/tasks/TASK
-
-)",
-                         address, queue);
-    return;
-  }
   const bool has_tls = !input.options->tls_cert.empty();
   if (address != kDefaultAddress || has_tls) {
     *text += fmt::format("     export SLUICE_SERVER={}{}\n", has_tls ? "https://" : "", address);
+  }
+  if (input.is_source_tree) {  // These commands are from the README.
+    *text += R"(     export PATH="$PWD/build:$PATH" SLUICE_PROJECT=demo
+  1. Start a receiver, and send it a task:
+       python3 docs/examples/receiver.py &
+       sluice tasks create orders http://127.0.0.1:9000/orders --body hello
+  2. Publish a message, and handle it with a command:
+       sluice publish demo-signups Ann
+       sluice consume demo-welcome --until-empty -- xargs echo Welcome,
+  3. Watch webhooks reach two customers while a third is down:
+       make demo
+
+)";
+    return;
   }
   *text += R"(  1. Publish a message and receive it:
        sluice topics create orders

@@ -21,7 +21,6 @@ struct StartupInfo {
   const std::vector<std::string>* addresses = nullptr;
   const log::RecoveryReport* recovery = nullptr;
   const config::ApplyReport* applied = nullptr;
-  std::string_view queue;       // an existing queue, for the examples; empty: none
   bool has_examples = false;    // print examples
   bool is_source_tree = false;  // examples may use files of the source tree
   bool is_access_controlled = false;
