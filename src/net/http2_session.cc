@@ -123,7 +123,9 @@ Http2Session::Http2Session(const Http2Options& options, const MemoryBudget* budg
       {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
        static_cast<std::uint32_t>(options.stream_window_bytes)},
       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, options.header_bytes_max},
-      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1},  // which Http2Stream::SendHeaders needs
+#if NGHTTP2_VERSION_NUM >= 0x014100  // 1.65, from which Http2Stream::SendHeaders needs this
+      {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1},
+#endif
   });
   nghttp2_submit_settings(nghttp2, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(nghttp2, NGHTTP2_FLAG_NONE, 0,
