@@ -130,5 +130,5 @@ test('a key that has been blocked for long shows days, in the console and on the
   await data.call('POST', '/admin/v1/time:advance', {by: '72h'});
   const waiting = `${queue}/tasks/t1`;
   assert.match(String(execFileSync(options.server, ['explain', waiting, '--server', server.address])), /blocked for 3 days/);
-  await (await open(pageOf('task', waiting), server.address)).says('blocked for 3 d');
+  await (await open(pageOf('task', waiting), server.address)).page.getByTitle('blocked for 3 days').first().waitFor();
 });
