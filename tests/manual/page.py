@@ -19,7 +19,7 @@ class PageError(Exception):
 @dataclasses.dataclass
 class Block:
     place: str  # FILE:LINE
-    section: str  # the heading of level 2 above it
+    section: str  # the closest heading of level 2 or 3 above it
     introduction: str  # the paragraph between the previous block or heading and this block
     language: str
     text: str
@@ -56,7 +56,7 @@ def _blocks(page: pathlib.Path) -> Iterator[Block]:
         elif line.lstrip().startswith(("```", "~~~")) or (line.startswith(("    ", "\t")) and prose.endswith("\n\n")):
             raise PageError(f"{place}: code must be in a block that begins with ``` in the first column")
         elif line.startswith("#"):
-            section, prose = line[3:].strip() if line.startswith("## ") else section, "\n"
+            section, prose = line[3:].strip() if line.startswith(("## ", "### ")) else section, "\n"
         else:
             prose += line
 
