@@ -76,7 +76,8 @@ def run_rounds(b: Any, brokers: Sequence[Broker], measure: Callable[[Broker], di
     rounds: list[Round] = []
     for number in range(1, b.pairs + 1):
         rounds.append({})
-        for broker in brokers:
+        # The order alternates, so that a machine that speeds up or slows down favours no server.
+        for broker in brokers if number % 2 else reversed(brokers):
             results = rounds[-1][broker.name] = measure(broker)
             print(f"    round {number} {broker.name:10}" + "".join(
                 f"  {load} {r['rate']:.0f}/s {r['cpu_us']:.1f} us" for load, r in results.items()), flush=True)
