@@ -187,6 +187,15 @@ class OtherToolsTest(FolderTest):
         for present in ("g++", "protoc", "RocksDB", "libcurl"):
             self.assertNotIn(present, done.stderr)
 
+    def test_bootstrap_names_a_python_that_is_too_old_for_the_pinned_clients(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        self.write(".deps/llhttp/usr/share/llhttp/llhttp.c", "")  # so that nothing is downloaded
+        self.write("old/sitecustomize.py", "import sys\nsys.version_info = (3, 10)\n")
+        done = subprocess.run([self.folder / "tools/bootstrap", "demo"], capture_output=True, text=True, check=False,
+                              env={"PATH": os.environ["PATH"], "PYTHONPATH": str(self.folder / "old")})
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "too old for the demo and the tests.* 3.11 or newer")
+
     def test_micromamba_gets_no_configuration_file_and_shows_its_error(self):
         self.write("bin/micromamba", '#!/bin/sh\necho "failed with [$CONDARC$MAMBARC] $*" >&2; exit 1\n').chmod(0o755)
         done = subprocess.run([HERE / "install-helm", self.folder], capture_output=True, text=True, check=False,
