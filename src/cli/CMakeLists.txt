@@ -18,7 +18,7 @@ add_custom_target(sluice_commit
 # would compile CLI11 again. tools/tidy keeps them apart.
 sluice_library(sluice_cli
   SOURCES
-    command_line.cc suggestion.cc
+    command_line.cc literal_arguments.cc suggestion.cc
     common/client_token.cc common/display.cc common/flags.cc common/help_text.cc common/input_data.cc common/input_lines.cc common/output.cc
       common/admin_client.cc common/backlog_wait.cc common/project_hint.cc common/registry.cc common/server_url.cc common/short_names.cc common/signals.cc common/status_line.cc
     programs/failure_flags.cc programs/group_watchdog.cc programs/program.cc programs/program_check.cc

@@ -25,6 +25,7 @@
 #include "cli/common/registry.h"
 #include "cli/common/signals.h"
 #include "cli/consume/consume.h"
+#include "cli/literal_arguments.h"
 #include "cli/remote/commands.h"
 #include "cli/serve/commands.h"
 #include "cli/sink/sink.h"
@@ -197,10 +198,11 @@ int RunCommandLine(int argc, char** argv) {
     if (command.bypasses_parser && argc > 1 && command.parser->get_name() == argv[1])
       return static_cast<int>(command.run({argv + 2, argv + argc}));
   }
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
   try {
-    app.parse(argc, argv);
+    ParseLiterally(app, arguments);
   } catch (const CLI::ParseError& error) {
-    return FailParse(app, error, {argv + 1, argv + argc});
+    return FailParse(app, error, arguments);
   }
   for (const StandaloneCommand& command : registry.standalone()) {
     if (!command.bypasses_parser && command.parser->parsed())

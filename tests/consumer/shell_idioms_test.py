@@ -234,3 +234,34 @@ class StoppedSink(ShellCase):
         self.addCleanup(os.close, terminal)
         os.write(keyboard, b"{}\n")
         self.assertEqual(self.stop(f"exec {self.SINK} -", signal.SIGINT, terminal), 0)
+
+
+class LiteralArguments(CommandTest):
+    """These words have a meaning for some version of the library that parses our command line."""
+
+    WORDS = ['[{"id":1,"qty":2},{"id":2}]', "[:lower:]", "[[:space:]]", "[[11]]", "[[]]", "[]", "++", "%%", "{}", "a=", '"a"']
+    PRINT = "--until-empty", "--", "printf", r"%s\n"
+
+    def test_messages_and_the_arguments_of_a_consumer(self):
+        self.serve("--topics", "events:jobs")
+        self.sluice("publish", "events", *self.WORDS)
+        printed = self.sluice("consume", "jobs", "--until-empty", "--", "awk", "1").stdout
+        self.assertCountEqual(printed.splitlines(), self.WORDS)
+        self.sluice("publish", "events", "one")
+        words = [*self.WORDS, "--body=", "--json"]
+        self.assertEqual(self.sluice("consume", "jobs", *self.PRINT, *words).stdout.splitlines(), words)
+
+    def test_keys_and_the_arguments_of_a_worker(self):
+        self.sluice("work", "enqueue", "--store", "queue", "[a,b]")
+        printed = self.sluice("work", "run", "--store", "queue", *self.PRINT, *self.WORDS).stdout
+        self.assertEqual(printed.splitlines(), [*self.WORDS, "[a,b]"])
+
+    def test_values_of_flags(self):
+        self.serve()
+        self.paused_queue("mail")
+        create = "tasks", "create", "mail", NOWHERE
+        for word in self.WORDS:
+            self.sluice(*create, "--body", word)
+            self.sluice(*create, f"--body={word}", "--json")
+        self.assertIn("--body: the value after = is missing", self.sluice(*create, "--body=", "--delay=1h", code=2).stderr)
+        self.assertCountEqual(self.bodies("mail"), 2 * self.WORDS)
