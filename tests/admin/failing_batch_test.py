@@ -47,6 +47,17 @@ class FailingBatch(CommandTest):
         self.sluice("wait", "queues/mail")
         self.assertEqual(sorted(body.decode() for body in self.target.bodies()[before:]), parked)
 
+    def test_a_task_that_has_expired_while_it_was_parked_comes_back(self):
+        self.serve("--queues", "mail", "--virtual-time")
+        self.target = self.enterContext(Target(lambda _: 200))
+        self.sluice("queues", "pause", "mail")
+        self.add("invoices", 1)
+        self.follow(PARK)
+        self.call("POST", "/admin/v1/time:advance", {"by": f"{32 * 86400}s"})
+        wait_until(lambda: self.rows("tasks", "dead-letters", "list", "mail-parked"), SOON, self.server.output)
+        self.follow(MOVE_BACK)
+        wait_until(lambda: self.target.count() == 1, SOON, self.server.output)
+
     def test_resume_restores_the_rate_of_a_queue_without_keys(self):
         self.serve("--queues", "mail:20/s", "--virtual-time")
         self.target = self.enterContext(Target(lambda _: (503, {"Retry-After": "1"})))
