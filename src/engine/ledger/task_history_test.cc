@@ -270,14 +270,16 @@ TEST_F(TaskHistoryTest, APageOfKeysEndsWhenItsWorkIsUsedUp) {
 }
 
 TEST(HistoryRecords, AnEntryWithAttemptsHasTheDocumentedBytes) {
-  const std::string bytes = absl::HexStringToBytes(
-      "03"
-      "041405017403683a31016b0704e8071a06"  // the fields of version 1
-      "5d"                                  // flags
-      "0177"                                // the webhook-id
-      "0175"                                // the URL of the success
-      "020204001c0602e8071a"                // two failures
-      "0201760201650100");                  // their URLs and errors
+  using std::string_literals::operator""s;
+  const std::string bytes =
+      "\x03"
+      "\x04\x14\x05\x01\x74\x03\x68\x3a\x31\x01\x6b\x07\x04\xe8\x07\x1a\x06"  // the fields of
+                                                                              // version 1
+      "\x5d"                                                                  // flags
+      "\x01\x77"                                                              // the webhook-id
+      "\x01\x75"                                  // the URL of the success
+      "\x02\x02\x04\x00\x1c\x06\x02\xe8\x07\x1a"  // two failures
+      "\x02\x01\x76\x02\x01\x65\x01\x00"s;        // their URLs and errors
   const StatusOr<core::HistoryEntry> entry = DecodeHistoryEntry(7, bytes);
   ASSERT_TRUE(entry.ok()) << entry.status();
   EXPECT_TRUE(entry->is_signed && entry->has_final_status && !entry->is_sent_as_created);
