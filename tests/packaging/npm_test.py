@@ -137,10 +137,12 @@ class Npm(unittest.TestCase):
         clone = self.folder / "clone"
         command = shutil.copytree(ROOT / "packaging" / "npm", clone / "packaging" / "npm") / "bin" / "sluice.js"
         self.assertIn("make server", self.run_command(command, "version", code=1))
-        version = self.run_command(BINARY, "version")
-        self.assertEqual(self.run_command("env", f"SLUICE_BINARY={BINARY}", command, "version"), version)
+        # The release workflow has only packages, and no build folder.
+        binary = self.project / "node_modules" / f"sluice-linux-{CPU}" / "bin" / "sluice" if DIST else BINARY
+        version = self.run_command(binary, "version")
+        self.assertEqual(self.run_command("env", f"SLUICE_BINARY={binary}", command, "version"), version)
         (clone / "build").mkdir()
-        (clone / "build" / "sluice").symlink_to(BINARY)
+        (clone / "build" / "sluice").symlink_to(binary)
         self.assertEqual(self.run_command(command, "version"), version)
 
     def test_the_build_rejects_wrong_bundles(self):
