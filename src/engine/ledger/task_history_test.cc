@@ -273,10 +273,10 @@ TEST(HistoryRecords, AnEntryWithAttemptsHasTheDocumentedBytes) {
   using std::string_literals::operator""s;
   const std::string bytes =
       "\x03"
-      "\x04\x14\x05\x01\x74\x03\x68\x3a\x31\x01\x6b\x07\x04\xe8\x07\x1a\x06"  // the fields of
-                                                                              // version 1
-      "\x5d"                                                                  // flags
-      "\x01\x77"                                                              // the webhook-id
+      "\x04\x14\x05\x01\x74\x03\x68\x3a\x31"  // the fields of version 1
+      "\x01\x6b\x07\x04\xe8\x07\x1a\x06"
+      "\x5d"                                      // flags
+      "\x01\x77"                                  // the webhook-id
       "\x01\x75"                                  // the URL of the success
       "\x02\x02\x04\x00\x1c\x06\x02\xe8\x07\x1a"  // two failures
       "\x02\x01\x76\x02\x01\x65\x01\x00"s;        // their URLs and errors
