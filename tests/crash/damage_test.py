@@ -56,7 +56,8 @@ class Damage(CommandTest):
             is_damaged = metric(self.server, "sluice_data_damaged")
             self.advance("1s" if is_damaged else "5m")  # so that the damaged messages do not just expire
             return is_damaged + metric(self.server, "sluice_backup_failed") == 0
-        wait_until(has_recovered, 2 * SOON, self.server.output)
+        # A segment that is no longer needed is released only by the store's next flush, up to 30 real seconds later.
+        wait_until(has_recovered, 30 + 2 * SOON, self.server.output)
 
     def test_a_damaged_message_fails_its_calls_until_it_is_given_up(self):
         self.change(self.folder / "data/log", b"message 00")
