@@ -83,7 +83,7 @@ RULES = [
     Rule("simulation_of_cluster_.*", "src/engine src/journal", "sluice_sim"),
     Rule("simulation_of_.*", STORAGE, "sluice_sim"),
     Rule("isolation_simulation.*", "src/core", "sluice_isolation_sim"),
-    Rule("isolation_workloads", "src/core"),
+    Rule("isolation_workloads", "src/core", "sluice_workloads"),
     Rule("repair_simulation.*", "src/journal", "sluice_repair_sim"),
     Rule("sink_simulation.*", "lib/sink", "sluice_sink_sim"),
     Rule("consumer_simulation.*", "lib/consumer", "sluice_consumer_sim"),
