@@ -430,8 +430,10 @@ void HttpTransfer::SetNotSent(CURLcode code) {
 
 std::string_view HttpTransfer::CurlError(CURLcode code, bool was_reused) const {
   const std::string_view error = error_;
-  // libcurl takes any bytes without a status line for HTTP/0.9.
-  if (error.find("HTTP/0.9") != std::string_view::npos) {
+  // libcurl takes any bytes without a status line for HTTP/0.9. Its newer versions use another
+  // message if the connection has already carried a valid response.
+  if (error.find("HTTP/0.9") != std::string_view::npos ||
+      (was_reused && error == "Invalid status line")) {
     return was_reused ? "the response on a reused connection is not HTTP; the receiver's previous "
                         "response probably had surplus bytes, such as a body with the status 204"
                       : "the response is not HTTP/1.1; the receiver may accept only HTTP/2 or "
