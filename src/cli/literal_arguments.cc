@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "cli/common/terminal.h"
+
 namespace sluice::cli {
 namespace {
 
@@ -15,7 +17,10 @@ constexpr char kLiteralMark = '\0';
 std::string RemoveLiteralMark(std::string value) {
   if (!value.ends_with(kLiteralMark)) return value;
   value.pop_back();
-  if (value.empty()) throw CLI::ValidationError("the value after = is missing");
+  if (value.empty()) {
+    throw CLI::ValidationError(
+        "the value after = is missing; for an empty value, replace = with a space and ''");
+  }
   return value;
 }
 
@@ -35,11 +40,24 @@ bool IsFlagWithEmptyValue(const std::string& word, const std::vector<CLI::Option
       options, [&name](const CLI::Option* option) { return option->check_name(name); });
 }
 
+/// With an unset variable, `--ordering-key=$KEY a b` turns the message `a` into the key. We cannot
+/// refuse that, because a working script may have a space after the `=`.
+void WarnAboutValuesAfterSpace(const std::vector<std::string>& words,
+                               const std::vector<CLI::Option*>& options) {
+  for (std::size_t i = 0; i + 1 < words.size() && words[i] != "--"; ++i) {
+    if (!words[i + 1].starts_with("--") && IsFlagWithEmptyValue(words[i], options)) {
+      PrintError("warning: {} has no value, so it takes the next argument; is a variable unset?",
+                 words[i]);
+    }
+  }
+}
+
 }  // namespace
 
 void ParseLiterally(CLI::App& app, std::vector<std::string> arguments) {
   std::vector<CLI::Option*> options;
   CollectOptionsWithValues(app, &options);
+  WarnAboutValuesAfterSpace(arguments, options);
   for (CLI::Option* option : options) option->transform(RemoveLiteralMark);  // precedes its checks
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     std::string& word = arguments[i];
