@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests of the tools that the build calls: bootstrap and the linters."""
 
+import fcntl
 import importlib.machinery
 import importlib.util
 import json
@@ -230,6 +231,53 @@ class SudoWithPasswordTest(FolderTest):
         output = self.on_terminal("tools/bootstrap server")
         self.assertIn("no such channel", output)
         self.assertNotIn("password for", output)
+
+
+@unittest.skipUnless(shutil.which("apt-get"), "this machine has no apt")
+class AptLockTest(FolderTest):
+    """The real apt-get, with no sources, and with its state and its locks in the test's folder."""
+
+    def setUp(self):
+        super().setUp()
+        for name in ("state/lists/partial", "cache/archives/partial", "etc/apt.conf.d"):
+            (self.folder / name).mkdir(parents=True)
+        settings = {"Dir::State": "state", "Dir::State::status": "state/status", "Dir::Cache": "cache", "Dir::Etc": "etc", "Dir::Log": "."}
+        self.write("state/status", "")
+        self.environment = {"PATH": f"{self.folder}/bin:/usr/bin", "LANG": "C.UTF-8", "LANGUAGE": "de", "APT_CONFIG": str(
+            self.write("apt.conf", "".join(f'{name} "{self.folder / path}";\n' for name, path in settings.items())))}
+
+    def lock(self, name):
+        file = self.enterContext((self.folder / "state" / name).open("w"))
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        return file
+
+    def run_apt(self, seconds, *arguments):
+        return subprocess.run([HERE / "wait-for-apt", seconds, "apt-get", *arguments], env=self.environment, capture_output=True,
+                              text=True, check=False, timeout=60)
+
+    def test_bootstrap_says_that_it_waits_for_each_lock_and_then_goes_on(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        for name, script in {"id": "echo 0", "dpkg-query": "exit 1"}.items():
+            self.write(f"bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
+        locks = {name: self.lock(name) for name in ("lists/lock", "lock-frontend")}
+        bootstrap = self.enterContext(subprocess.Popen([self.folder / "tools/bootstrap", "server"], env=self.environment,
+                                                       stderr=subprocess.PIPE, text=True))
+        self.addCleanup(lambda: [file.close() for file in locks.values()])
+        self.assertIn("Debian packages", bootstrap.stderr.readline())
+        for name, file in locks.items():
+            self.assertRegex(bootstrap.stderr.readline(), f"waiting up to 10 minutes for another installation.*state/{name}")
+            file.close()
+        self.assertIn("Unable to locate package", bootstrap.stderr.read())  # apt has its lock, but no sources
+
+    def test_the_wait_ends_at_its_limit(self):
+        self.lock("lists/lock")
+        done = self.run_apt("1", "update")
+        self.assertEqual(done.returncode, 100)
+        self.assertIn("still running", done.stderr)
+
+    def test_another_error_is_not_retried(self):
+        done = self.run_apt("600", "install", "absent")
+        self.assertEqual((done.returncode, done.stdout.count("Unable to locate package"), done.stderr), (100, 1, ""))
 
 
 if __name__ == "__main__":
