@@ -123,6 +123,7 @@ RULES = [
     Rule(".*_python.*|rest_.*|conformance_google.*_questions|parser_limits", API),
     Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|bucket_backups|disposable_disk|damage|released_buckets|log_loss|(failed|refused)_start|clock|released_data|unique_ids",
          f"{STORAGE} src/front src/server"),
+    Rule("s3_signatures", "src/base src/dispatch src/server"),
     Rule("access.*|client_identity", f"{ADMIN} {TRANSPORT} src/access src/front lib/gcp"),
     Rule("transfer_commands", f"{ADMIN} {API} lib/gcp lib/runner"),
     Rule("audit|dead_letter_safety|failing_batch|flow_control|help|history|http_in_practice|jobs|keys|openapi|project_hints|queue_options|signatures", f"{ADMIN} {API}"),

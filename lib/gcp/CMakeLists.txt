@@ -4,7 +4,7 @@ find_package(nlohmann_json REQUIRED)
 set(SLUICE_SPEAKS_API OFF)
 sluice_library(sluice_gcp_credentials
   SOURCES
-    src/credentials/authorized_user.cc src/credentials/aws_signature.cc
+    src/credentials/authorized_user.cc
     src/credentials/aws_subject_token.cc src/credentials/client_identity.cc src/credentials/credentials_file.cc
     src/credentials/default_credentials.cc src/credentials/executable_subject_token.cc
     src/credentials/external_account.cc src/credentials/google_credentials.cc
@@ -65,7 +65,7 @@ if(SLUICE_TESTS AND NOT SLUICE_CORE_ONLY)
 endif()
 sluice_test(gcp_test
   SOURCES
-    tests/aws_signature_test.cc tests/bad_server_test.cc tests/credentials_fixture.cc
+    tests/bad_server_test.cc tests/credentials_fixture.cc
     tests/default_credentials_test.cc tests/google_credentials_test.cc tests/id_token_test.cc
     tests/program_runner_test.cc tests/rest_client_test.cc tests/strict_service.cc tests/strict_service_test.cc
     tests/subject_token_test.cc tests/subscriber_state_test.cc tests/token_cache_test.cc tests/token_provider_test.cc

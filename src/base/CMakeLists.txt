@@ -11,12 +11,12 @@ target_link_libraries(sluice_base PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohm
 # Apart, since most of what uses base needs no OpenSSL.
 find_package(OpenSSL REQUIRED GLOBAL)
 sluice_library(sluice_rs256 SOURCES rs256.cc DEPS sluice_base OpenSSL::Crypto)
-sluice_library(sluice_hmac SOURCES hmac.cc sha256.cc DEPS sluice_base OpenSSL::Crypto)
+sluice_library(sluice_hmac SOURCES aws_signature.cc hmac.cc sha256.cc DEPS sluice_base OpenSSL::Crypto)
 sluice_package_libraries(sluice_base sluice_hmac sluice_rs256)
 sluice_package_headers("${PROJECT_SOURCE_DIR}/src")
 
 sluice_test(base_test
-  SOURCES codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc
+  SOURCES aws_signature_test.cc codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc
     metrics_text_test.cc names_test.cc printable_test.cc text_encoding_test.cc text_test.cc trace_parent_test.cc
     error_texts_test.cc nesting_test.cc redact_test.cc value_text_test.cc
-  DEPS sluice_base)
+  DEPS sluice_base sluice_hmac)

@@ -11,8 +11,8 @@ sluice_library(sluice_server
     applied_declarations.cc
     backup/archive.cc backup/aws_credentials.cc backup/bucket.cc backup/bucket_pruner.cc backup/bucket_target.cc
       backup/choice.cc backup/empty_start.cc backup/folder_target.cc backup/gcs_bucket.cc backup/generation.cc backup/held_engine.cc
-      backup/manifest.cc backup/restore.cc backup/outdated_data.cc backup/restore_at_start.cc backup/s3_bucket.cc backup/schedule.cc
-      backup/takeover.cc backup/verify.cc
+      backup/manifest.cc backup/restore.cc backup/outdated_data.cc backup/restore_at_start.cc backup/s3_address.cc backup/s3_bucket.cc
+      backup/schedule.cc backup/takeover.cc backup/verify.cc
     cluster_mark.cc
     copy_fetcher.cc
     data_directory.cc
@@ -46,9 +46,10 @@ sluice_library(sluice_server
     upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka
-    sluice_gcp_rest sluice_journal_postgres sluice_pages sluice_store_rocksdb)
+    sluice_gcp_rest sluice_hmac sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES backup/aws_credentials_test.cc backup/bucket_test.cc backup/choice_test.cc data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
+  SOURCES backup/aws_credentials_test.cc backup/bucket_test.cc backup/choice_test.cc backup/s3_address_test.cc
+    data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
     memory_engine_test.cc memory_plan_test.cc part_list_test.cc settings_test.cc
   DEPS sluice_server sluice_env_sim)

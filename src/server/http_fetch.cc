@@ -45,10 +45,7 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
     ::curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, kStalledBytesPerSecond);
     ::curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, seconds);
   }
-  if (!request.aws_scope.empty()) {
-    ::curl_easy_setopt(curl, CURLOPT_AWS_SIGV4, request.aws_scope.c_str());
-    ::curl_easy_setopt(curl, CURLOPT_USERNAME, request.aws_key_id.c_str());
-    ::curl_easy_setopt(curl, CURLOPT_PASSWORD, request.aws_secret.c_str());
+  if (request.uses_large_buffers) {
     ::curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, kTransferBufferBytes);
     ::curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
   }

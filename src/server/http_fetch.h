@@ -32,12 +32,8 @@ struct FetchRequest {
   std::string certificate_key_file;
   std::function<bool()> is_cancelled;  // optional; polled about once a second
   std::string ca_file;                 // if empty, the system's certificates are trusted
-  /// The scope of an AWS signature, as "aws:amz:REGION:SERVICE". If it is set, libcurl signs the
-  /// request. The caller must encode the path and the query and sort the query's parameters,
-  /// because libcurl does neither.
-  std::string aws_scope;
-  std::string aws_key_id;
-  std::string aws_secret;
+  /// Speeds up transfers of megabytes, at the cost of 512 KiB of memory.
+  bool uses_large_buffers = false;
   /// The request fails if it transfers less than 100 bytes per second for this long.
   std::optional<Duration> stall_max;
   /// Whether to keep the connection open for this thread's next request.

@@ -15,13 +15,14 @@ import statistics
 import threading
 import time
 import urllib.error
+import urllib.parse
 import urllib.request
 
 from buckets import KEY, OPENER, PREFIX, SECRET, FakeGcs, LockedMinio, Minio
 from commands import NOWHERE, QUEUES, CommandTest
 from erased_customer import ErasedCustomer, await_sweeps, files_with_secret
 from pubsub import SOON, http_call, metric
-from server import Server, Target, wait_until
+from server import Request, Server, Target, wait_until
 
 ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
 RESTORE = "--backup-restore-if-empty"
@@ -163,8 +164,18 @@ class BothStores:
         self.back_up()
         generation = self.written()[0].split("/")[0]
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
-            list(pool.map(lambda n: self.store.call("PUT", f"{generation}/backups/0-{n}", b"x"), range(1005)))
+            # A page's token is its last name. MinIO encodes it in base64, which turns ~~~ into a + and ??? into a /, and pads this length with =.
+            list(pool.map(lambda n: self.store.call("PUT", f"{generation}/backups/0-{n:05}~~~???", b"x"), range(1005)))
+
+        def forward(request):  # Unlike Cloud Storage, its emulator has no page size of its own.
+            is_gcs_listing = "/o?delimiter" in request.path
+            return self.forward(Request(request.method, request.path + "&maxResults=1000" * is_gcs_listing, request.headers, request.body))
+        proxy = self.enterContext(Target(forward))
+        self.environment.update(AWS_ENDPOINT_URL=proxy.url, STORAGE_EMULATOR_HOST=proxy.url)
         self.assertIn(generation, self.sluice("restore", self.store.url, "--verify").stdout)
+        tokens = [value for request in proxy.requests for name, value in urllib.parse.parse_qsl(request.path.partition("?")[2])
+                  if name in ("continuation-token", "pageToken")]
+        self.assertTrue(any(set("+/=") <= set(token) for token in tokens), tokens)
         self.assertIn("has no backups", self.sluice("restore", self.store.url + "/other", "new", code=1).stderr)
         self.assertIn("bucket absent does not exist", self.sluice("restore", self.store.url[:5] + "absent", "new", code=1).stderr)
         self.assertFalse((self.folder / "new").exists())

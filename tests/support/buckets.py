@@ -24,7 +24,7 @@ from server import READY_SECONDS, Request, Target, end_with_the_test, wait_until
 
 BUCKET = "backups"
 PREFIX = "shop & co/née=1+"  # needs encoding in paths, in queries and in XML
-KEY, SECRET = "sluice-test", "not/a+real=secret"
+KEY, SECRET = "sluice@test", "not/a+real=secret"
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 

@@ -16,18 +16,13 @@
 #include <string>
 #include <utility>
 
+#include "base/aws_signature.h"
 #include "server/backup/bucket.h"
 #include "server/http_fetch.h"
 #include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::server {
-
-struct AwsKeys {
-  std::string id;
-  std::string secret;
-  std::string session_token = {};
-};
 
 class AwsCredentials {
  public:

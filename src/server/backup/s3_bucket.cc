@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The four requests of S3 that backups need. libcurl signs them.
+// The four requests of S3 that backups need.
 
 #include <algorithm>
 #include <utility>
 
+#include "base/aws_signature.h"
 #include "base/sha256.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "env/posix/file_system.h"
 #include "server/backup/aws_credentials.h"
 #include "server/backup/bucket.h"
+#include "server/backup/s3_address.h"
 #include "server/backup/xml_text.h"
+#include "sluice/env/system.h"
 
 namespace sluice::server {
 namespace {
@@ -29,6 +32,20 @@ bool IsArchiveClass(std::string_view storage_class) {
   return storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE";
 }
 
+/// Returns the parts of the signed request that are the same in every attempt.
+AwsRequest DescribeForSigning(const FetchRequest& request) {
+  AwsRequest described{.method = request.method, .host = "", .target = ""};
+  if (request.body) {
+    described.body_sha256 = Sha256Hex(*request.body);
+    described.headers["Content-Type"] = "application/octet-stream";
+    // A bucket with Object Lock requires this checksum, although the signature has a better one.
+    if (const std::string md5 = Md5Base64(*request.body); !md5.empty())
+      described.headers["Content-MD5"] = md5;
+  }
+  described.headers["x-amz-content-sha256"] = described.body_sha256;
+  return described;
+}
+
 class S3Bucket final : public Bucket {
  public:
   S3Bucket(BucketUrl url, BucketOptions options, std::string endpoint, std::string region)
@@ -40,7 +57,9 @@ class S3Bucket final : public Bucket {
   Status Put(const std::string& name, std::string bytes) override {
     return Send({.method = "PUT", .body = std::move(bytes)}, PathOf(name)).status();
   }
-  StatusOr<std::string> Get(const std::string& name) override { return Send({}, PathOf(name)); }
+  StatusOr<std::string> Get(const std::string& name) override {
+    return Send({.method = "GET"}, PathOf(name));
+  }
   Status Delete(const std::string& name) override {
     const Status status = Send({.method = "DELETE"}, PathOf(name)).status();
     return absl::IsNotFound(status) ? Status() : status;
@@ -50,13 +69,12 @@ class S3Bucket final : public Bucket {
     Listing listing;
     std::string token;
     do {
-      // The signature needs the parameters in the order of their names.
       std::string query = token.empty() ? "?" : "?continuation-token=";
       AppendPercentEncoded(token, kUnreservedMarks, &query);
       query += token.empty() ? "" : "&";
       query += "delimiter=%2F&list-type=2&prefix=";
       AppendPercentEncoded(url_.prefix + folder, kUnreservedMarks, &query);
-      SLUICE_ASSIGN_OR_RETURN(const std::string xml, Send({}, query));
+      SLUICE_ASSIGN_OR_RETURN(const std::string xml, Send({.method = "GET"}, query));
       token = XmlText(xml, "NextContinuationToken");
       // An incomplete listing must not look like a bucket without backups.
       if (xml.find("</ListBucketResult>") == std::string::npos ||
@@ -96,32 +114,31 @@ class S3Bucket final : public Bucket {
   }
 
   StatusOr<std::string> Send(FetchRequest request, const std::string& target) {
-    const std::string digest = Sha256Hex(request.body ? std::string_view(*request.body) : "");
-    // A bucket with Object Lock requires this checksum, although the signature has a better one.
-    const std::string md5 = request.body ? Md5Base64(*request.body) : "";
+    AwsRequest to_sign = DescribeForSigning(request);
     request.response_bytes_max = kObjectBytesMax;
     request.is_cancelled = options_.is_cancelled;
     request.ca_file = options_.variables("AWS_CA_BUNDLE");
     request.stall_max = kS3StallMax;
     request.keeps_connection = true;
     request.wanted_header = "x-amz-bucket-region";
-    const bool is_deletion =
-        request.method != nullptr && std::string_view(request.method) == "DELETE";
-    return WithRetries(options_, is_deletion, [&]() -> StatusOr<std::string> {
+    request.uses_large_buffers = true;
+    return WithRetries(options_, to_sign.method == "DELETE", [&]() -> StatusOr<std::string> {
       SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
       const std::string signed_region = region();
-      const std::string base = BaseUrl(signed_region);
-      request.url = base + target;
-      request.aws_scope = fmt::format("aws:amz:{}:s3", signed_region);
-      request.aws_key_id = keys.id;
-      request.aws_secret = keys.secret;
-      request.headers = {"x-amz-content-sha256: " + digest};
-      if (request.body) request.headers.emplace_back("Content-Type: application/octet-stream");
-      if (!md5.empty()) request.headers.push_back("Content-MD5: " + md5);
-      if (!keys.session_token.empty())
-        request.headers.push_back("x-amz-security-token: " + keys.session_token);
+      const StatusOr<S3Address> base = S3Address::Of(BaseUrl(signed_region));
+      if (!base.ok()) return Unavailable("AWS_ENDPOINT_URL: {}", Message(base.status()));
+      to_sign.host = base->host;
+      to_sign.target = base->path + target;
+      request.url = base->origin + to_sign.target;
+      request.headers.clear();
+      // S3 compares the time with its own, so the server's clock, which may be virtual, won't do.
+      for (const auto& [name, value] :
+           SignAwsRequest(to_sign, signed_region, "s3", keys, env::SystemClock().Now())) {
+        request.headers.push_back(fmt::format("{}: {}", name, value));
+      }
       StatusOr<FetchResponse> response = Fetch(request);
-      if (!response.ok()) return Unavailable("{}: {}", base, Message(response.status()));
+      if (!response.ok())
+        return Unavailable("{}{}: {}", base->origin, base->path, Message(response.status()));
       if (response->http_status / 100 == 2) return std::move(response->body);
       return ErrorOf(*response, signed_region);
     });

@@ -110,8 +110,10 @@ class AwsSubjectToken::Search : public std::enable_shared_from_this<Search> {
 
   void Sign() {
     const std::string url = InRegion(settings_->identity_url, region_);
+    const net::HttpUrl parts = *net::HttpUrl::Parse(url);
     const AwsRequest request{.method = "POST",
-                             .url = *net::HttpUrl::Parse(url),
+                             .host = parts.HostHeader(),
+                             .target = parts.target,
                              .headers = {{"x-goog-cloud-target-resource", settings_->audience}}};
     json headers = json::array();
     for (const auto& [name, value] :

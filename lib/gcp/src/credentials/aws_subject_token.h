@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "aws_signature.h"
+#include "base/aws_signature.h"
 #include "net/client/http_url.h"
 #include "provider_context.h"
 #include "sluice/status.h"

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "aws_signature.h"
+#include "base/aws_signature.h"
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
@@ -14,7 +15,7 @@
 #include "base/text.h"
 #include "sluice/status.h"
 
-namespace sluice::gcp {
+namespace sluice {
 namespace {
 
 constexpr std::string_view kRequestType = "aws4_request";
@@ -26,17 +27,21 @@ std::string Encoded(std::string_view text) {
   return out;
 }
 
-/// Parameters in their order, each encoded in the one form that both sides compute.
+/// The parameters, each encoded in the one form that both sides compute, and sorted by name and
+/// then by value. Sorting whole `name=value` strings would put `a-b` before `a`.
 std::string CanonicalQuery(const std::string& query) {
-  std::vector<std::string> parameters = absl::StrSplit(query, '&', absl::SkipEmpty());
-  for (std::string& parameter : parameters) {
-    const std::size_t name_end = std::min(parameter.find('='), parameter.size());
-    const std::size_t value_begin = std::min(name_end + 1, parameter.size());
-    parameter =
-        Encoded(parameter.substr(0, name_end)) + "=" + Encoded(parameter.substr(value_begin));
+  std::vector<std::pair<std::string, std::string>> parameters;
+  for (const absl::string_view each : absl::StrSplit(query, '&', absl::SkipEmpty())) {
+    const std::pair<std::string, std::string> parts = absl::StrSplit(each, absl::MaxSplits('=', 1));
+    parameters.emplace_back(Encoded(parts.first), Encoded(parts.second));
   }
   std::sort(parameters.begin(), parameters.end());
-  return absl::StrJoin(parameters, "&");
+  return absl::StrJoin(parameters, "&", absl::PairFormatter("="));
+}
+
+/// The value without surrounding spaces, and with one space in place of several.
+std::string CanonicalValue(const std::string& value) {
+  return absl::StrJoin(absl::StrSplit(value, absl::ByAnyChar(" \t\r\n"), absl::SkipEmpty()), " ");
 }
 
 }  // namespace
@@ -48,23 +53,25 @@ std::map<std::string, std::string> SignAwsRequest(const AwsRequest& request,
   const std::string time = absl::FormatTime("%Y%m%dT%H%M%SZ", now, absl::UTCTimeZone());
   const std::string day = time.substr(0, time.find('T'));
   std::map<std::string, std::string> headers = request.headers;
-  headers["host"] = request.url.HostHeader();
+  headers["host"] = request.host;
   headers["x-amz-date"] = time;
   if (!keys.session_token.empty()) headers["x-amz-security-token"] = keys.session_token;
 
+  std::map<std::string, std::string> in_lower_case;
+  for (const auto& [name, value] : headers) in_lower_case[absl::AsciiStrToLower(name)] = value;
   std::vector<std::string> names;
   std::string lines;
-  for (const auto& [name, value] : headers) {
+  for (const auto& [name, value] : in_lower_case) {
     names.push_back(name);
-    lines += name + ":" + std::string(absl::StripAsciiWhitespace(value)) + "\n";
+    lines += name + ":" + CanonicalValue(value) + "\n";
   }
   const std::string signed_names = absl::StrJoin(names, ";");
-  const std::string& target = request.url.target;
+  const std::string& target = request.target;
   const std::size_t path_end = std::min(target.find('?'), target.size());
   const std::string query = target.substr(std::min(path_end + 1, target.size()));
   const std::string canonical =
       absl::StrJoin({request.method, target.substr(0, path_end), CanonicalQuery(query), lines,
-                     signed_names, Sha256Hex("")},
+                     signed_names, request.body_sha256},
                     "\n");
 
   const std::string scope = fmt::format("{}/{}/{}/{}", day, region, service, kRequestType);
@@ -82,4 +89,4 @@ std::map<std::string, std::string> SignAwsRequest(const AwsRequest& request,
   return headers;
 }
 
-}  // namespace sluice::gcp
+}  // namespace sluice

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "credentials/aws_signature.h"
+#include "base/aws_signature.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace sluice::gcp {
+namespace sluice::aws_signature_test {
 namespace {
 
 using ::testing::EndsWith;
@@ -17,7 +17,7 @@ const AwsKeys kKeys{
 const Time kTime = absl::FromUnixSeconds(1'440'938'160);
 
 TEST(AwsSignature, IsThatOfTheExampleOfAws) {
-  const AwsRequest request{"GET", *net::HttpUrl::Parse("https://example.amazonaws.com/"), {}};
+  const AwsRequest request{"GET", "example.amazonaws.com", "/"};
   const auto headers = SignAwsRequest(request, "us-east-1", "service", kKeys, kTime);
   EXPECT_EQ(headers.at("x-amz-date"), "20150830T123600Z");
   EXPECT_EQ(headers.at("Authorization"),
@@ -28,23 +28,34 @@ TEST(AwsSignature, IsThatOfTheExampleOfAws) {
 
 TEST(AwsSignature, ParametersAreSortedAndEncoded) {
   for (const char* const query : {"Param2=value2&Param1=a%20b", "Param1=a%20b&Param2=value2"}) {
-    const std::string url = "https://service.amazonaws.com/?" + std::string(query);
-    const auto headers = SignAwsRequest({"GET", *net::HttpUrl::Parse(url), {}}, "us-east-1",
+    const std::string target = "/?" + std::string(query);
+    const auto headers = SignAwsRequest({"GET", "service.amazonaws.com", target}, "us-east-1",
                                         "service", kKeys, kTime);
     EXPECT_THAT(headers.at("Authorization"),
                 EndsWith("6c0be79628d97b291c3694f063b5642a8e88fbdd5d5f3d5a18510065e839085d"));
   }
 }
 
+// botocore's S3SigV4Auth signs this request so.
+TEST(AwsSignature, CoversTheBodyAndSortsByNameBeforeValue) {
+  const AwsRequest request{
+      .method = "PUT",
+      .host = "s3.example:9000",
+      .target = "/b/a%2Bb?a-b=1&a=2&a=&a1&c=%2B%2F%3D",
+      .headers = {{"x-amz-content-sha256", Sha256Hex("body")}, {"x-amz-meta-note", " two  words "}},
+      .body_sha256 = Sha256Hex("body")};
+  EXPECT_THAT(SignAwsRequest(request, "us-east-1", "s3", kKeys, kTime).at("Authorization"),
+              EndsWith("7addb775e74df2e60b671bc9f70f8f5be5ecb5ed833e37c8846f1cbda948aa6f"));
+}
+
 // Google's library for Python signs this request so.
 TEST(AwsSignature, CoversHeadersAndTheTokenOfTemporaryKeys) {
   AwsKeys keys = kKeys;
   keys.session_token = "session";
-  const AwsRequest request{
-      "POST",
-      *net::HttpUrl::Parse(
-          "https://sts.us-east-2.amazonaws.com?Action=GetCallerIdentity&Version=2011-06-15"),
-      {{"x-goog-cloud-target-resource", "//iam.googleapis.com/pools/p"}}};
+  const AwsRequest request{"POST",
+                           "sts.us-east-2.amazonaws.com",
+                           "/?Action=GetCallerIdentity&Version=2011-06-15",
+                           {{"x-goog-cloud-target-resource", "//iam.googleapis.com/pools/p"}}};
   const auto headers =
       SignAwsRequest(request, "us-east-2", "sts", keys, absl::FromUnixSeconds(1'597'128'922));
   EXPECT_EQ(headers.at("x-amz-security-token"), "session");
@@ -56,4 +67,4 @@ TEST(AwsSignature, CoversHeadersAndTheTokenOfTemporaryKeys) {
 }
 
 }  // namespace
-}  // namespace sluice::gcp
+}  // namespace sluice::aws_signature_test
