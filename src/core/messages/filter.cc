@@ -36,7 +36,7 @@ class FilterParser {
     for (std::string_view word = lexer_.PeekWord(); word == "AND" || word == "OR";
          word = lexer_.PeekWord()) {
       if (!chain.empty() && chain != word) {
-        return lexer_.Expected("parentheses around one of them, as AND and OR stand in one row");
+        return lexer_.Expected("parentheses, because the filter mixes AND and OR");
       }
       chain = word;
       lexer_.TakeWord(word);
