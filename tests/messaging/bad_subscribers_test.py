@@ -29,13 +29,15 @@ KINDS = {
 }
 FAULTS = ("frozen", "nacking", "slow")
 MESSAGES = 300
-QUICK = [("same_subscription", "plain", "nacking", 5, 2), ("other_topic", "slow", 5), ("streams_take_turns",)]
+QUICK = [("same_subscription", "plain", "nacking", 5, 2), ("other_topic", "slow", 5), ("streams_take_turns",),
+         ("mixed_sizes", "plain", 800_000, "frozen")]
 ALL = [
     *itertools.product(["same_subscription"], KINDS, FAULTS, (1, 5), [1]),
     *itertools.product(["same_subscription"], ["plain"], FAULTS, [5], [2]),
     *itertools.product(["other_topic"], FAULTS, (1, 5)),
     *itertools.product(["readers_stay_connected"], (SMALL_WINDOW, WIDE_WINDOW), (1, 4)),
     ("streams_take_turns",),
+    *itertools.product(["mixed_sizes"], KINDS, (800_000, 2_000_000), ("healthy", "frozen")),
 ]
 
 
@@ -78,11 +80,37 @@ class BadSubscribers(CommandTest):
         wait_until(lambda: max(reader.received.values()) > 8e6, 3 * SOON, self.server.output)
         self.assertGreater(min(reader.received.values()), 1e6)
 
+    def mixed_sizes(self, kind, large_bytes, third_client):
+        """Three clients have a limit of 1 MB each. A large message fails once, while small ones keep them at their limit."""
+        name = self.subscribe("events", "events", retryPolicy={"minimumBackoff": "0.1s", "maximumBackoff": "0.1s"}, **KINDS[kind])
+        done, attempts = [], []  # for each attempt of the large message, the number of small ones that were done
+        is_published = threading.Event()
+
+        def handle(message):
+            is_published.wait()
+            if len(message.data) == large_bytes:
+                attempts.append(len(done))
+                return len(attempts) > 1
+            time.sleep(0.005)
+            done.append(message.message_id)
+            return True
+        for _ in range(2):
+            self.start_limited(name, handle)
+        self.wait_for_streams(name, 2)
+        self.publish("events", 1, large_bytes, first_key=-1)
+        self.start_limited(name, handle if third_client == "healthy" else None)
+        self.wait_for_streams(name, 3)
+        for batch in range(15):
+            self.publish("events", 100, 15_000, first_key=100 * batch)
+        is_published.set()
+        wait_until(lambda: len(attempts) == 2, 3 * SOON, lambda: f"{attempts} and {len(done)} small messages")
+        self.assertLess(attempts[1] - attempts[0], 1000)
+
     def subscribe(self, name, topic, **settings):
         return self.call("PUT", f"/v1/{SUBSCRIPTIONS}/{name}", {"topic": f"{TOPICS}/{topic}", **settings})["name"]
 
-    def publish(self, topic, count, size):
-        messages = [{"data": base64.b64encode(bytes(size)).decode(), "orderingKey": str(key)} for key in range(count)]
+    def publish(self, topic, count, size, first_key=0):
+        messages = [{"data": base64.b64encode(bytes(size)).decode(), "orderingKey": str(key)} for key in range(first_key, first_key + count)]
         self.call("POST", f"/v1/{TOPICS}/{topic}:publish", {"messages": messages})
 
     def add_backlogs(self, subscriptions, messages, size=1_000_000):
@@ -102,11 +130,27 @@ class BadSubscribers(CommandTest):
         else:
             self.start_paced(names, 1e6 if fault == "slow" else 0, lease=lease)
 
+    def connect(self):
+        return self.enterContext(open_channel(self.server.address)).stream_stream(
+            "/google.pubsub.v1.Subscriber/StreamingPull", StreamingPullRequest.serialize, StreamingPullResponse.deserialize)
+
+    def start_limited(self, name, handle):
+        """Opens a stream with a limit of 1 MB. It acknowledges a message if `handle` returns true. Without `handle`, it never responds."""
+        requests = queue.Queue()
+        requests.put(StreamingPullRequest(subscription=name, stream_ack_deadline_seconds=600, max_outstanding_bytes=1_000_000))
+        self.addCleanup(requests.put, None)
+
+        def answer(call):
+            with contextlib.suppress(grpc.RpcError):
+                for each in (each for response in call for each in response.received_messages if handle):
+                    requests.put(StreamingPullRequest(ack_ids=[each.ack_id]) if handle(each.message) else
+                                 StreamingPullRequest(modify_deadline_ack_ids=[each.ack_id], modify_deadline_seconds=[0]))
+        threading.Thread(target=answer, args=(self.connect()(iter(requests.get, None)),), daemon=True).start()
+
     def start_answering(self, names, nacks=False):
         """Returns the set that collects the ids of the received messages."""
         received = set()
-        pull = self.enterContext(open_channel(self.server.address)).stream_stream(
-            "/google.pubsub.v1.Subscriber/StreamingPull", StreamingPullRequest.serialize, StreamingPullResponse.deserialize)
+        pull = self.connect()
 
         def answer(call, requests):
             with contextlib.suppress(grpc.RpcError):

@@ -105,8 +105,9 @@ Portion FirstPortion(const MessageState& s, const SubscriptionState& sub) {
   return {.messages = std::min((unleased + streams - 1) / streams, kMessagesPerTurnMax)};
 }
 
-// Round robin, until no receiver can take more messages.
-void DeliverInTurns(MessageState& s, SubscriptionState& sub, bool skips_retries) {
+// Round robin, until no receiver can take more messages. The stream `left_out` gets none.
+void DeliverInTurns(MessageState& s, SubscriptionState& sub, bool skips_retries,
+                    const Receiver* left_out = nullptr) {
   Portion portion = FirstPortion(s, sub);
   portion.skips_retries = skips_retries;
   std::size_t turns = 0;
@@ -119,7 +120,7 @@ void DeliverInTurns(MessageState& s, SubscriptionState& sub, bool skips_retries)
       turns = 1;
       portion.new_keys *= 2;
     }
-    if (DeliverTo(s, sub, receiver, is_stream ? portion : Portion())) {
+    if (&receiver != left_out && DeliverTo(s, sub, receiver, is_stream ? portion : Portion())) {
       idle = 0;
       if (is_stream) ++sub.next_receiver;  // a pull was removed from the list
       continue;
@@ -141,6 +142,22 @@ struct RetryTaker {
   std::int64_t places;
 };
 
+// Returns the taker that is first in the retry's turn and may lease it, or the end of `takers`.
+std::vector<RetryTaker>::iterator FirstInTurn(const MessageState& s, const SubscriptionState& sub,
+                                              const ReadyRetry& retry,
+                                              std::vector<RetryTaker>& takers) {
+  const RetryTurns turns(s, retry);
+  auto first = takers.end();
+  for (auto each = takers.begin(); each != takers.end(); ++each) {
+    const Receiver& receiver = *each->receiver;
+    if ((first == takers.end() || turns.TurnOf(receiver) < turns.TurnOf(*first->receiver)) &&
+        sub.machine->MayLease(retry, receiver.id, receiver.owner, s.now)) {
+      first = each;
+    }
+  }
+  return first;
+}
+
 // Gives each retry to the first receiver in its turn that takes it, until all receivers are full.
 // With `leaves_half`, this ends when a receiver would fill more than half of its room.
 void DeliverRetries(MessageState& s, SubscriptionState& sub, bool leaves_half) {
@@ -155,26 +172,43 @@ void DeliverRetries(MessageState& s, SubscriptionState& sub, bool leaves_half) {
   while (!takers.empty() && !sub.load_needed_at) {
     const std::optional<ReadyRetry> retry = sub.machine->NextRetry(s.now, blocked);
     if (!retry) return;
-    const RetryTurns turns(s, *retry);
-    auto first = takers.end();
-    for (auto each = takers.begin(); each != takers.end(); ++each) {
-      const Receiver& receiver = *each->receiver;
-      if ((first == takers.end() || turns.TurnOf(receiver) < turns.TurnOf(*first->receiver)) &&
-          sub.machine->MayLease(*retry, receiver.id, receiver.owner, s.now)) {
-        first = each;
-      }
-    }
+    const auto first = FirstInTurn(s, sub, *retry, takers);
     if (first == takers.end()) {
       blocked = *retry;
     } else if (!first->receiver->is_stream) {  // it has only one response, so it takes all it can
       DeliverTo(s, sub, *first->receiver, Portion());
       takers.erase(first);
-    } else if (leaves_half && first->places-- == 0) {
+    } else if (leaves_half && first->places == 0) {
       return;
-    } else if (!DeliverTo(s, sub, *first->receiver, {.only = retry->sequence})) {
+    } else if (DeliverTo(s, sub, *first->receiver, {.only = retry->sequence})) {
+      --first->places;
+    } else {
       takers.erase(first);
     }
   }
+}
+
+// If the oldest retry is too large for the free bytes of every stream, returns the stream that must
+// make room for it, which is the one with the most free bytes. That stream gets no new messages, so
+// its room grows and it remains the choice. The others go on working, because it may have to wait
+// for a slow message.
+const Receiver* StreamToMakeRoom(const MessageState& s, SubscriptionState& sub) {
+  const std::optional<ReadyRetry> retry = sub.machine->NextRetry(s.now);
+  if (!retry) return nullptr;
+  const auto free_bytes = [](const Receiver* stream) {
+    return stream->outstanding_bytes_max - stream->outstanding_bytes;
+  };
+  const Receiver* chosen = nullptr;
+  for (const Receiver* each : sub.receivers) {
+    if (Credit(s, *each) <= 0 || !sub.machine->MayLease(*retry, each->id, each->owner, s.now))
+      continue;
+    if (each->outstanding_bytes_max == 0) return nullptr;  // it has room for any message
+    if (chosen == nullptr || free_bytes(each) > free_bytes(chosen)) chosen = each;
+  }
+  const MessageBatch* batch = chosen == nullptr ? nullptr : sub.Batch(retry->sequence);
+  if (batch == nullptr) return nullptr;
+  const std::size_t bytes = batch->payload->SizeOf(retry->sequence - batch->first);
+  return std::cmp_less(free_bytes(chosen), bytes) ? chosen : nullptr;
 }
 
 bool HasStreamsOfSeveralClients(const SubscriptionState& sub) {
@@ -185,13 +219,13 @@ bool HasStreamsOfSeveralClients(const SubscriptionState& sub) {
 }
 
 void DeliverToReceivers(MessageState& s, SubscriptionState& sub) {
-  if (sub.machine->NextRetry(s.now) && HasStreamsOfSeveralClients(sub)) {
-    // New messages keep half of the room, so that messages that always fail cannot starve them.
-    DeliverRetries(s, sub, /*leaves_half=*/true);
-    DeliverInTurns(s, sub, /*skips_retries=*/true);
-    DeliverRetries(s, sub, /*leaves_half=*/false);
-  }
-  DeliverInTurns(s, sub, /*skips_retries=*/false);
+  if (!sub.machine->NextRetry(s.now) || !HasStreamsOfSeveralClients(sub))
+    return DeliverInTurns(s, sub, /*skips_retries=*/false);
+  // New messages keep half of the room, so that messages that always fail cannot starve them.
+  DeliverRetries(s, sub, /*leaves_half=*/true);
+  DeliverInTurns(s, sub, /*skips_retries=*/true, StreamToMakeRoom(s, sub));
+  DeliverRetries(s, sub, /*leaves_half=*/false);
+  DeliverInTurns(s, sub, /*skips_retries=*/false, StreamToMakeRoom(s, sub));
 }
 
 // A stream that holds messages is served again when it has written them. Any other depends on the

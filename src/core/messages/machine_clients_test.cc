@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <optional>
 #include <random>
 #include <set>
@@ -97,6 +98,93 @@ TEST_F(Clients, MessagesThatAlwaysFailAndNewMessagesBothGetTheirTurns) {
     }
     EXPECT_NEAR(static_cast<double>(seen.size()), 20 * room, 5 * room);
   }
+}
+
+/// Clients with a limit of bytes work through small messages, which follow a large one.
+class LargeRetry : public Clients {
+ protected:
+  static constexpr std::size_t kSmall = 1'000, kLimit = 40'000, kBacklog = 1'500;
+  static constexpr MessageSequence kLarge = 1;
+  struct Worker {
+    ReceiverId stream = 0;
+    bool is_stuck = false;
+    std::size_t slow = 0;  // this many of its messages never finish
+    std::deque<DeliveredMessage> held = {};
+  };
+
+  void Start(std::size_t large_bytes, const std::vector<int>& rooms) {
+    // During the delay, small messages fill the room that the large one has left.
+    Begin({.retry = MessageRetryPolicy{absl::Seconds(1), absl::Seconds(1)}});
+    workers_.clear();
+    done_ = 0;
+    attempts_.clear();
+    for (const int room : rooms) {
+      StreamRequest request = testing::StreamOf(std::to_string(workers_.size()), room);
+      request.lease = absl::Minutes(10);
+      request.outstanding_bytes = kLimit;
+      workers_.push_back({h_->OpenStream("sub", request)->stream});
+    }
+    h_->PublishData("top", {std::string(large_bytes, 'm')});
+    h_->Publish("top", testing::Messages(kBacklog, std::string(kSmall, 'm')));
+  }
+
+  /// Each step lets a random worker finish a few messages. The large one fails `failures` times.
+  void Work(std::mt19937& random, std::size_t failures, std::size_t done_min) {
+    for (int step = 0; step < 5'000 && done_ < done_min; ++step) {
+      Worker& worker = workers_[random() % workers_.size()];
+      std::vector<DeliveredMessage> finished;
+      for (DeliveredMessage& each : h_->Take(worker.stream)) {
+        if (each.token.sequence == kLarge) attempts_.push_back(done_);
+        if (each.token.sequence == kLarge && attempts_.size() <= failures) {
+          h_->Nack("sub", {each});
+        } else {
+          worker.held.push_back(std::move(each));
+        }
+      }
+      for (auto n = 1 + random() % 3; n > 0 && !worker.is_stuck; --n) {
+        if (worker.held.size() <= worker.slow) break;
+        finished.push_back(worker.held[worker.slow]);
+        worker.held.erase(worker.held.begin() + static_cast<std::ptrdiff_t>(worker.slow));
+      }
+      done_ += finished.size();
+      if (!finished.empty()) h_->Acknowledge("sub", finished);
+      h_->RunFor(absl::Milliseconds(50));
+    }
+  }
+
+  std::vector<Worker> workers_;
+  std::size_t done_ = 0;
+  std::vector<std::size_t> attempts_;  // for each attempt of the large message, `done_` at the time
+};
+
+TEST_F(LargeRetry, WaitsForOneClientToMakeRoomAndNotForTheBacklog) {
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    std::mt19937 random(seed);
+    std::vector<int> rooms(2 + seed % 3);
+    for (int& room : rooms) room = random() % 2 == 0 ? 0 : 30;
+    Start(seed % 2 == 0 ? kLimit * 3 / 4 : kLimit * 2, rooms);
+    workers_.back().is_stuck = seed % 4 >= 2;
+    Work(random, 1, kBacklog / 2);
+    ASSERT_THAT(attempts_, SizeIs(2)) << seed;
+    EXPECT_LT(attempts_[1] - attempts_[0], kBacklog / 3) << seed;
+  }
+}
+
+TEST_F(LargeRetry, DoesNotStallClientsThatEachHoldASlowMessage) {
+  std::mt19937 random(1);
+  Start(kLimit * 2, {0, 0});
+  for (Worker& each : workers_) each.slow = 1;
+  Work(random, 1, kBacklog - 2);
+  EXPECT_THAT(attempts_, SizeIs(1));
+  EXPECT_GE(done_, kBacklog - 2);
+}
+
+TEST_F(LargeRetry, ThatAlwaysFailsLetsTheBacklogFinish) {
+  std::mt19937 random(1);
+  Start(kLimit * 3 / 4, {0, 0});
+  Work(random, kBacklog, kBacklog);
+  EXPECT_GT(attempts_.size(), 3u);
+  EXPECT_EQ(done_, kBacklog);
 }
 
 TEST_F(Clients, AFrozenClientLeavesHalfOfTheBudgetAndItsSmallMessagesPass) {
