@@ -30,7 +30,7 @@ toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest install-rest prepare
 .PHONY: build-unit build-simulation build-sanitized lint-and-build-sanitized
-.PHONY: test-all test-dist test-rest test-sanitizers soak-simulations soak-tests soak-sanitizers
+.PHONY: test-all test-dist test-rest test-sanitizers soak-simulations soak-tests soak-systems soak-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint clean
 
 help: ## list the targets
@@ -115,11 +115,15 @@ test-rest:
 	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
 	@tools/test-report print
 
-test-dist: prepare ## the tests of the server against the packaged binary, after make packages
+# Each set of libraries has had faults of its own against the real MinIO, Kafka and PostgreSQL, so no case may be skipped there.
+test-dist: packaged := --binary build/packaged/usr/bin/sluice
+test-dist: prepare ## the suites server, libraries and cluster against the packaged binary, as root after make packages
 	@rm -rf build/packaged
 	@dpkg-deb --extract dist/sluice_*_$$(dpkg --print-architecture).deb build/packaged
-	@cmake --build build --target clock_shift other_machine
-	@TEST_BINARY="$(CURDIR)/build/packaged/usr/bin/sluice" $(timed) "tests of the server" $(MAKE) run-server
+	@$(timed) "installation for libraries and cluster" tools/run-suites install libraries cluster
+	@$(timed) "build of the tests' programs" tools/run-suites build server libraries cluster $(packaged)
+	@$(timed) "tests of the server" tools/run-suites test server $(packaged)
+	@$(timed) "tests of libraries and cluster" tools/run-suites test libraries cluster $(packaged) --no-skips
 	@tools/test-report print
 
 test-dev: build ## checks and all tests of the ordinary build
@@ -170,22 +174,28 @@ build-sanitized: configure-asan-ubsan-core configure-tsan
 benchmarks: build ## build the programs that bench/run needs
 	@cmake --build build --target benchmarks
 
-soak: ## the long tests, which are the three targets below; the variables SLUICE_SOAK_* in this file set their length
+soak: ## the long tests, which are the four targets below; the variables SLUICE_SOAK_* in this file set their length
 	@tools/test-report clear
 	@$(MAKE) soak-simulations
 	@$(MAKE) soak-tests
+	@$(MAKE) soak-systems
 	@$(MAKE) soak-sanitizers
 	@tools/test-report print
 
 soak-simulations: ## the simulators with many seeds
+soak-systems: ## the builds, the packages and the suites in new roots of Debian 12 and 13
 soak-tests: ## all other long tests of the ordinary build
-soak-simulations soak-tests: benchmarks
+in_new_roots := _on_(bookworm|trixie)$$|^make_run_without_root$$
+soak-simulations: selection := -R simulation
+soak-systems: selection := -R '$(in_new_roots)'
+soak-tests: selection := -E 'simulation|$(in_new_roots)'
+soak-simulations soak-systems soak-tests: benchmarks
 	@tools/bootstrap rust terraform release machine
 	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
 	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
 	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
 	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) \
-	  tools/test-report ctest $@ --preset soak $(if $(filter soak-simulations,$@),-R,-E) simulation
+	  tools/test-report ctest $@ --preset soak $(selection)
 
 soak-sanitizers: test-asan-ubsan ## test-asan-ubsan, and then each fuzzer
 	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update

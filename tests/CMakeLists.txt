@@ -379,7 +379,7 @@ endforeach()
 
 # Other compilers, libraries and architectures. Each compiles the server again.
 foreach(run "make_test_on_bookworm;bookworm;make-test" "make_test_on_trixie;trixie;make-test"
-    "make_run_without_root;bookworm;without-root")
+    "libraries_and_cluster_on_trixie;trixie;real-services" "make_run_without_root;bookworm;without-root")
   list(POP_FRONT run name)
   sluice_binary_test(${name}
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portability/new_root_test" ${run}
@@ -389,6 +389,6 @@ sluice_binary_test(unit_tests_on_arm64
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portability/arm64_test"
   LABELS soak-only TIMEOUT 7200)
 sluice_pytest(release_packages packaging/release_test.py --soak LABELS soak-only TIMEOUT 10800)
-set_tests_properties(make_test_on_bookworm make_test_on_trixie release_packages PROPERTIES RUN_SERIAL ON)
+set_tests_properties(make_test_on_bookworm make_test_on_trixie libraries_and_cluster_on_trixie release_packages PROPERTIES RUN_SERIAL ON)
 
 add_subdirectory(manual)

@@ -5,12 +5,14 @@ from __future__ import annotations
 
 import os
 import pathlib
+import re
 import signal
 import subprocess
 import sys
 import tempfile
 import unittest
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
+from typing import Any
 
 import options
 import pytest
@@ -40,7 +42,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     vars(options).update({name: value for name, value in vars(config.option).items() if name.isupper() and value})
-    # `make test-dist` sets the variable, to replace the binary that ctest names.
+    # `tools/run-suites --binary` sets the variable, to replace the binary that ctest names.
     options.BINARY = os.environ.get("TEST_BINARY") or options.BINARY or str(options.BUILD / "sluice")
     options.CLOCK_SHIFT = options.CLOCK_SHIFT or str(options.BUILD / "tests/libclock_shift.so")
     # Google's clients are in this environment, so any other pytest hands over to the one there.
@@ -91,6 +93,15 @@ def module_cleanups() -> Iterator[None]:
     """pytest calls setUpModule, but not the functions that it passes to addModuleCleanup."""
     yield
     unittest.case.doModuleCleanups()
+
+
+@pytest.hookimpl(hookwrapper=True, tryfirst=True)
+def pytest_runtest_makereport() -> Generator[None, Any, None]:
+    """With `tools/run-suites --no-skips`, a skipped case fails. Otherwise a missing tool would hide behind the cases that pass."""
+    report = (yield).get_result()
+    allowed = os.environ.get("TEST_ALLOWED_SKIPS")
+    if allowed and report.skipped and isinstance(report.longrepr, tuple) and not re.search(allowed, report.longrepr[2]):
+        report.outcome, report.longrepr = "failed", f"this run allows no skip: {report.longrepr[2]}"
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)

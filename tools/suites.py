@@ -36,6 +36,8 @@ ALLOWED_SKIPS = {
     "conformance_google", "conformance_google_flink", "conformance_google_pubsub",
     "conformance_google_sink", "consumer_conformance_emulator", "consumer_conformance_google",
 }
+# The reasons for which `tools/run-suites --no-skips` lets a single Python case be skipped.
+ALLOWED_REASONS = "gcloud has no emulator|SLUICE_GOOGLE_[A-Z]+ is not set|it takes a minute"
 
 RUN_BY_OTHER_TESTS = {"tests/packaging/image_test.py"}
 
@@ -194,6 +196,14 @@ def list_tests(build: pathlib.Path) -> list[Test]:
     if any(test.folder == "tests" for test in tests):  # SLUICE_AREAS can omit that folder
         check_registered([str(path.relative_to(ROOT)) for path in ROOT.glob("tests/**/*_test.py")], named)
     return tests
+
+
+def starting_sluice(tests: list[Test]) -> list[Test]:
+    """The tests that are given the server's binary. All of them must let TEST_BINARY replace it, as tests/conftest.py does."""
+    selected = [test for test in tests if any(os.path.basename(path) == "sluice" for path in test.paths)]
+    if others := [test.name for test in selected if not test.is_python]:
+        raise SystemExit(f"only Python tests can be given another binary, unlike {', '.join(others)}")
+    return selected
 
 
 def targets_of(tests: list[Test], build: pathlib.Path) -> list[str]:

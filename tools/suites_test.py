@@ -48,6 +48,12 @@ class TableTest(unittest.TestCase):
             with self.assertRaisesRegex(SystemExit, f"no test runs {file}"):
                 suites.check_registered([file], named)
 
+    def test_another_binary_is_tested_by_every_test_that_starts_sluice(self):
+        new = Test("something_new", "cluster", "tests", [".deps/venv/bin/python", "build/sluice"])
+        self.assertEqual(suites.starting_sluice([new, Test("journal_test", "cluster", "tests", ["build/journal_test"])]), [new])
+        with self.assertRaisesRegex(SystemExit, "unlike in_go"):
+            suites.starting_sluice([Test("in_go", "cluster", "tests", ["tests/go/run", "build/sluice"])])
+
     def test_exempt_files_exist(self):
         for name in re.findall(r"^\[(.*)\]", (HERE / "exemptions.txt").read_text(), re.M):
             self.assertEqual([file for file in source_files.exempt_from(name) if not (suites.ROOT / file).exists()], [])
@@ -111,6 +117,15 @@ class ReportTest(FolderTest):
         self.assertEqual(self.report("conformance_go", ci=""), 0)
         self.assertEqual(self.report("conformance_go", ci="true"), 1)
         self.assertEqual(self.report("conformance_google", ci="true"), 0)
+
+    def test_a_case_that_lacks_minio_fails_if_skips_are_forbidden(self):
+        (self.folder / "venv").symlink_to(suites.ROOT / ".deps/venv")
+        command = [self.folder / "venv/bin/python", "-B", "-m", "pytest", "tests/admin/bucket_backups_test.py::ObjectLock",
+                   f"--deps={self.folder}", "--server=/bin/true"]
+        done = subprocess.run(command, cwd=suites.ROOT, env={**os.environ, "TEST_ALLOWED_SKIPS": suites.ALLOWED_REASONS},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertRegex(done.stdout, "this run allows no skip.*minio is not installed")
 
     def test_a_page_may_lack_gcloud_in_ci_but_no_other_program(self):
         for programs, code in (({"gcloud"}, 0), ({"go"}, 1), ({"gcloud", "go"}, 1)):

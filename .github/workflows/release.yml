@@ -75,7 +75,7 @@ jobs:
   test-dist:
     needs: packages
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120
     permissions:
       contents: read
     container:

@@ -14,7 +14,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [soak-simulations, soak-tests, soak-sanitizers]
+        target: [soak-simulations, soak-tests, soak-systems, soak-sanitizers]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
