@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """The steps of the manual for a queue that failing tasks hold up, as they are printed."""
 
+import base64
 import json
 import os
 import re
 
 from calls import run_program
-from commands import CommandTest
+from commands import QUEUES, CommandTest
 from options import ROOT
 from pubsub import SOON
 from server import Target, wait_until
@@ -46,6 +47,21 @@ class FailingBatch(CommandTest):
         self.sluice("tasks", "bulk", "expedite", "mail", "--all", "--yes")
         self.sluice("wait", "queues/mail")
         self.assertEqual(sorted(body.decode() for body in self.target.bodies()[before:]), parked)
+
+    def test_the_tasks_of_an_ordered_queue_come_back_in_their_order(self):
+        """If the import made several calls at a time, small tasks would overtake the large ones."""
+        self.serve()
+        self.target = self.enterContext(Target())
+        self.sluice("queues", "create", "mail", "--ordered")
+        self.sluice("queues", "pause", "mail")
+        for number in range(INVOICES):
+            body = base64.b64encode(f"{number} ".encode().ljust(500 if number % 10 else 20_000)).decode()
+            self.call("POST", f"/v2/{QUEUES}/mail/tasks", {"task": {"httpRequest": {"url": f"{self.target.url}/invoices", "body": body}}})
+        self.follow(PARK)
+        self.assertEqual(self.target.count(), 0)
+        self.follow(MOVE_BACK)
+        self.sluice("wait", "queues/mail")
+        self.assertEqual([int(body) for body in self.target.bodies()], list(range(INVOICES)))
 
     def test_a_task_that_has_expired_while_it_was_parked_comes_back(self):
         self.serve("--queues", "mail", "--virtual-time")
