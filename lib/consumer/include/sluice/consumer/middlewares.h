@@ -68,8 +68,9 @@ inline constexpr std::string_view kTraceHeader = "traceparent";
 inline constexpr std::string_view kTraceStateHeader = "tracestate";
 /// Returns middleware that creates a span for each message, as a child of the span in the message's
 /// `traceparent` header. It then puts the new span into that header, so a handler continues the
-/// trace by copying the header to the messages that it publishes. `export_span` receives each span
-/// when it ends, and must not block.
+/// trace by copying the header to the messages that it publishes. A reply (HandlerSettings::reply)
+/// gets the header automatically. `export_span` receives each span when it ends, and must not
+/// block.
 [[nodiscard]] std::shared_ptr<Middleware> Trace(std::function<void(const Span&)> export_span);
 
 }  // namespace sluice::consumer

@@ -107,7 +107,8 @@ struct HandlerSettings {
   /// not use up their attempts. A failure is a timeout, or a retry without a delay of its own.
   /// During a pause, messages that have had no attempt yet start one by one at a limited rate.
   /// Retries keep their leases while they wait, and do not count towards `messages_max` and
-  /// `bytes_max`.
+  /// `bytes_max`. A batch handler gets one message at a time during a pause, so that a bad message
+  /// does not fail a good one.
   std::shared_ptr<env::CircuitBreaker> circuit_breaker = nullptr;
   /// Whether a handler is asked to stop when its message's lease expires. With ordering or
   /// exactly-once delivery, it is always asked, because it could otherwise run at the same time as
