@@ -14,5 +14,6 @@ import './laptop_suite.mjs';
 import './queues_suite.mjs';
 import './pubsub_suite.mjs';
 import './jobs_suite.mjs';
+import './pointer_suite.mjs';
 import './shards_suite.mjs';
 import './frame_suite.mjs';

@@ -13,6 +13,7 @@ import {LogIn} from './login.js';
 import {message} from './message.js';
 import {nodes} from './nodes.js';
 import {overview} from './overview.js';
+import {isAimingAtRow, watchPointer} from './pointer.js';
 import {queue} from './queue.js';
 import {chooseProject, identify, logOut, session} from './session.js';
 import {askForProject, sidebar} from './sidebar.js';
@@ -81,7 +82,8 @@ class Visit {
     return this === visit && !logIn;
   }
 
-  async update() {
+  /** @param {boolean} isTimed */
+  async update(isTimed) {
     try {
       await loadSession();
       // Without an owner, the count would delay the one page that still works.
@@ -94,18 +96,19 @@ class Visit {
     }
     if (!this.isCurrent) return;
     if (this.error?.status === 401) showLogIn(token.get() !== null);
+    else if (isTimed && isAimingAtRow()) return; // the pointer arrived during the load
     draw();
     main.dataset.updates = String(Number(main.dataset.updates ?? 0) + 1);
   }
 
-  /** Requests made while an update runs share the next one. */
-  refresh() {
+  /** Requests made while an update runs share the next one. @param {boolean} [isTimed] the user did not ask for it */
+  refresh(isTimed = false) {
     this.next ??= (async () => {
       await this.updating;
       this.next = null;
       clearTimeout(this.timer);
       if (!this.isCurrent) return;
-      await (this.updating = this.update());
+      await (this.updating = this.update(isTimed));
       this.schedule();
     })();
     return this.next;
@@ -116,8 +119,8 @@ class Visit {
     if (!this.isCurrent) return;
     this.timer = setTimeout(
       () => {
-        if (document.hidden || live.isPaused || document.querySelector('dialog')) this.schedule();
-        else this.refresh();
+        if (document.hidden || live.isPaused || document.querySelector('dialog') || isAimingAtRow()) this.schedule();
+        else this.refresh(true);
       },
       this.error?.status === 403 ? REFUSED_MS : (this.page.refreshMs ?? REFRESH_MS),
     );
@@ -255,4 +258,5 @@ addEventListener('hashchange', () => {
 });
 document.addEventListener('visibilitychange', () => document.hidden || live.isPaused || visit.refresh());
 part('skip').onclick = () => main.focus();
+watchPointer();
 open();

@@ -94,7 +94,7 @@ export const errorView = (text) => text && h('p', {class: 'banner bad', role: 'a
 
 /** Returns the result of `submit`, or nothing if the user cancels. @param {Prompt} prompt @returns {Promise<string | void>} */
 export function ask(prompt) {
-  if (document.querySelector('dialog')) return Promise.resolve(); // a double click
+  if (document.querySelector('dialog')) return Promise.resolve(); // two buttons were pressed before the first had opened its dialog
   const {fields = [], isDangerous, preview} = prompt;
   const dialog = document.createElement('dialog');
   // One description for all redraws, which therefore leave the input alone.

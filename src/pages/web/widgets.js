@@ -12,8 +12,8 @@ import {date, idOf, placeOf, relative} from './text.js';
  * @typedef {import('./dom.js').Child} Child
  * @typedef {import('./icons.js').Icon} Icon
  * @typedef {'good' | 'warn' | 'bad' | 'calm' | 'info'} Tone
- * `label` is the name for screen readers, where the text alone is ambiguous.
- * @typedef {{icon?: Icon, style?: string, label?: string}} Look
+ * `label` is the name for screen readers, where the text alone is ambiguous. `isAction` marks a button for pointer.js.
+ * @typedef {{icon?: Icon, style?: string, label?: string, isAction?: boolean}} Look
  */
 
 const SHORT_NAME_MAX = 16;
@@ -23,14 +23,15 @@ const SHORT_TITLE_MAX = 40;
 export const button = (text, onclick, look = {}) =>
   h(
     'button',
-    {type: 'button', class: look.style, 'aria-label': look.label, title: text ? undefined : look.label, onclick},
+    {type: 'button', class: look.style, 'aria-label': look.label, title: text ? undefined : look.label, 'data-action': look.isAction, onclick},
     look.icon && icon(look.icon),
     text,
   );
 
 /** A button that changes something on the server. Read-only pages have none, and neither has a viewer who lacks `need`.
  * @param {import('./permissions.js').Need} need @param {string} text @param {() => Promise<string | void>} run @param {Look} [look] */
-export const action = (need, text, run, look) => session.hasActions && may(need) && button(text, () => act(run), look);
+export const action = (need, text, run, look) =>
+  session.hasActions && may(need) && button(text, () => act(run), {...look, isAction: true});
 
 /** A table may shorten a long name, so pointing at it shows all of it. @param {Child} text */
 export const tooltipOf = (text) => typeof text === 'string' && text.length > SHORT_NAME_MAX && text;
