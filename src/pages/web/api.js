@@ -126,3 +126,11 @@ export const optional = (response) =>
     if (error.status !== 403 && error.status !== 404) throw error;
     return {refusal: error.message, isMissing: error.status === 404};
   });
+
+/** A resource just before its update, since it may have changed while the form was open. An update needs no permission to read,
+ * so if reading is denied, this returns what the form has shown. @param {string} path @param {Json} shown @returns {Promise<Json>} */
+export const getAgain = (path, shown) =>
+  get(path).catch((error) => {
+    if (error.status !== 403) throw error;
+    return shown;
+  });

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with topics and subscriptions. Each action returns the notice of its result.
 
-import {call, explainSubscription, explainTopic, get, optional, post, pubsubPath, query, rows} from './api.js';
+import {call, explainSubscription, explainTopic, get, getAgain, optional, post, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
-import {go, messageOf} from './live.js';
+import {go, messageOf, warn} from './live.js';
 import {defaultProject} from './session.js';
 import {applyChanges, DURATION, fieldsOf, FLAG, idField, NOT_ZERO, PAIRS, projectField, TEXT} from './settings.js';
 import {counted, durationText, idOf, later, parseDuration, parsePairs, Problem, projectOf, toBase64} from './text.js';
@@ -13,6 +13,7 @@ import {counted, durationText, idOf, later, parseDuration, parsePairs, Problem, 
  * @typedef {import('./settings.js').Setting} Setting
  */
 
+const DEFAULT_ATTEMPTS = 5;
 /** @type {Setting} */
 const LABELS = {name: 'labels', label: 'Labels', kind: PAIRS, hint: 'One name: value per line.'};
 /** @type {import('./settings.js').Kind} */
@@ -66,7 +67,7 @@ export const SUBSCRIPTION_SETTINGS = [
     name: 'deadLetterPolicy.maxDeliveryAttempts',
     label: 'Maximum attempts',
     kind: NOT_ZERO,
-    placeholder: '5 with a dead letter topic',
+    placeholder: `${DEFAULT_ATTEMPTS} with a dead letter topic`,
   },
   {name: 'messageRetentionDuration', label: 'Retention', kind: DURATION, placeholder: '7d', group: 'Lifetime'},
   {
@@ -186,9 +187,9 @@ async function ensureTopic(name) {
 }
 
 /** The subscription that a form describes. Creates its dead letter topic if the form asks for that.
- * @param {string} project @param {import('./dialogs.js').Values} values @param {Json} [before] */
-async function subscriptionOf(project, values, before) {
-  const {resource, paths} = applyChanges(SUBSCRIPTION_SETTINGS, values, before);
+ * @param {string} project @param {import('./dialogs.js').Values} values @param {Json} [before] @param {Json} [current] */
+async function subscriptionOf(project, values, before, current) {
+  const {resource, paths} = applyChanges(SUBSCRIPTION_SETTINGS, values, before, current);
   if (!resource.pushConfig?.pushEndpoint) delete resource.pushConfig;
   if (!Object.keys(resource.retryPolicy ?? {}).length) delete resource.retryPolicy;
   const policy = resource.deadLetterPolicy;
@@ -230,6 +231,33 @@ export async function createSubscription(topic) {
   });
 }
 
+/** What a subscription loses along with its push endpoint, apart from defaults. The form has no fields for these settings. The
+ * audience is not masked, because the notice is the last place that has it. @param {Json} pushConfig @returns {string[]} */
+function pushExtrasOf({oidcToken: token, noWrapper, attributes}) {
+  const version = attributes?.['x-goog-version'] ?? 'v1';
+  return [
+    token && `the token for ${token.serviceAccountEmail}${token.audience ? ` with the audience ${token.audience}` : ''}`,
+    noWrapper && `noWrapper${noWrapper.writeMetadata ? ' with writeMetadata' : ''}`,
+    version !== 'v1' && `the attribute x-goog-version=${version}`,
+  ].filter(Boolean);
+}
+
+/** Names the settings that went with an emptied field. @param {Json} before @param {Json} after @param {string[]} paths */
+function warnOfLostSettings(before, after, paths) {
+  const id = idOf(before.name);
+  const extras = after.pushConfig ? [] : pushExtrasOf(before.pushConfig ?? {});
+  if (extras.length) {
+    warn(
+      `Removing the push endpoint of ${id} also removed ${new Intl.ListFormat('en-GB').format(extras)}. ` +
+        `A new endpoint does not restore ${extras.length > 1 ? 'them' : 'it'}.`,
+    );
+  }
+  const attempts = before.deadLetterPolicy?.maxDeliveryAttempts ?? DEFAULT_ATTEMPTS;
+  if (!after.deadLetterPolicy && attempts !== DEFAULT_ATTEMPTS && !paths.includes('deadLetterPolicy.maxDeliveryAttempts')) {
+    warn(`Removing the dead letter topic of ${id} also removed its maximum of ${attempts} attempts.`);
+  }
+}
+
 /** @param {string} name */
 export async function editSubscription(name) {
   const before = await get(pubsubPath(name));
@@ -238,8 +266,11 @@ export async function editSubscription(name) {
     action: 'Save',
     fields: [...fieldsOf(SUBSCRIPTION_SETTINGS, before), CREATE_TOPICS],
     async submit(values) {
-      const {resource, paths} = await subscriptionOf(projectOf(name), values, before);
-      return update('subscription', resource, paths);
+      const current = await getAgain(pubsubPath(name), before);
+      const {resource, paths} = await subscriptionOf(projectOf(name), values, before, current);
+      const result = await update('subscription', resource, paths);
+      warnOfLostSettings(current, resource, paths);
+      return result;
     },
   });
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
-import {call, command, explainQueue, get, post, tasksPath} from './api.js';
+import {call, command, explainQueue, get, getAgain, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
-import {go} from './live.js';
+import {go, warn} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
 import {presetField} from './queue_presets.js';
 import {defaultProject} from './session.js';
@@ -58,6 +58,22 @@ export const createQueue = async () =>
     },
   });
 
+/** Whether a queue has the burst size that follows from its rate, as in DerivedBurst of src/core/tasks/commands/queue_config.cc.
+ * The console cannot read `limits.derived_burst_span`, so on a server that changes it, a derived size counts as chosen.
+ * @param {import('./api.js').Json} queue */
+const hasDerivedBurst = ({rateLimits: {maxBurstSize, maxDispatchesPerSecond: rate}}) => maxBurstSize === Math.max(10, Math.floor(rate * 0.2 + 1e-9));
+
+/** As in Google's API, a new rate replaces the burst size, which the form does not have.
+ * @param {import('./api.js').Json} before @param {import('./api.js').Json} after */
+function warnOfLostBurst(before, after) {
+  const [old, size] = [before, after].map((queue) => queue.rateLimits.maxBurstSize);
+  if (old === size || (hasDerivedBurst(before) && hasDerivedBurst(after))) return;
+  warn(
+    `The new rate also changed the burst size of ${idOf(after.name)} from ${old} to ${size}. ` +
+      `To restore it, run "sluice queues update" with --max-burst-size ${old}.`,
+  );
+}
+
 /** @param {string} name */
 export async function editQueue(name) {
   const before = await get(tasksPath(name));
@@ -66,13 +82,14 @@ export async function editQueue(name) {
     action: 'Save',
     fields: [await presetField(QUEUE_SETTINGS), ...fieldsOf(QUEUE_SETTINGS, before)],
     async submit(values) {
-      const current = await get(tasksPath(name)); // an update would create a queue that was deleted meanwhile
+      const current = await getAgain(tasksPath(name), before); // an update would create a queue that was deleted meanwhile
       const {
         resource: {rateLimits, retryConfig, httpTarget},
         paths,
       } = applyChanges(QUEUE_SETTINGS, values, before, current);
       if (!paths.length) return 'Nothing was changed.';
-      await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig, httpTarget});
+      const saved = await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig, httpTarget});
+      if (paths.includes('rateLimits.maxDispatchesPerSecond')) warnOfLostBurst(current, saved);
       return `Saved the settings of ${idOf(name)}.`;
     },
   });
