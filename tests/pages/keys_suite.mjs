@@ -170,6 +170,34 @@ test('while attempts fail, the explanation names their key and not a healthy one
   await look(tab, 'key-errors');
 });
 
+test('an overloaded receiver is never the headline beside a green tick', async () => {
+  const {server, data, queue, admin, advance, send} = await startQueue({retryConfig: {minBackoff: '3600s'}}, '--virtual-time');
+  responses.set('overloaded', () => ({status: 429, headers: {'Retry-After': '5'}}));
+  for (const key of ['acme', 'globex']) await admin('keys:update', {key, rate: '1/s'});
+  await send('done', 'globex', 'fine');
+  await data.until(queue, ({tasks}) => tasks === 0);
+  await send('refused', 'acme', 'overloaded');
+  await data.until(`${queue}/tasks/refused`, ({state}) => state === 'RETRYING');
+  for (const id of ['waits', 'waits-too']) await send(id, 'acme', 'fine');
+  await data.until(queue, ({status, waits}) => status === 'HEALTHY' && waits[0]?.reason === 'KEY_THROTTLED');
+  const tab = await open('#/queues', server.address);
+  assert.match(await tab.row('hooks').textContent(), /HealthyRunning, with a key slowed down/);
+  await tab.follow('hooks');
+  await tab.heading('Running, with a key slowed down');
+  assert.equal(await panelOf(tab).getAttribute('class'), 'why good');
+  assert.match(await panelOf(tab).textContent(), /acme has slowed down, because its receiver is overloaded/);
+  await look(tab, 'queue-with-slow-key');
+
+  // One success makes the key healthy, although it is still slowed down. On its own page, that is the news.
+  await advance(5);
+  await data.until(queue, ({tasks}) => tasks === 2);
+  await tab.go(keyPage(queue, 'acme'));
+  await tab.page.locator('.title').getByText('Healthy').waitFor();
+  await panelOf(tab).getByRole('heading', {name: "The key's receiver is overloaded"}).waitFor();
+  assert.equal(await panelOf(tab).getAttribute('class'), 'why warn');
+  await look(tab, 'slow-key');
+});
+
 test('an action on a key goes on until the server has no more pages', async () => {
   const {server, data, queue} = await startQueue({});
   await data.call('POST', `/v2/${queue}:pause`, {});

@@ -13,7 +13,7 @@ import {may} from './permissions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {TaskList} from './task_list.js';
 import {count, counted, dateAndAge, Problem, rateLimit, relative} from './text.js';
-import {causeList, evidence, heldBanner, isHeld, reasonLine, statusBadge, toneOf, whyPanel} from './why.js';
+import {causeList, evidence, heldBanner, isHeld, reasonLine, statusBadge, toneOf, waitsForReceiver, whyPanel} from './why.js';
 import {action, ago, facts, heading, link, searchLink} from './widgets.js';
 
 const QUEUE_MS = 10_000;
@@ -89,7 +89,7 @@ class KeyPage {
     const {now} = this;
     const error = key.health.last_error;
     return whyPanel({
-      tone: toneOf(key.status),
+      tone: key.status === 'HEALTHY' && waitsForReceiver(key) ? 'warn' : toneOf(key.status),
       headline: keyHeadline(key, now),
       text: causeList(causesOf(key, now)),
       evidence: error && key.status !== 'HEALTHY' && evidence(['Last failure, ', ago(error.time, now)], error.text),

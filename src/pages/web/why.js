@@ -58,6 +58,11 @@ const REASONS = {
   DEAD_LETTERED: 'Moved to the dead letter topic',
   BEFORE_SUBSCRIPTION: 'Published before the subscription existed',
 };
+/** One troubled receiver leaves its queue healthy, so the queue's headline says this instead. @type {Record<string, string>} */
+const RECEIVER_TROUBLES = {
+  KEY_THROTTLED: 'Running, with a key slowed down',
+  KEY_UNRESPONSIVE: 'Running, with a key waiting for responses',
+};
 const FAILING_KEYS_SHOWN = 3;
 /** The reasons whose time is that of the next attempt. */
 const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED', 'KEY_RATE', 'KEY_THROTTLED']);
@@ -117,6 +122,9 @@ export function statusOf(resource) {
 /** @param {{warnings: Admin.Reason[]}} queue */
 export const lacksEventsTopic = (queue) => rows(queue.warnings).some(({reason}) => reason === 'EVENTS_TOPIC_MISSING');
 
+/** Whether the first reason is that a key's receiver is overloaded or hangs. @param {{waits: Admin.Reason[]}} resource */
+export const waitsForReceiver = (resource) => rows(resource.waits)[0]?.reason in RECEIVER_TROUBLES;
+
 export const heldBanner = () =>
   h(
     'p',
@@ -161,6 +169,7 @@ export function headlineOf(resource) {
   if (resource.status === 'FAILING') return resource.topic ? 'Deliveries are failing' : 'Attempts are failing';
   if (resource.status === 'THROTTLED' && !resource.topic) return REASONS.THROTTLED;
   if (resource.status === 'HEALTHY' && lacksEventsTopic(resource)) return 'The topic for events does not exist';
+  if (resource.status === 'HEALTHY' && waitsForReceiver(resource)) return RECEIVER_TROUBLES[resource.waits[0].reason];
   return waitOf(resource, resource.now);
 }
 
