@@ -108,6 +108,22 @@ class FailureCommands(unittest.TestCase):
         self.assertIn("of task none", self.sluice("tasks dead-letters delete hooks --task none 1001", code=1))
         self.assertEqual(self.dead_tasks(), ["2", "3"])
 
+    def test_an_empty_filter_lists_everything_but_changes_nothing(self):
+        self.sluice("queues create hooks --max-attempts 1")
+        self.sluice(f"tasks create hooks {self.target.url} --id t --header Sluice-Key:acme")
+        self.sluice("wait queues/hooks")
+        for flag in "--ended-from", "--ended-before", "--last-status":
+            self.assertEqual(len(self.objects("tasks dead-letters list hooks", flag, "")), 1)
+            self.assertEqual(len(self.objects("tasks dead-letters groups hooks", flag, "")), 1)
+            for line in "delete hooks --key acme", "redrive hooks --key acme", "delete hooks --all":
+                self.assertIn(f"{flag}: the value is empty", self.sluice(f"tasks dead-letters {line}", flag, "", code=2))
+        for verb in "delete", "redrive":
+            for flag in "--search", "--group", "--id", "--task":
+                self.sluice(f"tasks dead-letters {verb} hooks --key acme", flag, "", code=2)
+            for flag in "--search", "--group", "--id", "--from":
+                self.assertIn(flag, self.sluice(f"subscriptions dead-letters {verb} billing --all", flag, "", code=2))
+        self.assertEqual(self.dead_tasks(), ["t"])
+
     def test_a_response_cannot_control_the_terminal(self):
         self.target.answer = lambda request: (400, {}, "\x1b[2Jone\ntwo\u202e".encode())
         self.sluice("queues create hooks --max-attempts 1")

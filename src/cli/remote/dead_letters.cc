@@ -250,6 +250,10 @@ void DeadLetterCommands::AddTo(Registry& tasks) {
   for (CLI::App* command : {redrive, removal}) {
     AddNames(command);
     AddFilters(command);
+    // A listing ignores these if they are empty. Here, an unset variable would select too much.
+    for (const char* filter : {"--ended-from", "--ended-before", "--last-status"}) {
+      command->get_option(filter)->check(&CheckNotEmpty);
+    }
     command->add_flag("--all", selection_.is_all, "All dead letters of the queue");
   }
   for (CLI::App* command : letters.commands()) {
