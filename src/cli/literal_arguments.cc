@@ -2,9 +2,10 @@
 #include "cli/literal_arguments.h"
 
 #include <algorithm>
-#include <cstddef>
+#include <iterator>
 #include <utility>
 
+#include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 
 namespace sluice::cli {
@@ -24,48 +25,64 @@ std::string RemoveLiteralMark(std::string value) {
   return value;
 }
 
-void CollectOptionsWithValues(CLI::App& app, std::vector<CLI::Option*>* options) {
+void RemoveMarksFromValues(CLI::App& app) {
   for (CLI::Option* option : app.get_options()) {
-    if (option->get_items_expected_max() > 0) options->push_back(option);
+    // A transform precedes the option's checks.
+    if (option->get_items_expected_max() > 0) option->transform(RemoveLiteralMark);
   }
   for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) {
-    CollectOptionsWithValues(*command, options);
+    RemoveMarksFromValues(*command);
   }
 }
 
-bool IsFlagWithEmptyValue(const std::string& word, const std::vector<CLI::Option*>& options) {
-  if (!word.starts_with("--") || !word.ends_with('=')) return false;
-  const std::string name = word.substr(0, word.size() - 1);
-  return std::ranges::any_of(
-      options, [&name](const CLI::Option* option) { return option->check_name(name); });
+/// Returns the command that `word` names below `app`, or else `app` itself.
+const CLI::App* CommandAfter(const CLI::App* app, const std::string& word) {
+  const std::vector<const CLI::App*> named =
+      app->get_subcommands([&word](const CLI::App* each) { return each->get_name() == word; });
+  return named.empty() ? app : named.front();
 }
 
-/// With an unset variable, `--ordering-key=$KEY a b` turns the message `a` into the key. We cannot
-/// refuse that, because a working script may have a space after the `=`.
-void WarnAboutValuesAfterSpace(const std::vector<std::string>& words,
-                               const std::vector<CLI::Option*>& options) {
-  for (std::size_t i = 0; i + 1 < words.size() && words[i] != "--"; ++i) {
-    if (!words[i + 1].starts_with("--") && IsFlagWithEmptyValue(words[i], options)) {
-      PrintError("warning: {} has no value, so it takes the next argument; is a variable unset?",
-                 words[i]);
+/// Handles each `--flag=`, which is what `--flag=$UNSET` becomes, and which CLI11 reads as
+/// `--flag`. We follow the parser through the words, because a value may look like a flag, and a
+/// switch of one command may take a value in another.
+void CheckEmptyValues(const CLI::App& app, std::vector<std::string>* words) {
+  const CLI::App* command = &app;
+  for (auto word = words->begin(); word != words->end() && *word != "--"; ++word) {
+    if (!word->starts_with("--")) {
+      command = CommandAfter(command, *word);
+      continue;
     }
+    const std::string flag = word->substr(0, word->find('='));
+    const bool is_empty = *word == flag + "=";
+    const CLI::Option* const option = command->get_option_no_throw(flag);
+    if (option == nullptr || (*word != flag && !is_empty)) continue;
+    if (option->get_items_expected_max() == 0) {
+      if (is_empty) WarnOfEmptySwitch(flag.substr(2));
+      continue;
+    }
+    const auto next = std::next(word);
+    if (next == words->end()) break;
+    if (is_empty && next->starts_with("--")) {
+      word->push_back(kLiteralMark);  // RemoveLiteralMark refuses it
+      continue;
+    }
+    // `--ordering-key=$KEY a b` turns the message `a` into the key. We cannot refuse that, because
+    // a working script may have a space after the `=`.
+    if (is_empty) {
+      PrintError("warning: {} has no value, so it takes the next argument; is a variable unset?",
+                 *word);
+    }
+    word = next;
   }
 }
 
 }  // namespace
 
 void ParseLiterally(CLI::App& app, std::vector<std::string> arguments) {
-  std::vector<CLI::Option*> options;
-  CollectOptionsWithValues(app, &options);
-  WarnAboutValuesAfterSpace(arguments, options);
-  for (CLI::Option* option : options) option->transform(RemoveLiteralMark);  // precedes its checks
-  for (std::size_t i = 0; i < arguments.size(); ++i) {
-    std::string& word = arguments[i];
-    const bool is_before_flag = i + 1 < arguments.size() && arguments[i + 1].starts_with("--");
-    if (word.ends_with(']') || word == "++" ||
-        (is_before_flag && IsFlagWithEmptyValue(word, options))) {
-      word.push_back(kLiteralMark);
-    }
+  RemoveMarksFromValues(app);
+  CheckEmptyValues(app, &arguments);
+  for (std::string& word : arguments) {
+    if (word.ends_with(']') || word == "++") word.push_back(kLiteralMark);
   }
   std::ranges::reverse(arguments);  // CLI11 takes them from the end
   app.parse(std::move(arguments));

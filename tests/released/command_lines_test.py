@@ -91,6 +91,42 @@ class CommandLines(CommandTest):
             with self.subTest(line, release=release):
                 self.assertLessEqual(set(fields.split()), set(self.rows(*line.split())[0]))
 
+    def test_a_switch_with_an_empty_value_is_on_and_warns(self):
+        def warns(flag, line):
+            done = self.sluice(*shlex.split(line))
+            self.assertEqual([each for each in done.stderr.splitlines() if "unset" in each],
+                             [f"sluice: warning: {flag}= has no value, so the switch {flag} is on; is a variable unset?"])
+            return done.stdout
+
+        self.paused_queue("mail")
+        self.run_line(f"{CREATE} --body kept", "mail")
+        warns("--dry-run", "tasks bulk delete mail --dry-run= --all --yes")
+        self.assertEqual(self.bodies("mail"), ["kept"])
+        warns("--all", "tasks bulk delete --all= mail --yes")
+        self.assertEqual(self.bodies("mail"), [])
+        self.assertIn("Sluice-Flow-Control", warns("--ordered", "queues update mail --json --ordered="))
+        self.assertNotIn("ordered", warns("--no-ordered", "queues update mail --json --no-ordered="))
+        warns("--in-memory", "serve --check --listen 127.0.0.1:0 --in-memory=")
+        # `shards` has a --check that takes a value.
+        self.assertIn("valid", warns("--check", "serve --check= --listen 127.0.0.1:0 --in-memory"))
+
+    def test_a_value_that_looks_like_an_empty_switch_gets_no_warning(self):
+        self.paused_queue("mail")
+        for line in (f"{CREATE} --body --json=", f"{CREATE} --body=--json=", f"{CREATE} --body x --json=true",
+                     "publish orders -- --json="):
+            self.assertEqual(self.sluice(*line.replace("NAME", "mail").split()).stderr, "", line)
+        self.assertEqual(self.bodies("mail"), ["--json=", "--json=", "x"])
+
+    def test_an_empty_store_is_the_current_directory_and_warns(self):
+        self.assertEqual(self.sluice("work", "enqueue", "--store", ".", "key").stderr, "")
+        depth = self.sluice("work", "depth", "--store", "")
+        self.assertEqual(depth.stdout, "1\n")
+        self.assertEqual(depth.stderr, "sluice: warning: --store '' means the current directory; is a variable unset?\n")
+
+    def test_an_empty_cluster_format_warns(self):
+        # The command itself fails, because this server is not part of a cluster.
+        self.assertIn("warning: raise-format '' means the newest format", self.sluice("cluster", "raise-format", "", code=1).stderr)
+
     def test_dead_letters_do_not_change_the_exit_code(self):
         self.subscription(["bad"])
         self.sluice("work", "enqueue", "--store", "queue", "bad")

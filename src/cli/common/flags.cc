@@ -7,6 +7,7 @@
 
 #include "base/duration_text.h"
 #include "base/value_text.h"
+#include "cli/common/terminal.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -42,6 +43,16 @@ void AddJsonFlag(CLI::App* command, bool* is_json) {
 
 std::string CheckNotEmpty(const std::string& text) {
   return text.empty() ? "the value is empty" : "";
+}
+
+std::function<void(std::string)> WarnIfEmpty(const char* word, const char* meaning) {
+  return [word, meaning](const std::string& value) {
+    if (value.empty()) PrintError("warning: {} '' means {}; is a variable unset?", word, meaning);
+  };
+}
+
+void WarnOfEmptySwitch(std::string_view name) {
+  PrintError("warning: --{0}= has no value, so the switch --{0} is on; is a variable unset?", name);
 }
 
 CLI::Option* AddOptionalText(CLI::App* command, const char* name, std::optional<std::string>* value,

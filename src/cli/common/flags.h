@@ -5,6 +5,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -30,6 +31,15 @@ void AddJsonFlag(CLI::App* command, bool* is_json);
 
 /// Refuses an empty value, such as that of an unset shell variable, which would select everything.
 [[nodiscard]] std::string CheckNotEmpty(const std::string& text);
+
+/// Returns a callback for `CLI::Option::each`, which warns that an empty value after `word` stands
+/// for `meaning`. Use it where scripts may rely on that meaning, so that we cannot refuse the
+/// value.
+[[nodiscard]] std::function<void(std::string)> WarnIfEmpty(const char* word, const char* meaning);
+
+/// Warns that `--NAME=` turns the switch on. Reading it as off would be worse, because `--dry-run=`
+/// would then act. `name` has no dashes.
+void WarnOfEmptySwitch(std::string_view name);
 
 /// Adds an option for which an empty value differs from none. With `add_option`, newer versions of
 /// CLI11 would leave `value` unset, so an unset shell variable would go unnoticed.

@@ -168,8 +168,9 @@ void ClusterCommands::AddTo(Registry& registry) {
       "raise-format",
       "Switch to a newer data format, which older versions cannot read. This cannot be undone.",
       this, &ClusterCommands::RaiseFormat);
-  raise_format->add_option("FORMAT", format_,
-                           "Format number [default: the newest that the owner supports]");
+  raise_format
+      ->add_option("FORMAT", format_, "Format number [default: the newest that the owner supports]")
+      ->each(WarnIfEmpty("raise-format", "the newest format that the owner supports"));
   CLI::App* const recover = cluster.Add("recover",
                                         "Continue after the journal has lost confirmed records. "
                                         "Without --from, only show the choices.",

@@ -223,6 +223,7 @@ void WorkCommands::AddTo(Registry& registry) {
                      "repeat this for each shard, always in the same order")
         ->required()
         ->allow_extra_args(false)
+        ->each(WarnIfEmpty("--store", "the current directory"))
         ->type_name("STORE");
   }
 }
