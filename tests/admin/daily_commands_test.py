@@ -12,6 +12,7 @@ import subprocess
 import unittest
 
 from calls import run_program
+from commands import CommandTest
 from options import BINARY
 from server import Server, Target, end_with_the_test, scratch, wait_until
 
@@ -295,3 +296,38 @@ class DailyCommands(unittest.TestCase):
         lines = self.sluice("pull", "sub").splitlines()
         self.assertEqual([line.split()[0] for line in lines], sent)
         self.assertIn("one\\nline\\r\\n", lines[2])
+
+
+class RemovedPushSettings(CommandTest):
+    NAME = "projects/local/subscriptions/billing"
+
+    def update(self, *flags):
+        done = self.sluice("subscriptions", "update", "billing", *flags)
+        self.assertEqual(done.stdout, f"{self.NAME}: updated\n")
+        return done.stderr.removeprefix(f"sluice: warning: {self.NAME}: ")
+
+    def test_they_are_named_with_their_old_values(self):
+        url = self.enterContext(Target()).url
+        self.serve("--topics", "orders")
+        self.call("PUT", f"/v1/{self.NAME}", {"topic": "projects/local/topics/orders", "pushConfig": {
+            "pushEndpoint": url, "noWrapper": {}, "oidcToken": {"serviceAccountEmail": "a@example.com", "audience": "us"}}})
+        self.assertEqual(self.update("--push-endpoint", url + "/new"), "")
+        self.assertEqual(self.update("--push-auth-service-account", ""),
+                         'this update also removed pushConfig.oidcToken.audience (was "us")\n')
+        self.assertEqual(self.update("--push-auth-service-account", "b@example.com"), "")
+        self.assertEqual(self.update("--push-endpoint", ""), 'this update also removed pushConfig.noWrapper (was {}), '
+                                                             'pushConfig.oidcToken (was {"serviceAccountEmail":"b@example.com"})\n')
+        self.assertEqual(self.update("--push-endpoint", url) + self.update("--push-endpoint", ""), "")
+
+    def test_the_update_goes_ahead_if_reading_them_is_denied(self):
+        # Every role that may update may also read, so this stands for a proxy with rules of its own.
+        def answer(request):
+            denial = {"error": {"code": 403, "status": "PERMISSION_DENIED", "message": "no reading"}}
+            status, body = (403, denial) if request.method == "GET" else (200, {"name": self.NAME})
+            return status, {"Content-Type": "application/json"}, json.dumps(body).encode()
+
+        proxy = self.enterContext(Target(answer))
+        self.environment["SLUICE_SERVER"] = proxy.url
+        self.assertRegex(self.update("--push-endpoint", ""), "may have removed related settings.*no reading")
+        self.assertEqual(self.update("--ack-deadline", "20s"), "")
+        self.assertEqual([request.method for request in proxy.requests], ["GET", "PATCH", "PATCH"])

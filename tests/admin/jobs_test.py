@@ -116,6 +116,19 @@ class Api(JobTest):
                 self.assertRegex(response["error"]["message"], text)
         self.assertEqual(self.jobs(), [])
 
+    def test_an_update_names_the_other_settings_that_it_removes(self):
+        def update(*flags):
+            return self.sluice("jobs", "update", "j", *flags).stderr.removeprefix(f"sluice: warning: {JOB}: this update also removed ")
+
+        self.serve("--topics", "ticks:clock")
+        self.call("POST", f"/v1/{PARENT}/jobs", {"name": JOB, "schedule": "0 0 1 1 *", "httpTarget": {
+            "uri": self.target.url, "oidcToken": {"serviceAccountEmail": "a@example.com", "audience": "us"}}})
+        self.assertEqual(update("--header", "X-Token=secret", "--body", "x") + update("--body", ""), "")
+        self.assertEqual(update("--service-account", ""), 'httpTarget.oidcToken.audience (was "us")\n')
+        self.assertEqual(update("--topic", "ticks", "--message", "tick"),
+                         f'httpTarget.headers, httpTarget.httpMethod (was "POST"), httpTarget.uri (was "{self.target.url}"), '
+                         'attemptDeadline (was "180s")\n')
+
 
 class Runs(JobTest):
     def test_a_failing_job_is_retried_explained_and_reported_until_it_succeeds(self):

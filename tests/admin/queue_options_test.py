@@ -92,6 +92,18 @@ class QueueOptions(CommandTest):
         self.assertEqual(self.overrides()[QUEUE], "deadline=40s history=full")
         self.assertIn("has removed rate=5/s burst=2;", self.update("--flow-control", "default"))
 
+    def test_a_new_rate_names_the_chosen_burst_size_that_it_resets(self):
+        self.serve()
+        self.sluice("queues", "create", "hooks")
+        rate = "--max-dispatches-per-second"
+        for flags in ([rate, "77"], [rate, "default"], [rate, "2", "--max-burst-size", "1"], ["--max-attempts", "3"]):
+            self.assertEqual(self.update(*flags), "", flags)
+        done = self.sluice("queues", "update", "hooks", rate, "1")
+        self.assertEqual(done.stdout, f"{QUEUES}/hooks: updated\n")
+        self.assertEqual(done.stderr, f"sluice: warning: {QUEUES}/hooks: the new rate also reset the burst size from 1 to 10; "
+                                      "to set it back, pass --max-burst-size 1\n")
+        self.assertEqual(self.update("--max-burst-size", "1") + self.update("--max-burst-size", "default"), "")
+
     def test_an_unknown_header_gives_a_warning(self):
         self.serve()
         self.create_with({"Sluice-Flow-Controll": "on"})

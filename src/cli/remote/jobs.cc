@@ -17,6 +17,7 @@
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
+#include "cli/remote/lost_settings.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/setting_flags.h"
 #include "responses/jobs.h"
@@ -37,7 +38,7 @@ constexpr SettingFlag kJobFlags[] = {
      "A header of the request; repeatable. An update replaces all headers"},
     {"body", "httpTarget.body", SettingKind::kBytes, "Request body"},
     {"service-account", "httpTarget.oidcToken.serviceAccountEmail", SettingKind::kMainText,
-     "Send an OIDC token for this account"},
+     "Send an OIDC token for this account; an empty value removes the token and its audience"},
     {"topic", "pubsubTarget.topicName", SettingKind::kTopic, "Publish a message to this topic"},
     {"message", "pubsubTarget.data", SettingKind::kBytes, "Data of the message"},
     {"attribute", "pubsubTarget.attributes", SettingKind::kPairs,
@@ -181,13 +182,19 @@ Status JobCommands::CreateOrUpdate(const std::string& name, bool is_new) const {
     return InvalidArgument("a job either sends a request (--url) or publishes a message (--topic)");
   patch.resource["name"] = name;
   const PublicApi service = Service();
-  SLUICE_ASSIGN_OR_RETURN(const Json job,
-                          is_new ? service.Create(name.substr(0, name.rfind('/')), patch.resource)
-                                 : service.Patch(name, "updateMask=" + patch.mask, patch.resource));
   if (is_new) {
+    SLUICE_ASSIGN_OR_RETURN(const Json job,
+                            service.Create(name.substr(0, name.rfind('/')), patch.resource));
     PrintName(job, is_json_);
   } else {
+    // A job has one target and one kind of token, and only a request has a deadline.
+    const RemovedSettings removed(
+        service, name, patch,
+        {"httpTarget", "appEngineHttpTarget", "pubsubTarget", "attemptDeadline"});
+    SLUICE_ASSIGN_OR_RETURN(const Json job,
+                            service.Patch(name, "updateMask=" + patch.mask, patch.resource));
     PrintChange(job, "updated", is_json_);
+    removed.Warn(job);
   }
   // The caller may lack the permission to explain the job, so an error is ignored.
   if (const auto explained = CallAdmin<responses::Job>(ExplainRequest(server_, name, ""));

@@ -125,7 +125,8 @@ void QueueOptionFlags::AddTo(CLI::App* create, CLI::App* update) {
     Add(update, option);
   }
   update->footer(
-      "Other settings are unchanged, but --flow-control and --options replace all their options.\n"
+      "A new rate limit also resets the burst size, unless you pass --max-burst-size with it.\n"
+      "--flow-control and --options replace all their options.\n"
       "\"default\" resets a setting; --no-ordered, --no-jitter and --no-sign reset those.");
 }
 

@@ -24,6 +24,7 @@
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/commands.h"
+#include "cli/remote/lost_settings.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/queue_keys.h"
 #include "cli/remote/queue_option_flags.h"
@@ -320,6 +321,7 @@ CommandResult QueueCommands::Update(const std::vector<std::string>& queues) cons
                             service.Patch(name, "updateMask=" + merged.mask, merged.resource));
     PrintChange(updated, "updated", is_json_);
     WarnOfMissingEventsTopic(server_, updated);
+    WarnOfResetBurst(merged, before, updated);
     for (const std::string& warning : edit.Warnings(before)) {
       PrintError("warning: {}: {}", name, warning);
     }

@@ -117,11 +117,20 @@ StatusOr<Json> SettingValue(const SettingFlag& flag, const std::string& text,
   }
 }
 
-bool IsInsidePath(const std::string& path, const std::string& outer) {
-  return path.starts_with(outer + ".");
+bool IsInsidePath(std::string_view path, std::string_view outer) {
+  return path.starts_with(outer) && path.substr(outer.size()).starts_with('.');
 }
 
 }  // namespace
+
+bool ResourcePatch::Names(std::string_view path) const {
+  return std::ranges::find(named, path) != named.end();
+}
+
+bool ResourcePatch::NamesPartOf(std::string_view path) const {
+  return std::ranges::any_of(named,
+                             [path](const std::string& each) { return IsInsidePath(each, path); });
+}
 
 void SettingFlags::AddTo(CLI::App* create, CLI::App* update, std::span<const SettingFlag> table) {
   update_ = update;
@@ -130,7 +139,9 @@ void SettingFlags::AddTo(CLI::App* create, CLI::App* update, std::span<const Set
     if (flag.traits != SettingFlag::kUpdateOnly) Add(create, flag);
     if (flag.traits != SettingFlag::kCreateOnly) Add(update, flag);
   }
-  update->footer("Other settings are unchanged. \"default\" resets a number or duration.");
+  update->footer(
+      "If the update also removes a setting that you did not name, a warning says so.\n"
+      "\"default\" resets a number or duration.");
 }
 
 void SettingFlags::Add(CLI::App* command, const SettingFlag& flag) {
@@ -186,7 +197,11 @@ StatusOr<ResourcePatch> SettingFlags::Patch(const ShortNames& names) const {
     }
     SLUICE_ASSIGN_OR_RETURN(Json value, SettingValue(*flag, text, names));
     std::string path = flag->path;
-    if (flag->kind == SettingKind::kMainText && value.is_null()) path.erase(path.rfind('.'));
+    patch.named.push_back(path);
+    if (flag->kind == SettingKind::kMainText && value.is_null()) {
+      path.erase(path.rfind('.'));
+      patch.clears_whole_message = true;
+    }
     for (const auto& [other, other_flag] : paths) {
       if (!IsInsidePath(path, other) && !IsInsidePath(other, path)) continue;
       return InvalidArgument("--{} contradicts --{}", flag->name, other_flag);

@@ -53,8 +53,16 @@ struct SettingFlag {
 };
 
 struct ResourcePatch {
+  /// Whether a flag names the setting at `path`.
+  [[nodiscard]] bool Names(std::string_view path) const;
+  /// Whether a flag names a setting inside the message at `path`.
+  [[nodiscard]] bool NamesPartOf(std::string_view path) const;
+
   nlohmann::json resource = nlohmann::json::object();
   std::string mask;  // paths with commas between them
+  /// The paths of the flags. They differ from the mask if an empty kMainText clears its message.
+  std::vector<std::string> named;
+  bool clears_whole_message = false;
   /// The API replaces header overrides only as a whole, so the caller merges these into the others.
   std::vector<std::pair<std::string, std::string>> headers;
 };

@@ -21,6 +21,7 @@
 #include "cli/remote/admin_listing.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
+#include "cli/remote/lost_settings.h"
 #include "cli/remote/public_api.h"
 #include "cli/remote/setting_flags.h"
 
@@ -66,10 +67,12 @@ constexpr SettingFlag kSubscriptionFlags[] = {
     {"clear-dead-letter-policy", "deadLetterPolicy", SettingFlag::Kind::kClear,
      "Redeliver messages until they expire", SettingFlag::kUpdateOnly},
     {"push-endpoint", "pushConfig.pushEndpoint", SettingFlag::Kind::kMainText,
-     "Push messages to this URL; an empty value switches to pull delivery"},
+     "Push messages to this URL; an empty value switches to pull delivery, and removes all other "
+     "push settings, such as the token and noWrapper"},
     {"push-auth-service-account", "pushConfig.oidcToken.serviceAccountEmail",
      SettingFlag::Kind::kMainText,
-     "Send a token for this service account with each push; an empty value turns this off"},
+     "Send a token for this service account with each push; an empty value removes the token "
+     "and its audience"},
     {"push-auth-token-audience", "pushConfig.oidcToken.audience", SettingFlag::Kind::kText,
      "Audience of the token that is sent with each push"},
 };
@@ -292,14 +295,16 @@ CommandResult SubscriptionCommands::CreateOrUpdate(const std::vector<std::string
     SLUICE_RETURN_IF_ERROR(CheckDeadLetterTopic(service, name, patch.resource));
     Json changes = patch.resource;
     SLUICE_RETURN_IF_ERROR(SetOrderingLabel(service, name, is_new, &changes));
-    const Json update = {{"subscription", changes}, {"updateMask", patch.mask}};
-    SLUICE_ASSIGN_OR_RETURN(const Json subscription,
-                            is_new ? service.Put(name, changes) : service.Patch(name, "", update));
     if (is_new) {
-      PrintName(subscription, is_json_);
-    } else {
-      PrintChange(subscription, "updated", is_json_);
+      SLUICE_ASSIGN_OR_RETURN(const Json created, service.Put(name, changes));
+      PrintName(created, is_json_);
+      return absl::OkStatus();
     }
+    const RemovedSettings removed(service, name, patch, {"pushConfig"});
+    const Json update = {{"subscription", changes}, {"updateMask", patch.mask}};
+    SLUICE_ASSIGN_OR_RETURN(const Json updated, service.Patch(name, "", update));
+    PrintChange(updated, "updated", is_json_);
+    removed.Warn(updated);
     return absl::OkStatus();
   });
 }
