@@ -1,6 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the backups that the server writes by itself."""
 
+import os
+import unittest
+
+from calls import run_program
 from commands import CommandTest
 from pubsub import SOON, backlog, metric
 from server import Server, wait_until
@@ -81,6 +85,21 @@ class ScheduledBackups(CommandTest):
         self.next_backup("86400s")
         self.assertIn("future", self.sluice("restore", self.backups, "a").stderr)
         self.assertNotIn("future", self.sluice("restore", self.backups, "b", "--time", "0s").stderr)
+
+    @unittest.skipIf(os.getuid() != 0, "only root may give a directory to another user")
+    def test_a_restore_into_the_directory_of_another_user_prints_the_chown_that_is_needed(self):
+        self.serve()
+        self.sluice("backup", "monday")
+        theirs = self.folder / "the server's data"
+        theirs.mkdir()
+        os.chown(theirs, 65532, 65533)
+        (self.folder / "link").symlink_to(theirs)
+        warning = self.sluice("restore", "monday", "link").stderr.splitlines()[-1]
+        self.assertIn("warning: link belongs to another user", warning)
+        run_program("sh", "-c", warning.partition("run this as root: ")[2])
+        self.assertEqual({(path.stat().st_uid, path.stat().st_gid) for path in theirs.rglob("*")}, {(65532, 65533)})
+        # The manual's recipe restores into a new folder inside the service's directory.
+        self.assertNotIn("warning", self.sluice("restore", "monday", theirs / "new").stderr)
 
     def test_an_empty_start_beside_other_backups_is_reported_for_a_day(self):
         self.backups.mkdir(parents=True)

@@ -7,19 +7,24 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 #include "base/status.h"
 #include "base/value_text.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
 #include "cli/common/terminal.h"
 #include "cli/serve/commands.h"
+#include "engine/recovery/backup.h"
 #include "env/posix/file_system.h"
 #include "server/backup/choice.h"
 #include "server/backup/outdated_data.h"
@@ -101,6 +106,33 @@ void PrintBackups(std::vector<StoredBackup> backups, bool is_json) {
   }
 }
 
+std::string QuotedForShell(const std::string& path) {
+  const auto is_plain = [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '/' || c == '.' || c == '-' || c == '_';
+  };
+  if (std::ranges::all_of(path, is_plain)) return path;
+  return fmt::format("'{}'", absl::StrReplaceAll(path, {{"'", R"('\'')"}}));
+}
+
+/// Only the user who has restored the files can read them, but the server probably runs as the
+/// owner of `dir`. The exception is root, who owns many volumes and can read any file.
+void WarnIfOwnerIsLockedOut(const std::string& dir) {
+  std::error_code error;
+  // `chown -R` does not enter a symbolic link.
+  const std::string path = std::filesystem::canonical(dir, error).string();
+  struct stat folder = {};
+  struct stat restored = {};
+  if (error || ::stat(path.c_str(), &folder) != 0 ||
+      ::stat(env::JoinPath(path, engine::kStoreDirName).c_str(), &restored) != 0) {
+    return;
+  }
+  if (folder.st_uid == restored.st_uid || folder.st_uid == 0) return;
+  PrintError(
+      "warning: {} belongs to another user, whose server cannot read the restored files. Before "
+      "you start that server, run this as root: chown -R {}:{} {}",
+      dir, folder.st_uid, folder.st_gid, QuotedForShell(path));
+}
+
 class RestoreCommand {
  public:
   void AddTo(Registry& registry);
@@ -144,7 +176,9 @@ void RestoreCommand::AddTo(Registry& registry) {
       command->add_flag("--list", only_lists_, "Only list the backups")->excludes(dir);
   command->add_flag("--verify", only_verifies_, "Only verify the backup; nothing is written")
       ->excludes(dir, list);
-  command->add_flag("--accept-damage", accepts_damage_, "Restore the backup even if it is damaged")
+  command
+      ->add_flag("--accept-damage", accepts_damage_,
+                 "Restore the backup even if it is damaged, with zeros in place of missing data")
       ->needs(dir);
   command->add_flag("--json", is_json_, "With --list, print one JSON object per line")->needs(list);
 }
@@ -236,6 +270,7 @@ CommandResult RestoreCommand::Run() const {
     PrintLine("verified {}", name);
   } else {
     PrintLine("restored {} to {}", name, dir_);
+    WarnIfOwnerIsLockedOut(dir_);
   }
   return ExitCode::kOk;
 }
