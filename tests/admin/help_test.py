@@ -41,6 +41,23 @@ class Help(CommandTest):
             self.assertNotIn(older, flags)
         self.assertIn("--no-ordered", self.sluice("queues", "create", "--help").stdout)
 
+    def test_the_help_of_a_runner_names_the_exit_codes_and_every_variable_of_its_command(self):
+        self.serve("--topics", "events:jobs")
+        self.sluice("publish", "events", "one", "--attribute", "name=value")
+        self.sluice("work", "enqueue", "--store", "queue", "one")
+        for runner, source in (["consume"], ["jobs", "--idle", "1s"]), (["work", "run"], ["--store", "queue"]):
+            printed = self.sluice(*runner, *source, "--until-empty", "--", "sh", "-c", "env").stdout
+            variables = set(re.findall(r"^(SLUICE_\w+)=", printed, re.M)) - set(self.environment)
+            self.assertIn("SLUICE_ATTEMPT", variables)
+            self.assertLessEqual({"65", "75", *variables}, set(re.findall(r"\w+", self.sluice(*runner, "--help").stdout)))
+
+    def test_the_help_names_side_effects(self):
+        for command, effect in (("queues update", "resets the burst size"), ("subscriptions update", "the token and noWrapper"),
+                                ("jobs update", "the token and its audience"), ("restore", "zeros in place of missing data")):
+            text = " ".join(self.sluice(*command.split(), "--help").stdout.split())
+            self.assertIn(effect, text)
+            self.assertNotIn("unchanged", text)
+
     def test_the_long_help_has_every_setting_of_the_manual_below_a_topic(self):
         text = "\n".join(self.lines("serve", "--help"))
         manual = (ROOT / "docs/reference/configuration.md").read_text()

@@ -248,7 +248,20 @@ class ConsumeCommand {
 void ConsumeCommand::AddTo(Registry& registry) {
   CLI::App* const command = registry.Add(
       "consume", "Run a command for each message of a subscription.", this, &ConsumeCommand::Run);
-  command->footer("Example: sluice consume orders --workers 4 -- ./handler");
+  command->footer(
+      "The command's exit code decides what happens to the message:\n"
+      "- 0 acknowledges it.\n"
+      "- 65 moves it to the dead letter topic at once, if there is one.\n"
+      "- 75 retries it after --later.\n"
+      "- Anything else is a failure, which is retried after --backoff.\n"
+      "\n"
+      "The command gets these environment variables:\n"
+      "- SLUICE_MESSAGE_ID, SLUICE_ORDERING_KEY and SLUICE_PUBLISH_TIME\n"
+      "- SLUICE_SUBSCRIPTION\n"
+      "- SLUICE_ATTRIBUTES with all attributes as JSON, and SLUICE_ATTRIBUTE_name\n"
+      "- SLUICE_ATTEMPT, counted from 1; empty without a dead letter topic\n"
+      "\n"
+      "Example: sluice consume orders --workers 4 -- ./handler");
   command->add_option("SUBSCRIPTION", subscription_, "The subscription's ID or full name")
       ->required();
   command

@@ -65,6 +65,17 @@ void AddWorkRunCommand(Registry& work, const std::vector<std::string>* stores) {
   CLI::App* const command = work.Add("run", "Run a command for each key.",
                                      [stores, flags] { return RunWork(*stores, *flags); });
   command->footer(
+      "The command's exit code decides what happens to the key:\n"
+      "- 0 removes it.\n"
+      "- 65 makes it a dead letter at once.\n"
+      "- 75 runs it again after --later.\n"
+      "- Anything else is a failure, which is retried after a backoff.\n"
+      "\n"
+      "The command gets these environment variables:\n"
+      "- SLUICE_ATTEMPT, counted from 1, and SLUICE_MAX_ATTEMPTS\n"
+      "- SLUICE_PRIORITY\n"
+      "- SLUICE_FENCING_TOKEN, a number that identifies this run of the key\n"
+      "\n"
       "Example: sluice work run --store ./queue -- sha256sum --\n"
       "The last -- keeps the command from reading a key such as --version as an option.");
   command
