@@ -30,4 +30,7 @@ inline constexpr std::size_t kJsonDepthMax = 1000;
 /// Whether ParseJson would return a value.
 [[nodiscard]] bool IsJson(const std::string& text);
 
+/// Bulk APIs take one value on each line, also under the type `application/json`.
+[[nodiscard]] bool IsJsonOrJsonLines(const std::string& text);
+
 }  // namespace sluice::runner

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runner/record_mapper.h"
 
+#include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <vector>
 
@@ -178,6 +180,18 @@ Status AddFormType(MappingOptions* options) {
   return {};
 }
 
+/// Whether a body template is JSON or lines of JSON. The latter have no registered media type, so
+/// we accept the names that are in use.
+bool IsJsonTemplate(const TemplateText& body, std::string_view media_type) {
+  const auto has_subtype = [media_type](std::string_view name) {
+    return media_type.substr(media_type.find_last_of("/+") + 1) == name;  // npos + 1 is 0
+  };
+  constexpr std::array kSubtypes = {"json",    "ndjson",    "x-ndjson",   "jsonl",
+                                    "x-jsonl", "jsonlines", "x-jsonlines"};
+  return (media_type.empty() || std::ranges::any_of(kSubtypes, has_subtype)) &&
+         IsJsonOrJsonLines(body.Sample("1"));
+}
+
 /// The end of the error for a record that is not JSON. Only files can be converted.
 std::string RemedyFor(const NotJsonReason& why, const Record& record) {
   if (record.has_metadata()) return {};
@@ -231,6 +245,14 @@ nlohmann::json MetadataToJson(const Record& record) {
   return record.kafka != nullptr ? ToJson(*record.kafka) : ToJson(*record.message);
 }
 
+std::string MediaTypeOf(const MappingOptions& options) {
+  for (const auto& [name, value] : options.headers) {
+    if (!IsSameHeader(name, kContentType)) continue;
+    return absl::AsciiStrToLower(absl::StripAsciiWhitespace(value.substr(0, value.find(';'))));
+  }
+  return {};
+}
+
 Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed) {
   parsed->record = std::move(record);
   parsed->fields = nullptr;
@@ -278,6 +300,7 @@ StatusOr<RecordMapper> RecordMapper::Make(const MappingOptions& options) {
   if (own.body_format == "template") {
     SLUICE_ASSIGN_OR_RETURN(mapper.body_,
                             ParseTemplate("body.template", own.body_template, Encoding::kRaw));
+    if (IsJsonTemplate(mapper.body_, MediaTypeOf(own))) mapper.body_.TreatAsJson();
   } else if (own.body_format == "raw") {
     SLUICE_ASSIGN_OR_RETURN(
         mapper.body_,

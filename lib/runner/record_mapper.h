@@ -38,6 +38,9 @@ Status ParseRecord(Record record, bool wants_fields, ParsedRecord* parsed);
 /// The metadata of a record that has some, as templates and dead letters name them.
 [[nodiscard]] nlohmann::json MetadataToJson(const Record& record);
 
+/// The Content-Type of the options, in lower case and without parameters. Empty if they have none.
+[[nodiscard]] std::string MediaTypeOf(const MappingOptions& options);
+
 /// Builds tasks and their keys from records.
 class RecordMapper {
  public:

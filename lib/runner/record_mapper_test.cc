@@ -5,6 +5,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
+#include <random>
 
 #include "runner/form_body.h"
 
@@ -65,6 +67,83 @@ TEST(RecordMapper, HeadersScheduleBodyAndKeyAreTemplatesToo) {
   EXPECT_EQ(task->schedule_time().seconds(), 1896084000);
   EXPECT_EQ(task->schedule_time().nanos(), 500'000'000);
   EXPECT_EQ(*mapper->ToKey(Parsed(kOrder)), "order-7");
+}
+
+constexpr const char* kMonitor = R"({"s":"27\" \\n\n","n":10.10,"o":{"a":["b"]}})";
+
+/// The body that the template `text` gives for `record`, with the Content-Type `type` if any.
+std::string FilledBody(const std::string& text, const std::string& type = "",
+                       const std::string& record = kMonitor) {
+  MappingOptions options = To("http://h/");
+  options.body_format = "template";
+  options.body_template = text;
+  if (!type.empty()) options.headers = {{"content-type", type}};
+  const auto task = Map(options, record);
+  return task.ok() ? task->http_request().body() : task.status().ToString();
+}
+
+TEST(RecordMapper, InsideAJsonStringAFieldIsEscapedAndHasNoQuotes) {
+  for (const char* type : {"", "application/json", "Application/JSON; charset=utf-8",
+                           "application/ld+json", "application/x-ndjson", "application/jsonl"}) {
+    EXPECT_EQ(FilledBody(R"({"a":"Failed: ${s|json}.","b":${s|json}})", type),
+              R"({"a":"Failed: 27\" \\n\n.","b":"27\" \\n\n"})")
+        << type;
+  }
+  EXPECT_EQ(FilledBody(R"(["${n|json}","${o|json}",${o|json}])"),
+            R"(["10.10","{\"a\":[\"b\"]}",{"a":["b"]}])");
+}
+
+TEST(RecordMapper, APlainOrRawFieldInAJsonStringIsNotEscaped) {
+  EXPECT_EQ(FilledBody(R"(["${s}","${s|raw}"])"), "[\"27\" \\n\n\",\"27\" \\n\n\"]");
+}
+
+TEST(RecordMapper, OutsideJsonBodiesQuotesAroundAFieldChangeNothing) {
+  const std::string record = R"({"s":"a"})";
+  const std::string text = R"(["${s|json}"])";
+  const std::string filled = R"([""a""])";
+  for (const char* type : {"text/plain", "application/json5", "${s}"}) {
+    EXPECT_EQ(FilledBody(text, type, record), filled) << type;
+  }
+  EXPECT_EQ(FilledBody("say " + text, "", record), "say " + filled);
+  MappingOptions options = To("http://h/" + text);
+  options.headers = {{"X-A", text}};
+  options.task_id = text;
+  const auto task = Map(options, record);
+  ASSERT_TRUE(task.ok()) << task.status();
+  EXPECT_EQ(task->http_request().url(), "http://h/" + filled);
+  EXPECT_EQ(task->http_request().headers().at("X-A"), filled);
+  EXPECT_EQ(RecordMapper::Make(options)->ToKey(Parsed(record)).value(), filled);
+}
+
+TEST(RecordMapper, RandomTextsArriveUnchangedInAJsonTemplate) {
+  constexpr std::array kPieces = {"\"", "\\", "\\n", "\\u0041", "${s}", "/", "é", "\u2028", "😀"};
+  for (unsigned seed = 0; seed < 300; ++seed) {
+    std::mt19937 random(seed);
+    const auto random_text = [&] {
+      std::string text;
+      for (auto count = random() % 8; count > 0; --count) {
+        text += random() % 2 == 0 ? std::string(kPieces.at(random() % kPieces.size()))
+                                  : std::string(1, static_cast<char>(random() % 128));
+      }
+      return text;
+    };
+    const std::string text = random_text();
+    const nlohmann::json record = {{"s", text}, {"o", {{"a", text}}}};
+    // The template's own strings have random quotes and backslashes, too.
+    std::string before = random_text();
+    std::erase(before, '$');
+    const auto value = [&before](const std::string& s, const std::string& o) {
+      return nlohmann::json::array({before, before + s + ".", {{s, o}}});
+    };
+    const std::string line = value("${s|json}", "${o|json}").dump();
+    const std::string lines = FilledBody(line + "\n${s|json}", "", record.dump());
+    const std::size_t end = lines.find('\n');
+    const auto parse = [](const std::string& json) {
+      return nlohmann::json::parse(json, nullptr, /*allow_exceptions=*/false);
+    };
+    EXPECT_EQ(parse(lines.substr(0, end)), value(text, record.at("o").dump())) << "seed " << seed;
+    EXPECT_EQ(parse(lines.substr(end + 1)), nlohmann::json(text)) << "seed " << seed;
+  }
 }
 
 TEST(RecordMapper, ScheduleTimesAreWithinTheRangeOfTheApi) {

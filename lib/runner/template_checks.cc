@@ -4,13 +4,12 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
-#include <absl/strings/str_split.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <string_view>
 #include <utility>
 
-#include "base/http_headers.h"
 #include "runner/blank.h"
 #include "runner/braced_names.h"
 #include "runner/json_text.h"
@@ -18,21 +17,6 @@
 
 namespace sluice::runner {
 namespace {
-
-/// The media type of the requests in lower case, or empty if they have none.
-std::string MediaTypeOf(const MappingOptions& mapping) {
-  for (const auto& [name, value] : mapping.headers) {
-    if (!IsSameHeader(name, "Content-Type")) continue;
-    return absl::AsciiStrToLower(absl::StripAsciiWhitespace(value.substr(0, value.find(';'))));
-  }
-  return {};
-}
-
-/// Bulk APIs take one value on each line, also under the type `application/json`.
-bool IsJsonOrJsonLines(const std::string& text) {
-  const std::vector<std::string> lines = absl::StrSplit(text, '\n', absl::SkipWhitespace());
-  return IsJson(text) || (!lines.empty() && std::ranges::all_of(lines, IsJson));
-}
 
 /// Whether brackets and then a quote begin the text. `[INFO] ready` and `{viewer{id}}` are not
 /// meant as JSON.
@@ -62,7 +46,10 @@ class TemplateChecker {
   std::vector<TemplateFinding> Check() && {
     for (const RecordMapper::NamedTemplate& each : mapper_.templates()) {
       CheckBracedNames(each);
-      if (each.use == Use::kBody) CheckJsonBody(*each.text);
+      if (each.use == Use::kBody) {
+        CheckJsonBody(*each.text);
+        CheckFieldsInStrings(*each.text);
+      }
       if (each.use == Use::kTaskId && each.text->is_fixed()) ReportConstantTaskId();
     }
     if (mapping_.is_body_format_given && !mapper_.HasBody()) ReportUnsentBody();
@@ -150,6 +137,17 @@ class TemplateChecker {
     Report(is_evident,
            "body.template has no field and is not valid JSON. If a shell or systemd has "
            "replaced ${name}, put the options into a --config file");
+  }
+
+  /// Only a warning, because these fields may never have a character that needs escaping.
+  void CheckFieldsInStrings(const TemplateText& body) {
+    const std::vector<std::string_view> names = body.plain_fields_in_strings();
+    if (names.empty()) return;
+    Report(false, fmt::format("body.template inserts fields into JSON strings without escaping "
+                              "them, so a quote, backslash or line break would damage the body. "
+                              "Write ${{{}|json}}. If a field is already escaped, write it as in "
+                              "${{{}|raw}}",
+                              fmt::join(names, "|json}, ${"), names.front()));
   }
 
   /// It can be useful to merge messages into one task, but not the rows of an outbox.

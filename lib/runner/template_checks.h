@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds templates that are valid, but would leave the content of a record out of its task.
+// Finds templates that are valid, but would leave the content of a record out of its task, or
+// damage it.
 //
 // A row that was deleted, or a message that was acknowledged, cannot be read again. For these two
 // sources, an evident mistake is therefore an error. It is only a warning for files and Kafka

@@ -79,6 +79,25 @@ TEST(TemplateChecks, CorrectTemplatesCauseNoWarning) {
   }
 }
 
+TEST(TemplateChecks, APlainFieldInAJsonStringCausesOneWarningThatShowsTheRemedy) {
+  const std::string body = R"({"n":${id},"a":"${customer}: ${payload.a}","b":"${customer}"})";
+  EXPECT_EQ(Verdicts(Body(body)), "WW");
+  EXPECT_EQ(Check(kTable, Body(body)),
+            "warning: body.template inserts fields into JSON strings without escaping them, so a "
+            "quote, backslash or line break would damage the body. Write ${customer|json}, "
+            "${payload.a|json}. If a field is already escaped, write it as in ${customer|raw}\n");
+  EXPECT_EQ(Verdicts(Body("{}\n[\"${id}\"]\n", {Type("application/x-ndjson")})), "WW");
+}
+
+TEST(TemplateChecks, AFieldNeedsNoEscapingIfItNamesAnEncodingOrIsNotInAJsonString) {
+  for (const char* body : {R"(["${id|json}"])", R"(["${id|raw}"])", R"(["/${id|url}"])",
+                           R"(["\\",${id},"\""])", R"(<a id="${id}"/>)"}) {
+    EXPECT_EQ(Verdicts(Body(body)), "--") << body;
+  }
+  EXPECT_EQ(Verdicts(Body(R"("${id}")", {Type("text/csv")})), "--");
+  EXPECT_EQ(Verdicts({{"http.headers.X-A", R"(["${id}"])"}, {"task-id", R"(["${id}"])"}}), "--");
+}
+
 TEST(TemplateChecks, ABodyWhoseOnlyFieldsLackTheirDollarSignIsRefused) {
   for (const char* body :
        {"{payload}", "{Paylod}", R"({"data":{Payload}})", "{payload|json}", "$${payload|json}",
@@ -125,7 +144,7 @@ TEST(TemplateChecks, GraphQlIsNeverRefused) {
   EXPECT_EQ(Verdicts(Body("{id}", {Type("application/graphql")})), "WW");
   EXPECT_EQ(Verdicts(Body("{a{id} b}", {{"http.url", "http://h/GraphQL"}})), "WW");
   EXPECT_EQ(Verdicts({{"http.url", "http://h/?query={orders{id}}"}, {"http.method", "GET"}}), "WW");
-  EXPECT_EQ(Verdicts(Body(R"({"query":"mutation{ship(id:${id}){id}}"})")), "--");
+  EXPECT_EQ(Verdicts(Body(R"({"query":"mutation{ship(id:${id|json}){id}}"})")), "--");
   EXPECT_EQ(Verdicts(Body(R"({"query":"{ orders { id } }"})", {kFieldInUrl})), "--");
 }
 
@@ -197,7 +216,8 @@ TEST(TemplateChecks, ATaskIdMustNotMergeRecordsByMistake) {
 }
 
 TEST(TemplateChecks, RandomJsonTemplatesAreRefusedExactlyIfTheyLoseTheirDollarSigns) {
-  constexpr std::array kFields = {"${id}", "${payload|json}", "\"${customer}\"", "[${payload.a}]"};
+  constexpr std::array kFields = {"${id}", "${payload|json}", "\"${customer|json}\"",
+                                  "[${payload.a}]"};
   constexpr std::array kConstants = {"1", "{}", "\"text\"", R"({"a":[null]})"};
   for (unsigned seed = 0; seed < 100; ++seed) {
     std::mt19937 random(seed);

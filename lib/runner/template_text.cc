@@ -68,6 +68,12 @@ std::string SuggestField(const nlohmann::json& record, const std::string& name) 
   return DidYouMean(name, similar);
 }
 
+/// Appends `text` as the content of a JSON string.
+void AppendJsonEscaped(const std::string& text, std::string* out) {
+  const std::string quoted = DumpJson(text);
+  out->append(quoted, 1, quoted.size() - 2);
+}
+
 }  // namespace
 
 StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encoding) {
@@ -98,6 +104,7 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
                                place.substr(bar + 1));
       }
       part.encoding = *named;
+      part.names_encoding = true;
       place = place.substr(0, bar);
     }
     // Names of columns may end with a dot: "Order no."
@@ -114,6 +121,18 @@ StatusOr<TemplateText> TemplateText::Parse(std::string_view text, Encoding encod
   }
   if (!part.text.empty()) result.parts_.push_back(std::move(part));
   return result;
+}
+
+void TemplateText::TreatAsJson() {
+  bool is_in_string = false;
+  for (Part& part : parts_) {
+    for (std::size_t i = 0; i < part.text.size(); ++i) {
+      if (part.text[i] == '"') is_in_string = !is_in_string;
+      if (part.text[i] == '\\') ++i;  // skips the escaped character
+    }
+    part.is_in_json_string = is_in_string;
+    if (is_in_string && part.encoding == Encoding::kJson) part.encoding = Encoding::kJsonInString;
+  }
 }
 
 const nlohmann::json* TemplateText::Part::ValueIn(const nlohmann::json& record) const {
@@ -142,6 +161,8 @@ StatusOr<std::string> TemplateText::Fill(const nlohmann::json& record,
     }
     if (part.encoding == Encoding::kUrl) {
       AppendPercentEncoded(text, kUnreservedMarks, &out);
+    } else if (part.encoding == Encoding::kJsonInString) {
+      AppendJsonEscaped(text, &out);
     } else {
       out += text;
     }
@@ -163,6 +184,15 @@ std::vector<std::string_view> TemplateText::fields() const {
   std::vector<std::string_view> names;
   for (const Part& part : parts_) {
     if (!part.name.empty()) names.push_back(part.name);
+  }
+  return names;
+}
+
+std::vector<std::string_view> TemplateText::plain_fields_in_strings() const {
+  std::vector<std::string_view> names;
+  for (const Part& part : parts_) {
+    if (!part.is_in_json_string || part.names_encoding) continue;
+    if (std::ranges::find(names, part.name) == names.end()) names.push_back(part.name);
   }
   return names;
 }

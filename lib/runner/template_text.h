@@ -5,6 +5,7 @@
 //   ${a}       the field a; ${a.b} the field b of the object a; ${a.0} an array element
 //              if there is none, a field whose name has these dots, such as a column of CSV
 //   ${a|url}   percent-encoded; ${a|json} as JSON with quotes; ${a|raw} unchanged
+//              inside a string of a JSON body, ${a|json} is escaped and has no quotes
 //   $$         a dollar sign
 // If the records are messages, `${@message.id}`, `${@message.publish_time}`,
 // `${@message.ordering_key}` and `${@message.attributes.NAME}` are their other fields; NAME may
@@ -31,12 +32,17 @@ class TemplateText {
     kRaw,
     kUrl,  // all except unreserved characters are percent-encoded
     kJson,
+    kJsonInString,  // escaped, without quotes
   };
 
   /// `encoding` is the default for placeholders without one. A placeholder at the beginning of a
   /// URL is not encoded, since it contains the scheme and the host. Errors: INVALID_ARGUMENT with
   /// the column.
   static StatusOr<TemplateText> Parse(std::string_view text, Encoding encoding);
+
+  /// Finds the placeholders that are inside the strings of a JSON text, and makes `|json` escape
+  /// them for that place. Requires: Sample("1") is JSON, or lines of JSON.
+  void TreatAsJson();
 
   /// Where Fill has put the value of a field.
   struct Insertion {
@@ -58,6 +64,8 @@ class TemplateText {
 
   /// The names in the placeholders.
   [[nodiscard]] std::vector<std::string_view> fields() const;
+  /// The fields that TreatAsJson has found inside strings and that name no encoding, each once.
+  [[nodiscard]] std::vector<std::string_view> plain_fields_in_strings() const;
   /// The encoding of the placeholder, if the template consists of one and nothing else.
   [[nodiscard]] std::optional<Encoding> sole_encoding() const;
   /// Whether the template has placeholders, and all their fields are null in `record`.
@@ -72,6 +80,8 @@ class TemplateText {
     std::string name;  // empty: only text
     std::vector<std::string> path;
     Encoding encoding = Encoding::kRaw;
+    bool names_encoding = false;
+    bool is_in_json_string = false;
 
     /// Null if the field is missing.
     [[nodiscard]] const nlohmann::json* ValueIn(const nlohmann::json& record) const;

@@ -236,6 +236,24 @@ class SinkTest(sink.SinkTestCase):
         self.assertEqual((request.header("X-One"), request.header("X-Id")), ("1", "o1"))
         self.assertEqual(request.header("X-CloudTasks-QueueName"), self.queue.rsplit("/", 1)[1])
 
+    def test_the_json_template_of_the_manual_keeps_any_text(self):
+        manual = pathlib.Path(__file__).parents[2].joinpath("docs/clients/sink.md").read_text()
+        config = pathlib.Path(self.folder, "sink.yaml")
+        config.write_text(re.search(r"```yaml\n(body:.*?)```", manual, re.DOTALL)[1])
+        texts = ['27" monitor', "one\ntwo", "C:\\new"]
+        lines = "".join(json.dumps({"id": text, "error": text}) + "\n" for text in texts)
+        code, output = self.run_sink("--config", str(config), source="-", stdin_text=lines)
+        self.assertEqual(code, 0, output)
+        self.assertNotIn("warning", output)
+        self.assertCountEqual([json.loads(body) for body in sink.bodies(self.api, self.queue)],
+                              [{"order": text, "text": f"Failed: {text}."} for text in texts])
+
+    def test_a_plain_field_in_a_json_string_is_sent_as_it_is_after_one_warning(self):
+        code, output = self.run_sink("--body.format", "template", "--body.template", '{"item": "${item}"}', source="-",
+                                     stdin_text='{"item": "cable"}\n{"item": "27\\""}\n')
+        self.assertEqual((code, output.count("Write ${item|json}")), (0, 1), output)
+        self.assert_each_once(['{"item": "cable"}', '{"item": "27""}'])
+
     def test_a_run_delivers_all_its_records(self):
         lines = sink.records(40)
         requests = self.dispatched(lines, url="/", count=40)
