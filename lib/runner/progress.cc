@@ -4,14 +4,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/counted.h"
 #include "base/printable.h"
 #include "runner/create_results.h"
-
-#include <string_view>
 
 namespace sluice::runner {
 namespace {
@@ -28,9 +29,56 @@ std::string RateText(double rate) {
 }
 
 std::string TimeLeftText(double seconds) {
-  if (seconds < 100) return fmt::format("{:.0f} s left, ", std::max(seconds, 1.0));
-  if (seconds < 6000) return fmt::format("{:.0f} min left, ", seconds / 60);
-  return fmt::format("{:.1f} h left, ", seconds / 3600);
+  if (seconds < 100) return fmt::format("{:.0f} s left", std::max(seconds, 1.0));
+  if (seconds < 6000) return fmt::format("{:.0f} min left", seconds / 60);
+  return fmt::format("{:.1f} h left", seconds / 3600);
+}
+
+/// One part of a progress line.
+struct Figure {
+  /// From the least to the most important.
+  enum class Rank : unsigned char { kDetail, kInput, kRate, kEstimate, kResult, kProblem };
+
+  Rank rank = Rank::kDetail;
+  std::string text;
+};
+
+std::vector<Figure> FiguresOf(const ProgressStats& stats) {
+  using enum Figure::Rank;
+  std::vector<Figure> figures;
+  if (stats.percent_done) {
+    figures.push_back({kEstimate, fmt::format("{}% done", *stats.percent_done)});
+  }
+  if (stats.seconds_left) figures.push_back({kEstimate, TimeLeftText(*stats.seconds_left)});
+  figures.push_back({kInput, Counted(stats.records, "record")});
+  const auto add = [&figures](Figure::Rank rank, auto count, std::string_view what) {
+    if (count > 0) figures.push_back({rank, fmt::format("{} {}", count, what)});
+  };
+  add(kInput, stats.blank_lines, stats.blank_lines == 1 ? "blank line" : "blank lines");
+  add(kInput, stats.tombstones, stats.tombstones == 1 ? "tombstone" : "tombstones");
+  add(kInput, stats.duplicates, stats.duplicates == 1 ? "duplicate message" : "duplicate messages");
+  add(kProblem, stats.expired_dropped, "expired and dropped");
+  add(kProblem, stats.expired_assumed, "expired and assumed committed");
+  add(kProblem, stats.expired_created, "expired and created anyway");
+  add(kProblem, stats.failed, "failed permanently");
+  add(kProblem, stats.held, "held");
+  add(kResult, stats.existing,
+      stats.existing == 1 ? "task already existed" : "tasks already existed");
+  figures.push_back({kResult, Counted(stats.tasks, "task") + " created"});
+  figures.push_back({kRate, RateText(stats.records_per_second) + " records/s"});
+  figures.push_back({stats.failed_attempts > 0 ? kProblem : kDetail,
+                     Counted(stats.failed_attempts, "failed attempt")});
+  if (stats.checkpoint_age_seconds) {
+    figures.push_back(
+        {kDetail, fmt::format("checkpoint {:.1f} s old", *stats.checkpoint_age_seconds)});
+  }
+  return figures;
+}
+
+std::string Joined(const std::vector<Figure>& figures) {
+  std::string text;
+  for (const Figure& figure : figures) text.append(text.empty() ? "" : ", ").append(figure.text);
+  return text;
 }
 
 }  // namespace
@@ -60,28 +108,17 @@ ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics
   return shown;
 }
 
-std::string ProgressText(const ProgressStats& stats) {
-  std::string rare;
-  const auto add = [&rare](auto count, std::string_view what) {
-    if (count > 0) rare += fmt::format("{} {}, ", count, what);
-  };
-  add(stats.blank_lines, stats.blank_lines == 1 ? "blank line" : "blank lines");
-  add(stats.tombstones, stats.tombstones == 1 ? "tombstone" : "tombstones");
-  add(stats.duplicates, stats.duplicates == 1 ? "duplicate message" : "duplicate messages");
-  add(stats.expired_dropped, "expired and dropped");
-  add(stats.expired_assumed, "expired and assumed committed");
-  add(stats.expired_created, "expired and created anyway");
-  add(stats.failed, "failed permanently");
-  add(stats.held, "held");
-  add(stats.existing, stats.existing == 1 ? "task already existed" : "tasks already existed");
-  std::string text =
-      fmt::format("{}, {}{} created, {} records/s, {}", Counted(stats.records, "record"), rare,
-                  Counted(stats.tasks, "task"), RateText(stats.records_per_second),
-                  Counted(stats.failed_attempts, "failed attempt"));
-  if (stats.checkpoint_age_seconds) {
-    text += fmt::format(", checkpoint {:.1f} s old", *stats.checkpoint_age_seconds);
+std::string ProgressText(const ProgressStats& stats) { return Joined(FiguresOf(stats)); }
+
+std::string ProgressText(const ProgressStats& stats, std::size_t columns) {
+  std::vector<Figure> figures = FiguresOf(stats);
+  while (figures.size() > 1 && Joined(figures).size() > columns) {
+    // Searches backwards, so that of equally important figures the last one goes first.
+    const auto least =
+        std::ranges::min_element(figures.rbegin(), figures.rend(), {}, &Figure::rank);
+    figures.erase(std::next(least).base());
   }
-  return text;
+  return Joined(figures);
 }
 
 std::string QueuesText(sink::MetricRegistry& metrics) {
@@ -111,15 +148,15 @@ std::string Progress::Line(const HostStats& stats, SteadyTime now, bool is_last)
   return ProgressText(Measure(stats, now, is_last));
 }
 
-std::string Progress::LiveLine(const HostStats& stats, SteadyTime now) {
-  const ProgressStats shown = Measure(stats, now, /*is_last=*/false);
+std::string Progress::LiveLine(const HostStats& stats, SteadyTime now, std::size_t columns) {
+  ProgressStats shown = Measure(stats, now, /*is_last=*/false);
   const auto finished = static_cast<std::uint64_t>(shown.tasks + shown.existing + shown.failed);
   if (shown.records == 0) resumed_ = {now, finished};
   const auto total = static_cast<double>(stats.total_bytes);
   const auto resumed = static_cast<double>(stats.resumed_bytes);
   const auto read = static_cast<double>(stats.read_bytes);
   // The total of a file that has grown is unknown too.
-  if (shown.records == 0 || total == 0 || read > total) return ProgressText(shown);
+  if (shown.records == 0 || total == 0 || read > total) return ProgressText(shown, columns);
 
   // With exactly-once delivery, reading is far ahead of the tasks, so only finished records count.
   const Sample start = resumed_.value_or(*began_);
@@ -127,10 +164,9 @@ std::string Progress::LiveLine(const HostStats& stats, SteadyTime now) {
                       static_cast<double>(std::min(finished - start.records, shown.records)) /
                       static_cast<double>(shown.records);
   const double seconds = Seconds(now - start.time);
-  const std::string left =
-      done > 0 && seconds >= 1 ? TimeLeftText(seconds * (total - resumed - done) / done) : "";
-  return fmt::format("{}% done, {}{}", static_cast<int>(100 * (resumed + done) / total), left,
-                     ProgressText(shown));
+  shown.percent_done = static_cast<int>(100 * (resumed + done) / total);
+  if (done > 0 && seconds >= 1) shown.seconds_left = seconds * (total - resumed - done) / done;
+  return ProgressText(shown, columns);
 }
 
 ProgressStats Progress::Measure(const HostStats& stats, SteadyTime now, bool is_last) {

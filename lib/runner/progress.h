@@ -7,6 +7,7 @@
 // metrics must outlive it.
 
 #include <chrono>
+#include <cstddef>
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -35,10 +36,16 @@ struct ProgressStats {
   bool is_source_down = false;
   double records_per_second = 0;
   std::optional<double> checkpoint_age_seconds;  // of the newest checkpoint of this run
+  // Only on a terminal, and if the size of the input is known.
+  std::optional<int> percent_done = {};
+  std::optional<double> seconds_left = {};
 };
-/// Everything but the rate and the age of the checkpoint.
+/// Everything but the rate, the age of the checkpoint and the estimates.
 [[nodiscard]] ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics);
 [[nodiscard]] std::string ProgressText(const ProgressStats& stats);
+/// Leaves out the least important figures until the text fits into `columns`. Failures stay
+/// longest.
+[[nodiscard]] std::string ProgressText(const ProgressStats& stats, std::size_t columns);
 
 /// One line for each queue, from the counters of `sink.metrics.per-destination`; empty if that is
 /// off.
@@ -56,9 +63,9 @@ class Progress {
   /// The text of such a line, for callers that print it themselves. The rate is that since the
   /// previous one.
   std::string Line(const HostStats& stats, SteadyTime now, bool is_last = false);
-  /// The same for a terminal. It begins with the share that is done and the time left, if the size
-  /// of the input is known.
-  std::string LiveLine(const HostStats& stats, SteadyTime now);
+  /// The same for a terminal with this many columns. It begins with the share that is done and the
+  /// time left, if the size of the input is known.
+  std::string LiveLine(const HostStats& stats, SteadyTime now, std::size_t columns);
 
  private:
   /// Returns the figures of a line, and begins the next interval.

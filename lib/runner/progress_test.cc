@@ -25,22 +25,41 @@ TEST(Progress, ShowsOnlyCountsAboveZero) {
   EXPECT_THAT(ProgressText({.checkpoint_age_seconds = 1.25}), HasSubstr("checkpoint 1.2 s old"));
 }
 
+TEST(Progress, ANarrowLineLeavesOutItsLeastImportantFigures) {
+  ProgressStats stats = {.records = 1'234'567,
+                         .tasks = 1'200'000,
+                         .records_per_second = 123'456,
+                         .checkpoint_age_seconds = 1.5,
+                         .percent_done = 60,
+                         .seconds_left = 40};
+  const std::string whole = ProgressText(stats);
+  EXPECT_EQ(ProgressText(stats, whole.size()), whole);
+  EXPECT_THAT(ProgressText(stats, whole.size() - 1), testing::EndsWith(", 0 failed attempts"));
+  EXPECT_EQ(ProgressText(stats, 80),
+            "60% done, 40 s left, 1234567 records, 1200000 tasks created, 123456 records/s");
+  stats.failed = 2;
+  stats.failed_attempts = 31;
+  EXPECT_EQ(ProgressText(stats, 80),
+            "60% done, 2 failed permanently, 1200000 tasks created, 31 failed attempts");
+  EXPECT_EQ(ProgressText(stats, 1), "2 failed permanently");
+}
+
 TEST(Progress, TheTimeLeftCountsOnlyTheBytesThatThisRunHasFinished) {
   sink::MetricRegistry metrics;
   Progress progress(stderr, &metrics);
   HostStats stats;
   SteadyTime now{std::chrono::hours(1)};
-  progress.LiveLine(stats, now);
+  progress.LiveLine(stats, now, 80);
   metrics.GetCounter(kTasksCreated).Add(70);  // of a restored batch
-  progress.LiveLine(stats, now += std::chrono::seconds(99));
+  progress.LiveLine(stats, now += std::chrono::seconds(99), 80);
   stats.records = 20;
   metrics.GetCounter(kTasksCreated).Add(10);
   now += std::chrono::seconds(10);
-  EXPECT_THAT(progress.LiveLine(stats, now), testing::StartsWith("20 records"));
+  EXPECT_THAT(progress.LiveLine(stats, now, 80), testing::StartsWith("20 records"));
   stats.total_bytes = 1000;
   stats.resumed_bytes = 500;
   stats.read_bytes = 700;
-  EXPECT_THAT(progress.LiveLine(stats, now),
+  EXPECT_THAT(progress.LiveLine(stats, now, 80),
               testing::StartsWith("60% done, 40 s left, 20 records"));
   EXPECT_THAT(progress.Line(stats, now), testing::StartsWith("20 records"));
 }

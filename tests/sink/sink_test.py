@@ -21,6 +21,7 @@ import sink
 from calls import send_request
 from certificates import Authority
 from server import Server, Target, scratch, wait_until
+from terminal import Terminal
 from tokens import claims_of
 
 TOO_LATE = "250000000000"  # a schedule time that only the service refuses
@@ -253,6 +254,17 @@ class SinkTest(sink.SinkTestCase):
                                      stdin_text='{"item": "cable"}\n{"item": "27\\""}\n')
         self.assertEqual((code, output.count("Write ${item|json}")), (0, 1), output)
         self.assert_each_once(['{"item": "cable"}', '{"item": "27""}'])
+
+    def test_the_progress_line_fits_the_terminal(self):
+        sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail", code="UNAVAILABLE", count=10**6)
+        sink.write_records(self.input, 10)
+        for columns, ending in ((80, "failed attempts"), (120, "s old")):
+            terminal = Terminal(["sh", "-c", f'stty cols {columns} <&2 && exec "$@"', "sh", sink.BINARY, "sink", "--from", self.input,
+                                 "--server", self.server.address, "--queue", self.queue, "--http.url", "http://127.0.0.1:9/",
+                                 "--checkpoint-dir", f"{self.folder}/{columns}", "--sink.delivery-guarantee", "exactly-once"])
+            self.addCleanup(terminal.close)
+            terminal.read_until(lambda lines, ending=ending: re.fullmatch(rf"0% done, .* \d\d+ failed .*(?<={ending})", lines[-1]))
+            self.assertLessEqual(len(terminal.lines()[-1]), columns)
 
     def test_a_run_delivers_all_its_records(self):
         lines = sink.records(40)
