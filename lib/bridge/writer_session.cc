@@ -38,11 +38,13 @@ StatusOr<std::unique_ptr<Session>> WriterSession::Open(SinkOptions options,
   Services& services = session->services();
   auto mapper = std::make_unique<EncodedRecordMapper>(options.queue);
   if (options.is_exactly_once()) {
+    const bool is_google = sink::UsesGoogle(options.settings);
     SLUICE_ASSIGN_OR_RETURN(session->writer_,
                             sink::OpenStagedWriter({.mapper = std::move(mapper),
                                                     .handler = sink::FailJob(),
                                                     .options = options.staged_options(),
-                                                    .host = services.host}));
+                                                    .host = services.host,
+                                                    .is_google = is_google}));
     return session;
   }
   const sink::SinkClient client = services.MakeClient(options);

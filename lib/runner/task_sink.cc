@@ -296,6 +296,7 @@ class TaskSink : public SinkPort {
     parts.mapper = std::move(mapping);
     parts.handler = sink::FailJob();
     parts.options = staged;
+    parts.is_google = client.is_google;
     parts.host = HostWith(writer_metrics_.get());
     SLUICE_ASSIGN_OR_RETURN(writer_, sink::OpenStagedWriter(std::move(parts)));
     return {};

@@ -165,6 +165,22 @@ TEST_F(SinkBuilderTest, StagedModeNeedsItsModeAFixedQueueAndFailJob) {
       "FailJob"));
 }
 
+TEST_F(SinkBuilderTest, AStagedWriterChecksUrlsByTheRulesOfItsClient) {
+  const auto same = [](const std::string& text) { return text; };
+  builder.serializer(HttpTarget::To("https://h/").WithBody(same).WithUrl(same))
+      .delivery_guarantee(DeliveryGuarantee::kExactlyOnce);
+  const auto write = [this](bool is_google, const std::string& url) {
+    SinkClient client;  // has no connection, which a staged writer does not need
+    client.is_google = is_google;
+    MetricRegistry metrics;
+    const auto writer = builder.Build()->OpenWriter(
+        {.mailbox = std::make_shared<ThreadMailbox>(), .metrics = &metrics}, client);
+    return writer.ok() ? (*writer)->Write(Sink::Erase(url)) : writer.status();
+  };
+  EXPECT_TRUE(FailsWith(write(false, "https://h/\n"), "control character"));
+  EXPECT_EQ(write(true, "https://h/\n"), Status());
+}
+
 TEST_F(SinkBuilderTest, LineageIsTheFixedQueueAndCallsNothing) {
   const auto lineage = builder.Build()->Lineage();
   ASSERT_EQ(lineage.size(), 1U);

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/http_target.h"
 
-#include "base/target_limits.h"
-#include "base/text.h"
 #include "blank.h"
 #include "sluice/sink/target_rules.h"
+#include "url_text.h"
 
 namespace sluice::sink {
 Status HttpTarget::CheckUrl(std::string_view url) {
@@ -20,15 +19,7 @@ Status HttpTarget::CheckUrl(std::string_view url) {
 Status HttpTarget::CheckFixedUrl() const {
   const std::string_view url = request_.url();
   if (!HasHost(url)) return InvalidArgument("the URL \"{}\" of an HTTP target has no host", url);
-  if (HasControlCharacter(url) || !IsUtf8(url)) {
-    return InvalidArgument("the URL of an HTTP target has a control character or is not UTF-8");
-  }
-  if (const std::size_t length = EncodedLength(url); length > kUrlLengthMax) {
-    return InvalidArgument(
-        "the URL of an HTTP target has {} characters when encoded; the limit is {}", length,
-        kUrlLengthMax);
-  }
-  return {};
+  return CheckUrlText(url, /*allows_control_characters=*/false);
 }
 
 Status HttpTarget::CheckTokenScheme() const {

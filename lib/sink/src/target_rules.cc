@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/text.h"
+#include "base/url.h"
 #include "blank.h"
 
 namespace sluice::sink {
@@ -48,12 +49,9 @@ bool TakesHttpBody(pb::HttpMethod method) {
 bool TakesAppEngineBody(pb::HttpMethod method) { return method == pb::POST || method == pb::PUT; }
 
 bool HasHost(std::string_view url) {
-  constexpr std::string_view kSeparator = "://";
-  const std::size_t separator = url.find(kSeparator);
+  const std::size_t separator = url.find("://");
   if (separator == std::string_view::npos) return false;
-  std::string_view host = url.substr(separator + kSeparator.size());
-  host = host.substr(0, host.find_first_of("/?#"));
-  host.remove_prefix(host.rfind('@') + 1);  // npos + 1 is 0: keeps everything
+  const std::string_view host = SplitUrl(url.substr(separator)).HostAndPort();
   return !host.empty() && host.front() != ':';
 }
 

@@ -181,6 +181,23 @@ TEST_F(StagedCommitterTest, AnUnclassifiedFailureAndEveryOtherStatusEndTheCommit
   EXPECT_EQ(requests_.front().signals, 0);
 }
 
+TEST_F(StagedCommitterTest, AnInvalidUrlInAnEarlierCheckpointIsLeftToTheService) {
+  Open();
+  for (const std::string& url :
+       std::vector<std::string>{"http:///a", "http://h/\r", "http://h/" + std::string(2083, 'a')}) {
+    Envelope& envelope = Add('a', 1000, 100'000).held;
+    testing::pb::Task task;
+    ASSERT_TRUE(task.ParseFromString(envelope.task));
+    task.mutable_http_request()->set_url(url);
+    envelope.task = task.SerializeAsString();
+    calls_.responses.push_back(Fails(StatusCode::kInvalidArgument));
+  }
+  Add('b', 1000, 100'000);
+  calls_.responses.push_back(Ok());
+  EXPECT_THAT(Refusal(), HasSubstr("INVALID_ARGUMENT"));
+  EXPECT_EQ(calls_.size(), 4U);
+}
+
 TEST_F(StagedCommitterTest, ARefusedTaskDoesNotBlockOthers) {
   Open({}, WriterOptions::Builder().set_max_in_flight_tasks(1));
   for (const char id : {'a', 'b', 'c', 'd'}) Add(id, 1000, 100'000);

@@ -17,6 +17,7 @@
 #include "sluice/sink/target_rules.h"
 #include "sluice/sink/task_id.h"
 #include "staged/replay_gauges.h"
+#include "url_text.h"
 
 namespace sluice::sink {
 namespace {
@@ -32,12 +33,32 @@ void AppendRandomId(env::Random& random, std::string& out) {
   }
 }
 
+/// Finds a URL that the service would refuse at every commit. The committer must not check this: it
+/// would then refuse a whole batch that an earlier version has staged, including its valid tasks.
+Status CheckUrlToStage(const pb::Task& task, bool is_google) {
+  if (!task.has_http_request()) {
+    // Google documents only a limit in characters for a relative URI, which CheckTaskTarget
+    // applies.
+    if (is_google) return {};
+    return CheckUrlText(task.app_engine_http_request().relative_uri(),
+                        /*allows_control_characters=*/false);
+  }
+  const std::string_view url = task.http_request().url();
+  if (!url.starts_with("http://") && !url.starts_with("https://")) {
+    return InvalidArgument("the URL does not begin with http:// or https://");
+  }
+  if (!HasHost(url)) return InvalidArgument("the URL has no host");
+  // We do not know Google's rule for control characters.
+  return CheckUrlText(url, /*allows_control_characters=*/is_google);
+}
+
 class StagedWriter final : public SinkWriter {
  public:
   StagedWriter(std::unique_ptr<RecordMapper> mapper, const StagedOptions& options,
-               const HostServices& host)
+               const HostServices& host, bool is_google)
       : mapper_(std::move(mapper)),
         options_(options),
+        is_google_(is_google),
         host_(host),
         skipped_(host.metrics->GetCounter("recordsSkipped")),
         send_errors_(host.metrics->GetCounter("numRecordsSendErrors")),
@@ -78,6 +99,7 @@ class StagedWriter final : public SinkWriter {
 
   const std::unique_ptr<RecordMapper> mapper_;
   const StagedOptions options_;
+  const bool is_google_;
   HostWithDefaults host_;
   Counter& skipped_;
   Counter& send_errors_;
@@ -158,6 +180,11 @@ Status StagedWriter::Write(const AnyRecord& record) {
   SLUICE_RETURN_IF_ERROR(CheckCapacity(additional));
   const std::int64_t origin = NowMillis(*host_.wall_clock);
   SLUICE_ASSIGN_OR_RETURN(const std::int64_t deadline, options_.DeadlineMillis(origin));
+  if (const Status url = CheckUrlToStage(task_, is_google_); !url.ok()) {
+    return Refuse(InvalidArgument(
+        "staged writer: serialization failed: the task violates its target constraints: {}",
+        Message(url)));
+  }
   // Not needed in the committer, where parsing refuses invalid UTF-8.
   if (!CheckTaskText(task_).ok() || !CheckTaskTarget(task_).ok()) {
     return Refuse(InvalidArgument(
@@ -210,8 +237,8 @@ StatusOr<std::unique_ptr<SinkWriter>> OpenStagedWriter(StagedWriterParts parts) 
   SLUICE_RETURN_IF_ERROR(CheckFixedQueue(parts.mapper->fixed_queue()));
   SLUICE_RETURN_IF_ERROR(parts.mapper->Open(
       {.subtask_index = parts.host.subtask_index, .metrics = parts.host.metrics}));
-  std::unique_ptr<SinkWriter> writer =
-      std::make_unique<StagedWriter>(std::move(parts.mapper), parts.options, parts.host);
+  std::unique_ptr<SinkWriter> writer = std::make_unique<StagedWriter>(
+      std::move(parts.mapper), parts.options, parts.host, parts.is_google);
   return writer;
 }
 

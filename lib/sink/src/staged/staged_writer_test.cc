@@ -26,7 +26,8 @@ class StagedWriterTest : public ::testing::Test {
     auto made = OpenStagedWriter({.mapper = std::move(mapper),
                                   .handler = FailJob(),
                                   .options = options,
-                                  .host = Services(world_)});
+                                  .host = Services(world_),
+                                  .is_google = is_google_});
     ASSERT_TRUE(made.ok()) << made.status();
     writer_ = *std::move(made);
   }
@@ -54,6 +55,20 @@ class StagedWriterTest : public ::testing::Test {
     return task.name();
   }
 
+  /// Makes each record the URL of its task, or its relative URI if it begins with a slash.
+  void UseRecordsAsUrls() {
+    mapper_->serialize = [](const std::string& url, pb::Task& task) {
+      task = HttpTask("b");
+      task.mutable_http_request()->set_url(url);
+      if (url.starts_with('/')) {
+        task.mutable_app_engine_http_request()->set_http_method(pb::POST);
+        task.mutable_app_engine_http_request()->set_relative_uri(url);
+      }
+      return true;
+    };
+  }
+
+  bool is_google_ = false;
   testing::World world_{1'000'000};
   testing::FakeMapper prototype_;
   testing::FakeMapper* mapper_ = &prototype_;  // owned by the writer after it is opened
@@ -227,6 +242,41 @@ TEST_F(StagedWriterTest, AnInvalidTaskIsASerializationError) {
     }
   }
   EXPECT_TRUE(HandOver().empty());
+}
+
+TEST_F(StagedWriterTest, AUrlThatTheServerAlwaysRefusesIsNotStaged) {
+  UseRecordsAsUrls();
+  Open();
+  const std::string longest = "http://secret/" + std::string(2069, 'a');
+  const std::vector<std::pair<std::string, std::string>> reasons = {
+      {"secret/1", "does not begin with http://"},
+      {"http:///secret", "has no host"},
+      {"https://secret@:80/", "has no host"},
+      {"http://secret/\r", "has a control character"},
+      {"http://secret/\xc2\x85", "has a control character"},
+      {"/secret\xc2\x85", "has a control character"},
+      {"http://secret/\xe9", "is not UTF-8"},
+      {longest + "a", "has 2084 characters when encoded; the limit is 2083"},
+      {longest.substr(0, 2081) + " ", "has 2084 characters"},
+      {"/" + std::string(2077, 'a') + "aé", "has 2085 characters"}};
+  for (const auto& [url, reason] : reasons) {
+    EXPECT_THAT(Refusal(url), AllOf(HasSubstr("the URL " + reason), Not(HasSubstr("secret"))));
+  }
+  EXPECT_EQ(Metric("numRecordsSendErrors"), std::ssize(reasons));
+  for (const char* url : {longest.c_str(), "http://h/Ann Lee", "https://u@[::1]:1/café", "/é"}) {
+    EXPECT_EQ(Write(url), Status()) << url;
+  }
+  EXPECT_EQ(HandOver().size(), 4U);
+}
+
+TEST_F(StagedWriterTest, WhatGoogleDoesNotDocumentIsLeftToGoogle) {
+  is_google_ = true;
+  UseRecordsAsUrls();
+  Open();
+  EXPECT_EQ(Write("http://h/\r"), Status());
+  EXPECT_EQ(Write("/" + std::string(2081, 'a') + "é"), Status());
+  EXPECT_THAT(Refusal("http:///a"), HasSubstr("no host"));
+  EXPECT_THAT(Refusal("http://h/" + std::string(2083, 'a')), HasSubstr("the limit is 2083"));
 }
 
 TEST_F(StagedWriterTest, InvalidUtf8IsNotStaged) {

@@ -82,7 +82,8 @@ class CloudTasksSink {
       return OpenStagedWriter({.mapper = NewMapper(),
                                .handler = settings_.make_handler(),
                                .options = StagedOptionsOrDefault(),
-                               .host = host});
+                               .host = host,
+                               .is_google = client.is_google});
     }
     return OpenEagerWriter({.mapper = NewMapper(),
                             .handler = settings_.make_handler(),

@@ -71,7 +71,8 @@ class HttpTarget {
   [[nodiscard]] bool has_body() const;
   [[nodiscard]] static Status CheckUrl(std::string_view url);
   /// Checks the URL against the service's rules: it needs a host, must be UTF-8 without control
-  /// characters, and must not be too long. This check applies only if all records share the URL.
+  /// characters, and must not be too long. Opening a writer runs this check if all records share
+  /// the URL.
   [[nodiscard]] Status CheckFixedUrl() const;
   /// Returns FAILED_PRECONDITION if a token is set for an http:// URL. Google's service sends
   /// tokens only to https:// URLs.

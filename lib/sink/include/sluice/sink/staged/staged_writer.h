@@ -32,6 +32,9 @@ struct StagedWriterParts {
   /// The services of the host. `host.random` must be cryptographically secure, because task names
   /// are generated from it.
   HostServices host;
+  /// Whether the tasks go to Google's service. The writer refuses a URL that Sluice always refuses,
+  /// but leaves control characters for Google to judge.
+  bool is_google = false;
 };
 
 /// Opens the mapper and makes the writer.
