@@ -97,7 +97,7 @@ abstract class DeliveryContract {
     return task("http://h/", body);
   }
 
-  /** Only the server refuses it, for the length of its URL. */
+  /** The server refuses it, for the length of its URL. An at-least-once writer does not. */
   static Task invalidTask(String body) {
     return task("http://h/"
             + "a".repeat(3000),

@@ -2,6 +2,7 @@
 package sluice.flink.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.cloud.tasks.v2.AppEngineHttpRequest;
@@ -12,6 +13,7 @@ import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -131,6 +133,28 @@ class ExactlyOnceContractTest extends DeliveryContract {
     }
   }
 
+  private static Task to(String url) {
+    return http(request -> request.setUrl(url));
+  }
+
+  @Test
+  void aWriterRefusesAUrlThatTheServerAlwaysRefuses() throws Exception {
+    String longest = "http://secret/".concat("a".repeat(2069));
+    Map<Task, String> reasons = new HashMap<>();
+    reasons.put(to("secret/1"), "does not begin with http://");
+    reasons.put(to("https://secret@:80/"), "has no host");
+    reasons.put(to("http://secret/\r"), "has a control character");
+    reasons.put(to(longest + "a"), "has 2084 characters when encoded; the limit is 2083");
+    String uri = "/".concat("é".repeat(348));
+    reasons.put(appEngine(request -> request.setRelativeUri(uri)), "has 2089 characters");
+    reasons.forEach((task, reason) -> {
+      String message = assertFails(() -> stage(task), "the URL " + reason);
+      assertFalse(message.contains("secret"), message);
+    });
+    commit(stage(to(longest), to("http://h/Ann Lee"), to("https://u@[::1]:1/café")));
+    assertEquals(List.of("a", "a", "a"), bodies());
+  }
+
   @Test
   void aRepeatedCommitCreatesNothingTwice() throws Exception {
     set("sink.in-flight.max-tasks", 2);
@@ -186,9 +210,11 @@ class ExactlyOnceContractTest extends DeliveryContract {
   @Test
   void aRefusedTaskFailsTheCommitAfterTheOthersAreCreated() throws Exception {
     set("sink.in-flight.max-tasks", 1);
+    // Only the server finds that these are the same header.
+    Task refused = http(request -> request.putHeaders("X-A", "1").putHeaders("x-a", "2"));
     assertEquals("staged commit to queue " + queue.toQueuePath()
             + " failed with INVALID_ARGUMENT, transientFailures=0, notFoundFailures=0",
-        assertFails(() -> commit(stage(invalidTask("a"), task("b"), task("c")))));
+        assertFails(() -> commit(stage(refused, task("b"), task("c")))));
     assertEquals(List.of("b", "c"), bodies());
   }
 

@@ -34,6 +34,10 @@ final class ServiceSettings {
     rootFile = options.text("tls-root-file", "");
   }
 
+  boolean isGoogle() {
+    return !isEmulator && address.isGoogle();
+  }
+
   private boolean usesGoogleCredentials() {
     return !isEmulator && (!keyFile.isEmpty() || address.isGoogle());
   }

@@ -8,6 +8,7 @@ import com.google.cloud.tasks.v2.Task;
 import com.google.protobuf.ByteString;
 import java.util.regex.Pattern;
 import sluice.flink.sink.serializer.AppEngineTargetChecks;
+import sluice.flink.sink.serializer.HttpTargetChecks;
 
 /**
  * What a staged task must satisfy. A task that the service refuses would block its checkpoint, so
@@ -34,9 +35,35 @@ final class StagedTaskChecks {
         : task.hasAppEngineHttpRequest() && isValid(task.getAppEngineHttpRequest());
   }
 
+  /**
+   * Why the service would refuse the task's URL at every commit, or null. The committer must not
+   * check this: it would then refuse a whole batch that an earlier version has staged, including
+   * its valid tasks.
+   */
+  static String faultOfUrl(Task task, boolean isGoogle) {
+    if (!task.hasHttpRequest()) {
+      // Google documents only a limit in characters for a relative URI, as in hasValidTarget.
+      String uri = task.getAppEngineHttpRequest().getRelativeUri();
+      return isGoogle ? null : HttpTargetChecks.faultOfUrlText(uri, false);
+    }
+    String url = task.getHttpRequest().getUrl();
+    if (!hasHttpScheme(url)) {
+      return "the URL does not begin with http:// or https://";
+    }
+    if (!HttpTargetChecks.hasHost(url)) {
+      return "the URL has no host";
+    }
+    // We do not know Google's rule for control characters.
+    return HttpTargetChecks.faultOfUrlText(url, /* allowsControlCharacters= */ isGoogle);
+  }
+
+  private static boolean hasHttpScheme(String url) {
+    return url.startsWith("http://") || url.startsWith("https://");
+  }
+
   private static boolean isValid(HttpRequest request) {
     HttpMethod method = request.getHttpMethod();
-    return (request.getUrl().startsWith("http://") || request.getUrl().startsWith("https://"))
+    return hasHttpScheme(request.getUrl())
         && (method == HttpMethod.PATCH || allows(method, request.getBody()))
         && !(request.hasOidcToken()
             && request.getOidcToken().getServiceAccountEmail().trim().isEmpty())

@@ -65,6 +65,10 @@ final class StagedWriter implements TaskDelivery.Writer {
           "the named task has " + size + " bytes, allowed are 1 to " + Envelope.TASK_BYTES_MAX);
     }
     checkCapacity(size + OVERHEAD_BYTES);
+    String fault = StagedTaskChecks.faultOfUrl(task, settings.service.isGoogle());
+    if (fault != null) {
+      throw refusal("the task violates its target constraints: " + fault);
+    }
     if (!StagedTaskChecks.hasValidTarget(task)) {
       throw refusal("the task violates its target constraints");
     }
