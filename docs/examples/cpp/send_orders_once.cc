@@ -3,6 +3,7 @@
 // Creates exactly one task for each line of a file, however often it is killed and started again.
 // Restart it within 54 minutes: then uncommitted tasks expire, because the queue may soon forget
 // their names. Between runs, you may append whole lines to the file, but not change it otherwise.
+// Do not run it while another program writes the file: a half-written line would become a task.
 //
 // Usage: send_orders_once SERVER QUEUE URL FILE FOLDER
 // FOLDER must exist. It keeps the progress, so use one for each file and queue.

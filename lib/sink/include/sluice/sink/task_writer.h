@@ -9,7 +9,8 @@
 // Ownership: the writer needs neither its sink nor a record after the call that took it. Its
 // destructor does not flush, and logs to standard error how many tasks are unconfirmed.
 // Failure: Close returns the first error of any call. After an error, any record since the last
-// successful Flush may lack its task.
+// successful Flush may lack its task. Open a new writer and repeat those records, because a writer
+// that could not create a task stays failed.
 
 #include <memory>
 #include <utility>
