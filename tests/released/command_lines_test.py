@@ -110,6 +110,12 @@ class CommandLines(CommandTest):
         # `shards` has a --check that takes a value.
         self.assertIn("valid", warns("--check", "serve --check= --listen 127.0.0.1:0 --in-memory"))
 
+    def test_the_sink_also_warns_of_a_switch_with_an_empty_value(self):
+        # The sink refuses this switch for a file, which shows that it is on.
+        warning, refusal = self.sluice(*SINK.split(), "--from", self.write("one.json", "{}"), "--until-empty=", code=2).stderr.splitlines()
+        self.assertIn("warning: --until-empty= has no value, so the switch --until-empty is on", warning)
+        self.assertIn("until-empty requires", refusal)
+
     def test_a_value_that_looks_like_an_empty_switch_gets_no_warning(self):
         self.paused_queue("mail")
         for line in (f"{CREATE} --body --json=", f"{CREATE} --body=--json=", f"{CREATE} --body x --json=true",

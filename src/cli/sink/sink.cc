@@ -19,6 +19,7 @@
 #include "base/http_headers.h"
 #include "cli/common/backlog_wait.h"
 #include "cli/common/client_token.h"
+#include "cli/common/flags.h"
 #include "cli/common/signals.h"
 #include "cli/common/status_line.h"
 #include "cli/common/terminal.h"
@@ -116,6 +117,7 @@ StatusOr<runner::GivenOptions> ReadAll(const std::vector<std::string>& arguments
   runner::GivenOptions given;
   std::string config;
   for (const auto& [key, value] : flags) {
+    if (value.empty() && IsSwitch(key)) WarnOfEmptySwitch(key);
     if (key == "config") {
       config = value;
       continue;
