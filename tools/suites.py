@@ -45,8 +45,8 @@ ENGINE = "src/base src/env src/core src/engine"
 STORAGE = f"{ENGINE} src/log src/store"
 TRANSPORT = "src/net src/listener"
 API = f"{ENGINE} {TRANSPORT} proto src/api src/dispatch src/front src/server"
-ADMIN = "src/admin src/responses src/config src/telemetry src/server src/cli"
-SINK = "lib/gcp lib/sink lib/runner src/cli/common src/cli/sink"
+ADMIN = "src/admin src/responses src/yaml src/config src/telemetry src/server src/cli"
+SINK = "src/yaml lib/gcp lib/sink lib/runner src/cli/common src/cli/sink"
 CONSUMER = "lib/gcp lib/consumer src/cli/common src/cli/programs src/cli/consume"
 WORK = "lib/gcp lib/workqueue src/cli/common src/cli/programs src/cli/work"
 SHARDS = "src/shards src/front/sharding src/server"
@@ -74,7 +74,7 @@ RULES = [
     Rule("tidy_bench_starts", "bench tests/support"),
     Rule("tidy_build_tools", "tools"),
 
-    Rule("admin_test", "src/config src/responses src/telemetry"),
+    Rule("admin_test", "src/yaml src/config src/responses src/telemetry"),
     Rule("engine(_real)?_test", f"{STORAGE} src/journal"),
     Rule("front(_pubsub)?_test", "src/api src/core src/shards"),
     Rule("workqueue_cloud_test|work_queue_conditions", "lib/workqueue"),
@@ -90,7 +90,7 @@ RULES = [
     Rule("sink_simulation.*", "lib/sink", "sluice_sink_sim"),
     Rule("consumer_simulation.*", "lib/consumer", "sluice_consumer_sim"),
     Rule("source_simulation.*", "lib/runner", "sluice_source_sim"),
-    Rule("fuzz_corpus", f"{STORAGE} {TRANSPORT} src/api src/config src/front lib/runner"),
+    Rule("fuzz_corpus", f"{STORAGE} {TRANSPORT} src/api src/yaml src/config src/front lib/runner"),
 
     Rule("flink_.*|conformance_google_flink", "lib/bridge lib/sink", "sluice sluice_sink_bridge"),
     Rule("cluster|shards_failover", CLUSTER),
