@@ -15,7 +15,7 @@ sluice_library(sluice_config
     shard_list_reader.cc shard_rules.cc undone_changes.cc yaml_reader.cc
   DEPS
     sluice_access sluice_api_jobs sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener sluice_front_services
-    sluice_postgres sluice_shards sluice_telemetry nlohmann_json::nlohmann_json yaml-cpp)
+    sluice_postgres sluice_shards sluice_telemetry sluice_yaml nlohmann_json::nlohmann_json yaml-cpp)
 
 # Linked into admin_test, to save a test program.
 set(tests

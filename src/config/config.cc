@@ -48,6 +48,11 @@ ServerOptions OptionsOfFile(const Config& config) {
   return options;
 }
 
+bool IsDirectoryKey(const std::string& key) {
+  const Option* option = FindOption(key);
+  return option != nullptr && option->value_form.starts_with("DIR");
+}
+
 /// Fills a Config from the tree of a file.
 class ConfigReader {
  public:
@@ -148,6 +153,7 @@ class ConfigReader {
   }
 
   void ReadOption(const std::string& key, const YAML::Node& node, const FilePosition& position) {
+    if (!HasGroup(Options(), key)) WarnIfRepeated(key, position);
     if (key == kAccessBindingsKey) {
       config_.bindings = ReadAccessBindings(node, &reader_);
       return;
@@ -186,6 +192,15 @@ class ConfigReader {
       return reader_.AddError(value_position, fmt::format("{}: {}", key, Message(status)));
     }
     config_.settings.push_back({key, *std::move(value), value_position});
+  }
+
+  /// A key can be written once with dots and once nested, which ReadMap does not notice.
+  void WarnIfRepeated(const std::string& key, const FilePosition& position) {
+    const auto [earlier, is_new] = option_lines_.emplace(key, position.line);
+    if (is_new) return;
+    reader_.AddWarning(position,
+                       fmt::format("{}: replaces the value in line {}; remove one of them", key,
+                                   std::exchange(earlier->second, position.line)));
   }
 
   void AddUnknownKey(const std::string& key, const FilePosition& position) {
@@ -273,6 +288,7 @@ class ConfigReader {
   NoteCollector notes_;
   ServerOptions options_;  // once all settings are read
   std::vector<List> lists_;
+  std::map<std::string, int> option_lines_;
   bool resumes_ = false;  // unlike at Google: a restart must not undo an operator's pause
   std::optional<FilePosition> resume_position_;
 };
@@ -302,8 +318,12 @@ StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name,
   }
   Config config;
   YamlReader reader(file_name);
-  SLUICE_RETURN_IF_ERROR(reader.Read(
-      *yaml, [&](const YAML::Node& root) { ConfigReader(&reader, &config).Read(root, resolve); }));
+  SLUICE_RETURN_IF_ERROR(reader.Read(*yaml, &IsDirectoryKey, [&](const YAML::Node& root) {
+    ConfigReader(&reader, &config).Read(root, resolve);
+  }));
+  for (const std::string& warning : reader.warnings()) {
+    config.notes.push_back({Note::Kind::kMisread, {}, warning});
+  }
   return config;
 }
 

@@ -331,6 +331,30 @@ TEST(Config, InvalidYamlDoesNotMakeTheParserHang) {
   }
 }
 
+TEST(Config, AnOpenQuoteInADirectoryOrBucketSaysWhereTheDataMayBe) {
+  for (const std::string text : {"data_dir: \"data\n", "backup:\n  to: 's3://backups/a\n"}) {
+    EXPECT_THAT(ErrorsOf(text + "project: shop\n"), HasSubstr("under the misread name"));
+    const Config config = ParseConfig(text, kFile).value();
+    EXPECT_TRUE(config.settings.at(0).value.ends_with("a "));
+    EXPECT_THAT(config.notes.at(0).text, HasSubstr("under the misread name"));
+  }
+  EXPECT_THAT(ErrorsOf("tls.cert: \"a\nproject: shop\n"), Not(HasSubstr("misread name")));
+  EXPECT_THAT(ErrorsOf("durability: \"os\n"), HasSubstr("closing quote is missing"));
+}
+
+TEST(Config, AnOptionThatIsWrittenInBothFormsGetsAWarning) {
+  const Config config =
+      ParseConfig("log.level: warn\nlog: {level: info, format: json}\n", kFile).value();
+  ASSERT_EQ(config.notes.size(), 1u);
+  EXPECT_THAT(config.notes[0].text, HasSubstr(":2:7: log.level: replaces the value in line 1"));
+}
+
+// Outside quotes, yaml-cpp takes a NUL byte for a backslash, and may then produce invalid UTF-8.
+TEST(Config, AnExceptionOfALibraryDoesNotEndTheProcess) {
+  const std::string text = std::string("topics:\n- name: a") + '\0' + "_\n";
+  EXPECT_THAT(ErrorsOf(text), HasSubstr(std::string(kFile)));
+}
+
 TEST(Config, TextThatIsNotUtf8IsRefusedWithItsLine) {
   EXPECT_THAT(ErrorsOf("topics:\n  - name: projects/p/topics/t\n    labels: {city: K\xf6ln}\n"),
               HasSubstr("sluice.yaml:3: not UTF-8"));

@@ -19,9 +19,9 @@
 namespace sluice::config {
 
 struct Note {
-  enum class Kind : std::uint8_t { kIgnored, kWouldRefuse, kWouldDiffer };
+  enum class Kind : std::uint8_t { kIgnored, kMisread, kWouldRefuse, kWouldDiffer };
   Kind kind = Kind::kIgnored;
-  std::string_view rule;  // of Compatibility; empty for kIgnored
+  std::string_view rule;  // of Compatibility; empty for kIgnored and kMisread
   std::string text;       // begins with the position
 };
 

@@ -2,12 +2,11 @@
 #include "config/yaml_reader.h"
 
 #include <fmt/format.h>
-#include <yaml-cpp/eventhandler.h>
 
 #include <algorithm>
+#include <exception>
 #include <iterator>
 #include <set>
-#include <sstream>
 
 #include "base/json_codec.h"
 #include "base/nesting.h"
@@ -47,72 +46,34 @@ std::string LikelyCause(std::string_view text, std::size_t line) {
   return "";
 }
 
-// Remembers where the last document begins and whether it has content; ignores all else.
-class DocumentStart final : public YAML::EventHandler {
- public:
-  void OnDocumentStart(const YAML::Mark& mark) override {
-    last_ = mark;
-    is_empty_ = true;
-  }
-  void OnDocumentEnd() override {}
-  void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-  void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                const std::string&) override {
-    is_empty_ = false;
-  }
-  void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                       YAML::EmitterStyle::value) override {
-    is_empty_ = false;
-  }
-  void OnSequenceEnd() override {}
-  void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                  YAML::EmitterStyle::value) override {
-    is_empty_ = false;
-  }
-  void OnMapEnd() override {}
-
-  [[nodiscard]] const YAML::Mark& last() const { return last_; }
-  [[nodiscard]] bool is_empty() const { return is_empty_; }
-
- private:
-  YAML::Mark last_;
-  bool is_empty_ = true;
-};
-
-// YAML::LoadAll does not return for some invalid text (that begins with a comma): its parser
-// reports document after document without advancing.
-std::optional<YAML::Mark> SecondDocument(const std::string& yaml) {
-  std::istringstream stream(yaml);
-  YAML::Parser parser(stream);
-  DocumentStart start;
-  if (!parser.HandleNextDocument(start) || !parser.HandleNextDocument(start)) return {};
-  const YAML::Mark second = start.last();
-  // A final `---` begins a document, but one without content.
-  if (start.is_empty() && !parser.HandleNextDocument(start)) return {};
-  return second;
-}
-
 }  // namespace
 
-Status YamlReader::Read(const std::string& yaml, const OnRoot& on_root) {
+Status YamlReader::Read(const std::string& yaml, const yaml::IsStorageKey& is_storage_key,
+                        const OnRoot& on_root) {
   SLUICE_RETURN_IF_ERROR(CheckYamlNesting(file_name_ + ": the file", yaml));
   yaml_ = yaml;
+  const yaml::Document document = yaml::LoadDocument(yaml, is_storage_key);
+  if (document.error.has_value()) {
+    const auto& [mark, text] = *document.error;
+    if (mark.is_null()) return InvalidArgument("{}: not YAML: {}", file_name_, text);
+    return InvalidArgument("{}: not YAML: {}{}", PositionOf(mark).ToString(), text,
+                           LikelyCause(yaml, static_cast<std::size_t>(mark.line)));
+  }
+  for (const auto& [mark, text] : document.warnings) AddWarning(PositionOf(mark), text);
+  if (document.second_document.has_value()) {
+    AddError(PositionOf(document.second_document->mark), document.second_document->text);
+    return Errors();
+  }
   try {
-    if (const std::optional<YAML::Mark> second = SecondDocument(yaml)) {
-      AddError(
-          PositionOf(*second),
-          "a second document begins here; the file must have only one, so remove the --- line");
-    } else {
-      on_root(YAML::Load(yaml));
-    }
-  } catch (const YAML::Exception& error) {
-    const bool has_mark = !error.mark.is_null();
-    return InvalidArgument(
-        "{}: not YAML: {}{}", has_mark ? PositionOf(error.mark).ToString() : file_name_, error.msg,
-        has_mark ? LikelyCause(yaml, static_cast<std::size_t>(error.mark.line)) : "");
+    on_root(document.root);
+  } catch (const std::exception& error) {  // of the YAML or JSON library; a reload must survive it
+    return InvalidArgument("{}: cannot be read: {}", file_name_, error.what());
   }
   return Errors();
+}
+
+void YamlReader::AddWarning(const FilePosition& position, const std::string& text) {
+  warnings_.push_back(fmt::format("{}: {}", position.ToString(), text));
 }
 
 void YamlReader::AddError(const FilePosition& position, const std::string& text) {
@@ -200,6 +161,7 @@ Status YamlReader::Errors() const {
   if (error_count_ > errors_.size()) {
     text += fmt::format("\n... and {} more", error_count_ - errors_.size());
   }
+  for (const std::string& warning : warnings_) text += "\n" + warning;  // it may be the cause
   return InvalidArgument("{}", text);
 }
 

@@ -4,7 +4,7 @@
 // Reads the YAML of a configuration file and collects all errors in it, each with its position.
 // What the keys mean is up to the caller.
 //
-// Threading: one thread. Failure: INVALID_ARGUMENT. Exceptions of the YAML library end here.
+// Threading: one thread. Failure: INVALID_ARGUMENT. Exceptions of libraries end here.
 
 #include <yaml-cpp/yaml.h>
 
@@ -18,6 +18,7 @@
 
 #include "config/file_position.h"
 #include "sluice/status.h"
+#include "yaml/document.h"
 
 namespace google::protobuf {
 class Descriptor;
@@ -39,7 +40,13 @@ class YamlReader {
   /// Parses the text of a file, which must be one document, and calls `on_root`. Returns an error
   /// if that is not possible; otherwise all that were added with AddError, in the order of the
   /// file.
-  Status Read(const std::string& yaml, const OnRoot& on_root);
+  Status Read(const std::string& yaml, const yaml::IsStorageKey& is_storage_key,
+              const OnRoot& on_root);
+
+  /// For a mistake that leaves the file usable.
+  void AddWarning(const FilePosition& position, const std::string& text);
+  /// Each begins with its position.
+  [[nodiscard]] const std::vector<std::string>& warnings() const { return warnings_; }
 
   void AddError(const FilePosition& position, const std::string& text);
   /// Suggests the nearest of `known`.
@@ -73,6 +80,7 @@ class YamlReader {
   std::string_view yaml_;                   // during Read
   std::multimap<int, std::string> errors_;  // the first ones, by line
   std::size_t error_count_ = 0;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace sluice::config

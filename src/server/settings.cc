@@ -179,6 +179,9 @@ void LogNotes(const config::Config& file, const Compatibility& compatibility,
       case config::Note::Kind::kIgnored:
         log.Warn("setting_ignored", {{"reason", note.text}});
         break;
+      case config::Note::Kind::kMisread:
+        log.Warn("setting_misread", {{"reason", note.text}});
+        break;
       case config::Note::Kind::kWouldRefuse:
         static_cast<void>(compatibility.Refuse(note.rule, InvalidArgument("{}", note.text)));
         break;

@@ -341,6 +341,18 @@ class Configuration(JobTest):
         self.serve()
         self.assertEqual(len(self.jobs()), 2)
 
+    def test_a_reload_reads_escapes_and_reports_open_quotes(self):
+        job = f'jobs:\n- name: j\n  schedule: 0 0 1 1 *\n  http_target: {{uri: "{self.target.url}"}}\n  description: '
+        flags = "--config", self.write("cron.yaml", job + "first\n")
+        self.serve(*flags)
+        self.reload(job + '"100\\_EUR\\N"\n', "resource_updated")
+        self.reload(job + '"open\n  time_zone: Asia/Tokyo\n', "reload_refused")
+        self.assertEqual(self.jobs()[0]["description"], "100\u00a0EUR\u0085")
+        self.reload(job + '"open\n', "setting_misread")
+        wait_until(lambda: self.jobs()[0]["description"] == "open ", SOON, self.server.output)
+        check = self.sluice("serve", *flags, "--check", "--in-memory", "--listen", "127.0.0.1:0")
+        self.assertEqual(check.stderr.count("cron.yaml:5:16: jobs.description: the closing quote is missing"), 1)
+
     def test_an_edited_cron_entry_keeps_its_pause_and_its_missed_run(self):
         text = "cron:\n- {url: /a, schedule: every day 06:00}\n- {url: /b, schedule: every day 06:00}\n- {url: /c, schedule: every day 06:00}\n"
         flags = "--config", self.write("cron.yaml", text), "--virtual-time", "--app-engine-targets", f"*={self.target.url}"
