@@ -13,7 +13,7 @@ sluice_library(sluice_runner
     option_values.cc progress.cc record_mapper.cc run_metrics.cc sink_settings.cc table_column.cc taken_messages.cc
     braced_names.cc template_checks.cc template_text.cc file_source_checksums.cc text_input.cc topic_position.cc
   DEPS sluice_env sluice_kafka_names sluice_postgres_url sluice_sink sluice_proto_messages nlohmann_json::nlohmann_json
-    simdjson::simdjson yaml-cpp Threads::Threads ZLIB::ZLIB)
+    simdjson::simdjson sluice_yaml yaml-cpp Threads::Threads ZLIB::ZLIB)
 target_include_directories(sluice_runner PUBLIC "${PROJECT_SOURCE_DIR}/lib")
 target_include_directories(sluice_runner SYSTEM PRIVATE "${SLUICE_XXHASH_INCLUDE}")
 if(SLUICE_SANITIZE)

@@ -2,17 +2,21 @@
 #include "runner/option_parser.h"
 
 #include <absl/strings/ascii.h>
+#include <fmt/format.h>
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "base/nesting.h"
 #include "base/server_address.h"
 #include "base/text_encoding.h"
 #include "runner/option_rules.h"
 #include "runner/option_table.h"
+#include "yaml/document.h"
 
 namespace sluice::runner {
 namespace {
@@ -46,43 +50,133 @@ std::string KnownKey(const std::string& key) {
   return key;
 }
 
-/// Depth and size are bounded, because an alias may be inside the node that it refers to.
-/// `values_left` is negative afterwards if a bound was exceeded.
-void Flatten(const YAML::Node& node, const std::string& key, int depth, std::int64_t* values_left,
-             GivenOptions* out) {
-  if (depth == kDepthMax) *values_left = 0;
-  if (--*values_left < 0) return;
-  if (node.IsMap()) {
-    for (const auto& entry : node) {
-      const auto name = entry.first.as<std::string>();
-      Flatten(entry.second, key.empty() ? name : key + "." + name, depth + 1, values_left, out);
-    }
-  } else if (node.IsSequence()) {
-    for (const auto& entry : node) Flatten(entry, key, depth + 1, values_left, out);
-  } else {
-    out->emplace_back(KnownKey(key), node.IsNull() ? "" : node.as<std::string>());
-  }
+/// Whether the sink writes to the directory or file that the key names.
+bool IsWrittenTo(const std::string& key) {
+  const std::string known = KnownKey(key);
+  return known == "checkpoint-dir" || known == "dead-letter-file";
 }
+
+/// Whether a further value of this option replaces the earlier one.
+bool TakesOneValue(std::string_view key) {
+  return FindRow(Options(), key) != nullptr && key != "from" && !key.ends_with(".headers");
+}
+
+std::string AtLine(const YAML::Mark& mark, std::string_view text) {
+  return fmt::format("line {}: {}", mark.line + 1, text);
+}
+
+/// Turns the tree of a file into keys and values.
+class OptionFlattener {
+ public:
+  explicit OptionFlattener(const WarnOfFile* warn) : warn_(*warn) {}
+
+  StatusOr<GivenOptions> Flatten(const YAML::Node& root) && {
+    SLUICE_RETURN_IF_ERROR(Add(root, "", {}, 0));
+    return std::move(given_);
+  }
+
+ private:
+  /// One occurrence of a key in the file. The entries of a list share it.
+  struct Occurrence {
+    std::int64_t id = 0;
+    YAML::Mark mark;
+  };
+
+  Status Add(const YAML::Node& node, const std::string& key, const Occurrence& at, int depth) {
+    // An alias may be inside the node that it refers to.
+    if (depth == kDepthMax || ++values_ > kValuesMax) {
+      return InvalidArgument("the file is nested too deeply or has too many values");
+    }
+    if (node.IsMap()) {
+      for (const auto& entry : node) {
+        const auto name = entry.first.as<std::string>();
+        const std::string inner = key.empty() ? name : fmt::format("{}.{}", key, name);
+        const Occurrence inner_at = {values_, entry.first.Mark()};
+        WarnIfMeantAsText(entry.second, inner, inner_at.mark);
+        SLUICE_RETURN_IF_ERROR(Add(entry.second, inner, inner_at, depth + 1));
+      }
+      return {};
+    }
+    if (!node.IsSequence()) return AddValue(KnownKey(key), node.Scalar(), at);
+    for (const auto& entry : node) SLUICE_RETURN_IF_ERROR(Add(entry, key, at, depth + 1));
+    return {};
+  }
+
+  /// YAML reads `X-Id: {id}` as the empty header `X-Id.id`, and `task-id: {}` as no option at all.
+  void WarnIfMeantAsText(const YAML::Node& node, const std::string& written_key,
+                         const YAML::Mark& mark) {
+    if (!node.IsMap() && !node.IsSequence()) return;
+    const std::string key = KnownKey(written_key);
+    const bool is_header = key.starts_with(kHttpHeaders) || key.starts_with(kAppEngineHeaders);
+    const bool is_lost = node.size() == 0
+                             ? is_header || TakesOneValue(key)
+                             : is_header && node.IsMap() && !node.begin()->second.IsMap();
+    if (!is_lost) return;
+    warn_(AtLine(mark,
+                 fmt::format("{}: is not set, because its value is a map or a list; put text that "
+                             "begins with {{ or [ in quotes, and write a field as ${{field}}",
+                             key)));
+  }
+
+  Status AddValue(const std::string& key, const std::string& value, const Occurrence& at) {
+    if (TakesOneValue(key)) {
+      if (const auto found = earlier_.find(key); found != earlier_.end()) {
+        const Earlier& earlier = found->second;
+        std::string& earlier_value = given_[earlier.index].second;
+        if (earlier.at.id == at.id) {
+          if (key != "kafka.brokers") {
+            return InvalidArgument(
+                "line {}: option {} takes one value, but has a list of several; write one value, "
+                "and put it in quotes if it begins with [",
+                at.mark.line + 1, key);
+          }
+          earlier_value += "," + value;
+          return {};
+        }
+        if (earlier_value != value) {
+          warn_(AtLine(at.mark, fmt::format("{}: replaces the value in line {}; remove one of them",
+                                            key, earlier.at.mark.line + 1)));
+        }
+      }
+      earlier_[key] = {given_.size(), at};
+    }
+    given_.emplace_back(key, value);
+    return {};
+  }
+
+  /// The latest value of an option that takes one.
+  struct Earlier {
+    std::size_t index = 0;  // in `given_`
+    Occurrence at;
+  };
+
+  const WarnOfFile& warn_;
+  GivenOptions given_;
+  std::map<std::string, Earlier> earlier_;
+  std::int64_t values_ = 0;
+};
 
 }  // namespace
 
-StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes) {
+StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes, const WarnOfFile& warn) {
   SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(bytes));
   if (const std::optional<std::size_t> line = FirstInvalidUtf8Line(text)) {
     return InvalidArgument("line {}: not UTF-8", *line);
   }
   SLUICE_RETURN_IF_ERROR(CheckYamlNesting("the file", text));
+  const yaml::Document document = yaml::LoadDocument(text, &IsWrittenTo);
+  if (document.error.has_value()) {
+    return InvalidArgument("{}", AtLine(document.error->mark, document.error->text));
+  }
+  for (const yaml::Mistake& warning : document.warnings) warn(AtLine(warning.mark, warning.text));
+  if (const auto& second = document.second_document; second.has_value()) {
+    warn(AtLine(second->mark, "the rest of the file is ignored, because " + second->text));
+  }
+  if (!document.root.IsMap()) return InvalidArgument("the file is not a map of options");
   try {
-    const YAML::Node root = YAML::Load(text);
-    if (!root.IsMap()) return InvalidArgument("the file is not a map of options");
-    GivenOptions given;
-    std::int64_t values_left = kValuesMax;
-    Flatten(root, "", 0, &values_left, &given);
-    if (values_left < 0)
-      return InvalidArgument("the file is nested too deeply or has too many values");
-    return given;
-  } catch (const YAML::Exception& error) {
-    return InvalidArgument("line {}: {}", error.mark.line + 1, error.msg);
+    return OptionFlattener(&warn).Flatten(document.root);
+  } catch (const YAML::Exception& error) {  // a key is a list or a map
+    return InvalidArgument("{}", AtLine(error.mark, error.msg));
   }
 }
 

@@ -5,6 +5,7 @@
 //
 // Threading: pure. Failure: INVALID_ARGUMENT naming the key and the value.
 
+#include <functional>
 #include <string>
 
 #include "runner/options.h"
@@ -12,9 +13,13 @@
 
 namespace sluice::runner {
 
-/// Reads a YAML file: nested maps become dotted keys, lists give a key several values. Words of a
-/// key may be joined as `max-tasks`, `max_tasks` or `maxTasks`.
-StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes);
+/// Receives a mistake that leaves the file usable. The text begins with the line's number.
+using WarnOfFile = std::function<void(const std::string&)>;
+
+/// Reads a YAML file, in which nested maps become dotted keys. Only `from`, headers and
+/// `kafka.brokers` may have a list of several values. Words of a key may be joined as `max-tasks`,
+/// `max_tasks` or `maxTasks`.
+StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes, const WarnOfFile& warn);
 
 /// Checks single values and the rules between keys (option_rules.h).
 StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given);

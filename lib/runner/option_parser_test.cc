@@ -64,8 +64,12 @@ TEST(Options, TheStartupGuardIsRefusedWhereItHasNoEffect) {
   EXPECT_EQ(Refusal({{"sink.startup-guard", "false"}, {"on-failure", "drop"}}), "");
 }
 
+StatusOr<GivenOptions> ReadWithoutWarning(const std::string& bytes) {
+  return ReadOptionsFile(bytes, [](const std::string& warning) { ADD_FAILURE() << warning; });
+}
+
 TEST(Options, AFileHasTheSameKeysFlatOrNested) {
-  const auto given = ReadOptionsFile(
+  const auto given = ReadWithoutWarning(
       "from: [a, b]\nhttp.url: http://x/\nhttp:\n  headers:\n    X-A: 1\nsink:\n  staged:\n    "
       "max-tasks: 10\n");
   ASSERT_TRUE(given.ok()) << given.status();
@@ -74,7 +78,7 @@ TEST(Options, AFileHasTheSameKeysFlatOrNested) {
                                             testing::Pair("http.url", "http://x/"),
                                             testing::Pair("http.headers.X-A", "1"),
                                             testing::Pair("sink.staged.max-tasks", "10")));
-  EXPECT_THAT(std::string(Message(ReadOptionsFile("a: [\n").status())), HasSubstr("line"));
+  EXPECT_THAT(std::string(Message(ReadWithoutWarning("a: [\n").status())), HasSubstr("line"));
 }
 
 TEST(Options, AFileMayUseAnyCaseStyleAndUtf16) {
@@ -85,17 +89,47 @@ TEST(Options, AFileMayUseAnyCaseStyleAndUtf16) {
       testing::Pair("from", "a"), testing::Pair("checkpoint-dir", "d"),
       testing::Pair("sink.staged.max-tasks", "10"), testing::Pair("app-engine.headers.X_A-b", "1"),
       testing::Pair("no_such", "2"));
-  EXPECT_THAT(*ReadOptionsFile(text), expected);
-  EXPECT_THAT(*ReadOptionsFile(Utf16(text)), expected);
-  EXPECT_THAT(*ReadOptionsFile("\xef\xbb\xbf" + text), expected);
-  EXPECT_EQ(Message(ReadOptionsFile("from: a\nqueue: K\xf6ln\n").status()), "line 2: not UTF-8");
+  EXPECT_THAT(*ReadWithoutWarning(text), expected);
+  EXPECT_THAT(*ReadWithoutWarning(Utf16(text)), expected);
+  EXPECT_THAT(*ReadWithoutWarning("\xef\xbb\xbf" + text), expected);
+  EXPECT_EQ(Message(ReadWithoutWarning("from: a\nqueue: K\xf6ln\n").status()), "line 2: not UTF-8");
 }
 
 TEST(Options, ASwitchWithoutAValueInAFileIsOn) {
   GivenOptions given = Least();
-  const GivenOptions in_file = *ReadOptionsFile("endpoint: h:1\ntls:\n");
+  const GivenOptions in_file = *ReadWithoutWarning("endpoint: h:1\ntls:\n");
   given.insert(given.end(), in_file.begin(), in_file.end());
   EXPECT_TRUE(ParseOptions(given).value().tasks_at.is_tls);
+}
+
+TEST(Options, AListOfSeveralValuesIsRefusedWhereOnlyOneWouldCount) {
+  for (const char* text : {"task-id: [a, b]", "taskId:\n- a\n- b", "task-id: [[a], [b]]"}) {
+    EXPECT_THAT(std::string(Message(ReadWithoutWarning(text).status())),
+                HasSubstr("line 1: option task-id takes one value"));
+  }
+  EXPECT_EQ(ReadWithoutWarning("task-id: [a]\nhttp.headers: ['A:1', 'B:2']\n"
+                               "app-engine: {headers: [C: 3, D: 4]}\n")
+                .value(),
+            (GivenOptions{{"task-id", "a"},
+                          {"http.headers", "A:1"},
+                          {"http.headers", "B:2"},
+                          {"app-engine.headers.C", "3"},
+                          {"app-engine.headers.D", "4"}}));
+}
+
+TEST(Options, AListOfBrokersUsesThemAll) {
+  EXPECT_EQ(ReadWithoutWarning("kafka:\n  brokers:\n  - a:1\n  - b:2,c:3\n  - d:4\n").value(),
+            (GivenOptions{{"kafka.brokers", "a:1,b:2,c:3,d:4"}}));
+}
+
+TEST(Options, ARepeatedKeyIsKeptWithAWarningIfItReplacesAValue) {
+  std::string warnings;
+  const auto given = ReadOptionsFile("queue: a\nfrom: f\nfrom: g\nqueue: b\nqueue: b\n",
+                                     [&](const std::string& warning) { warnings += warning; });
+  EXPECT_EQ(
+      given.value(),
+      (GivenOptions{{"queue", "a"}, {"from", "f"}, {"from", "g"}, {"queue", "b"}, {"queue", "b"}}));
+  EXPECT_EQ(warnings, "line 4: queue: replaces the value in line 1; remove one of them");
 }
 
 TEST(Options, AnUnknownKeyGetsASuggestion) {
@@ -104,7 +138,7 @@ TEST(Options, AnUnknownKeyGetsASuggestion) {
 
 TEST(Options, RecursiveAliasesAreRefused) {
   const auto refusal = [](const std::string& text) {
-    return std::string(Message(ReadOptionsFile(text).status()));
+    return std::string(Message(ReadWithoutWarning(text).status()));
   };
   EXPECT_THAT(refusal("http: &a {headers: *a}\n"), HasSubstr("too deeply or has too many values"));
   std::string wide = "l0: &l0 []\n";  // ten times the one before, and no value in any

@@ -97,6 +97,36 @@ class Files(SinkTest):
         self.assertEqual((self.bodies("q"), self.read("dead").count("\n")), (records(9), 1))
 
 
+class OptionFiles(SinkTest):
+    def run_with(self, options, **expected):
+        self.write("a.json", '{"id":1}\n')
+        return self.sink("--from", "a.json", "--config", self.write("sink.yaml", options), **expected)
+
+    def test_a_file_that_would_lose_options_creates_no_task(self):
+        self.assertIn("line 1: option task-id takes one value", self.run_with('task-id: ["${id}", "${event}"]\n', code=2))
+        self.assertRegex(self.run_with('checkpoint_dir: "state\ntask-id: ${id}\n', code=2),
+                         'line 1: .*closing quote is missing.*data may be under the misread name, "state"')
+        self.assertEqual(self.tasks("q"), [])
+
+    def test_an_open_quote_in_the_last_line_keeps_its_directory(self):
+        self.assertRegex(self.run_with('checkpoint-dir: "state\n'), 'warning: .*sink.yaml: line 1: .*misread name, "state "')
+        self.assertTrue((self.folder / "state ").is_dir())
+
+    def test_options_that_are_ignored_get_one_warning(self):
+        for options, cause in (("http.method: PUT\n---\nhttp.method: PATCH\n", "line 2: the rest of the file is ignored"),
+                               (" http.method: PUT\nhttp.method: PATCH\n", "line 2: the rest of the file is ignored"),
+                               ("http.method: PUT\nhttp.headers.X-Id: {id}\n", "line 2: http.headers.X-Id: is not set"),
+                               ("http.method: PUT\ntask-id: []\n", "line 2: task-id: is not set"),
+                               ("http.method: PATCH\nhttp: {method: PUT}\n", "line 2: http.method: replaces the value in line 1")):
+            self.assertEqual(self.run_with(options).count(cause), 1)
+        self.assertEqual([task["httpRequest"]["httpMethod"] for task in self.tasks("q")], ["PUT"] * 5)
+
+    def test_escapes_give_their_characters(self):
+        options = 'http.headers.Content-Type: text/plain\nbody: {format: template, template: "${id}\\_EUR\\N"}\n'
+        self.assertNotIn("warning", self.run_with(options))
+        self.assertEqual(self.bodies("q"), ["1\u00a0EUR\u0085"])
+
+
 class Subscriptions(SinkTest):
     SOURCE = "--from", "pubsub:jobs", "--until-empty"
 

@@ -126,7 +126,8 @@ StatusOr<runner::GivenOptions> ReadAll(const std::vector<std::string>& arguments
   }
   if (config.empty()) return given;
   SLUICE_ASSIGN_OR_RETURN(const std::string text, env::ReadFile(files, config, kConfigBytesMax));
-  const auto in_file = runner::ReadOptionsFile(text);
+  const auto in_file = runner::ReadOptionsFile(
+      text, [&](const std::string& warning) { PrintError("warning: {}: {}", config, warning); });
   if (!in_file.ok()) return InvalidArgument("{}: {}", config, Message(in_file.status()));
   runner::GivenOptions all = given;
   for (const auto& option : *in_file) {
