@@ -172,7 +172,9 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    "Allow /reset and /shutdown even on an address that other machines can reach.",
                    &O::allow_remote_reset));
   add(SwitchOption("hold_deliveries",
-                   "Send no tasks or pushes and run no jobs, for example to inspect a backup.",
+                   "Send no tasks or pushes and run no jobs, for example to inspect a backup. "
+                   "`sluice tasks run` still works, but `sluice jobs run` has no effect "
+                   "until the hold ends.",
                    &O::hold_deliveries));
   add(SwitchOption(
       "virtual_time",

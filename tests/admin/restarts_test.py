@@ -175,11 +175,13 @@ class HeldDeliveries(CommandTest):
         for name in ("held", "forced"):
             self.sluice("tasks", "create", "mail", target.url, "--id", name, "--body-raw", name)
         self.serve("--hold-deliveries")
+        self.sluice("jobs", "create", "report", "--schedule", "0 0 1 1 *", "--url", target.url)
+        self.sluice("jobs", "run", "report")
         self.sluice("tasks", "run", "mail/forced")
         wait_until(lambda: len(self.tasks("mail")) < 2, SOON, self.server.output)
         self.assertEqual(target.bodies(), [b"forced"])
         self.serve()
-        wait_until(lambda: target.count() == 3, SOON, self.server.output)
+        wait_until(lambda: target.count() == 4, SOON, self.server.output)
 
 
 class Reminders(CommandTest):
