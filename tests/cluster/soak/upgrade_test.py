@@ -24,7 +24,7 @@ from commands import NOWHERE, CommandTest
 from options import BINARY
 from server import READY_SECONDS, Server, Target, wait_until
 
-PREVIOUS = "c2d8b47"
+PREVIOUS = "98af771"
 EARLIER_FORMAT = 6  # below this build's, so that there is a format to raise
 BACKLOG_KEYS = 3000  # several times as many as the scheduler's wait lists hold
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
