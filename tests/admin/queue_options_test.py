@@ -65,6 +65,12 @@ class QueueOptions(CommandTest):
         self.assertEqual(self.overrides(), {"X-Team": "billing", FLOW: "burst=2 concurrency=1 throttle=queue on",
                                             QUEUE: "history=full deadline=30s no-retry=410,422 user-agent=Shop/1.0"})
 
+    def test_turning_flow_control_off_names_the_options_that_it_removes(self):
+        self.serve()
+        self.create_with({FLOW: "rate=5/s ordered"})
+        self.assertIn("turning flow control off has removed rate=5/s ordered,", self.update("--flow-control-mode", "off"))
+        self.assertEqual(self.update("--flow-control-mode", "on") + self.update("--flow-control-mode", "off"), "")
+
     def test_an_invalid_option_is_refused_and_changes_nothing(self):
         self.serve()
         self.create_with({FLOW: "concurrency=2"})

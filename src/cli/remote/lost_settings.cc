@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/remote/lost_settings.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -9,6 +10,7 @@
 #include <utility>
 
 #include "base/json_codec.h"
+#include "base/printable.h"
 #include "base/status.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
@@ -58,10 +60,19 @@ RemovedSettings::RemovedSettings(const PublicApi& service, std::string name,
 
 void RemovedSettings::Remember(const std::string& path, const Json& value,
                                const ResourcePatch& patch) {
-  if (patch.Names(path)) return;
+  const Json::json_pointer place("/" + absl::StrReplaceAll(path, {{".", "/"}}));
+  if (patch.Names(path)) {
+    if (!value.is_object() || !patch.resource.contains(place) || patch.resource.at(place).empty())
+      return;
+    for (const auto& entry : value.items()) {
+      unnamed_.push_back({place / entry.key(), fmt::format("{}.{}", path, Printable(entry.key()))});
+    }
+    return;
+  }
   const bool is_top_level = path.find('.') == std::string::npos;
   if (!value.is_object() || (!is_top_level && !patch.NamesPartOf(path))) {
-    unnamed_.push_back({path, value});
+    const std::string old = IsContentOfJob(path) ? "" : " (was " + SerializeJson(value) + ")";
+    unnamed_.push_back({place, path + old});
     return;
   }
   for (const auto& member : value.items()) {
@@ -78,12 +89,7 @@ void RemovedSettings::Warn(const Json& updated) const {
   }
   std::vector<std::string> removed;
   for (const Setting& setting : unnamed_) {
-    std::string pointer = "/" + setting.path;
-    std::ranges::replace(pointer, '.', '/');
-    if (updated.contains(Json::json_pointer(pointer))) continue;
-    removed.push_back(IsContentOfJob(setting.path)
-                          ? setting.path
-                          : fmt::format("{} (was {})", setting.path, SerializeJson(setting.value)));
+    if (!updated.contains(setting.place)) removed.push_back(setting.text);
   }
   if (removed.empty()) return;
   PrintError("warning: {}: this update also removed {}", name_,

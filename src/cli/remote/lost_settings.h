@@ -30,11 +30,12 @@ class RemovedSettings {
 
  private:
   struct Setting {
-    std::string path;
-    nlohmann::json value;
+    nlohmann::json::json_pointer place;
+    std::string text;  // its name and, unless that may be secret, its value
   };
 
-  /// Adds `value`, or the members of it that no flag names.
+  /// Adds `value`, or the members of it that no flag names. A flag such as --header replaces a
+  /// whole map, but names only the entries that it sets.
   void Remember(const std::string& path, const nlohmann::json& value, const ResourcePatch& patch);
 
   const std::string name_;

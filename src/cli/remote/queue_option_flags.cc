@@ -102,6 +102,14 @@ std::vector<std::string> QueueEdit::Warnings(const Json& queue) const {
         fmt::format("replacing {} has removed {}; --help lists the flags that change one option",
                     header.first, fmt::join(removed, " ")));
   }
+  for (const auto& [option, value] : options) {
+    if (option->flag != "flow-control-mode" || value != "off") continue;
+    const std::vector<std::string> removed = config::RemovedWords(option->header, before, intended);
+    if (removed.empty()) continue;
+    warnings.push_back(
+        fmt::format("turning flow control off has removed {}, which turning it on does not restore",
+                    fmt::join(removed, " ")));
+  }
   for (const core::Header& header : after) {
     std::string warning = config::UnknownHeaderWarning(header.name);
     if (!warning.empty()) warnings.push_back(std::move(warning));
