@@ -22,8 +22,9 @@ from server import Request, Server, Target, wait_until
 ODD = "aZ09 +=&?#%~-_.!*'(),;:@$[]é日"
 PLAIN = "aZ09+/=@-_."
 # The two parts of an endpoint as they are typed, with the host and the path that requests must then have.
+# There is no IPv6 address, because libcurl 8.21 cannot send one to a proxy (curl/curl#22382). s3_address_test.cc has those.
 ORIGINS = {"http://s3.test": "s3.test", "http://s3.test:80": "s3.test", "http://s3.test:443": "s3.test:443",
-           "http://my_store:9000": "my_store:9000", "http://[::1]:9000": "[::1]:9000", "http://user:secret@s3.test": "s3.test"}
+           "http://my_store:9000": "my_store:9000", "http://127.0.0.2:9000": "127.0.0.2:9000", "http://user:secret@s3.test": "s3.test"}
 PATHS = {"": "", "/": "", "/storage/v1/s3": "/storage/v1/s3", "/a/../b/./c/": "/b/c", "/x+y@z%20%c3%a9": "/x+y@z é"}
 
 
