@@ -221,6 +221,13 @@ void EraseStatusLine() {
   if (is_status_line_drawn.exchange(false) && !IsInBackground()) WriteToStandardError(kEraseLine);
 }
 
+std::size_t StatusLineColumns() {
+  constexpr std::size_t kUsualColumns = 80;
+  winsize size{};
+  const bool is_known = ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
+  return is_known ? size.ws_col : kUsualColumns;
+}
+
 StatusLine::StatusLine(Options options) {
   if (!CanDrawStatusLine() || (options.has_programs && IsInPipeline())) return;
   net::UniqueFd event(::eventfd(0, EFD_CLOEXEC));

@@ -12,6 +12,7 @@
 // Threading: any thread; at most one StatusLine at a time. Failure: write errors are ignored, so
 // that a run continues when nobody reads its progress.
 
+#include <cstddef>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -24,6 +25,9 @@ void WriteErrorLines(std::string_view lines);
 
 /// Async-signal-safe, for a process that is about to exit.
 void EraseStatusLine();
+
+/// The current width of the terminal, beyond which the line is cut off; 80 if it reports none.
+std::size_t StatusLineColumns();
 
 class StatusLine {
  public:

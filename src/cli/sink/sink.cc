@@ -3,8 +3,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
@@ -222,21 +220,13 @@ void WarnOfSink(std::string_view line) { PrintError("{}", line); }
 /// Runs until its work ends or a signal requests a stop.
 using SinkLoop = std::function<Status(const env::SignalHandler& signals)>;
 
-/// The current width of the terminal at standard error, or the usual one if it reports none.
-std::size_t ErrorTerminalColumns() {
-  constexpr std::size_t kUsualColumns = 80;
-  winsize size{};
-  const bool is_known = ::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
-  return is_known ? size.ws_col : kUsualColumns;
-}
-
 /// Reports from other threads, because the run may block for a long time on a commit.
 Status RunWithProgress(const std::function<Status()>& run, const runner::HostStats& stats,
                        runner::Progress& progress) {
   const env::SteadyClock clock;
   progress.Show(stats, clock.Now());  // starts the measurement of the rate
   const StatusLine line(
-      {.text = [&] { return progress.LiveLine(stats, clock.Now(), ErrorTerminalColumns()); }});
+      {.text = [&] { return progress.LiveLine(stats, clock.Now(), StatusLineColumns()); }});
   if (line.is_live()) return run();
   const std::jthread reporter([&](const std::stop_token& stop) {
     while (env::SleepFor(kProgressPollInterval, stop)) progress.Show(stats, clock.Now());
