@@ -69,7 +69,7 @@ Status Save(const std::string& folder, const Checkpoint& checkpoint) {
 
 StatusOr<Checkpoint> Load(const std::string& folder) {
   const std::string path = folder + "/checkpoint";
-  if (access(path.c_str(), F_OK) != 0 && errno == ENOENT) return Checkpoint();  // the first run
+  if (::access(path.c_str(), F_OK) != 0 && errno == ENOENT) return Checkpoint();  // the first run
   std::ifstream file(path, std::ios::binary);
   Position position;
   const bool has_position = file >> position.lines >> position.hash && file.get() == '\n';
