@@ -118,6 +118,15 @@ class ReportTest(FolderTest):
         self.assertEqual(self.report("conformance_go", ci="true"), 1)
         self.assertEqual(self.report("conformance_google", ci="true"), 0)
 
+    def test_the_summary_has_the_cpu_time_of_each_part_and_its_descendants(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        tool = self.folder / "tools/test-report"
+        compute = "import time\nwhile time.process_time() < 0.6: pass"
+        subprocess.run([tool, "time", "computing", "sh", "-c", '"$0" -c "$1"; true', sys.executable, compute], check=True)
+        subprocess.run([tool, "time", "waiting", "sleep", "0.6"], check=True)
+        self.assertRegex(subprocess.check_output([tool, "print"], text=True),
+                         r"^Duration  CPU time\n +0:\d\d +0:01  in total.*\n +0:\d\d +0:01  computing\n +0:(?!00)\d\d +0:00  waiting\n")
+
     def test_a_case_that_lacks_minio_fails_if_skips_are_forbidden(self):
         (self.folder / "venv").symlink_to(suites.ROOT / ".deps/venv")
         command = [self.folder / "venv/bin/python", "-B", "-m", "pytest", "tests/admin/bucket_backups_test.py::ObjectLock",
