@@ -33,8 +33,10 @@ set_tests_properties(tidy_go_vet PROPERTIES SKIP_RETURN_CODE 77)
 file(GLOB workflows CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.github/workflows/*.yml")
 sluice_static_check(workflows lint "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows})
 
-sluice_static_check(lint lint tools/lint --build "${PROJECT_BINARY_DIR}")
-set_tests_properties(tidy_lint PROPERTIES TIMEOUT 3600 PROCESSORS 2 COST 1000)  # in CI, it yields to the tests
+# Only the soak sees a finding that a changed header causes in an unchanged file.
+sluice_static_check(lint lint tools/lint --build "${PROJECT_BINARY_DIR}" --since-release)
+sluice_static_check(lint_soak soak-only tools/lint --build "${PROJECT_BINARY_DIR}")
+set_tests_properties(tidy_lint tidy_lint_soak PROPERTIES TIMEOUT 3600 PROCESSORS 2 COST 1000)  # in CI, it yields to the tests
 
 # Unity builds and precompiled headers hide missing includes.
 add_test(NAME file_by_file_build

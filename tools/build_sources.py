@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import dataclasses
+import functools
 import json
 import os
 import pathlib
@@ -34,6 +35,30 @@ def targets(root: pathlib.Path, build: pathlib.Path) -> list[Target]:
             if source.startswith(SOURCE_FOLDERS):
                 found.setdefault(name, Target(name, command, [])).sources.append(source)
     return list(found.values())
+
+
+@functools.cache
+def direct_includes(root: pathlib.Path, file: str, folders: tuple[str, ...]) -> list[str]:
+    """The files of the tree that `file` includes, if the compiler searches `folders`."""
+    found = []
+    for name in re.findall(r'^#include ["<](.+?)[">]', (root / file).read_text(), re.M):
+        paths = (os.path.normpath(os.path.join(folder, name)) for folder in (os.path.dirname(file), *folders))
+        if path := next((each for each in paths if os.path.isfile(root / each)), None):
+            found.append(path)
+    return found
+
+
+def includes(root: pathlib.Path, target: Target, source: str) -> set[str]:
+    """The files of the tree that a source of the target includes, directly or through other headers."""
+    searched = (os.path.relpath(each, root) for each in re.findall(r" (?:-I|-isystem )(\S+)", target.command))
+    folders = tuple(each for each in searched if each == "." or f"{each}/".startswith(SOURCE_FOLDERS))
+    found: set[str] = set()
+    unread = [source]
+    while unread:
+        new = set(direct_includes(root, unread.pop(), folders)) - found
+        found |= new
+        unread += new
+    return found
 
 
 def module_of(name: str) -> str:

@@ -8,6 +8,7 @@ import importlib.util
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -27,9 +28,6 @@ def load(name):
     return module
 
 
-lint = load("lint")
-
-
 class FolderTest(unittest.TestCase):
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory()
@@ -42,9 +40,13 @@ class FolderTest(unittest.TestCase):
         path.write_text(text, encoding="utf-8")
         return path
 
+    def git(self, *arguments):
+        return subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", *arguments], cwd=self.folder,
+                              check=True, capture_output=True, text=True).stdout
+
     def write_compile_commands(self, *entries):
         self.write("build/compile_commands.json", json.dumps([
-            {"file": str(file), "command": f"c++ -std=c++20 -o x/CMakeFiles/{target}.dir/x.o -c {file}"}
+            {"file": str(file), "command": f"c++ -I{self.folder}/src -o x/CMakeFiles/{target}.dir/x.o -c {file}"}
             for target, file in entries]))
 
 
@@ -83,25 +85,21 @@ class SourcesTest(FolderTest):
         self.write_compile_commands(("log", unity), ("sim", self.folder / "sim/a.cc"), ("sim", self.folder / "sim/b.cc"),
                                     ("messages", self.folder / "build/a.pb.cc"))
         self.assertEqual(build_sources.targets(self.folder, self.folder / "build"),
-                         [Target("log", "c++ -std=c++20", ["src/log/a.cc", "src/log/b.cc"]),
-                          Target("sim", "c++ -std=c++20", ["sim/a.cc", "sim/b.cc"])])
+                         [Target("log", f"c++ -I{self.folder}/src", ["src/log/a.cc", "src/log/b.cc"]),
+                          Target("sim", f"c++ -I{self.folder}/src", ["sim/a.cc", "sim/b.cc"])])
 
     def test_a_change_is_what_differs_from_the_merge_base(self):
-        def git(*arguments):
-            subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", *arguments], cwd=self.folder,
-                           check=True, capture_output=True)
-
         def commit(*names):
             for name in names:
                 self.write(name, name)
-            git("add", ".")
-            git("commit", "-m", "x")
+            self.git("add", ".")
+            self.git("commit", "-m", "x")
 
-        git("init", "-b", "main")
+        self.git("init", "-b", "main")
         commit("unchanged", "edited", "deleted")
-        git("branch", "work")
+        self.git("branch", "work")
         commit("later_on_main")
-        git("switch", "work")
+        self.git("switch", "work")
         commit("committed")
         self.write("edited", "new")
         self.write("untracked", "new")
@@ -145,13 +143,38 @@ struct Counter {
 };
 """
 
-    def lint(self, **sources):
-        """Runs a copy of the tool in a tree that has a module and a target for each source."""
+    def make_tree(self, **sources):
+        """Copies the tool into a tree that has a module and a target for each source."""
         for name in ("tools/lint", "tools/build_sources.py", "tools/source_files.py", "tools/exemptions.txt", ".clang-tidy"):
             self.write(name, (HERE.parent / name).read_text())
         (self.folder / ".deps").symlink_to(HERE.parent / ".deps")
         self.write_compile_commands(*((name, self.write(f"src/{name}/a.cc", text)) for name, text in sources.items()))
-        return subprocess.run([sys.executable, self.folder / "tools/lint"], capture_output=True, text=True, check=False)
+
+    def run_lint(self, *arguments):
+        return subprocess.run([sys.executable, "-B", self.folder / "tools/lint", *arguments], capture_output=True, text=True,
+                              check=False)
+
+    def lint(self, **sources):
+        self.make_tree(**sources)
+        return self.run_lint()
+
+    def make_release(self):
+        """The release has a finding in `old`, which shows whether that file is checked."""
+        self.write("src/deep/inner.h", "")
+        self.write("src/deep/outer.h", '#include "inner.h"\n')
+        self.write("src/old/inner.h", "")
+        self.write("tools/bootstrap", "clang_version=1\n")
+        self.make_tree(old='#include "inner.h"\nstruct in_old {};\n', user='#include "deep/outer.h"\n', other="")
+        self.git("init")
+        self.git("add", ".")
+        self.git("commit", "-m", "release")
+        self.write("tools/previous-release.txt", self.git("rev-parse", "HEAD"))
+
+    def findings_since_release(self):
+        done = self.run_lint("--since-release")
+        names = set(re.findall(r"invalid case style for struct '(\w+)'", done.stdout))
+        self.assertEqual(done.returncode, int(bool(names)), done.stdout + done.stderr)
+        return names
 
     def test_an_access_without_the_lock_fails(self):
         done = self.lint(one=self.GUARDED % "")
@@ -170,8 +193,33 @@ struct Counter {
         self.assertIn("invalid case style for struct 'bad_name'", done.stdout)
 
     def test_a_header_is_checked_through_its_source(self):
-        sources = {"src/env/backoff.cc", "src/env/thread_pool.cc", "src/net/backoff.cc"}
-        self.assertEqual(lint.sources_for(["src/env/backoff.h"], sources), {"src/env/backoff.cc"})
+        self.write("src/one/a.h", "")
+        self.make_tree(one='#include "a.h"\nstruct in_one {};\n', two='#include "one/a.h"\n')
+        self.assertRegex(self.run_lint("src/one/a.h").stdout, "(?s)struct 'in_one'.*lint: 1 files")
+
+    def test_only_what_differs_from_the_release_is_checked(self):
+        self.make_release()
+        self.write("tools/bootstrap", "clang_version=1\nsomething_else=2\n")
+        self.assertEqual(self.findings_since_release(), set())
+        self.write("src/other/a.cc", "struct in_source {};\n")
+        self.git("commit", "-am", "later")
+        self.write("src/deep/inner.h", "struct in_header {};\n")
+        self.assertEqual(self.findings_since_release(), {"in_source", "in_header"})
+
+    def test_everything_is_checked_after_a_change_of_the_configuration(self):
+        self.make_release()
+        for name, line in (".clang-tidy", "# a comment"), ("tools/exemptions.txt", "[new]"), ("tools/bootstrap", "clang_version=2"):
+            with self.subTest(name):
+                self.write(name, f"{(self.folder / name).read_text()}{line}\n")
+                self.assertEqual(self.findings_since_release(), {"in_old"})
+                self.git("restore", name)
+
+    def test_everything_is_checked_without_the_release(self):
+        self.make_release()
+        self.write("tools/previous-release.txt", "1" * 40)
+        self.assertEqual(self.findings_since_release(), {"in_old"})
+        shutil.rmtree(self.folder / ".git")
+        self.assertEqual(self.findings_since_release(), {"in_old"})
 
 
 class OtherToolsTest(FolderTest):

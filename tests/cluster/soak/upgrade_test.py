@@ -24,15 +24,15 @@ from commands import NOWHERE, CommandTest
 from options import BINARY
 from server import READY_SECONDS, Server, Target, wait_until
 
-PREVIOUS = "98af771"
 EARLIER_FORMAT = 6  # below this build's, so that there is a format to raise
 BACKLOG_KEYS = 3000  # several times as many as the scheduler's wait lists hold
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
 ROOT = pathlib.Path(__file__).resolve().parents[3]
+PREVIOUS = (ROOT / "tools/previous-release.txt").read_text().strip()
 
 
 def build_previous():
-    folder = pathlib.Path(BINARY).resolve().parent / f"release-{PREVIOUS}"
+    folder = pathlib.Path(BINARY).resolve().parent / f"release-{PREVIOUS:.7}"
     if not (folder / ".deps").exists():
         archive = subprocess.run(["git", "-C", ROOT, "archive", PREVIOUS], stdout=subprocess.PIPE)
         if archive.returncode != 0:
