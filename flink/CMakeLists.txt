@@ -1,5 +1,5 @@
-# The tests of the sink for Apache Flink: all of them with Flink 2, some with Flink 1.20, and the rest of
-# these in `make soak`. They need what `tools/bootstrap flink` installs, and fail without it.
+# The tests of the sink for Apache Flink: the main ones with Flink 2, and their variants, such as those for
+# Flink 1.20, only in `make soak`. They need what `tools/bootstrap flink` installs, and fail without it.
 if(NOT TARGET sluice_sink_bridge OR NOT COMMAND sluice_pytest)
   return()
 endif()
@@ -15,10 +15,10 @@ endfunction()
 sluice_flink_test(flink_unit 2 "flink;soak" unit)
 sluice_flink_test(flink_cluster 2 "flink;soak" cluster)
 sluice_flink_test(flink_example 2 "flink;soak" example stream)
-sluice_flink_test(flink_1_20_smoke 1.20 "flink;soak" smoke)
+sluice_flink_test(flink_1_20_smoke 1.20 soak-only smoke)
 
 # A platform for which the jar has no helper.
-sluice_flink_test(flink_example_riscv64 2 "flink;soak" example stream --records 1000)
+sluice_flink_test(flink_example_riscv64 2 soak-only example stream --records 1000)
 sluice_flink_test(flink_example_sql_riscv64 2 soak-only example sql)
 set_tests_properties(flink_example_riscv64 flink_example_sql_riscv64 PROPERTIES
   ENVIRONMENT JAVA_TOOL_OPTIONS=-Dos.arch=riscv64
@@ -39,7 +39,7 @@ if(NOT SLUICE_SANITIZE)
   add_test(NAME flink_helper_is_static COMMAND ldd "$<TARGET_FILE:sluice_sink_bridge>")
   set_tests_properties(flink_helper_is_static PROPERTIES LABELS "flink;soak" TIMEOUT 30 ENVIRONMENT LC_ALL=C
     PASS_REGULAR_EXPRESSION "not a dynamic executable|statically linked")
-  sluice_flink_test(flink_jars 2 "flink;soak" check)
+  sluice_flink_test(flink_jars 2 soak-only check)
 
   # These download what a user's project needs, such as Flink 2.2.
   sluice_flink_test(flink_consumer 2 soak-only consumer)
