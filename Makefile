@@ -5,6 +5,8 @@ SHELL := /bin/bash
 MAKEFLAGS += --no-print-directory
 
 JOBS ?= $(shell nproc)
+# How many tests `make test` runs at a time: one more than there are cores, because tests often wait, but from 3 to 8.
+TEST_JOBS ?= $(shell echo $$(($(JOBS) < 3 ? 3 : $(JOBS) < 8 ? $(JOBS) + 1 : 8)))
 SLUICE_SOAK_SEEDS ?= 10000
 SLUICE_SOAK_ROUNDS ?= 50
 SLUICE_SOAK_SINK_ROUNDS ?= 100
@@ -77,10 +79,10 @@ check: prepare ## run the checks and tests that cover what differs from main
 # Only the full unity build finds file-local names that clash, so this puts back the files that `make check` took out.
 test: export CONFIGURE_OPTIONS := -DSLUICE_EDITED_FILES=
 test: prepare ## static checks, unit tests, a short simulation, and the server with Google's Python clients
-	@$(timed) "format and type checks" tools/run-suites test static
+	@$(timed) "format and type checks" tools/run-suites test static --jobs $(TEST_JOBS)
 	@$(timed) "build of the server" tools/run-suites build server
 	@$(timed) "tests of the server, and beside them the build of the unit tests" $(MAKE) -j 2 run-server build-unit
-	@$(timed) "unit tests" tools/run-suites test unit
+	@$(timed) "unit tests" tools/run-suites test unit --jobs $(TEST_JOBS)
 	@tools/test-report print
 
 test-all: test ## everything that CI checks: make test, and then the ten targets below
@@ -151,7 +153,7 @@ $(PRESETS:%=run-%): run-%:
 	@tools/test-report ctest $* --preset $*
 
 run-server:
-	@tools/run-suites test server
+	@tools/run-suites test server --jobs $(TEST_JOBS)
 
 install-rest:
 	@tools/run-suites install $(SUITES)
