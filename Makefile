@@ -35,8 +35,36 @@ toolchain = source .deps/toolchain.sh
 .PHONY: test-all test-dist test-rest test-sanitizers soak-simulations soak-tests soak-systems soak-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint clean
 
-help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+# Lists the targets that have a description after `##`, under the headings that follow `##@`.
+help:
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", gap, substr($$0, 5); gap = "\n" } \
+	  /^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+##@ Start here
+
+run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
+	@exec build/sluice serve --config docs/examples/quickstart.yaml $(ARGS)
+
+demo: server ## send webhooks to three customers while one is down, and look at the console
+	@tools/bootstrap demo
+	@exec .deps/venv/bin/python tools/demo/run --server build/sluice $(ARGS)
+
+# Only the full unity build finds file-local names that clash, so this puts back the files that `make check` took out.
+test: export CONFIGURE_OPTIONS := -DSLUICE_EDITED_FILES=
+test: prepare ## static checks, unit tests, a short simulation, and the server with Google's Python clients
+	@$(timed) "format and type checks" tools/run-suites test static --jobs $(TEST_JOBS)
+	@$(timed) "build of the server" tools/run-suites build server
+	@$(timed) "tests of the server, and beside them the build of the unit tests" $(MAKE) -j 2 run-server build-unit
+	@$(timed) "unit tests" tools/run-suites test unit --jobs $(TEST_JOBS)
+	@tools/test-report print
+
+check: prepare ## run the checks and tests that cover what differs from main
+	@MAKEFLAGS= tools/check --jobs $(JOBS) $(ARGS)
+
+format: ## format the C++ and Java files
+	@tools/format
+
+##@ Build
 
 bootstrap: ## install the missing dependencies of the build and the tests
 	@tools/bootstrap
@@ -53,39 +81,16 @@ packages: ## build all packages for x86-64 and arm64, with checksums, in dist/
 	@tools/bootstrap release
 	@JOBS=$(JOBS) packaging/release dist
 
-# Keeps a build folder that is configured with tests, but never lets a warning fail the build.
-server:
-	@tools/bootstrap server
-	@$(toolchain); [ -f build/build.ninja ] || $(call quietly,cmake --preset server)
-	@$(toolchain); ! grep -q '^SLUICE_WERROR:.*=ON' build/CMakeCache.txt || $(call quietly,cmake -B build -DSLUICE_WERROR=OFF)
-	@$(toolchain); cmake --build build --target sluice
-
-run: server ## start the server on 127.0.0.1:8085 with docs/examples/quickstart.yaml
-	@exec build/sluice serve --config docs/examples/quickstart.yaml $(ARGS)
-
-demo: server ## send webhooks to three customers while one is down, and look at the console
+manual: ## build the manual as a web site; leaves build/manual/index.html
 	@tools/bootstrap demo
-	@exec .deps/venv/bin/python tools/demo/run --server build/sluice $(ARGS)
+	@.deps/venv/bin/python -B -m mkdocs build
 
-flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafka for the others
-	@tools/bootstrap flink
-	@$(if $(filter kafka,$(ARGS)),tools/bootstrap kafka)
-	@cmake --build build --target sluice_sink_bridge
-	@exec flink/run example $(ARGS)
+clean: ## remove the build folders, but keep downloads
+	@rm -rf build build-{incremental,release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}
 
-check: prepare ## run the checks and tests that cover what differs from main
-	@MAKEFLAGS= tools/check --jobs $(JOBS) $(ARGS)
+##@ Run what CI runs
 
-# Only the full unity build finds file-local names that clash, so this puts back the files that `make check` took out.
-test: export CONFIGURE_OPTIONS := -DSLUICE_EDITED_FILES=
-test: prepare ## static checks, unit tests, a short simulation, and the server with Google's Python clients
-	@$(timed) "format and type checks" tools/run-suites test static --jobs $(TEST_JOBS)
-	@$(timed) "build of the server" tools/run-suites build server
-	@$(timed) "tests of the server, and beside them the build of the unit tests" $(MAKE) -j 2 run-server build-unit
-	@$(timed) "unit tests" tools/run-suites test unit --jobs $(TEST_JOBS)
-	@tools/test-report print
-
-test-all: test ## everything that CI checks: make test, and then the ten targets below
+test-all: test ## make test, and then the ten suites below
 	@$(MAKE) test-rest
 
 test-lint: ## clang-tidy, and the linters and type checks of JavaScript, Java, Go and the workflows
@@ -109,13 +114,11 @@ test-sanitizers: prepare ## the core under the address, undefined behaviour and 
 	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
 	@tools/test-report print
 
-# The ten targets above, after `make test`. Together they keep the cores busier than one after the other.
-test-rest:
-	@$(timed) "installation for the other suites, and beside it the build of the simulators" $(MAKE) -j 2 install-rest build-simulation
-	@$(timed) "build for the other suites" tools/run-suites build $(SUITES)
-	@$(timed) "the other suites, and beside them lint and the builds with sanitizers" $(MAKE) -j 2 run-rest lint-and-build-sanitized
-	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
-	@tools/test-report print
+##@ Run further checks
+
+lint: build ## run clang-tidy and Error Prone; ARGS=--changed: only the changed C++ files
+	@tools/lint $(ARGS)
+	@flink/run lint
 
 # Each set of libraries has had faults of its own against the real MinIO, Kafka and PostgreSQL, so no case may be skipped there.
 test-dist: packaged := --binary build/packaged/usr/bin/sluice
@@ -128,18 +131,77 @@ test-dist: prepare ## the suites server, libraries and cluster against the packa
 	@$(timed) "tests of libraries and cluster" tools/run-suites test libraries cluster $(packaged) --no-skips
 	@tools/test-report print
 
-test-dev: build ## checks and all tests of the ordinary build
-	@$(MAKE) run-dev
-
 test-asan-ubsan: ## all C++ tests and the real server under the address and undefined behaviour sanitizers
-test-tsan: ## the core, shards and the PostgreSQL journal under the thread sanitizer
 test-asan-ubsan test-tsan: test-%:
 	@tools/bootstrap test databases clang $(if $(filter asan-ubsan,$*),go kafka)
 	@$(MAKE) configure-$*
 	@cmake --build --preset $*
 	@$(MAKE) run-$*
 
+# The checks and all tests of the ordinary build.
+test-dev: build
+	@$(MAKE) run-dev
+
+##@ Run the long tests
+
+soak: ## the long tests, which are the four targets below; the variables SLUICE_SOAK_* in this file set their length
+	@tools/test-report clear
+	@$(MAKE) soak-simulations
+	@$(MAKE) soak-tests
+	@$(MAKE) soak-systems
+	@$(MAKE) soak-sanitizers
+	@tools/test-report print
+
+soak-simulations: ## the simulators with many seeds
+soak-systems: ## the builds, the packages and the suites in new roots of Debian 12 and 13
+soak-tests: ## all other long tests of the ordinary build
+in_new_roots := _on_(bookworm|trixie)$$|^make_run_without_root$$
+soak-simulations: selection := -R simulation
+soak-systems: selection := -R '$(in_new_roots)'
+soak-tests: selection := -E 'simulation|$(in_new_roots)'
+soak-simulations soak-systems soak-tests: benchmarks
+	@tools/bootstrap rust terraform release machine
+	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
+	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
+	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
+	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) \
+	  tools/test-report ctest $@ --preset soak $(selection)
+
+soak-sanitizers: test-asan-ubsan ## test-asan-ubsan, and then each fuzzer
+	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update
+
+##@ Try and measure
+
+flink-example: server ## run an example for Apache Flink; ARGS=sql and ARGS=kafka for the others
+	@tools/bootstrap flink
+	@$(if $(filter kafka,$(ARGS)),tools/bootstrap kafka)
+	@cmake --build build --target sluice_sink_bridge
+	@exec flink/run example $(ARGS)
+
+bench: benchmarks ## run the benchmarks and compare with similar servers
+	@tools/bootstrap bench
+	@exec bench/run --build build $(ARGS)
+
+benchmarks: build ## build the programs that bench/run needs
+	@cmake --build build --target benchmarks
+
 # The steps of the targets above.
+
+# Keeps a build folder that is configured with tests, but never lets a warning fail the build.
+server:
+	@tools/bootstrap server
+	@$(toolchain); [ -f build/build.ninja ] || $(call quietly,cmake --preset server)
+	@$(toolchain); ! grep -q '^SLUICE_WERROR:.*=ON' build/CMakeCache.txt || $(call quietly,cmake -B build -DSLUICE_WERROR=OFF)
+	@$(toolchain); cmake --build build --target sluice
+
+# The ten suites of `make test-all`, after `make test`. Together they keep the cores busier than one after the other.
+test-rest:
+	@$(timed) "installation for the other suites, and beside it the build of the simulators" $(MAKE) -j 2 install-rest build-simulation
+	@$(timed) "build for the other suites" tools/run-suites build $(SUITES)
+	@$(timed) "the other suites, and beside them lint and the builds with sanitizers" $(MAKE) -j 2 run-rest lint-and-build-sanitized
+	@$(timed) "tests with sanitizers" $(MAKE) -j 2 --output-sync run-asan-ubsan-core run-tsan
+	@tools/test-report print
+
 prepare:
 	@command -v python3 >/dev/null || tools/bootstrap server
 	@tools/test-report clear
@@ -172,50 +234,3 @@ lint-and-build-sanitized:
 build-sanitized: configure-asan-ubsan-core configure-tsan
 	@$(call quietly,$(when_idle) cmake --build --preset asan-ubsan-core)
 	@$(call quietly,$(when_idle) cmake --build --preset tsan)
-
-benchmarks: build ## build the programs that bench/run needs
-	@cmake --build build --target benchmarks
-
-soak: ## the long tests, which are the four targets below; the variables SLUICE_SOAK_* in this file set their length
-	@tools/test-report clear
-	@$(MAKE) soak-simulations
-	@$(MAKE) soak-tests
-	@$(MAKE) soak-systems
-	@$(MAKE) soak-sanitizers
-	@tools/test-report print
-
-soak-simulations: ## the simulators with many seeds
-soak-systems: ## the builds, the packages and the suites in new roots of Debian 12 and 13
-soak-tests: ## all other long tests of the ordinary build
-in_new_roots := _on_(bookworm|trixie)$$|^make_run_without_root$$
-soak-simulations: selection := -R simulation
-soak-systems: selection := -R '$(in_new_roots)'
-soak-tests: selection := -E 'simulation|$(in_new_roots)'
-soak-simulations soak-systems soak-tests: benchmarks
-	@tools/bootstrap rust terraform release machine
-	@SLUICE_SOAK_SEEDS=$(SLUICE_SOAK_SEEDS) SLUICE_SOAK_ROUNDS=$(SLUICE_SOAK_ROUNDS) \
-	  SLUICE_SOAK_SINK_ROUNDS=$(SLUICE_SOAK_SINK_ROUNDS) SLUICE_SOAK_NODE_SECONDS=$(SLUICE_SOAK_NODE_SECONDS) \
-	  SLUICE_SOAK_JAVA_SECONDS=$(SLUICE_SOAK_JAVA_SECONDS) SLUICE_SOAK_CLUSTER_ROUNDS=$(SLUICE_SOAK_CLUSTER_ROUNDS) \
-	  SLUICE_SOAK_BURN_IN_SECONDS=$(SLUICE_SOAK_BURN_IN_SECONDS) \
-	  tools/test-report ctest $@ --preset soak $(selection)
-
-soak-sanitizers: test-asan-ubsan ## test-asan-ubsan, and then each fuzzer
-	@fuzz/run --seconds $(SLUICE_SOAK_FUZZ_SECONDS) --jobs $(JOBS) --no-update
-
-bench: benchmarks ## run the benchmarks and compare with similar servers
-	@tools/bootstrap bench
-	@exec bench/run --build build $(ARGS)
-
-manual: ## build the manual as a web site; leaves build/manual/index.html
-	@tools/bootstrap demo
-	@.deps/venv/bin/python -B -m mkdocs build
-
-format: ## format the C++ and Java files
-	@tools/format
-
-lint: build ## run clang-tidy and Error Prone; ARGS=--changed: only the changed C++ files
-	@tools/lint $(ARGS)
-	@flink/run lint
-
-clean: ## remove the build folders, but keep downloads
-	@rm -rf build build-{incremental,release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}

@@ -25,6 +25,17 @@ class TableTest(unittest.TestCase):
         workflow = (suites.ROOT / ".github/workflows/test.yml").read_text()
         self.assertEqual(set(re.findall(r"- test-(\w+)", workflow)), others | {"sanitizers"})
 
+    def make(self, *arguments):
+        return subprocess.check_output(["make", *arguments], cwd=suites.ROOT, env={"PATH": os.environ["PATH"]}, text=True)
+
+    def test_make_test_runs_one_job_more_than_there_are_cores_within_limits(self):
+        for cores, jobs in {1: 3, 2: 3, 3: 4, 7: 8, 8: 8, 64: 8}.items():
+            self.assertRegex(self.make("--dry-run", "run-server", f"JOBS={cores}"), f"test server --jobs {jobs}$")
+
+    def test_make_help_begins_with_the_targets_for_a_newcomer(self):
+        first_group = self.make("help").split("\n\n")[0]
+        self.assertEqual(re.findall(r"^  make (\S+)", first_group, re.M), ["run", "demo", "test", "check", "format"])
+
     def test_every_module_is_covered_and_every_covered_path_exists(self):
         covered = {path for rule in suites.RULES for path in rule.covers.split() if not path.startswith("*")}
         self.assertEqual([path for path in covered if not (suites.ROOT / path).exists()], [])
