@@ -6,6 +6,7 @@ process ends, and the next start has all acknowledged data.
 Requires Linux with user namespaces, and is skipped without them.
 """
 
+import contextlib
 import os
 import pathlib
 import re
@@ -17,7 +18,7 @@ from google.api_core import exceptions
 
 from calls import run_program
 from options import NAMESPACE_FOLDER
-from pubsub import SOON, PubsubTest, http_call, metric, texts
+from pubsub import SOON, PubsubTest, http_call, ids, metric, texts
 from server import Server, wait_until
 from traffic import Traffic
 
@@ -166,8 +167,19 @@ class FullDisk(PubsubTest):
         self.ack(self.pull_until(4)[:2])
         held = self.pull_until(4, exact)
         self.ack(held[:2], exact)
-        self.leave_free(0)
-        wait_until(lambda: self.server.process.poll() is not None, ENDS_SOON, lambda: "the server goes on")
+
+        def has_ended():
+            """The server may have just flushed, or freed some space, so this refills the disk and makes a change to store."""
+            with contextlib.suppress(OSError), open(self.ballast, "ab") as file:
+                state = os.statvfs(self.disk)
+                os.posix_fallocate(file.fileno(), file.tell(), state.f_bavail * state.f_frsize)
+            with contextlib.suppress(exceptions.ServiceUnavailable):
+                self.subscriber.modify_ack_deadline(subscription=exact, ack_ids=ids(held[2:]), ack_deadline_seconds=600, retry=None)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.server.process.wait(1)
+            return self.server.process.poll() is not None
+
+        wait_until(has_ended, ENDS_SOON, self.server.output)
         self.assertEqual(self.server.process.returncode, 1, self.server.output())
         self.assertIn("FATAL", self.server.output())
         self.leave_free(0)
