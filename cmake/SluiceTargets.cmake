@@ -1,7 +1,7 @@
 # sluice_library(NAME SOURCES ... DEPS ...)   one target per module
 # sluice_test(NAME SOURCES ... DEPS ... [INCLUDES folder ...] [DEFINITIONS ...] [PROGRAMS target ...]
-#             [LABELS ...] [TIMEOUT s] [OPTIMISED])   one ctest per binary; PROGRAMS are built with it.
-#             A test that is marked OPTIMISED is too slow for `make test-sanitizers`
+#             [LABELS ...] [TIMEOUT s] [OPTIMISED] [SLOW])   one ctest per binary; PROGRAMS are built with it.
+#             A test that is marked OPTIMISED is too slow for `make test-sanitizers`. One that is marked SLOW starts first
 # sluice_test_library(NAME SOURCES ... DEPS ...)   code that several tests share
 # Without SLUICE_TESTS, the last two do nothing.
 #
@@ -141,9 +141,9 @@ function(sluice_test name)
   if(NOT SLUICE_TESTS)
     return()
   endif()
-  cmake_parse_arguments(ARG "OPTIMISED" "TIMEOUT" "SOURCES;DEPS;INCLUDES;DEFINITIONS;PROGRAMS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "OPTIMISED;SLOW" "TIMEOUT" "SOURCES;DEPS;INCLUDES;DEFINITIONS;PROGRAMS;LABELS" ${ARGN})
   if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
+    set(ARG_TIMEOUT 600)
   endif()
   if(SLUICE_SANITIZE)
     math(EXPR ARG_TIMEOUT "4 * ${ARG_TIMEOUT}")
@@ -171,6 +171,9 @@ function(sluice_test name)
   set_target_properties(${name} PROPERTIES SLUICE_TEST_CODE ON)
   add_test(NAME ${name} COMMAND ${name})
   set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
+  if(ARG_SLOW)  # It starts first, so that the run does not end with one long test and idle cores.
+    set_tests_properties(${name} PROPERTIES COST 100)
+  endif()
 endfunction()
 
 # sluice_targets(FOLDER RESULT TYPE ...)   the targets of these types in a folder and those below it

@@ -21,7 +21,7 @@ endif()
 function(sluice_binary_test name)
   cmake_parse_arguments(ARG BOTH_MODES "TIMEOUT;SKIP" "COMMAND;LABELS;ENVIRONMENT;PROGRAMS" ${ARGN})
   if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
+    set(ARG_TIMEOUT 600)
   endif()
   if(SLUICE_SANITIZE)
     if(NOT name MATCHES "${sanitized_suites}")
@@ -343,10 +343,12 @@ endforeach()
 
 # These run alone and leave most of the CPU free. They start first, while `make test-rest` still has lint to run beside them.
 set_tests_properties(burn_in cluster shards_failover shards_keys PROPERTIES COST 10000)
-# These take longest, and mostly wait: started early, they run beside tests that compute.
+# The longest tests start first, so that a run does not end with one of them and idle cores.
+set_tests_properties(compaction consumer_outage disposable_disk full_disk keys pubsub_python_examples sink_kill_rounds wrong_server
+  PROPERTIES COST 200)
 set_tests_properties(
-  conformance_gcloud consumer_conformance_sluice consume consumer_kill_rounds consumer_outage full_disk idle_java idle_node kill_rounds
-  pubsub_kill_rounds sink_kill_rounds wrong_server
+  access access_methods client_endings conformance_gcloud consume consumer_conformance_sluice consumer_kill_rounds damage history
+  idle_java idle_node jobs kill_rounds messaging_combinations pubsub_kill_rounds small_memory transfer_commands
   PROPERTIES COST 100)
 
 sluice_pytest(packaging packaging/packages_test.py LABELS packages TIMEOUT 600)

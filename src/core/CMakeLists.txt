@@ -121,7 +121,7 @@ sluice_test_library(sluice_core_testing
     tasks/testing/task_model.cc
   DEPS sluice_core)
 
-sluice_test(core_test
+sluice_test(core_test SLOW
   SOURCES
     id_map_test.cc jobs/machine_test.cc jobs/schedule_test.cc
     messages/batch_test.cc messages/explain_test.cc messages/filter_test.cc messages/key_window_test.cc
@@ -142,7 +142,7 @@ sluice_test(core_test
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # With sanitizers, these three run a tenth of their seeds.
-sluice_test(core_machine_model_test OPTIMISED
+sluice_test(core_machine_model_test OPTIMISED SLOW
   SOURCES tasks/flows/flow_model_test.cc tasks/machine_model_test.cc
   DEPS sluice_core_testing
   TIMEOUT 600)

@@ -22,7 +22,7 @@ if(NOT SLUICE_CORE_ONLY)
     SOURCES testing/connection.cc testing/http_target.cc testing/tls_identity.cc
     DEPS sluice_base sluice_env OpenSSL::SSL Threads::Threads)
 
-  sluice_test(dispatch_test
+  sluice_test(dispatch_test SLOW
     SOURCES
       address_queue_test.cc local_failures_test.cc reuse_guard_test.cc
       app_engine_test.cc dispatcher_targets_test.cc header_lines_test.cc http_client_limits_test.cc

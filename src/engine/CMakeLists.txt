@@ -20,7 +20,7 @@ sluice_library(sluice_engine
   DEPS sluice_commands sluice_core sluice_journal sluice_log sluice_store sluice_env absl::any_invocable absl::flat_hash_map
        Threads::Threads)
 
-sluice_test(engine_test
+sluice_test(engine_test SLOW
   SOURCES
     crash_rules_test.cc
     cluster/cluster_node_test.cc

@@ -21,7 +21,7 @@ if(NOT SLUICE_CORE_ONLY)
       bulk_deletion.cc key_samples.cc small_tables.cc space_reclaimer.cc sparse_tables.cc
     DEPS sluice_env sluice_store sluice_rocksdb_import Threads::Threads)
 
-  sluice_test(store_rocksdb_test
+  sluice_test(store_rocksdb_test SLOW
     SOURCES
       rocksdb_store_test.cc compaction_space_test.cc manifest_test.cc small_tables_test.cc
       space_reclaimer_test.cc
