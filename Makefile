@@ -93,7 +93,7 @@ clean: ## remove the build folders, but keep downloads
 test-all: test ## make test, and then the ten suites below
 	@$(MAKE) test-rest
 
-test-lint: ## clang-tidy, and the linters and type checks of JavaScript, Java, Go and the workflows
+test-lint: ## clang-tidy on what differs from the last release, and the linters and type checks of JavaScript, Java, Go and the workflows
 test-simulation: ## all simulators and the fuzz corpus
 test-libraries: ## programs that use the consumer and work queue libraries
 test-clients: ## Google's clients for Go, Java and Node.js, gcloud, and the protocols' own tests

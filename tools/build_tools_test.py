@@ -197,6 +197,11 @@ struct Counter {
         self.make_tree(one='#include "a.h"\nstruct in_one {};\n', two='#include "one/a.h"\n')
         self.assertRegex(self.run_lint("src/one/a.h").stdout, "(?s)struct 'in_one'.*lint: 1 files")
 
+    def test_a_template_is_checked_where_it_is_instantiated(self):
+        self.write("src/one/a.h", "#pragma once" + (self.GUARDED % "").replace("struct Counter", "template <typename T>\nstruct Counter"))
+        self.make_tree(one='#include "a.h"\n', two='#include "one/a.h"\nvoid Use(Counter<int>& counter) { counter.Add(); }\n')
+        self.assertRegex(self.run_lint("src/one/a.h").stdout, "(?s)requires holding mutex.*lint: 2 files")
+
     def test_only_what_differs_from_the_release_is_checked(self):
         self.make_release()
         self.write("tools/bootstrap", "clang_version=1\nsomething_else=2\n")
