@@ -347,7 +347,7 @@ StatusOr<TopicExplanation> MessageMachine::ExplainTopic(const TopicName& name) c
   e.last_id = topic->ids.IdOf(e.end);
   e.first_kept_id = topic->ids.IdOf(e.first_kept);
   e.subscriptions = topic->readers.size();
-  e.snapshots = topic->snapshots;
+  e.snapshots = topic->snapshots.size();
   e.unsubscribed = topic->unsubscribed;
   e.unsubscribed.last_id = topic->ids.IdOf(e.unsubscribed.latest.last);
   return e;

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
 #include <string>
 #include <utility>
 #include <vector>
@@ -102,6 +103,39 @@ TEST_F(Retention, MessagesAfterAWaitingOneAreReleasedUnlessASnapshotNeedsThem) {
   harness_.RunFor(absl::Seconds(15));
   harness_.Restart();
   EXPECT_EQ(released(), "-xx-");
+}
+
+TEST(Release, AMessageIsReleasedExactlyIfNoSubscriptionOrSnapshotNeedsIt) {
+  constexpr int kCount = 40;
+  for (unsigned seed = 0; seed < 40; ++seed) {
+    std::mt19937 random(seed);
+    MessageMachineHarness harness;
+    harness.machine().BeginIds(1);
+    const Incarnation topic = harness.MakeTopic("top").incarnation;
+    const std::vector<std::string> names{"one", "two", "three"};
+    for (const std::string& name : names) harness.MakeSubscription(name, "top");
+    harness.Publish("top", testing::Messages(kCount));
+    std::vector<bool> is_needed(kCount + 1);
+    for (const std::string& name : names) {
+      const std::size_t pulled = kCount - random() % 4;
+      std::vector<DeliveredMessage> left;
+      for (const DeliveredMessage& message : harness.Pull(name, pulled)) {
+        if (random() % 6 == 0) {
+          is_needed[message.token.sequence] = true;
+          left.push_back(message);
+        } else {
+          harness.Acknowledge(name, {message});
+        }
+      }
+      for (std::size_t fresh = pulled + 1; fresh <= kCount; ++fresh) is_needed[fresh] = true;
+      if (random() % 3 != 0) continue;
+      ASSERT_TRUE(harness.CreateSnapshot(name, name).ok());
+      harness.Acknowledge(name, left);
+    }
+    harness.RunFor(absl::Seconds(15));
+    for (MessageSequence each = 1; each <= kCount; ++each)
+      ASSERT_NE(harness.machine().IsReleased(topic, each), is_needed[each]) << seed << " " << each;
+  }
 }
 
 const testing::TestMessage kWanted{"wanted", "k", {{"wanted", ""}}};

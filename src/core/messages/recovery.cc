@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Restores the machine from the records of an earlier process.
+#include <algorithm>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "core/messages/dead_letter_counts.h"
 #include "core/messages/machine.h"
@@ -14,6 +16,20 @@ namespace {
 
 // One process can grant 2^40 leases before its generations would reach those of the next one.
 constexpr int kGenerationBits = 40;
+
+// Filtered messages may not be recorded as done, but released ones are no longer stored.
+void SkipReleasedMessages(TopicState& topic) {
+  const std::vector<SequenceRange> released = topic.released.Ranges();
+  for (const auto& [incarnation, sub] : topic.readers) {
+    SubscriptionMachine& machine = *sub->machine;
+    if (topic.extent.first_kept > 1) machine.RestoreDone({1, topic.extent.first_kept - 1});
+    const MessageSequence missing = machine.done().NextMissing(1);
+    for (auto each = std::ranges::lower_bound(released, missing, {}, &SequenceRange::last);
+         each != released.end(); ++each) {
+      machine.RestoreDone(*each);
+    }
+  }
+}
 
 }  // namespace
 
@@ -47,8 +63,8 @@ void MessageMachine::RestoreSchema(const Schema& schema) {
 }
 
 void MessageMachine::RestoreSnapshot(const Snapshot& snapshot) {
-  state_->snapshots[snapshot.name] = snapshot;
-  ++state_->topics_by_incarnation.at(snapshot.topic_incarnation)->snapshots;
+  const Snapshot& kept = state_->snapshots[snapshot.name] = snapshot;
+  state_->topics_by_incarnation.at(snapshot.topic_incarnation)->snapshots.push_back(&kept);
 }
 
 void MessageMachine::RestoreSubscription(const Subscription& subscription) {
@@ -85,6 +101,7 @@ void MessageMachine::Start(Time now) {
   s.Observe(now);
   s.restoring.clear();
   for (const auto& [name, topic] : s.topics) UpdateAcceptedSchema(s, *topic);
+  for (const auto& [incarnation, topic] : s.topics_by_incarnation) SkipReleasedMessages(*topic);
   for (const auto& [name, sub] : s.subscriptions) {
     // The server's own retention limits may have changed.
     sub->resource.topic_retention = TopicRetention(s, sub->topic);
@@ -93,12 +110,7 @@ void MessageMachine::Start(Time now) {
       sub->machine->SetTopicEnd(sub->machine->done().NextMissing(1) - 1);
       continue;
     }
-    const TopicExtent& extent = sub->topic.extent;
-    // Filtered messages may not be recorded as done, but released ones are no longer stored.
-    if (extent.first_kept > 1) sub->machine->RestoreDone({1, extent.first_kept - 1});
-    for (const SequenceRange& range : sub->topic.released.Ranges())
-      sub->machine->RestoreDone(range);
-    sub->machine->SetTopicEnd(extent.end);
+    sub->machine->SetTopicEnd(sub->topic.extent.end);
     const bool is_time_virtual = s.limits.pause_min == absl::InfiniteDuration();
     if (!is_time_virtual) sub->machine->ExtendRestoredLeases(s.now);
     ReportUnreadDeadLetters(s, *sub);

@@ -12,15 +12,41 @@ namespace {
 
 using SortedRanges = std::vector<SequenceRange>;
 
-SortedRanges Intersection(const SortedRanges& left, const SortedRanges& right) {
-  SortedRanges common;
-  for (auto l = left.begin(), r = right.begin(); l != left.end() && r != right.end();) {
-    const SequenceRange overlap{std::max(l->first, r->first), std::min(l->last, r->last)};
-    if (overlap.first <= overlap.last) common.push_back(overlap);
-    ++(l->last < r->last ? l : r);
+/// Finds the messages before `end`, from `first` on, with which everybody is done. Its time grows
+/// with the sum of all ranges, because it collects the gaps and sorts them once.
+class CommonlyDone {
+ public:
+  CommonlyDone(MessageSequence first, MessageSequence end) : first_(first), end_(end) {}
+
+  void Add(const SequenceSet& done) {
+    if (done.NextMissing(first_) < end_) Add(done.Ranges());
   }
-  return common;
-}
+  void Add(const SortedRanges& done) {
+    MessageSequence missing = first_;
+    for (auto each = done.begin(); each != done.end() && each->first < end_; ++each) {
+      if (missing < each->first) gaps_.push_back({missing, each->first - 1});
+      missing = std::max(missing, each->last + 1);
+    }
+    end_ = std::min(end_, missing);
+  }
+
+  SortedRanges Take() {
+    std::ranges::sort(gaps_, {}, &SequenceRange::first);
+    SortedRanges common;
+    MessageSequence next = first_;
+    for (auto gap = gaps_.begin(); gap != gaps_.end() && gap->first < end_; ++gap) {
+      if (next < gap->first) common.push_back({next, gap->first - 1});
+      next = std::max(next, gap->last + 1);
+    }
+    if (next < end_) common.push_back({next, end_ - 1});
+    return common;
+  }
+
+ private:
+  const MessageSequence first_;
+  MessageSequence end_;  // somebody needs all messages from here on
+  std::vector<SequenceRange> gaps_;
+};
 
 // The first message that a retention setting keeps even after its acknowledgement.
 MessageSequence FirstRetained(const MessageState& s, const TopicState& topic) {
@@ -31,15 +57,6 @@ MessageSequence FirstRetained(const MessageState& s, const TopicState& topic) {
   return TopicRetention(s, topic) ? std::min(first, topic.retained_from) : first;
 }
 
-std::vector<const Snapshot*> SnapshotsOfTopic(const MessageState& s, const TopicState& topic) {
-  std::vector<const Snapshot*> found;
-  if (topic.snapshots == 0) return found;
-  for (const auto& [name, snapshot] : s.snapshots) {
-    if (snapshot.topic_incarnation == topic.incarnation) found.push_back(&snapshot);
-  }
-  return found;
-}
-
 }  // namespace
 
 void ReleasePrefix(MessageState& s, TopicState& topic) {
@@ -47,7 +64,7 @@ void ReleasePrefix(MessageState& s, TopicState& topic) {
   for (const auto& [incarnation, sub] : topic.readers) {
     first = std::min(first, sub->machine->done().NextMissing(1));
   }
-  for (const Snapshot* snapshot : SnapshotsOfTopic(s, topic)) {
+  for (const Snapshot* snapshot : topic.snapshots) {
     const SortedRanges& done = snapshot->done;
     first = std::min(first, done.empty() || done.front().first > 1 ? 1 : done.front().last + 1);
   }
@@ -71,15 +88,10 @@ void ReleaseGaps(MessageState& s, TopicState& topic) {
   const MessageSequence settled = std::exchange(topic.end_at_last_release, topic.extent.end);
   const MessageSequence end = std::min(settled + 1, FirstRetained(s, topic));
   if (end <= first) return;
-  SortedRanges unneeded{{first, end - 1}};
-  for (const auto& [incarnation, sub] : topic.readers) {
-    if (unneeded.empty()) return;
-    unneeded = Intersection(unneeded, sub->machine->done().Ranges());
-  }
-  for (const Snapshot* snapshot : SnapshotsOfTopic(s, topic)) {
-    unneeded = Intersection(unneeded, snapshot->done);
-  }
-  std::ranges::for_each(unneeded, release);
+  CommonlyDone unneeded(first, end);
+  for (const auto& [incarnation, sub] : topic.readers) unneeded.Add(sub->machine->done());
+  for (const Snapshot* snapshot : topic.snapshots) unneeded.Add(snapshot->done);
+  std::ranges::for_each(unneeded.Take(), release);
 }
 
 }  // namespace sluice::core

@@ -66,10 +66,11 @@ StatusOr<Snapshot> MessageMachine::CreateSnapshot(const SnapshotName& name,
         absl::FormatDuration(kSnapshotLifeMin));
   }
   snapshot.expire_time = s.now + life;
-  ++sub->topic.snapshots;
   s.ledger.PutSnapshot(snapshot);
   RecordUse(s, *sub);
-  return s.snapshots[name] = std::move(snapshot);
+  const Snapshot& kept = s.snapshots[name] = std::move(snapshot);
+  sub->topic.snapshots.push_back(&kept);
+  return kept;
 }
 
 StatusOr<Snapshot> MessageMachine::UpdateSnapshot(const SnapshotName& name,
@@ -96,12 +97,12 @@ std::vector<Snapshot> MessageMachine::ListSnapshots(std::string_view project,
 }
 
 void EraseSnapshot(MessageState& s, const SnapshotName& name) {
-  const auto topic = s.topics_by_incarnation.find(s.snapshots.at(name).topic_incarnation);
+  const Snapshot& snapshot = s.snapshots.at(name);
+  TopicState& topic = *s.topics_by_incarnation.at(snapshot.topic_incarnation);
+  std::erase(topic.snapshots, &snapshot);
   s.snapshots.erase(name);
   s.ledger.EraseSnapshot(name);
-  if (topic == s.topics_by_incarnation.end()) return;
-  --topic->second->snapshots;
-  EraseTopicIfUnused(s, *topic->second);
+  EraseTopicIfUnused(s, topic);
 }
 
 Status MessageMachine::DeleteSnapshot(const SnapshotName& name) {

@@ -55,7 +55,7 @@ struct TopicState {
   std::map<Incarnation, SubscriptionState*> readers;  // the attached subscriptions
   /// Detached subscriptions still name the topic, but receive nothing and retain no message.
   std::map<Incarnation, SubscriptionState*> detached;
-  std::size_t snapshots = 0;
+  std::vector<const Snapshot*> snapshots;  // in MessageState::snapshots
   /// The first message that the topic's own retention keeps.
   MessageSequence retained_from = 1;
   /// Messages published before this time have been checked against the topic's retention.

@@ -146,9 +146,8 @@ StatusOr<std::vector<std::string>> MessageMachine::TopicSnapshots(const TopicNam
                                                                   std::size_t count_max) const {
   SLUICE_ASSIGN_OR_RETURN(const TopicState* topic, FindTopic(*state_, name));
   std::vector<std::string> names;
-  for (const auto& [snapshot_name, snapshot] : state_->snapshots) {
-    if (snapshot.topic_incarnation != topic->incarnation) continue;
-    std::string each = snapshot_name.ToString();
+  for (const Snapshot* snapshot : topic->snapshots) {
+    std::string each = snapshot->name.ToString();
     if (each > after) names.push_back(std::move(each));
   }
   std::sort(names.begin(), names.end());

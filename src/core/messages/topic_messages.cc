@@ -77,7 +77,7 @@ MessageSequence AppendMessages(MessageState& s, TopicState& topic,
   TopicExtent& extent = topic.extent;
   const MessageSequence first = extent.end + 1;
   const bool is_kept =
-      !topic.readers.empty() || topic.snapshots > 0 || TopicRetention(s, topic).has_value();
+      !topic.readers.empty() || !topic.snapshots.empty() || TopicRetention(s, topic).has_value();
   const bool is_empty = extent.first_kept == first;
   ReserveIds(s, topic, payload->count());
   s.balance.accepted += payload->count() * topic.readers.size();
@@ -115,9 +115,8 @@ void CountUnreadRemoval(MessageState& s, const TopicState& topic, MessageSequenc
 }
 
 void EraseTopicIfUnused(MessageState& s, TopicState& topic) {
-  if (topic.topic || !topic.readers.empty() || !topic.detached.empty() || topic.snapshots > 0) {
+  if (topic.topic || !topic.readers.empty() || !topic.detached.empty() || !topic.snapshots.empty())
     return;
-  }
   const Incarnation incarnation = topic.incarnation;
   s.ledger.EraseExtent(incarnation);
   if (topic.release_journal) topic.release_journal->EraseAll();

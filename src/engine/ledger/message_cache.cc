@@ -53,10 +53,13 @@ std::optional<core::MessageSequence> MessageCache::FirstUnstored(core::Incarnati
                                                                  Time time) const {
   const auto found = topics_.find(topic);
   if (found == topics_.end()) return std::nullopt;
-  for (const auto& [last, entry] : found->second) {
-    if (entry.frame != 0 && entry.batch.publish_time >= time) return entry.batch.first;
+  std::optional<core::MessageSequence> first;
+  // Frames reach the store in order, so the unstored batches are the newest.
+  for (auto at = found->second.rbegin(); at != found->second.rend() && at->second.frame != 0;
+       ++at) {
+    if (at->second.batch.publish_time >= time) first = at->second.batch.first;
   }
-  return std::nullopt;
+  return first;
 }
 
 void MessageCache::EraseBefore(core::Incarnation topic, core::MessageSequence first) {

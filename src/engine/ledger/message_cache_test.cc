@@ -33,5 +33,20 @@ TEST(MessageCache, KeepsNoKeysOfErasedMessages) {
   EXPECT_EQ(cache.Find(kBusy, kFrames), nullptr);
 }
 
+TEST(MessageCache, FindsTheOldestUnstoredMessageSinceATime) {
+  MessageCache cache(1 << 20);
+  for (FrameNumber frame = 1; frame <= 5; ++frame) {
+    core::MessageBatch batch = OneMessage(frame);
+    batch.publish_time = absl::FromUnixSeconds(static_cast<std::int64_t>(frame));
+    cache.Add(1, batch, frame);
+  }
+  cache.OnApplied(2);
+  EXPECT_EQ(cache.FirstUnstored(1, absl::FromUnixSeconds(1)), 3u);
+  EXPECT_EQ(cache.FirstUnstored(1, absl::FromUnixSeconds(4)), 4u);
+  EXPECT_EQ(cache.FirstUnstored(1, absl::FromUnixSeconds(6)), std::nullopt);
+  cache.OnApplied(5);
+  EXPECT_EQ(cache.FirstUnstored(1, absl::FromUnixSeconds(1)), std::nullopt);
+}
+
 }  // namespace
 }  // namespace sluice::engine
