@@ -138,7 +138,7 @@ void SubscriptionMachine::ReleaseKey(Keys::iterator key) {
     records_.PutDone(done_.Add({first, first}));
     key->second.window.OnDone();
   }
-  if (config_.is_one_at_a_time) Schedule(key->second);
+  Relist(key->second);
   if (!key->second.waiting.empty()) return;
   SetBusyUntil(&key->second, absl::InfinitePast());
   keys_.erase(key);

@@ -66,7 +66,7 @@ void SubscriptionMachine::RestoreProgress(MessageSequence sequence,
   if (!HasKey(held)) return;
   Key& key = held.key->second;
   key.outstanding.insert(sequence);
-  if (IsTaken(key)) Unschedule(key);
+  Relist(key);
   key.recorded_through = std::max(key.recorded_through, sequence);
 }
 
@@ -78,10 +78,7 @@ void SubscriptionMachine::SetTopicEnd(MessageSequence last) {
 void SubscriptionMachine::SetConfig(const DeliveryConfig& config) {
   const DeliveryConfig before = std::exchange(config_, config);
   if (before.is_one_at_a_time != config.is_one_at_a_time) {
-    for (const auto& [name, key] : keys_) {
-      Unschedule(key);
-      Schedule(key);
-    }
+    for (auto& [name, key] : keys_) Relist(key);
   }
   if (config.records_key_leases() && !before.records_key_leases()) {
     for (auto& [name, key] : keys_) RecordLeases(key);
@@ -213,6 +210,8 @@ SubscriptionMachine::Readiness SubscriptionMachine::GetReadiness() const {
   readiness.has_taken_keys = config_.is_one_at_a_time && !deadlines_.empty() &&
                              held_.size() > deadlines_.size() + ready_.size();
   if (!ready_.empty()) readiness.next_ready = ready_.begin()->first;
+  for (const auto& [owner, until, sequence] : key_fronts_)
+    readiness.next_ready = std::min(readiness.next_ready, until);
   if (!deadlines_.empty()) readiness.next_lease_end = deadlines_.begin()->first;
   return readiness;
 }
@@ -275,21 +274,30 @@ void SubscriptionMachine::PutWaiting(Entry& entry, Time until) {
   }
   Key& key = held.key->second;
   const bool is_first = key.waiting.empty() || entry.first < *key.waiting.begin();
-  if (is_first) Unschedule(key);
   key.waiting.insert(entry.first);
-  if (is_first) Schedule(key);
+  if (is_first) Relist(key);
 }
 
-void SubscriptionMachine::Schedule(const Key& key) {
-  if (key.waiting.empty() || IsTaken(key)) return;
+SubscriptionMachine::Listing SubscriptionMachine::ListingOf(const Key& key) const {
+  if (key.waiting.empty() || IsTaken(key)) return {};
   const MessageSequence first = *key.waiting.begin();
-  ready_.emplace(held_.find(first)->second.until, first);
+  const Time until = held_.find(first)->second.until;
+  return {.front = {key.owner, until, first},
+          .is_in_ready = key.outstanding.empty() || until != absl::InfinitePast(),
+          .is_in_fronts = !config_.is_one_at_a_time};
 }
 
-void SubscriptionMachine::Unschedule(const Key& key) {
-  if (key.waiting.empty()) return;
-  const MessageSequence first = *key.waiting.begin();
-  ready_.erase({held_.find(first)->second.until, first});
+void SubscriptionMachine::Relist(Key& key) {
+  const Listing listing = ListingOf(key);
+  if (listing == key.listing) return;
+  const auto in_ready = [](const Listing& each) {
+    return std::pair(std::get<1>(each.front), std::get<2>(each.front));
+  };
+  if (key.listing.is_in_ready) ready_.erase(in_ready(key.listing));
+  if (key.listing.is_in_fronts) key_fronts_.erase(key.listing.front);
+  if (listing.is_in_ready) ready_.insert(in_ready(listing));
+  if (listing.is_in_fronts) key_fronts_.insert(listing.front);
+  key.listing = listing;
 }
 
 void SubscriptionMachine::Unlink(Entry& entry) {
@@ -298,16 +306,13 @@ void SubscriptionMachine::Unlink(Entry& entry) {
     deadlines_.erase({held.until, entry.first});
     ReportLeaseEnd(held);
   }
-  if (held.place == Place::kWaiting) ready_.erase({held.until, entry.first});
-  if (!HasKey(held)) return;
-  Key& key = held.key->second;
-  if (held.place != Place::kWaiting) {
-    key.outstanding.erase(entry.first);
-    if (config_.is_one_at_a_time) Schedule(key);
+  if (!HasKey(held)) {
+    if (held.place == Place::kWaiting) ready_.erase({held.until, entry.first});
     return;
   }
-  key.waiting.erase(entry.first);
-  Schedule(key);
+  Key& key = held.key->second;
+  (held.place == Place::kWaiting ? key.waiting : key.outstanding).erase(entry.first);
+  Relist(key);
 }
 
 void SubscriptionMachine::EraseHeld(const Entry& entry) {

@@ -48,6 +48,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -281,9 +282,19 @@ class SubscriptionMachine {
  private:
   /// The place of a held message. kAcked means an early acknowledgement that is being kept.
   enum class Place : std::uint8_t { kLeased, kAcked, kWaiting };
+  /// A key's first waiting message: the key's owner, the time at which the message is ready, and
+  /// the message.
+  using KeyFront = std::tuple<ReceiverId, Time, MessageSequence>;
+  /// Whether, and where, a key is listed for pulls.
+  struct Listing {
+    KeyFront front;
+    bool is_in_ready = false;
+    bool is_in_fronts = false;
+    friend bool operator==(const Listing&, const Listing&) = default;
+  };
   struct Key {
     absl::btree_set<MessageSequence> outstanding;  // the leased and early-acknowledged messages
-    absl::btree_set<MessageSequence> waiting;      // only the first message can be in `ready_`
+    absl::btree_set<MessageSequence> waiting;      // only the first message can be listed
     ReceiverId owner = 0;                          // the owner of the messages in `outstanding`
     /// Until this time, the owner may still be processing messages that were withdrawn from it.
     /// While its stream is open, the key therefore goes to no other owner before this time.
@@ -294,6 +305,7 @@ class SubscriptionMachine {
     /// The last message that was redelivered, with its new lease. Later messages of the key must be
     /// redelivered too, so late acknowledgements of their older leases are refused.
     LeaseToken last_redelivered;
+    Listing listing;
   };
   using Keys = std::map<std::string, Key, std::less<>>;
   struct Held {
@@ -356,6 +368,10 @@ class SubscriptionMachine {
   bool HasRoomFor(MessageSequence fresh) const {
     return held_.size() < config_.held_max || fresh < restored_through_;
   }
+  /// Returns the next entry after `previous` that may be for this puller, from `ready_` or from its
+  /// own part of `key_fronts_`.
+  std::optional<Queue::value_type> NextWaiting(const Queue::value_type& previous,
+                                               const Puller& puller) const;
   /// Delivers waiting messages that are ready. Returns false if the source refused a message, which
   /// ends the pull.
   bool PullWaiting(std::size_t messages_max, Puller& puller, std::vector<Delivery>* deliveries);
@@ -394,10 +410,10 @@ class SubscriptionMachine {
   void PutWaiting(Entry& entry, Time until);
   /// Removes the message from the sets that track its current place.
   void Unlink(Entry& entry);
-  /// Lists the key's first waiting message in `ready_`, unless the key is taken.
-  void Schedule(const Key& key);
-  /// Removes the key's first waiting message from `ready_`, if it is there.
-  void Unschedule(const Key& key);
+  /// Returns how the key must be listed in its current state.
+  Listing ListingOf(const Key& key) const;
+  /// Brings `ready_` and `key_fronts_` up to date. Call it after each change of the key.
+  void Relist(Key& key);
   /// Erases the entry of a message that is done. Requires: Unlink was called for it.
   void EraseHeld(const Entry& entry);
   void RemoveFromFailing(const Entry& entry);
@@ -434,9 +450,13 @@ class SubscriptionMachine {
   /// The `busy_until` times of the keys, except for times that have passed.
   absl::btree_multiset<Time> key_releases_;
   /// The waiting messages, ordered by the time at which they are ready. Of each ordering key, only
-  /// the first waiting message is listed. A taken key has no entry, so that pulls need not walk
-  /// past it.
+  /// the first waiting message is listed. A key with outstanding messages can only continue with
+  /// its owner, so it is left out, and other pulls need not walk past it. The exception is a retry,
+  /// which needs its timer and its turn, unless the key is taken.
   Queue ready_;
+  /// The first waiting message of each key, by owner. A pull finds its own keys here, without
+  /// walking past any other. It is empty with one-at-a-time delivery, where owners do not matter.
+  absl::btree_set<KeyFront> key_fronts_;
   static constexpr std::size_t kSkippedMax = 1000;
   /// The number of blocked messages that MayScanFurther has counted in the current scan interval.
   std::size_t skipped_ = 0;

@@ -23,6 +23,30 @@ using ::testing::SizeIs;
 
 class SubscriptionOrder : public testing::SubscriptionMachineTest {};
 
+TEST_F(SubscriptionOrder, APullGetsItsOwnKeysAndFreeKeysInTheOrderOfTheirMessages) {
+  Open({.is_ordered = true});
+  for (const char* key : {"own", "free", "other"}) harness().Publish(key);
+  ASSERT_THAT(Sequences(Pull(1, 1)), ElementsAre(1));
+  const auto others = Pull(2);
+  for (const char* key : {"other", "free", "own"}) harness().Publish(key);
+  ASSERT_THAT(Pull(3), IsEmpty());
+  EXPECT_EQ(machine().GetReadiness().next_ready, absl::InfinitePast());
+  Ack(others.at(0));
+  EXPECT_THAT(Sequences(Pull(1)), ElementsAre(5, 6));
+  EXPECT_THAT(Sequences(Pull(2)), ElementsAre(4));
+}
+
+TEST_F(SubscriptionOrder, APullAtItsLimitOfKeysStillGetsAFreeKeyThatItHadBefore) {
+  Open({.is_ordered = true});
+  for (const char* key : {"a", "b"}) harness().Publish(key);
+  const std::vector firsts{Pull(1, 1).at(0), Pull(2, 1).at(0)};
+  for (const char* key : {"a", "b"}) harness().Publish(key);
+  ASSERT_THAT(Pull(3), IsEmpty());
+  for (const Delivery& each : firsts) Ack(each);
+  const PullTerms terms{.messages_max = 10, .lease = kLease, .receiver = 2, .keys_max = 0};
+  EXPECT_THAT(Sequences(machine().Pull(terms, now_)), ElementsAre(4));
+}
+
 TEST_F(SubscriptionOrder, RestoredMessagesAreDeliveredAtTheHeldLimit) {
   Open({.is_ordered = true, .held_max = 2});
   for (int i = 0; i < 3; ++i) harness().Publish("key");

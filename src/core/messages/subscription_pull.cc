@@ -69,11 +69,28 @@ bool SubscriptionMachine::LeaseWaiting(Entry& entry, Puller& puller,
   return true;
 }
 
+std::optional<SubscriptionMachine::Queue::value_type> SubscriptionMachine::NextWaiting(
+    const Queue::value_type& previous, const Puller& puller) const {
+  std::optional<Queue::value_type> next;
+  if (puller.keys_left > 0) {
+    if (const auto ready = ready_.upper_bound(previous); ready != ready_.end()) next = *ready;
+  }
+  const auto own = key_fronts_.upper_bound({puller.owner, previous.first, previous.second});
+  if (own == key_fronts_.end()) return next;
+  const auto& [owner, until, sequence] = *own;
+  if (owner == puller.owner && (!next || std::pair(until, sequence) < *next))
+    next.emplace(until, sequence);
+  return next;
+}
+
 bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
                                       std::vector<Delivery>* deliveries) {
-  auto at = ready_.begin();
-  while (at != ready_.end() && at->first <= puller.ready_by && deliveries->size() < messages_max) {
-    const auto place = *at;
+  if (ready_.empty() && key_fronts_.empty()) return true;
+  Queue::value_type place(absl::InfinitePast(), 0);
+  while (deliveries->size() < messages_max) {
+    const std::optional<Queue::value_type> next = NextWaiting(place, puller);
+    if (!next || next->first > puller.ready_by) break;
+    place = *next;
     Entry* entry = &*held_.find(place.second);
     while (entry != nullptr && entry->second.until <= puller.ready_by &&
            deliveries->size() < messages_max && CanDeliver(*entry, puller) &&
@@ -83,7 +100,6 @@ bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
       const bool is_last = key == keys_.end() || key->second.waiting.empty();
       entry = is_last ? nullptr : &*held_.find(*key->second.waiting.begin());
     }
-    at = ready_.upper_bound(place);
   }
   return true;
 }
@@ -208,8 +224,8 @@ Delivery SubscriptionMachine::Lease(Entry& entry, Puller& puller, std::uint32_t 
   if (HasKey(held)) {
     Key& key = held.key->second;
     key.outstanding.insert(entry.first);
-    if (IsTaken(key)) Unschedule(key);
     if (std::exchange(key.owner, puller.owner) != puller.owner) --puller.keys_left;
+    Relist(key);
     if (held.was_delivered) key.last_redelivered = {entry.first, held.generation};
   } else {
     --puller.keys_left;

@@ -51,23 +51,17 @@ void SubscriptionMachine::Verify(Invariants& all) const {
       ++leased;
       all.Require(deadlines_.contains({held.until, sequence}), "each lease has its deadline");
     }
-    bool is_first_waiting = held.place == Place::kWaiting;
     if (HasKey(held)) {
       ++keyed;
       const Key& key = held.key->second;
       const auto& place = held.place == Place::kWaiting ? key.waiting : key.outstanding;
       all.Require(place.contains(sequence), "the key of a message lists it");
-      is_first_waiting =
-          is_first_waiting && !IsTaken(key) && !place.empty() && *place.begin() == sequence;
-    }
-    if (is_first_waiting) {
+    } else if (held.place == Place::kWaiting) {
       ++ready;
-      all.Require(ready_.contains({held.until, sequence}),
-                  "the first waiting message of a key is scheduled, unless the key is taken");
+      all.Require(ready_.contains({held.until, sequence}), "a waiting message is scheduled");
     }
   }
-  all.Require(leased == deadlines_.size() && ready == ready_.size(),
-              "each deadline and scheduled retry belongs to a message");
+  std::size_t fronts = 0;
   std::size_t listed = 0;
   for (const auto& [name, key] : keys_) {
     listed += key.outstanding.size() + key.waiting.size();
@@ -75,7 +69,16 @@ void SubscriptionMachine::Verify(Invariants& all) const {
     all.Require(key.outstanding.empty() || key.waiting.empty() ||
                     *key.outstanding.rbegin() < *key.waiting.begin(),
                 "no message is outstanding while an earlier one of its key waits");
+    const auto& [owner, until, first] = key.listing.front;
+    all.Require(key.listing == ListingOf(key) &&
+                    ready_.contains({until, first}) == key.listing.is_in_ready &&
+                    key_fronts_.contains(key.listing.front) == key.listing.is_in_fronts,
+                "the first waiting message of a key is listed for those who may get it");
+    if (key.listing.is_in_ready) ++ready;
+    if (key.listing.is_in_fronts) ++fronts;
   }
+  all.Require(leased == deadlines_.size() && ready == ready_.size() && fronts == key_fronts_.size(),
+              "each deadline and listed message belongs to a held message");
   all.Require(listed == keyed, "a key lists only held messages");
 }
 
