@@ -109,8 +109,8 @@ sluice_library(sluice_core
     tasks/state/queue_scheduler.cc
     tasks/state/verify.cc
     tasks/state/window.cc
-  DEPS sluice_base absl::flat_hash_map absl::btree absl::function_ref absl::hash
-    absl::strings)
+  DEPS sluice_base absl::flat_hash_map absl::flat_hash_set absl::btree absl::function_ref
+    absl::hash absl::strings)
 
 # The world around a machine, for tests here and elsewhere.
 sluice_test_library(sluice_core_testing
@@ -128,6 +128,7 @@ sluice_test(core_test SLOW
     messages/machine_clients_test.cc
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
+    messages/machine_steps_test.cc
     messages/machine_topics_test.cc messages/push_window_test.cc messages/redrive_test.cc messages/schema_test.cc
     messages/push_pace_test.cc messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
     tasks/machine_activity_test.cc tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc

@@ -2,6 +2,7 @@
 // Advances the machine to a time, or after a load: timers of subscriptions, periodic maintenance,
 // delivery.
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <utility>
 
@@ -13,6 +14,21 @@
 #include "core/messages/topic_messages.h"
 
 namespace sluice::core {
+namespace {
+
+/// The work after which a call serves no further subscription, as ServeSubscription counts it. It
+/// takes a few milliseconds.
+constexpr std::uint64_t kStepWork = 50'000;
+
+// The budget is checked only between subscriptions, so it never cuts a pull short. A virtual clock
+// needs no budget, and its users expect all deliveries by the time that their call returns.
+void ServeDueSubscriptions(MessageState& s) {
+  // Serving one subscription can make another due: it may append a dead letter to its topic.
+  for (std::uint64_t work = 0; !s.due_topics.empty() && (work < kStepWork || s.is_time_virtual());)
+    work += ServeSubscription(s, TakeDue(s));
+}
+
+}  // namespace
 
 void MessageMachine::Advance(Time now) {
   MessageState& s = *state_;
@@ -24,16 +40,13 @@ void MessageMachine::Advance(Time now) {
     MarkDue(s, sub);
   }
   if (!s.topics_by_incarnation.empty() && s.now >= s.maintenance_due) RunMaintenance(s);
-  // Serving one subscription can make another due: it may append a dead letter to its topic.
-  while (!s.due.empty() && !s.stalled_through) {
-    for (SubscriptionState* sub : std::exchange(s.due, {})) ServeSubscription(s, *sub);
-  }
+  if (!s.stalled_through) ServeDueSubscriptions(s);
   if (!s.filter_queue.empty() && s.now >= s.filter_step_due) RunFilterStep(s);
 }
 
 Time MessageMachine::NextDeadline() const {
   const MessageState& s = *state_;
-  if (!s.due.empty() && !s.stalled_through) return s.now;
+  if (!s.due_topics.empty() && !s.stalled_through) return s.now;
   Time next = s.topics_by_incarnation.empty() ? absl::InfiniteFuture() : s.maintenance_due;
   if (!s.timers.empty()) next = std::min(next, s.timers.begin()->first);
   if (!s.filter_queue.empty()) next = std::min(next, std::max(s.filter_step_due, s.now));
@@ -76,15 +89,21 @@ void MessageMachine::MessagesLoaded(const LoadMessages& request, Time now) {
   while (!topic.is_loading && !topic.pending_loads.empty()) {
     const MessageSequence next = topic.pending_loads.front();
     topic.pending_loads.pop_front();
+    topic.pending_load_set.erase(next);
     const bool is_needed =
         !topic.IsReleased(next) && s.ledger.FindBatch(topic.incarnation, next) == nullptr;
     if (is_needed) RequestLoad(s, topic, next);
   }
   for (const auto& [incarnation, sub] : topic.readers) {
     sub->load_needed_at.reset();
+    if (!sub->awaited_load && !sub->machine->FirstPendingDeadLetter()) continue;
     sub->machine->RetryDeadLetters(s.now);
     MarkDue(s, *sub);
   }
+  // Those who asked for these messages go first, because a later step may find them evicted again.
+  std::ranges::stable_partition(topic.due, [&request](const SubscriptionState* sub) {
+    return sub->awaited_load == request.sequence;
+  });
   FilterLoadedMessages(s, topic);
 }
 

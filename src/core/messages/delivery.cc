@@ -19,6 +19,9 @@ constexpr Duration kLoadWaitMax = absl::Seconds(2);
 /// The most messages in one turn of a stream that competes with others. A smaller turn would break
 /// the acknowledged messages into more ranges, each of which needs a record.
 constexpr std::size_t kMessagesPerTurnMax = 48;
+/// A lease, or a visit of a subscription or receiver, takes about as long as examining this many
+/// messages.
+constexpr std::uint64_t kWorkPerLease = 10;
 
 /// What a receiver may get in one turn.
 struct Portion {
@@ -247,7 +250,12 @@ Time ReceiverEndTime(const SubscriptionState& sub, const Receiver& receiver) {
 void EndExpiredReceivers(MessageState& s, SubscriptionState& sub) {
   const bool is_blocked = sub.topic.damage && sub.load_needed_at == sub.topic.damage->first;
   std::vector<const Receiver*> expired;
-  for (const Receiver* receiver : sub.receivers) {
+  for (Receiver* receiver : sub.receivers) {
+    // The time that a pull has waited for its turn must not shorten its wait for the disk.
+    if (sub.load_needed_at && !receiver->is_stream &&
+        !std::exchange(receiver->has_needed_load, true)) {
+      receiver->until = std::max(receiver->until, s.now);
+    }
     if (ReceiverEndTime(sub, *receiver) <= s.now || (is_blocked && !receiver->is_stream))
       expired.push_back(receiver);
   }
@@ -280,10 +288,16 @@ void Reschedule(MessageState& s, SubscriptionState& sub) {
   if (next != absl::InfiniteFuture()) s.timers.emplace(next, sub.resource.incarnation);
 }
 
+// The number of leases that were granted or have failed.
+std::uint64_t LeaseEventsOf(const SubscriptionState& sub) {
+  return sub.machine->stats().delivered + sub.machine->stats().failed;
+}
+
 }  // namespace
 
-void ServeSubscription(MessageState& s, SubscriptionState& sub) {
-  sub.is_due = false;
+std::uint64_t ServeSubscription(MessageState& s, SubscriptionState& sub) {
+  const std::uint64_t leases_before = LeaseEventsOf(sub);
+  sub.examined = 0;
   sub.load_needed_at.reset();
   sub.machine->Advance(s.now);
   if (sub.machine->FirstPendingDeadLetter() && !sub.topic.is_loading) {
@@ -294,7 +308,12 @@ void ServeSubscription(MessageState& s, SubscriptionState& sub) {
   WaitForBudget(s, sub);
   EndExpiredReceivers(s, sub);
   if (sub.load_needed_at) RequestLoad(s, sub.topic, *sub.load_needed_at);
+  sub.awaited_load = sub.load_needed_at;
+  if (sub.has_takers() && !std::exchange(sub.is_listening, true))
+    sub.topic.listeners.push_back(&sub);
   Reschedule(s, sub);
+  return kWorkPerLease * (1 + sub.receivers.size() + LeaseEventsOf(sub) - leases_before) +
+         sub.examined;
 }
 
 }  // namespace sluice::core

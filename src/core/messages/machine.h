@@ -261,8 +261,10 @@ class MessageMachine {
   std::optional<SeekCounts> TimeFound(const FindByTime& query, std::optional<MessageSequence> found,
                                       Time now);
 
-  /// Does everything that is due at `now`: ends leases, delivers messages and runs maintenance.
-  /// Call it after every batch of commands, and whenever NextDeadline() is reached.
+  /// Does what is due at `now`: ends leases, delivers messages and runs maintenance. Call it after
+  /// every batch of commands, and whenever NextDeadline() is reached. If many subscriptions have
+  /// work, one call serves only some of them, and NextDeadline() stays at `now`. With a virtual
+  /// clock (MessageLimits::pause_min), one call serves all.
   void Advance(Time now);
   /// Sets how much time a recent jump of the clock has added (core/clock_doubt.h). The jump may be
   /// a mistake, so nothing expires because of that time. The value holds until the next call. This

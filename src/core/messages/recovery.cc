@@ -105,14 +105,8 @@ void MessageMachine::Start(Time now) {
   for (const auto& [name, sub] : s.subscriptions) {
     // The server's own retention limits may have changed.
     sub->resource.topic_retention = TopicRetention(s, sub->topic);
-    if (sub->resource.is_detached) {
-      // It receives nothing that was published after it was detached.
-      sub->machine->SetTopicEnd(sub->machine->done().NextMissing(1) - 1);
-      continue;
-    }
-    sub->machine->SetTopicEnd(sub->topic.extent.end);
-    const bool is_time_virtual = s.limits.pause_min == absl::InfiniteDuration();
-    if (!is_time_virtual) sub->machine->ExtendRestoredLeases(s.now);
+    if (sub->resource.is_detached) continue;
+    if (!s.is_time_virtual()) sub->machine->ExtendRestoredLeases(s.now);
     ReportUnreadDeadLetters(s, *sub);
     MarkDue(s, *sub);
   }

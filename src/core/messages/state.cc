@@ -66,7 +66,6 @@ void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done, Remov
     machine->RestoreDone(range);
     journal.PutDone(range);
   }
-  machine->SetTopicEnd(topic.extent.end);
   recent_dead_letters.clear();
   state.ledger.PutSubscription(resource);
   for (Receiver* receiver : receivers) {
@@ -110,11 +109,17 @@ void SubscriptionState::NoteFiltering(MessageSequence sequence, const MessageVie
   });
 }
 
+MessageSequence SubscriptionState::End() const {
+  // A detached subscription is done with all earlier messages, and receives no later one.
+  return resource.is_detached ? machine->done().NextMissing(1) - 1 : topic.extent.end;
+}
+
 MessageSource::Answer SubscriptionState::Find(MessageSequence sequence, std::string* ordering_key) {
   if (sequence < topic.extent.first_kept) return Answer::kUnwanted;
   const MessageBatch* batch = Batch(sequence);
   if (batch == nullptr) return Answer::kOnDisk;
   if (filter.matches_everything() && !resource.config.is_ordered) return Answer::kFound;
+  ++examined;
   const MessageView message = batch->At(sequence);
   *ordering_key = message.ordering_key();
   const bool is_wanted = IsWanted(message);
@@ -163,7 +168,27 @@ bool SubscriptionState::IsOpen(ReceiverId owner) const {
 void MarkDue(MessageState& s, SubscriptionState& subscription) {
   if (subscription.is_due) return;
   subscription.is_due = true;
-  s.due.push_back(&subscription);
+  TopicState& topic = subscription.topic;
+  if (topic.due.empty()) s.due_topics.push_back(&topic);
+  topic.due.push_back(&subscription);
+}
+
+SubscriptionState& TakeDue(MessageState& s) {
+  TopicState& topic = *s.due_topics.front();
+  s.due_topics.pop_front();
+  SubscriptionState& subscription = *topic.due.front();
+  topic.due.pop_front();
+  if (!topic.due.empty()) s.due_topics.push_back(&topic);
+  subscription.is_due = false;
+  return subscription;
+}
+
+void ForgetTurns(MessageState& s, SubscriptionState& subscription) {
+  TopicState& topic = subscription.topic;
+  if (subscription.is_listening) std::erase(topic.listeners, &subscription);
+  if (!subscription.is_due) return;
+  std::erase(topic.due, &subscription);
+  if (topic.due.empty()) std::erase(s.due_topics, &topic);
 }
 
 void ExtendLeases(MessageState& s, Duration pause) {

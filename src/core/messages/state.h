@@ -22,6 +22,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "core/clock_doubt.h"
 #include "core/messages/delivery_journal.h"
 #include "core/messages/effects.h"
@@ -56,6 +57,11 @@ struct TopicState {
   /// Detached subscriptions still name the topic, but receive nothing and retain no message.
   std::map<Incarnation, SubscriptionState*> detached;
   std::vector<const Snapshot*> snapshots;  // in MessageState::snapshots
+  /// The subscriptions for which ServeSubscription must be called, in the order of their turns.
+  std::deque<SubscriptionState*> due;
+  /// The subscriptions that the next message makes due. Each has a receiver or a push endpoint, or
+  /// had one when it was last served.
+  std::vector<SubscriptionState*> listeners;
   /// The first message that the topic's own retention keeps.
   MessageSequence retained_from = 1;
   /// Messages published before this time have been checked against the topic's retention.
@@ -68,6 +74,7 @@ struct TopicState {
   bool is_loading = false;
   /// The loads that wait for the running load to end. Each is given by its first sequence.
   std::deque<MessageSequence> pending_loads;
+  absl::flat_hash_set<MessageSequence> pending_load_set;  // the same, to find repeated requests
   /// If the running load has found a damaged message, this is that message and the error. The
   /// engine is about to repeat the load.
   std::optional<std::pair<MessageSequence, Status>> damage;
@@ -127,8 +134,9 @@ struct Receiver {
   /// must be checked before use.
   std::size_t response = 0;
   std::size_t response_bytes = 0;
-  // This field applies only to pulls.
+  // These fields apply only to pulls.
   std::size_t messages_max = 0;
+  bool has_needed_load = false;
 
   Time until = absl::InfiniteFuture();  // when the pull or the stream ends
 };
@@ -150,6 +158,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   [[nodiscard]] DeliveryProperties properties() const {
     return {resource.config.is_exactly_once, resource.config.is_ordered};
   }
+  /// Whether anybody could take a new message.
+  [[nodiscard]] bool has_takers() const { return !receivers.empty() || resource.config.push; }
   /// Returns the counts since the process started.
   [[nodiscard]] SubscriptionMachine::Stats stats() const;
   /// Returns the batch that holds the message. If the message is not in memory, returns null and
@@ -160,6 +170,7 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   void NoteFiltering(MessageSequence sequence, const MessageView& message, bool is_wanted);
 
   // --- MessageSource ---
+  [[nodiscard]] MessageSequence End() const override;
   Answer Find(MessageSequence sequence, std::string* ordering_key) override;
   std::optional<std::uint32_t> Admit(MessageSequence sequence) override;
   // --- DeliveryRecords ---
@@ -185,6 +196,11 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   std::size_t next_receiver = 0;  // the index of the next receiver in the round robin
   /// The first message that a pull needed but that is not in memory.
   std::optional<MessageSequence> load_needed_at;
+  /// The value of `load_needed_at` when the subscription was last served. Other commands reuse that
+  /// field.
+  std::optional<MessageSequence> awaited_load;
+  /// The number of messages that Find has examined since ServeSubscription began.
+  std::uint64_t examined = 0;
   // During a pull, these fields hold the receiver that is being served, the bytes in its response
   // so far, and the limit on these bytes.
   Receiver* filling = nullptr;
@@ -229,7 +245,8 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   MessageSequence filter_trial_next = 0;
   std::size_t filter_trial_bytes = 0;
 
-  bool is_due = false;                       // true while listed in MessageState::due
+  bool is_due = false;                       // true while listed in TopicState::due
+  bool is_listening = false;                 // true while listed in TopicState::listeners
   Time next_timer = absl::InfiniteFuture();  // the time of its entry in MessageState::timers
   /// Messages published before this time have been checked against the retention.
   Time retention_checked = absl::InfinitePast();
@@ -321,8 +338,8 @@ struct MessageState {
   };
   /// The key owners, by subscription and client id.
   std::map<std::pair<Incarnation, std::string>, KeyOwner> key_owners;
-  /// The subscriptions for which ServeSubscription must be called.
-  std::vector<SubscriptionState*> due;
+  /// The topics that have due subscriptions, in the order of their turns.
+  std::deque<TopicState*> due_topics;
   /// The time at which each subscription must next be served.
   absl::btree_set<std::pair<Time, Incarnation>> timers;
   /// The idle subscriptions that wait for RunFilterStep. Some may have been deleted since.
@@ -354,13 +371,21 @@ struct MessageState {
       ExtendLeases(*this, now - before);
     }
   }
+  [[nodiscard]] bool is_time_virtual() const {
+    return limits.pause_min == absl::InfiniteDuration();
+  }
   /// Returns the time by which resources and messages expire. Expiry cannot be undone, so this time
   /// leaves out a recent jump of the clock (core/clock_doubt.h).
   [[nodiscard]] Time sure_now() const { return clock_doubt.Sure(now); }
 };
 
-/// Requests a call of ServeSubscription in the next MessageMachine::Advance.
+/// Requests a call of ServeSubscription, which MessageMachine::Advance makes in its turn.
 void MarkDue(MessageState& s, SubscriptionState& subscription);
+/// Returns the due subscription whose turn it is, which is then no longer due. Topics take turns,
+/// so that a topic with many subscriptions does not hold up the others. Requires: one is due.
+SubscriptionState& TakeDue(MessageState& s);
+/// Removes a subscription that is being erased from its topic's `due` and `listeners`.
+void ForgetTurns(MessageState& s, SubscriptionState& subscription);
 /// Records that the subscription is in use, which postpones its expiration. The time is rounded
 /// down to the hour.
 void RecordUse(MessageState& s, SubscriptionState& subscription);

@@ -43,7 +43,7 @@ void EraseSubscription(MessageState& s, SubscriptionState& sub, RemovalCause cau
   sub.journal.EraseAll();
   s.ledger.EraseSubscription(name);
   DetachFromTopic(s, sub);
-  std::erase(s.due, &sub);
+  ForgetTurns(s, sub);
   s.push_failures.Erase(sub.resource.incarnation);
   s.subscriptions_by_incarnation.erase(sub.resource.incarnation);
   TopicState& topic = sub.topic;
@@ -84,7 +84,6 @@ StatusOr<Subscription> MessageMachine::CreateSubscription(const SubscriptionName
     sub.journal.PutDone(earlier);
   }
   sub.earlier_messages = topic->extent.end;
-  sub.machine->SetTopicEnd(topic->extent.end);
   topic->readers[sub.resource.incarnation] = &sub;
   s.subscriptions_by_incarnation[sub.resource.incarnation] = &sub;
   s.subscriptions[name] = std::move(state);

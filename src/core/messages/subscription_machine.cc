@@ -70,11 +70,6 @@ void SubscriptionMachine::RestoreProgress(MessageSequence sequence,
   key.recorded_through = std::max(key.recorded_through, sequence);
 }
 
-void SubscriptionMachine::SetTopicEnd(MessageSequence last) {
-  SLUICE_CHECK(last >= topic_end_, "the end of a topic decreases");
-  topic_end_ = last;
-}
-
 void SubscriptionMachine::SetConfig(const DeliveryConfig& config) {
   const DeliveryConfig before = std::exchange(config_, config);
   if (before.is_one_at_a_time != config.is_one_at_a_time) {
@@ -151,7 +146,7 @@ Time SubscriptionMachine::NextDeadline(Time now) const {
 }
 
 std::uint64_t SubscriptionMachine::Drop(SequenceRange range) {
-  SLUICE_CHECK(range.last <= topic_end_, "a message that was not published");
+  SLUICE_CHECK(range.last <= topic_end(), "a message that was not published");
   if (range.first > range.last) return 0;
   std::vector<MessageSequence> dropped;
   if (range.last - range.first < held_.size()) {
@@ -204,8 +199,8 @@ SubscriptionMachine::MessageLocation SubscriptionMachine::Locate(MessageSequence
 SubscriptionMachine::Readiness SubscriptionMachine::GetReadiness() const {
   Readiness readiness;
   MessageSequence next = done_.NextMissing(cursor_);
-  while (next <= topic_end_ && held_.contains(next)) next = done_.NextMissing(next + 1);
-  readiness.has_fresh = next <= topic_end_;
+  while (next <= topic_end() && held_.contains(next)) next = done_.NextMissing(next + 1);
+  readiness.has_fresh = next <= topic_end();
   readiness.is_full = !HasRoomFor(next);
   readiness.has_taken_keys = config_.is_one_at_a_time && !deadlines_.empty() &&
                              held_.size() > deadlines_.size() + ready_.size();

@@ -91,6 +91,8 @@ class MessageSource {
     kOnDisk,    // the pull stops here; the caller loads the message and pulls again
   };
   virtual ~MessageSource() = default;
+  /// Returns the sequence of the last message, which never decreases.
+  [[nodiscard]] virtual MessageSequence End() const = 0;
   virtual Answer Find(MessageSequence sequence, std::string* ordering_key) = 0;
   /// Is called just before a message is delivered, and returns the message's size. Returns nothing
   /// if the message cannot be delivered now, because its payload is on disk or the receiver is
@@ -163,8 +165,6 @@ class SubscriptionMachine {
   void RestoreDone(SequenceRange range);
   void RestoreProgress(MessageSequence sequence, const DeliveryProgress& progress);
 
-  /// Sets the sequence of the topic's last message. Requires: the value never decreases.
-  void SetTopicEnd(MessageSequence last);
   /// Changes the configuration for everything that happens from now on.
   void SetConfig(const DeliveryConfig& config);
 
@@ -262,7 +262,7 @@ class SubscriptionMachine {
   [[nodiscard]] std::size_t held_count() const { return held_.size(); }
   [[nodiscard]] std::size_t leased_count() const { return deadlines_.size(); }
   [[nodiscard]] const SequenceSet& done() const { return done_; }
-  [[nodiscard]] MessageSequence topic_end() const { return topic_end_; }
+  [[nodiscard]] MessageSequence topic_end() const { return source_.End(); }
   [[nodiscard]] LeaseGeneration next_generation() const { return next_generation_; }
 
   /// The counts since this machine was created.
@@ -275,7 +275,7 @@ class SubscriptionMachine {
     std::uint64_t dead_lettered = 0;
   };
   [[nodiscard]] const Stats& stats() const { return stats_; }
-  [[nodiscard]] std::uint64_t backlog() const { return topic_end_ - done_.size(); }
+  [[nodiscard]] std::uint64_t backlog() const { return topic_end() - done_.size(); }
   /// Returns how many messages have left the backlog by being acknowledged or dead-lettered.
   [[nodiscard]] std::uint64_t completed_count() const { return completed_count_; }
 
@@ -440,7 +440,6 @@ class SubscriptionMachine {
   /// The next message that a pull will read. A message at or after the cursor is in `held_` only if
   /// recovery has restored it.
   MessageSequence cursor_ = 1;
-  MessageSequence topic_end_ = 0;
   MessageSequence restored_through_ = 0;
   MessageSequence unexamined_ = 1;  // where DropUnwanted continues
   Keys keys_;

@@ -189,7 +189,7 @@ class History {
     ++coverage.restarts;
     harness_.Restart();
     model_.Restart();
-    for (MessageSequence each = 1; each <= harness_.topic_end(); ++each) {
+    for (MessageSequence each = 1; each <= harness_.End(); ++each) {
       if (!harness_.is_wanted(each)) continue;
       ASSERT_EQ(harness_.machine().done().Contains(each), model_.IsDone(each)) << each;
     }
@@ -203,7 +203,7 @@ class History {
   }
 
   void Drop() {
-    const MessageSequence last = Below(harness_.topic_end() + 1);
+    const MessageSequence last = Below(harness_.End() + 1);
     const SequenceRange range{Below(2) == 0 ? 1 : 1 + Below(last + 1), last};
     harness_.machine().Drop(range);
     model_.Drop(range);
@@ -229,7 +229,7 @@ class History {
     }
     if (::testing::Test::HasFailure()) return;
     EXPECT_EQ(harness_.machine().held_count(), 0u);
-    EXPECT_EQ(harness_.machine().done().NextMissing(1), harness_.topic_end() + 1);
+    EXPECT_EQ(harness_.machine().done().NextMissing(1), harness_.End() + 1);
     EXPECT_LE(harness_.machine().done().range_count(), 1u);
     EXPECT_EQ(harness_.machine().NextDeadline(now_), absl::InfiniteFuture());
   }

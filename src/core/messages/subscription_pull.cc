@@ -107,8 +107,8 @@ bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
 void SubscriptionMachine::PullFresh(std::size_t messages_max, std::size_t blocked_max,
                                     Puller& puller, std::vector<Delivery>* deliveries) {
   while (deliveries->size() < messages_max) {
-    cursor_ = std::min(done_.NextMissing(cursor_), topic_end_ + 1);
-    if (cursor_ > topic_end_) return;
+    cursor_ = std::min(done_.NextMissing(cursor_), topic_end() + 1);
+    if (cursor_ > topic_end()) return;
     const MessageSequence sequence = cursor_;
     if (held_.contains(sequence)) {  // restored, and waits for the cursor to pass
       ++cursor_;
@@ -151,8 +151,8 @@ bool SubscriptionMachine::DropUnwanted(std::size_t* budget) {
     if (run) records_.PutDone(*std::exchange(run, std::nullopt));
   };
   const auto has_more = [this] {
-    unexamined_ = std::min(done_.NextMissing(std::max(unexamined_, cursor_)), topic_end_ + 1);
-    return unexamined_ <= topic_end_ && done_.range_count() < config_.held_max;
+    unexamined_ = std::min(done_.NextMissing(std::max(unexamined_, cursor_)), topic_end() + 1);
+    return unexamined_ <= topic_end() && done_.range_count() < config_.held_max;
   };
   for (std::string key; has_more() && *budget > 0; --*budget, ++unexamined_) {
     const MessageSource::Answer answer = held_.contains(unexamined_)

@@ -63,9 +63,7 @@ bool IsStored(const TopicState& topic, MessageSequence sequence) {
 void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence) {
   if (topic.damage && topic.damage->first == sequence) s.damage_met = topic.damage->second;
   if (topic.is_loading) {
-    if (std::ranges::find(topic.pending_loads, sequence) == topic.pending_loads.end()) {
-      topic.pending_loads.push_back(sequence);
-    }
+    if (topic.pending_load_set.insert(sequence).second) topic.pending_loads.push_back(sequence);
     return;
   }
   topic.is_loading = true;
@@ -100,10 +98,11 @@ MessageSequence AppendMessages(MessageState& s, TopicState& topic,
     extent.first_kept = extent.end + 1;  // nobody can read them
   }
   s.ledger.PutExtent(topic.incarnation, extent);
-  for (const auto& [incarnation, reader] : topic.readers) {
-    reader->machine->SetTopicEnd(extent.end);
-    MarkDue(s, *reader);
+  for (SubscriptionState* listener : topic.listeners) {
+    listener->is_listening = false;
+    MarkDue(s, *listener);
   }
+  topic.listeners.clear();
   return first;
 }
 
@@ -168,6 +167,7 @@ void MessageMachine::MessagesLost(Incarnation topic, SequenceRange lost, Time no
   if (lost.first <= lost.last) found->second->lost.Add(lost);
   for (const auto& [incarnation, sub] : found->second->readers) {
     sub->CountRemoval(RemovalCause::kMessageLost, sub->machine->Drop(lost));
+    MarkDue(s, *sub);
   }
 }
 

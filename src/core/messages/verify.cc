@@ -18,10 +18,12 @@ Status VerifySubscription(const MessageState& s, const SubscriptionState& sub) {
               "a subscription is indexed by its incarnation");
   all.Require((sub.resource.is_detached ? sub.topic.detached : sub.topic.readers).contains(id),
               "the topic of a subscription knows it");
-  all.Require(sub.resource.is_detached || sub.machine->topic_end() == sub.topic.extent.end,
-              "a subscription sees the end of its topic");
-  all.Require(std::ranges::count(s.due, &sub) == (sub.is_due ? 1 : 0),
+  all.Require(std::ranges::count(sub.topic.due, &sub) == (sub.is_due ? 1 : 0),
               "a due subscription is listed once");
+  all.Require(std::ranges::count(sub.topic.listeners, &sub) == (sub.is_listening ? 1 : 0),
+              "a listening subscription is listed once");
+  all.Require(sub.is_due || sub.is_listening || sub.resource.is_detached || !sub.has_takers(),
+              "a new message wakes each subscription that could deliver it");
   all.Require(s.timers.contains({sub.next_timer, id}) == (sub.next_timer != absl::InfiniteFuture()),
               "the timer of a subscription is set");
   all.Require(sub.is_due || sub.next_timer <= std::max(sub.machine->NextDeadline(s.now), s.now),
@@ -92,6 +94,10 @@ Status MessageMachine::Verify() const {
     if (sub->next_timer != absl::InfiniteFuture()) ++timers;
   }
   Invariants all;
+  for (const auto& [incarnation, topic] : s.topics_by_incarnation) {
+    all.Require(std::ranges::count(s.due_topics, topic.get()) == (topic->due.empty() ? 0 : 1),
+                "a topic with due subscriptions is listed once");
+  }
   all.Require(s.subscriptions_by_incarnation.size() == s.subscriptions.size() &&
                   s.receivers.size() == receivers && s.timers.size() == timers,
               "each index entry, receiver and timer belongs to a subscription");

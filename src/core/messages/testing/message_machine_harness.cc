@@ -83,9 +83,10 @@ bool MessageMachineHarness::Drain() {
 }
 
 void MessageMachineHarness::Settle() {
+  const bool is_in_steps = limits_.pause_min != absl::InfiniteDuration();
   do {
     machine_->Advance(now_);
-  } while (Drain());
+  } while (Drain() || (is_in_steps && machine_->NextDeadline() <= now_));
   SLUICE_CHECK(machine_->NextDeadline() > now_, "what is due is done");
 }
 

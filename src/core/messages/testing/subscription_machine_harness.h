@@ -30,7 +30,6 @@ class SubscriptionMachineHarness : public MessageSource, public DeliveryRecords 
 
   MessageSequence Publish(std::string key = "", bool is_wanted = true) {
     source_.push_back({std::move(key), is_wanted});
-    machine_->SetTopicEnd(source_.size());
     return source_.size();
   }
 
@@ -40,13 +39,11 @@ class SubscriptionMachineHarness : public MessageSource, public DeliveryRecords 
     machine_ = std::make_unique<SubscriptionMachine>(config_, life_ << 40, *this, *this);
     for (const auto& [first, last] : done_) machine_->RestoreDone({first, last});
     for (const auto& [sequence, each] : progress_) machine_->RestoreProgress(sequence, each);
-    machine_->SetTopicEnd(source_.size());
   }
 
   SubscriptionMachine& machine() { return *machine_; }
   const std::string& key(MessageSequence sequence) const { return source_[sequence - 1].key; }
   bool is_wanted(MessageSequence sequence) const { return source_[sequence - 1].is_wanted; }
-  MessageSequence topic_end() const { return source_.size(); }
   bool IsRecordedDone(MessageSequence sequence) const {
     const auto after = done_.upper_bound(sequence);
     return after != done_.begin() && std::prev(after)->second >= sequence;
@@ -64,6 +61,7 @@ class SubscriptionMachineHarness : public MessageSource, public DeliveryRecords 
   /// Dead letters with their attempts, in order.
   std::vector<std::pair<MessageSequence, std::int32_t>>& dead_letters() { return dead_letters_; }
 
+  MessageSequence End() const override { return source_.size(); }
   Answer Find(MessageSequence sequence, std::string* ordering_key) override {
     if (cold_from_ && sequence >= *cold_from_) return Answer::kOnDisk;
     ++heads_read_;
