@@ -160,6 +160,38 @@ TEST_F(Retention, AnIdleSubscriptionHoldsOnlyWhatItsFilterMatches) {
   EXPECT_THAT(DataOf(Drain("sub")), ElementsAre("wanted", "wanted", "wanted"));
 }
 
+TEST(FilteredRuns, EachUnwantedMessageIsCountedOnceWhoeverSkipsIt) {
+  for (unsigned seed = 0; seed < 40; ++seed) {
+    std::mt19937 random(seed);
+    MessageMachineHarness harness;
+    harness.MakeTopic("top");
+    harness.MakeSubscription("sub", "top", {.filter = "attributes:wanted"});
+    std::size_t wanted = 0;
+    std::size_t unwanted = 0;
+    std::size_t received = 0;
+    const auto pull = [&](std::size_t count) {
+      const auto messages = harness.Pull("sub", count);
+      harness.Acknowledge("sub", messages);
+      received += messages.size();
+    };
+    for (int round = 0; round < 30; ++round) {
+      auto messages = testing::Messages(static_cast<int>(1 + random() % 8));
+      for (testing::TestMessage& each : messages) {
+        const bool is_wanted = random() % 4 == 0;
+        if (is_wanted) each = kWanted;
+        ++(is_wanted ? wanted : unwanted);
+      }
+      harness.Publish("top", messages);
+      if (random() % 4 == 0) harness.ledger().DropFromMemory();
+      if (random() % 4 == 0) harness.RunFor(absl::Seconds(11));  // filters in the background
+      if (random() % 3 == 0) pull(1);
+    }
+    for (std::size_t i = 0; i <= wanted; ++i) pull(1);
+    ASSERT_EQ(received, wanted) << seed;
+    ASSERT_EQ(harness.effects().removals.total(), unwanted) << seed;
+  }
+}
+
 TEST_F(Retention, AnIdleFilterReadsABacklogFromDiskOnce) {
   for (const char* id : {"one", "two"}) {
     harness_.MakeSubscription(id, "top", {.filter = "attributes:wanted"});

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 
 #include "sluice/status.h"
 
@@ -11,17 +12,19 @@ namespace sluice::core {
 SequenceRange SequenceSet::Add(SequenceRange range) {
   SLUICE_CHECK(range.first >= 1 && range.first <= range.last, "a range without messages");
   auto at = last_by_first_.upper_bound(range.first);
-  if (at != last_by_first_.begin()) {
-    const auto before = std::prev(at);
-    if (before->second >= range.first - 1) at = before;
+  if (at != last_by_first_.begin() && std::prev(at)->second >= range.first - 1) {
+    --at;  // it grows in place, which is the usual case
+    size_ -= at->second - at->first + 1;
+    range = {at->first, std::max(range.last, at->second)};
+  } else {
+    at = last_by_first_.emplace_hint(at, range.first, range.last);
   }
-  while (at != last_by_first_.end() && at->first - 1 <= range.last) {
-    range.first = std::min(range.first, at->first);
+  for (++at; at != last_by_first_.end() && at->first - 1 <= range.last;) {
     range.last = std::max(range.last, at->second);
     size_ -= at->second - at->first + 1;
     at = last_by_first_.erase(at);
   }
-  last_by_first_.emplace(range.first, range.last);
+  std::prev(at)->second = range.last;
   size_ += range.last - range.first + 1;
   return range;
 }
@@ -34,6 +37,12 @@ MessageSequence SequenceSet::NextMissing(MessageSequence from) const {
   const auto after = last_by_first_.upper_bound(from);
   if (after == last_by_first_.begin()) return from;
   return std::max(from, std::prev(after)->second + 1);
+}
+
+MessageSequence SequenceSet::NextContained(MessageSequence from) const {
+  const auto after = last_by_first_.upper_bound(from);
+  if (after != last_by_first_.begin() && std::prev(after)->second >= from) return from;
+  return after == last_by_first_.end() ? std::numeric_limits<MessageSequence>::max() : after->first;
 }
 
 std::uint64_t SequenceSet::CountBelow(MessageSequence sequence) const {

@@ -36,6 +36,8 @@ class SequenceSet {
   [[nodiscard]] bool Contains(MessageSequence sequence) const;
   /// Returns the lowest sequence at or after `from` that is not in the set.
   [[nodiscard]] MessageSequence NextMissing(MessageSequence from) const;
+  /// Returns the lowest sequence at or after `from` that is in the set, or else the highest number.
+  [[nodiscard]] MessageSequence NextContained(MessageSequence from) const;
   /// The number of sequences in the set that are below `sequence`.
   [[nodiscard]] std::uint64_t CountBelow(MessageSequence sequence) const;
   /// The number of sequences in the set that are in `range`.

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <random>
 #include <set>
 
@@ -40,7 +41,12 @@ TEST(SequenceSet, AgreesWithAStdSet) {
       for (MessageSequence s = range.first; s <= range.last; ++s) listed.insert(s);
     }
     ASSERT_EQ(listed, plain) << "seed " << seed;
-    for (MessageSequence s = 1; s < 110; ++s) ASSERT_EQ(set.Contains(s), plain.contains(s));
+    ASSERT_EQ(set.size(), plain.size()) << "seed " << seed;
+    for (MessageSequence s = 1; s < 110; ++s) {
+      ASSERT_EQ(set.Contains(s), plain.contains(s));
+      const auto next = plain.lower_bound(s);
+      ASSERT_EQ(set.NextContained(s), next == plain.end() ? UINT64_MAX : *next);
+    }
   }
 }
 

@@ -114,18 +114,25 @@ MessageSequence SubscriptionState::End() const {
   return resource.is_detached ? machine->done().NextMissing(1) - 1 : topic.extent.end;
 }
 
-MessageSource::Answer SubscriptionState::Find(MessageSequence sequence, std::string* ordering_key) {
-  if (sequence < topic.extent.first_kept) return Answer::kUnwanted;
-  const MessageBatch* batch = Batch(sequence);
-  if (batch == nullptr) return Answer::kOnDisk;
-  if (filter.matches_everything() && !resource.config.is_ordered) return Answer::kFound;
-  ++examined;
-  const MessageView message = batch->At(sequence);
-  *ordering_key = message.ordering_key();
-  const bool is_wanted = IsWanted(message);
-  NoteFiltering(sequence, message, is_wanted);
-  if (!is_wanted) CountRemoval(RemovalCause::kMessageFiltered, 1);
-  return is_wanted ? Answer::kFound : Answer::kUnwanted;
+MessageSource::Stop SubscriptionState::Find(SequenceRange range, std::string* ordering_key) {
+  // Released messages are skipped without being counted as filtered.
+  const MessageSequence first = std::clamp(topic.extent.first_kept, range.first, range.last + 1);
+  Stop stop{first};
+  for (const MessageBatch* batch = nullptr; stop.sequence <= range.last; ++stop.sequence) {
+    if (batch == nullptr || stop.sequence > batch->last()) batch = Batch(stop.sequence);
+    stop.is_on_disk = batch == nullptr;
+    if (stop.is_on_disk || (filter.matches_everything() && !resource.config.is_ordered)) break;
+    ++examined;
+    const MessageView message = batch->At(stop.sequence);
+    const bool is_wanted = IsWanted(message);
+    NoteFiltering(stop.sequence, message, is_wanted);
+    if (is_wanted) {
+      *ordering_key = message.ordering_key();
+      break;
+    }
+  }
+  if (stop.sequence > first) CountRemoval(RemovalCause::kMessageFiltered, stop.sequence - first);
+  return stop;
 }
 
 std::optional<std::uint32_t> SubscriptionState::Admit(MessageSequence sequence) {

@@ -171,7 +171,7 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
 
   // --- MessageSource ---
   [[nodiscard]] MessageSequence End() const override;
-  Answer Find(MessageSequence sequence, std::string* ordering_key) override;
+  Stop Find(SequenceRange range, std::string* ordering_key) override;
   std::optional<std::uint32_t> Admit(MessageSequence sequence) override;
   // --- DeliveryRecords ---
   void PutDone(SequenceRange range) override { journal.PutDone(range); }

@@ -85,15 +85,18 @@ struct DeliveryConfig {
 /// Finds messages of the topic for the machine.
 class MessageSource {
  public:
-  enum class Answer : std::uint8_t {
-    kFound,
-    kUnwanted,  // the message does not match the filter, or is no longer stored
-    kOnDisk,    // the pull stops here; the caller loads the message and pulls again
+  /// Where Find has stopped.
+  struct Stop {
+    /// The first message that is wanted or on disk, or else the message after the range.
+    MessageSequence sequence = 0;
+    bool is_on_disk = false;  // a pull ends here; the caller loads the message and pulls again
   };
   virtual ~MessageSource() = default;
   /// Returns the sequence of the last message, which never decreases.
   [[nodiscard]] virtual MessageSequence End() const = 0;
-  virtual Answer Find(MessageSequence sequence, std::string* ordering_key) = 0;
+  /// Finds the first wanted message of the range, and its ordering key. The messages before it do
+  /// not match the filter, or are no longer stored. The machine marks them as done.
+  virtual Stop Find(SequenceRange range, std::string* ordering_key) = 0;
   /// Is called just before a message is delivered, and returns the message's size. Returns nothing
   /// if the message cannot be delivered now, because its payload is on disk or the receiver is
   /// full. The pull then ends.
@@ -368,6 +371,8 @@ class SubscriptionMachine {
   bool HasRoomFor(MessageSequence fresh) const {
     return held_.size() < config_.held_max || fresh < restored_through_;
   }
+  /// Returns the last message of a run that begins at `fresh`, in which no message is done or held.
+  MessageSequence LastOfFreshRun(MessageSequence fresh) const;
   /// Returns the next entry after `previous` that may be for this puller, from `ready_` or from its
   /// own part of `key_fronts_`.
   std::optional<Queue::value_type> NextWaiting(const Queue::value_type& previous,

@@ -104,26 +104,34 @@ bool SubscriptionMachine::PullWaiting(std::size_t messages_max, Puller& puller,
   return true;
 }
 
+MessageSequence SubscriptionMachine::LastOfFreshRun(MessageSequence fresh) const {
+  if (fresh < restored_through_) return fresh;  // the next message may be held
+  return std::min(done_.NextContained(fresh) - 1, topic_end());
+}
+
 void SubscriptionMachine::PullFresh(std::size_t messages_max, std::size_t blocked_max,
                                     Puller& puller, std::vector<Delivery>* deliveries) {
+  MessageSequence run_last = 0;
   while (deliveries->size() < messages_max) {
-    cursor_ = std::min(done_.NextMissing(cursor_), topic_end() + 1);
-    if (cursor_ > topic_end()) return;
-    const MessageSequence sequence = cursor_;
-    if (held_.contains(sequence)) {  // restored, and waits for the cursor to pass
-      ++cursor_;
-      continue;
+    if (cursor_ > run_last) {
+      const MessageSequence end = topic_end();
+      if (cursor_ > end) return;
+      cursor_ = std::min(done_.NextMissing(cursor_), end + 1);
+      if (cursor_ > end) return;
+      if (held_.contains(cursor_)) {  // restored, and waits for the cursor to pass
+        ++cursor_;
+        continue;
+      }
+      run_last = LastOfFreshRun(cursor_);
     }
-    if (!HasRoomFor(sequence)) return;
+    if (!HasRoomFor(cursor_)) return;
     std::string key_name;
-    const MessageSource::Answer answer = source_.Find(sequence, &key_name);
-    if (answer == MessageSource::Answer::kOnDisk) return;
-    if (answer == MessageSource::Answer::kUnwanted) {
-      // Not recorded by itself: the next recorded range across it includes it.
-      done_.Add({sequence, sequence});
-      ++cursor_;
-      continue;
-    }
+    const auto [sequence, is_on_disk] = source_.Find({cursor_, run_last}, &key_name);
+    // Not recorded by itself: the next recorded range across it includes it.
+    if (sequence > cursor_) done_.Add({cursor_, sequence - 1});
+    cursor_ = sequence;
+    if (is_on_disk) return;
+    if (sequence > run_last) continue;
     ++cursor_;
     Entry& entry = AddHeld(sequence, config_.is_ordered ? std::string_view(key_name) : "");
     const Held& held = entry.second;
@@ -154,16 +162,17 @@ bool SubscriptionMachine::DropUnwanted(std::size_t* budget) {
     unexamined_ = std::min(done_.NextMissing(std::max(unexamined_, cursor_)), topic_end() + 1);
     return unexamined_ <= topic_end() && done_.range_count() < config_.held_max;
   };
-  for (std::string key; has_more() && *budget > 0; --*budget, ++unexamined_) {
-    const MessageSource::Answer answer = held_.contains(unexamined_)
-                                             ? MessageSource::Answer::kFound
-                                             : source_.Find(unexamined_, &key);
-    if (answer == MessageSource::Answer::kOnDisk) break;
-    if (answer == MessageSource::Answer::kUnwanted) {
-      run = done_.Add({unexamined_, unexamined_});
-    } else {
-      record_run();
-    }
+  for (std::string key; has_more() && *budget > 0;) {
+    const MessageSequence first = unexamined_;
+    const MessageSequence last = std::min(LastOfFreshRun(first), first + *budget - 1);
+    const MessageSource::Stop stop =
+        held_.contains(first) ? MessageSource::Stop{first} : source_.Find({first, last}, &key);
+    if (stop.sequence > first) run = done_.Add({first, stop.sequence - 1});
+    const bool is_wanted = stop.sequence <= last && !stop.is_on_disk;
+    unexamined_ = stop.sequence + (is_wanted ? 1 : 0);
+    *budget -= unexamined_ - first;
+    if (stop.is_on_disk) break;
+    if (is_wanted) record_run();
   }
   record_run();
   return has_more();

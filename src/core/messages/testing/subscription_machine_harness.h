@@ -62,11 +62,14 @@ class SubscriptionMachineHarness : public MessageSource, public DeliveryRecords 
   std::vector<std::pair<MessageSequence, std::int32_t>>& dead_letters() { return dead_letters_; }
 
   MessageSequence End() const override { return source_.size(); }
-  Answer Find(MessageSequence sequence, std::string* ordering_key) override {
-    if (cold_from_ && sequence >= *cold_from_) return Answer::kOnDisk;
-    ++heads_read_;
-    *ordering_key = source_[sequence - 1].key;
-    return source_[sequence - 1].is_wanted ? Answer::kFound : Answer::kUnwanted;
+  Stop Find(SequenceRange range, std::string* ordering_key) override {
+    for (MessageSequence each = range.first; each <= range.last; ++each) {
+      if (cold_from_ && each >= *cold_from_) return {.sequence = each, .is_on_disk = true};
+      ++heads_read_;
+      *ordering_key = key(each);
+      if (is_wanted(each)) return {each};
+    }
+    return {range.last + 1};
   }
   std::optional<std::uint32_t> Admit(MessageSequence sequence) override {
     if (refused_ == sequence) return std::nullopt;
