@@ -364,7 +364,7 @@ struct MessageState {
   void Observe(Time t) {
     const Time before = std::exchange(now, std::max(now, t));
     if (stalled_through) {
-      // Extending visits every lease, so we put it off until a lease could otherwise end.
+      // Extending visits every subscription, so we put it off until a lease could otherwise end.
       if (now - *stalled_through >= kPauseGrace)
         ExtendLeases(*this, now - std::exchange(*stalled_through, now));
     } else if (now - before >= limits.pause_min && before != absl::InfinitePast()) {

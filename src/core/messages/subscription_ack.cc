@@ -101,7 +101,7 @@ bool SubscriptionMachine::ModifyDeadline(const LeaseToken& token, Duration exten
   Held& held = entry->second;
   deadlines_.erase({held.until, token.sequence});
   held.has_arrived = true;
-  held.until = now + extension;
+  held.until = ToLeaseTime(now + extension);
   deadlines_.emplace(held.until, token.sequence);
   if (IsRecorded(*entry)) RecordProgress(*entry);
   return true;

@@ -94,20 +94,9 @@ void SubscriptionMachine::SetConfig(const DeliveryConfig& config) {
 // --- Time ---
 
 void SubscriptionMachine::ExtendLeases(Duration pause, Duration grace, Time now) {
-  const auto later = [&](Time until) { return std::max(until + pause, now + grace); };
-  for (const auto& [until, sequence] : std::exchange(deadlines_, {})) {
-    // Not recorded: after a restart the lease ends at its earlier deadline.
-    Held& held = held_.find(sequence)->second;
-    held.until = later(until);
-    deadlines_.emplace(held.until, sequence);
-  }
-  if (key_releases_.empty()) return;
-  key_releases_.clear();
-  for (auto& [name, key] : keys_) {
-    if (key.busy_until == absl::InfinitePast()) continue;
-    key.busy_until = later(key.busy_until);
-    key_releases_.insert(key.busy_until);
-  }
+  // Not recorded: after a restart, a lease ends at its earlier deadline.
+  paused_ += pause;
+  grace_until_ = now + grace;
 }
 
 void SubscriptionMachine::ExtendRestoredLeases(Time now) {
@@ -122,7 +111,7 @@ void SubscriptionMachine::ExtendRestoredLeases(Time now) {
 
 void SubscriptionMachine::Advance(Time now) {
   for (int i = 0; i < kLeasesExpiredPerCall; ++i) {
-    if (deadlines_.empty() || deadlines_.begin()->first > now) break;
+    if (deadlines_.empty() || FromLeaseTime(deadlines_.begin()->first) > now) break;
     Entry& entry = *held_.find(deadlines_.begin()->second);
     // The restart may have lost the delivery or its acknowledgement, which must cost no attempt.
     const bool is_restored = entry.second.receiver == 0;
@@ -132,15 +121,17 @@ void SubscriptionMachine::Advance(Time now) {
       Fail(entry.first, Failure::kExpiry, "the lease expired", now);
     }
   }
-  key_releases_.erase(key_releases_.begin(), key_releases_.upper_bound(now));
+  while (!key_releases_.empty() && FromLeaseTime(*key_releases_.begin()) <= now)
+    key_releases_.erase(key_releases_.begin());
 }
 
 Time SubscriptionMachine::NextDeadline(Time now) const {
-  Time next = deadlines_.empty() ? absl::InfiniteFuture() : deadlines_.begin()->first;
+  Time next =
+      deadlines_.empty() ? absl::InfiniteFuture() : FromLeaseTime(deadlines_.begin()->first);
   // Messages that are ready already wait for a pull, not for a time.
   const auto later = ready_.upper_bound({now, std::numeric_limits<MessageSequence>::max()});
   if (later != ready_.end()) next = std::min(next, later->first);
-  if (!key_releases_.empty()) next = std::min(next, *key_releases_.begin());
+  if (!key_releases_.empty()) next = std::min(next, FromLeaseTime(*key_releases_.begin()));
   if (skipped_ >= kSkippedMax && next_scan_at_ > now) next = std::min(next, next_scan_at_);
   return next;
 }
@@ -184,7 +175,7 @@ SubscriptionMachine::MessageLocation SubscriptionMachine::Locate(MessageSequence
                    : held.place == Place::kAcked ? MessageLocation::Place::kAcknowledged
                                                  : MessageLocation::Place::kWaiting;
   location.failures = held.failures;
-  location.until = held.until;
+  location.until = UntilOf(held);
   location.receiver = held.receiver;
   location.is_dead_letter_pending = pending_dead_letters_.contains(sequence);
   if (!HasKey(held)) return location;
@@ -207,7 +198,7 @@ SubscriptionMachine::Readiness SubscriptionMachine::GetReadiness() const {
   if (!ready_.empty()) readiness.next_ready = ready_.begin()->first;
   for (const auto& [owner, until, sequence] : key_fronts_)
     readiness.next_ready = std::min(readiness.next_ready, until);
-  if (!deadlines_.empty()) readiness.next_lease_end = deadlines_.begin()->first;
+  if (!deadlines_.empty()) readiness.next_lease_end = FromLeaseTime(deadlines_.begin()->first);
   return readiness;
 }
 
@@ -247,7 +238,7 @@ SubscriptionMachine::Entry* SubscriptionMachine::FindLease(const LeaseToken& tok
   const auto found = held_.find(token.sequence);
   if (found == held_.end()) return nullptr;
   const Held& held = found->second;
-  const bool is_current = held.place == Place::kLeased && held.until > now;
+  const bool is_current = held.place == Place::kLeased && UntilOf(held) > now;
   return is_current && held.generation == token.generation ? &*found : nullptr;
 }
 
@@ -333,7 +324,7 @@ void SubscriptionMachine::RecordProgress(const Entry& entry) {
   records_.PutProgress(entry.first, {.ordering_key = HasKey(held) ? held.key->first : "",
                                      .failures = held.failures,
                                      .leased = held.place == Place::kWaiting ? 0 : held.generation,
-                                     .until = held.until});
+                                     .until = UntilOf(held)});
 }
 
 }  // namespace sluice::core

@@ -41,6 +41,7 @@
 // Threading: one thread.
 // Ownership: the MessageSource and the DeliveryRecords must outlive the machine.
 
+#include <algorithm>
 #include <cstdint>
 #include <limits>
 #include <map>
@@ -204,7 +205,8 @@ class SubscriptionMachine {
   bool DropUnwanted(std::size_t* budget);
 
   /// Extends all leases by `pause`, a time in which the process did not run. Afterwards, every
-  /// lease lasts at least until `now + grace`.
+  /// lease lasts at least until `now + grace`. This takes constant time, so that extending many
+  /// leases cannot itself look like a pause.
   void ExtendLeases(Duration pause, Duration grace, Time now);
   /// Gives the holders of restored one-at-a-time leases time to reconnect, because they could not
   /// extend their leases while the server was down. Call this once, after recovery.
@@ -323,9 +325,9 @@ class SubscriptionMachine {
     /// last generation, so that a late acknowledgement can be accepted. Other waiting messages have
     /// zero.
     LeaseGeneration generation = 0;
-    ReceiverId receiver = 0;  // set when the message is leased
-    Time until = absl::InfinitePast();
-    Keys::iterator key;  // keys_.end() if the message has no ordering key
+    ReceiverId receiver = 0;            // set when the message is leased
+    Time until = absl::InfinitePast();  // in lease time while the message is leased
+    Keys::iterator key;                 // keys_.end() if the message has no ordering key
   };
   using Entry = std::pair<const MessageSequence, Held>;
   using Queue = absl::btree_set<std::pair<Time, MessageSequence>>;
@@ -334,12 +336,24 @@ class SubscriptionMachine {
     ReceiverId receiver = 0;
     ReceiverId owner = 0;
     Time now;
-    Time deadline;              // the deadline of the leases that this pull grants
+    Time deadline;              // the end of the leases that this pull grants, in lease time
     std::size_t keys_left = 0;  // how many more keys it may get in addition to its own
     Time ready_by;              // it gets the waiting messages that are ready by this time
   };
   enum class Failure : std::uint8_t { kNack, kExpiry };
 
+  // The ends of leases, and Key::busy_until, are kept in "lease time", which stands still during
+  // pauses. These functions convert between it and ordinary time.
+  Time ToLeaseTime(Time time) const { return time - paused_; }
+  Time FromLeaseTime(Time time) const { return std::max(time + paused_, grace_until_); }
+  /// Returns Held::until in ordinary time.
+  Time UntilOf(const Held& held) const {
+    return held.place == Place::kLeased ? FromLeaseTime(held.until) : held.until;
+  }
+  /// Returns whether the key's Key::busy_until is still to come.
+  bool IsBusy(const Key& key, Time now) const {
+    return key_releases_.contains(key.busy_until) && FromLeaseTime(key.busy_until) > now;
+  }
   bool HasKey(const Held& held) const { return held.key != keys_.end(); }
   /// Returns whether the key's next message must wait for the key's outstanding messages.
   bool IsTaken(const Key& key) const {
@@ -449,7 +463,9 @@ class SubscriptionMachine {
   MessageSequence unexamined_ = 1;  // where DropUnwanted continues
   Keys keys_;
   absl::flat_hash_map<MessageSequence, Held> held_;
-  /// The leased messages, ordered by deadline.
+  Duration paused_;                          // the sum of all pauses
+  Time grace_until_ = absl::InfinitePast();  // no lease ends before this time
+  /// The leased messages, ordered by deadline, in lease time.
   Queue deadlines_;
   /// The `busy_until` times of the keys, except for times that have passed.
   absl::btree_multiset<Time> key_releases_;

@@ -47,6 +47,28 @@ TEST_F(SubscriptionOrder, APullAtItsLimitOfKeysStillGetsAFreeKeyThatItHadBefore)
   EXPECT_THAT(Sequences(machine().Pull(terms, now_)), ElementsAre(4));
 }
 
+TEST_F(SubscriptionOrder, PausesExtendEarlierLeasesAndWithheldKeysButNotLaterLeases) {
+  Open({.is_ordered = true});
+  const Duration grace = absl::Seconds(1);
+  const auto pause = [&](Duration length) {
+    now_ += length;
+    machine().ExtendLeases(length, grace, now_);
+  };
+  harness().open_streams() = {1};
+  for (const char* key : {"failed", "failed", "slow"}) harness().Publish(key);
+  Nack(Pull().at(0));
+  pause(absl::Minutes(1));
+  EXPECT_EQ(machine().Locate(3).until, now_ + kLease);
+  RunFor(kLease - grace / 2);
+  pause(absl::Minutes(2));
+  EXPECT_EQ(machine().NextDeadline(now_), now_ + grace);
+  RunFor(grace - absl::Microseconds(1));
+  EXPECT_THAT(Pull(2), IsEmpty());
+  RunFor(absl::Microseconds(1));
+  EXPECT_THAT(Sequences(Pull(2)), ::testing::IsSupersetOf({1u, 3u}));
+  EXPECT_EQ(machine().NextDeadline(now_), now_ + kLease);
+}
+
 TEST_F(SubscriptionOrder, RestoredMessagesAreDeliveredAtTheHeldLimit) {
   Open({.is_ordered = true, .held_max = 2});
   for (int i = 0; i < 3; ++i) harness().Publish("key");

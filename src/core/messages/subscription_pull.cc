@@ -26,7 +26,7 @@ std::vector<Delivery> SubscriptionMachine::Pull(const PullTerms& request, Time n
   // Only a failure makes a message wait for a finite time.
   const Time ready_by = request.skips_retries ? absl::InfinitePast() : now;
   const ReceiverId owner = request.owner == 0 ? request.receiver : request.owner;
-  Puller puller{request.receiver, owner, now, now + request.lease, keys_max, ready_by};
+  Puller puller{request.receiver, owner, now, ToLeaseTime(now + request.lease), keys_max, ready_by};
   if (request.only != 0) {
     LeaseWaiting(*held_.find(request.only), puller, &deliveries);
     return deliveries;
@@ -188,7 +188,7 @@ bool SubscriptionMachine::CanDeliver(const Entry& entry, const Puller& puller) c
   if (key.owner == puller.owner) {
     return key.window.HasRoom(key.outstanding.size()) && FollowsOutstanding(key, puller.receiver);
   }
-  return key.outstanding.empty() && (key.busy_until <= puller.now || !records_.IsOpen(key.owner));
+  return key.outstanding.empty() && (!IsBusy(key, puller.now) || !records_.IsOpen(key.owner));
 }
 
 // The last outstanding message stands for all. Each earlier one had arrived when it was sent, or
