@@ -3,7 +3,10 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <algorithm>
+#include <functional>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "absl/strings/str_join.h"
@@ -21,6 +24,9 @@ namespace {
 
 namespace pubsub = google::pubsub::v1;
 
+/// The most declarations in one batch, which must leave room in the engine's inbox.
+constexpr std::size_t kMessagingBatchMax = 500;
+
 /// Whether the resource needs no update. Compares messages, not bytes, because labels may be
 /// serialized in any order.
 template <typename Message, typename Config>
@@ -35,8 +41,7 @@ bool IsSame(const Config& present, Config declared) {
 }
 
 template <typename T>
-StatusOr<T> AskEngine(engine::Engine& engine, engine::MessageCommand command) {
-  engine::Reply reply = Call(engine, engine::Command(std::move(command)), kDeclarationWaitMax);
+StatusOr<T> MessagingResourceOf(engine::Reply reply) {
   if (!reply.ok()) return reply.status();
   return std::get<T>(std::get<engine::MessageResult>(*std::move(reply)));
 }
@@ -75,39 +80,69 @@ std::vector<std::string> ChangesBetween(const Resource& before, const Resource& 
   return DescribeChanges(old_settings, new_settings);
 }
 
+/// Describes an update, given the engine's reply to it.
+using DescribeUpdate = std::function<std::string(engine::Reply)>;
+
+template <typename Resource, typename Message>
+DescribeUpdate UpdateFrom(Resource before, void (*encode)(const Resource&, Message*)) {
+  return [before = std::move(before), encode](engine::Reply reply) {
+    const Resource after = MessagingResourceOf<Resource>(std::move(reply)).value();
+    return absl::StrJoin(ChangesBetween(before, after, encode), ", ");
+  };
+}
+
 class MessagingApplier {
  public:
   explicit MessagingApplier(engine::Engine& engine) : engine_(engine) {}
 
-  void Apply(const SchemaDeclaration& declared) {
-    const auto present = AskEngine<core::Schema>(engine_, engine::GetSchema{declared.name});
-    if (absl::IsNotFound(present.status())) {
-      return Count(
-          declared.name.ToString(), &report_.created,
-          AskEngine<core::Schema>(engine_, engine::CreateSchema{declared.name, declared.draft})
-              .status());
+  /// Applies the declarations in batches, whose changes share their syncs, and returns when all
+  /// are durable. The command `Get` finds an existing resource.
+  template <typename Get, typename Declaration>
+  void ApplyAll(const std::vector<Declaration>& all) {
+    for (std::size_t first = 0; first < all.size(); first += kMessagingBatchMax) {
+      const auto batch =
+          std::span(all).subspan(first, std::min(kMessagingBatchMax, all.size() - first));
+      std::vector<engine::Command> reads;
+      reads.reserve(batch.size());
+      for (const Declaration& each : batch)
+        reads.emplace_back(engine::MessageCommand(Get{each.name}));
+      std::vector<engine::Reply> found = CallAll(engine_, std::move(reads), kDeclarationWaitMax);
+      for (std::size_t i = 0; i < batch.size(); ++i) Plan(batch[i], std::move(found[i]));
+      Flush();
     }
+  }
+
+  void ExemptFromExpiration(const std::vector<SubscriptionDeclaration>& subscriptions) {
+    engine::ExemptFromExpiration command;
+    for (const SubscriptionDeclaration& each : subscriptions) {
+      if (!each.has_expiration_policy) command.names.push_back(each.name);
+    }
+    const engine::Reply reply =
+        Call(engine_, engine::MessageCommand(std::move(command)), kDeclarationWaitMax);
+    if (!reply.ok()) Fail("the expiration of declared subscriptions", reply.status());
+  }
+
+  MessagingReport Take() { return std::move(report_); }
+
+ private:
+  void Plan(const SchemaDeclaration& declared, engine::Reply found) {
+    const auto present = MessagingResourceOf<core::Schema>(std::move(found));
+    if (absl::IsNotFound(present.status()))
+      return Add(engine::CreateSchema{declared.name, declared.draft});
     if (declared.origin.only_creates ||
         (present.ok() && PendingChanges(declared, *present).empty())) {
       ++report_.unchanged;
       return;
     }
-    report_.changes[declared.name.ToString()] = "a new revision";
-    Count(declared.name.ToString(), &report_.updated,
-          AskEngine<core::Schema>(engine_, engine::CommitSchema{declared.name, declared.draft})
-              .status());
+    Add(engine::CommitSchema{declared.name, declared.draft},
+        [](const engine::Reply&) { return "a new revision"; });
   }
 
-  void Apply(const TopicDeclaration& declared) {
-    const auto present = AskEngine<core::Topic>(engine_, engine::GetTopic{declared.name});
-    if (absl::IsNotFound(present.status())) {
-      return Count(
-          declared.name.ToString(), &report_.created,
-          AskEngine<core::Topic>(engine_, engine::CreateTopic{declared.name, declared.config})
-              .status());
-    }
-    const std::string name = declared.name.ToString();
-    if (!present.ok()) return Count(name, nullptr, present.status());
+  void Plan(const TopicDeclaration& declared, engine::Reply found) {
+    const auto present = MessagingResourceOf<core::Topic>(std::move(found));
+    if (absl::IsNotFound(present.status()))
+      return Add(engine::CreateTopic{declared.name, declared.config});
+    if (!present.ok()) return Fail(declared.name.ToString(), present.status());
     if (declared.is_partial || declared.origin.only_creates ||
         IsSame<pubsub::Topic>(present->config, declared.config)) {
       ++report_.unchanged;
@@ -116,42 +151,29 @@ class MessagingApplier {
     const auto change = [config = declared.config](const core::TopicConfig&) {
       return StatusOr<core::TopicConfig>(config);
     };
-    const auto updated =
-        AskEngine<core::Topic>(engine_, engine::UpdateTopic{declared.name, change});
-    if (updated.ok()) {
-      report_.changes[name] =
-          absl::StrJoin(ChangesBetween(*present, *updated, &api::EncodeTopic), ", ");
-    }
-    Count(name, &report_.updated, updated.status());
+    Add(engine::UpdateTopic{declared.name, change}, UpdateFrom(*present, &api::EncodeTopic));
   }
 
-  void Apply(const SubscriptionDeclaration& declared) {
+  void Plan(const SubscriptionDeclaration& declared, engine::Reply found) {
     const std::string name = declared.name.ToString();
-    const auto present =
-        AskEngine<core::Subscription>(engine_, engine::GetSubscription{declared.name});
-    if (absl::IsNotFound(present.status())) {
-      return Count(
-          name, &report_.created,
-          AskEngine<core::Subscription>(
-              engine_, engine::CreateSubscription{declared.name, declared.topic, declared.config})
-              .status());
-    }
-    if (!present.ok()) return Count(name, nullptr, present.status());
+    const auto present = MessagingResourceOf<core::Subscription>(std::move(found));
+    if (absl::IsNotFound(present.status()))
+      return Add(engine::CreateSubscription{declared.name, declared.topic, declared.config});
+    if (!present.ok()) return Fail(name, present.status());
     const core::SubscriptionConfig& config = present->config;
     if (present->is_topic_deleted) {
-      return Count(name, nullptr,
-                   FailedPrecondition(
-                       "its topic was deleted, and a new topic of that name does not replace it; "
-                       "delete the subscription, then reload the configuration to recreate it"));
+      return Fail(name,
+                  FailedPrecondition(
+                      "its topic was deleted, and a new topic of that name does not replace it; "
+                      "delete the subscription, then reload the configuration to recreate it"));
     }
     const StatusOr<core::SubscriptionConfig> wanted = WantedConfig(declared, config);
-    if (!wanted.ok()) return Count(name, nullptr, wanted.status());
+    if (!wanted.ok()) return Fail(name, wanted.status());
     if (present->topic != declared.topic || config.filter != wanted->filter ||
         config.is_ordered != wanted->is_ordered) {
-      return Count(
-          name, nullptr,
-          FailedPrecondition("the topic, filter and enableMessageOrdering of a subscription cannot "
-                             "be changed; delete it first, which also deletes its backlog"));
+      return Fail(name, FailedPrecondition(
+                            "the topic, filter and enableMessageOrdering of a subscription cannot "
+                            "be changed; delete it first, which also deletes its backlog"));
     }
     if (IsSame<pubsub::Subscription>(config, *wanted)) {
       ++report_.unchanged;
@@ -160,36 +182,40 @@ class MessagingApplier {
     const auto change = [declared](const core::SubscriptionConfig& current) {
       return WantedConfig(declared, current);
     };
-    const auto updated =
-        AskEngine<core::Subscription>(engine_, engine::UpdateSubscription{declared.name, change});
-    if (updated.ok()) {
-      report_.changes[name] =
-          absl::StrJoin(ChangesBetween(*present, *updated, &api::EncodeSubscription), ", ");
-    }
-    Count(name, &report_.updated, updated.status());
+    Add(engine::UpdateSubscription{declared.name, change},
+        UpdateFrom(*present, &api::EncodeSubscription));
   }
 
-  void ExemptFromExpiration(const std::vector<SubscriptionDeclaration>& subscriptions) {
-    engine::ExemptFromExpiration command;
-    for (const SubscriptionDeclaration& each : subscriptions) {
-      if (!each.has_expiration_policy) command.names.push_back(each.name);
-    }
-    const Status status = AskEngine<std::monostate>(engine_, std::move(command)).status();
-    if (!status.ok()) Count("the expiration of declared subscriptions", nullptr, status);
+  /// Adds a command to the batch. It is an update if `describe` is set, and otherwise a creation.
+  void Add(const auto& command, DescribeUpdate describe = nullptr) {
+    subjects_.emplace_back(command.name.ToString(), std::move(describe));
+    commands_.emplace_back(engine::MessageCommand(command));
   }
 
-  MessagingReport Take() { return std::move(report_); }
-
- private:
-  void Count(const std::string& name, std::vector<std::string>* list, const Status& status) {
-    if (status.ok()) {
-      list->push_back(name);
-    } else {
-      report_.failures.push_back(fmt::format("{}: {}", name, Message(status)));
+  void Flush() {
+    std::vector<engine::Reply> replies =
+        CallAll(engine_, std::exchange(commands_, {}), kDeclarationWaitMax);
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+      const auto& [name, describe] = subjects_[i];
+      if (!replies[i].ok()) {
+        Fail(name, replies[i].status());
+      } else if (describe) {
+        report_.changes[name] = describe(std::move(replies[i]));
+        report_.updated.push_back(name);
+      } else {
+        report_.created.push_back(name);
+      }
     }
+    subjects_.clear();
+  }
+
+  void Fail(const std::string& name, const Status& status) {
+    report_.failures.push_back(fmt::format("{}: {}", name, Message(status)));
   }
 
   engine::Engine& engine_;
+  std::vector<engine::Command> commands_;
+  std::vector<std::pair<std::string, DescribeUpdate>> subjects_;  // one for each command
   MessagingReport report_;
 };
 
@@ -247,8 +273,8 @@ MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::En
   MessagingApplier applier(engine);
   applier.ExemptFromExpiration(declared.subscriptions);
   // Topics name schemas, subscriptions name topics.
-  for (const SchemaDeclaration& schema : declared.schemas) applier.Apply(schema);
-  for (const TopicDeclaration& topic : declared.topics) applier.Apply(topic);
+  applier.ApplyAll<engine::GetSchema>(declared.schemas);
+  applier.ApplyAll<engine::GetTopic>(declared.topics);
   // Subscriptions that keep dead letters come first, so that no policy refers to an unread topic.
   std::set<std::string> dead_letter_topics;
   for (const SubscriptionDeclaration& each : declared.subscriptions) {
@@ -256,13 +282,12 @@ MessagingReport ApplyMessaging(const MessagingDeclarations& declared, engine::En
       dead_letter_topics.insert(each.config.dead_letters->topic.ToString());
     }
   }
-  for (const bool keeps_dead_letters : {true, false}) {
-    for (const SubscriptionDeclaration& each : declared.subscriptions) {
-      if (dead_letter_topics.contains(each.topic.ToString()) == keeps_dead_letters) {
-        applier.Apply(each);
-      }
-    }
-  }
+  std::vector<SubscriptionDeclaration> collectors;
+  std::vector<SubscriptionDeclaration> others;
+  for (const SubscriptionDeclaration& each : declared.subscriptions)
+    (dead_letter_topics.contains(each.topic.ToString()) ? collectors : others).push_back(each);
+  applier.ApplyAll<engine::GetSubscription>(collectors);
+  applier.ApplyAll<engine::GetSubscription>(others);
   return applier.Take();
 }
 

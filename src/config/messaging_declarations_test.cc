@@ -86,6 +86,30 @@ TEST(MessagingDeclarations, AChangedLabelIsAChange) {
               ::testing::ElementsAre("projects/p/topics/orders"));
 }
 
+TEST(MessagingDeclarations, EachPhaseIsCompleteBeforeTheNextWhateverItsSize) {
+  std::string topics = "topics:\n";
+  std::string subscriptions = "subscriptions:\n";
+  constexpr std::size_t kCount = 501;  // more than one batch
+  for (std::size_t i = 1; i <= kCount; ++i) {
+    topics += fmt::format("- name: projects/p/topics/top{}\n", i);
+    subscriptions += fmt::format(
+        "- {{name: projects/p/subscriptions/sub{0}, topic: projects/p/topics/top{0}", i);
+    if (i < kCount) {
+      subscriptions +=
+          fmt::format(", deadLetterPolicy: {{deadLetterTopic: projects/p/topics/top{}}}", kCount);
+    }
+    subscriptions += "}\n";
+  }
+  front::testing::MessageEngine engine;
+  engine.world().DisableChecks();
+  const MessagingReport report =
+      ApplyMessaging(ParseConfig(topics + subscriptions, "f").value().messaging, engine);
+  EXPECT_THAT(report.failures, IsEmpty());
+  ASSERT_EQ(report.created.size(), 2 * kCount);
+  EXPECT_EQ(report.created[kCount], fmt::format("projects/p/subscriptions/sub{}", kCount));
+  EXPECT_THAT(engine.world().effects().unread_dead_letters, IsEmpty());
+}
+
 std::string MistakesOf(std::string_view subscription) {
   const auto config =
       ParseConfig(fmt::format("subscriptions:\n- name: projects/p/subscriptions/sub\n"
