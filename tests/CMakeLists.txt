@@ -366,6 +366,12 @@ sluice_binary_test(debian_service
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/packaging/service_test" "$<TARGET_FILE:sluice>"
   LABELS soak-only SKIP 77)
 
+# It takes minutes, most of them to watch an idle server: only in `make soak`.
+sluice_binary_test(bench_shapes
+  COMMAND "${SLUICE_PYTHON}" "${PROJECT_SOURCE_DIR}/bench/run" --build "$<TARGET_FILE_DIR:sluice>" --only shapes
+  PROGRAMS sluice LABELS soak-only TIMEOUT 1800)
+set_tests_properties(bench_shapes PROPERTIES RUN_SERIAL ON)  # Other load lengthens the pauses that it sees.
+
 sluice_pytest(virtual_machine machine/machine_test.py LABELS soak-only TIMEOUT 10800)
 
 # In a new root of each release, which takes minutes: only in `make soak`.
