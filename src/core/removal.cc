@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/removal.h"
 
+#include <utility>
+
 namespace sluice::core {
 
 std::string_view RemovalDescription::kind_name() const {
@@ -46,20 +48,11 @@ RemovalDescription DescribeRemoval(RemovalCause cause) {
 void Removals::Add(RemovalCause cause, std::string_view resource, std::uint64_t count) {
   if (count == 0) return;
   total_ += count;
-  auto found = counts_.find(resource);
-  if (found == counts_.end()) found = counts_.emplace(resource, RemovalCounts{}).first;
-  found->second.at(static_cast<std::size_t>(cause)) += count;
+  if (removals_.empty() || removals_.back().cause != cause || removals_.back().resource != resource)
+    removals_.push_back({cause, std::string(resource), 0});
+  removals_.back().count += count;
 }
 
-std::vector<Removal> Removals::Take() {
-  std::vector<Removal> removals;
-  for (const auto& [resource, counts] : counts_) {
-    for (std::size_t i = 0; i < counts.size(); ++i) {
-      if (counts[i] > 0) removals.push_back({static_cast<RemovalCause>(i), resource, counts[i]});
-    }
-  }
-  counts_.clear();
-  return removals;
-}
+std::vector<Removal> Removals::Take() { return std::exchange(removals_, {}); }
 
 }  // namespace sluice::core

@@ -10,8 +10,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -72,17 +70,18 @@ struct Removal {
   std::uint64_t count = 0;
 };
 
-/// Adds up removals by resource and cause.
+/// Collects removals. Consecutive removals with the same resource and cause become one. Others are
+/// not searched for, because each filtered subscription adds one for every publish.
 class Removals {
  public:
   void Add(RemovalCause cause, std::string_view resource, std::uint64_t count = 1);
-  /// Returns the sums and resets them.
+  /// Returns the removals since the last call, in the order in which they were added.
   std::vector<Removal> Take();
   /// The sum of all counts so far, which Take does not reset.
   [[nodiscard]] std::uint64_t total() const { return total_; }
 
  private:
-  std::map<std::string, RemovalCounts, std::less<>> counts_;
+  std::vector<Removal> removals_;
   std::uint64_t total_ = 0;
 };
 

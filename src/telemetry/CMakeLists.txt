@@ -12,7 +12,7 @@ sluice_library(sluice_telemetry
     removal_log.cc rpc_recorder.cc warning_limiter.cc
   DEPS
     sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener
-    nlohmann_json::nlohmann_json spdlog::spdlog)
+    absl::flat_hash_map nlohmann_json::nlohmann_json spdlog::spdlog)
 
 # Linked into admin_test, to save a test program.
 set(tests

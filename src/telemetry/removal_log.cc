@@ -16,10 +16,12 @@ void RemovalLog::Record(const core::Removal& removal) {
     totals_.at(static_cast<std::size_t>(removal.cause)) += removal.count;
     if (!core::DescribeRemoval(removal.cause).is_requested) Remember(removal);
     Subject subject{removal.cause, removal.resource};
-    const bool is_known = unlogged_.contains(subject);
-    if (is_known || unlogged_.size() >= kRemovalSubjectsMax) {
-      if (!is_known) subject.second = "others";
-      unlogged_[subject] += removal.count;
+    if (const auto known = unlogged_.find(subject); known != unlogged_.end()) {
+      known->second += removal.count;
+      return;
+    }
+    if (unlogged_.size() >= kRemovalSubjectsMax) {
+      unlogged_[{removal.cause, "others"}] += removal.count;
       return;
     }
     begins_interval = unlogged_.empty();
@@ -58,7 +60,8 @@ void RemovalLog::Flush() {
   std::map<Subject, std::uint64_t> sums;
   {
     const env::MutexLock lock(mutex_);
-    sums.swap(unlogged_);
+    sums.insert(unlogged_.begin(), unlogged_.end());
+    unlogged_.clear();
   }
   for (const auto& [subject, count] : sums) {
     if (count > 0) Write({subject.first, subject.second, count});

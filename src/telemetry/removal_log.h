@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "core/removal.h"
 #include "env/thread_pool.h"
 #include "sluice/env/clock.h"
@@ -64,7 +65,7 @@ class RemovalLog {
   const env::Clock& clock_;
   mutable env::Mutex mutex_;
   core::RemovalCounts totals_ ABSL_GUARDED_BY(mutex_) = {};
-  std::map<Subject, std::uint64_t> unlogged_ ABSL_GUARDED_BY(mutex_);
+  absl::flat_hash_map<Subject, std::uint64_t> unlogged_ ABSL_GUARDED_BY(mutex_);
   std::map<Subject, Loss> losses_ ABSL_GUARDED_BY(mutex_);
   env::ThreadPool timer_{
       env::ThreadPool::Options{.name = "timer", .leftovers = env::ThreadPool::Leftovers::kRun}};

@@ -7,6 +7,26 @@
 #include "base/codec.h"
 
 namespace sluice::core {
+namespace {
+
+// Like ByteReader::Bytes, but inline for a field of less than 128 bytes, whose length is one byte.
+// A filter reads several fields of each message for each subscription.
+inline std::string_view CutStoredField(std::string_view* rest) {
+  if (!rest->empty()) {
+    const std::size_t size = static_cast<std::uint8_t>(rest->front());
+    if (size < 0x80 && size < rest->size()) {
+      const std::string_view field(rest->data() + 1, size);
+      rest->remove_prefix(1 + size);
+      return field;
+    }
+  }
+  ByteReader in(*rest);
+  const std::string_view field = in.Bytes();
+  *rest = in.rest();
+  return field;
+}
+
+}  // namespace
 
 // A message: its length, then key, attributes as one block, and the data that fill the rest.
 
@@ -21,10 +41,9 @@ void MessageView::ForEachAttribute(
 }
 
 std::optional<std::string_view> MessageView::FindAttribute(std::string_view key) const {
-  ByteReader in(attributes_);
-  while (!in.rest().empty()) {
-    const std::string_view each = in.Bytes();
-    const std::string_view value = in.Bytes();
+  for (std::string_view rest = attributes_; !rest.empty();) {
+    const std::string_view each = CutStoredField(&rest);
+    const std::string_view value = CutStoredField(&rest);
     if (each == key) return value;
   }
   return std::nullopt;
@@ -52,11 +71,11 @@ StatusOr<std::shared_ptr<const MessagePayload>> MessagePayload::FromBytes(std::s
 
 MessageView MessagePayload::At(std::size_t index) const {
   const std::size_t begin = index == 0 ? 0 : ends_[index - 1];
-  ByteReader in(std::string_view(bytes_).substr(begin, ends_[index] - begin));
-  ByteReader message(in.Bytes());
-  const std::string_view key = message.Bytes();
-  const std::string_view attributes = message.Bytes();
-  return {key, attributes, message.rest()};
+  std::string_view stored(bytes_.data() + begin, ends_[index] - begin);
+  std::string_view rest = CutStoredField(&stored);
+  const std::string_view key = CutStoredField(&rest);
+  const std::string_view attributes = CutStoredField(&rest);
+  return {key, attributes, rest};
 }
 
 std::shared_ptr<const MessagePayload> MessagePayload::Slice(std::size_t index,

@@ -14,8 +14,8 @@ constexpr std::size_t kDroppedAttributesMax = 8;
 SubscriptionState::SubscriptionState(MessageState& s, Subscription subscription, TopicState& t)
     : state(s),
       resource(std::move(subscription)),
-      topic(t),
       journal(s.ledger, resource.delivery),
+      topic(t),
       machine(std::make_unique<SubscriptionMachine>(ConfigForDelivery(), s.first_generation, *this,
                                                     *this)),
       window(s.limits.push) {

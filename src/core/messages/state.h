@@ -186,12 +186,16 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   MessageState& state;
   Subscription resource;
   const std::string full_name = resource.name.ToString();
-  TopicState& topic;
-  MessageFilter filter;
   DeliveryJournal journal;
-  std::unique_ptr<SubscriptionMachine> machine;
   SubscriptionMachine::Stats earlier_stats;  // the totals of the machines that seeks replaced
 
+  // Each fan-out touches the next fields, so they lie together in memory.
+  TopicState& topic;
+  bool is_due = false;                       // true while listed in TopicState::due
+  bool is_listening = false;                 // true while listed in TopicState::listeners
+  Time next_timer = absl::InfiniteFuture();  // the time of its entry in MessageState::timers
+  std::unique_ptr<SubscriptionMachine> machine;
+  MessageFilter filter;
   std::vector<Receiver*> receivers;
   std::size_t next_receiver = 0;  // the index of the next receiver in the round robin
   /// The first message that a pull needed but that is not in memory.
@@ -245,9 +249,6 @@ class SubscriptionState final : public MessageSource, public DeliveryRecords {
   MessageSequence filter_trial_next = 0;
   std::size_t filter_trial_bytes = 0;
 
-  bool is_due = false;                       // true while listed in TopicState::due
-  bool is_listening = false;                 // true while listed in TopicState::listeners
-  Time next_timer = absl::InfiniteFuture();  // the time of its entry in MessageState::timers
   /// Messages published before this time have been checked against the retention.
   Time retention_checked = absl::InfinitePast();
   bool is_retention_query_open = false;

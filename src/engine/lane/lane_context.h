@@ -3,6 +3,9 @@
 
 // The objects that the task, message and job parts of a lane share. The lane provides all of them.
 
+#include <utility>
+#include <vector>
+
 #include "engine/lane/engine_time.h"
 #include "engine/lane/lane_host.h"
 #include "engine/lane/outbox.h"
@@ -20,9 +23,11 @@ struct LaneContext {
 
   /// Empties `removals`, and reports each removal to the host once it is durable.
   void Report(core::Removals* removals) const {
-    for (core::Removal& removal : removals->Take()) {
-      outbox.AddAction([&to = host, removal = std::move(removal)] { to.OnWorkRemoved(removal); });
-    }
+    std::vector<core::Removal> taken = removals->Take();
+    if (taken.empty()) return;
+    outbox.AddAction([&to = host, taken = std::move(taken)] {
+      for (const core::Removal& removal : taken) to.OnWorkRemoved(removal);
+    });
   }
 };
 
