@@ -205,6 +205,20 @@ TEST(MachineDispatch, AttemptsOfADeletedQueueStillCountForTheServer) {
   EXPECT_EQ(h.open().front().queue.queue_id, "b");
 }
 
+TEST(MachineDispatch, ABlockedQueueIsDueAsSoonAsAttemptsOfAnotherEnd) {
+  MachineHarness h({.in_flight_max = 10});
+  for (const char* queue : {"first", "blocked"}) {
+    ASSERT_TRUE(h.CreateQueue(queue).ok());
+    for (int i = 0; i < 7; ++i) ASSERT_TRUE(h.CreateTask(queue).ok());
+    h.RunFor(absl::Seconds(1));
+  }
+  ASSERT_LT(h.open().size(), 14u);
+  for (int i = 0; i < 7; ++i) h.RespondFirst(200);
+  EXPECT_EQ(h.machine().NextDeadline(), h.now());
+  h.Settle();
+  EXPECT_EQ(h.open().size(), 7u);
+}
+
 TEST(MachineDispatch, OneCallOfAdvanceIsBounded) {
   constexpr int kTasks = 2000;
   MachineHarness h({.dispatches_per_second_max = 100'000, .concurrent_dispatches_max = 100'000});

@@ -117,8 +117,7 @@ void DispatchReadyQueues(MachineState& state, Time now) {
 }  // namespace
 
 void UnblockQueues(MachineState& state, Capacity::Openings before) {
-  state.scheduler.Unblock(
-      [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
+  state.scheduler.NoteFreedCapacity();
   const Capacity& server = state.attempts.capacity();
   if (server.is_reserve_reached() && server.openings() == before) return;
   for (const Incarnation id : std::exchange(state.queues_with_held_flows, {})) {
@@ -133,6 +132,11 @@ void EvictFlows(MachineState& state) {
 }
 
 void Advance(MachineState& state, Time now) {
+  // This comes before the timers, so that blocked queues go ahead of those that freed the capacity.
+  if (state.scheduler.TakeFreedCapacity()) {
+    state.scheduler.Unblock(
+        [&state](Incarnation queue) { return HasCapacity(state, *state.catalogue.Find(queue)); });
+  }
   while (const auto name = state.catalogue.FirstEndedReservation(state.sure_now())) {
     state.ledger.EraseQueueReservation(*name);
     state.catalogue.Release(*name);
@@ -154,6 +158,7 @@ void Advance(MachineState& state, Time now) {
 
 Time NextDeadline(const MachineState& state) {
   if (state.scheduler.has_ready() && state.attempts.capacity().has_room()) return state.now;
+  if (state.scheduler.has_freed_capacity()) return state.now;
   const Time next_end =
       std::min({state.tombstones.due(), state.catalogue.NextRelease(), NextOperationExpiry(state)});
   const Time next = std::min(

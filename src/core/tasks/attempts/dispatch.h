@@ -17,8 +17,8 @@
 
 namespace sluice::core {
 
-/// Wakes the queues that were waiting for server capacity and can now send. Call it after each
-/// attempt ends. `before` is what the server's capacity allowed before the attempt ended.
+/// Lets the next Advance wake the queues that were waiting for server capacity and can now send.
+/// Call it after each attempt ends. `before` is what the capacity allowed before the attempt ended.
 void UnblockQueues(MachineState& state, Capacity::Openings before);
 
 /// Evicts flows from memory until the rest fit into their cache (see TaskMachine::EvictFlows).

@@ -41,6 +41,12 @@ class QueueScheduler {
 
   /// Adds a queue to the blocked list, because it has a due task but no capacity for an attempt.
   void AddBlocked(Incarnation queue, SchedulerEntry* entry);
+  /// Notes that blocked queues may be able to send. Thousands of attempts can end together, and the
+  /// blocked list is then walked only once for all of them.
+  void NoteFreedCapacity() { has_freed_capacity_ = !blocked_.empty(); }
+  [[nodiscard]] bool has_freed_capacity() const { return has_freed_capacity_; }
+  /// Returns has_freed_capacity() and resets it.
+  bool TakeFreedCapacity() { return std::exchange(has_freed_capacity_, false); }
   /// Moves each blocked queue for which `has_capacity(queue)` is true to the ready list.
   template <typename HasCapacity>
   void Unblock(const HasCapacity& has_capacity) {
@@ -63,6 +69,7 @@ class QueueScheduler {
   // A queue appears at most once in these two lists together.
   std::deque<Incarnation> ready_;
   std::deque<Incarnation> blocked_;
+  bool has_freed_capacity_ = false;
 };
 
 }  // namespace sluice::core
