@@ -88,6 +88,7 @@ set_tests_properties(simulation_of_sweep_on_idle_log PROPERTIES TIMEOUT 300 LABE
 # Each broken rule must be reported by the check that is meant for it. Each seed has its own process, because some fail
 # an assertion of the engine first. With sanitizers, these would only repeat what the tests above run.
 set(first_seed_for_ignore-outage 88)  # The earlier seeds take a minute, and none of them shows this fault.
+set(first_seed_for_ignore-retention 338)  # Likewise: most seeds report the lost setting before a lost message.
 function(sluice_simulation_notices name arguments)
   if(SLUICE_SANITIZE)
     return()
