@@ -225,7 +225,8 @@ void SimServer::Submit(engine::Command command, engine::Done done) {
   const auto inbound =
       std::make_shared<engine::InboundCommand>(std::move(command), std::move(done));
   process_.Run([this, inbound] {
-    lane_->Handle(std::move(inbound->command), std::move(inbound->done), ReadClock());
+    const env::MonotonicTime steady_now = env::After({}, loop_.now() - absl::UnixEpoch());
+    lane_->Handle(std::move(inbound->command), std::move(inbound->done), ReadClock(), steady_now);
     RoundSoon();
   });
 }

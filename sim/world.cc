@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/world.h"
 
+#include <chrono>
 #include <cstdio>
 #include <memory>
+#include <variant>
+
+#include "engine/client_wait.h"
 
 namespace sluice::sim {
 namespace {
@@ -10,6 +14,23 @@ namespace {
 const Time kStart = absl::FromUnixSeconds(1'800'000'000);
 constexpr Duration kReplyTimeMax = absl::Minutes(3);
 constexpr std::size_t kFailuresMax = 5;
+
+/// One in this many commands comes from a client that has gone long ago.
+constexpr std::uint64_t kCommandsPerGoneClient = 7;
+const engine::ClientWait kGoneClient{.since = {},
+                                     .left_at = env::MonotonicTime(std::chrono::seconds(2))};
+
+bool IsUnorderedNewWork(const engine::Command& command) {
+  if (const auto* publish =
+          std::get_if<engine::Publish>(std::get_if<engine::MessageCommand>(&command))) {
+    bool has_key = false;
+    for (std::size_t i = 0; i < publish->messages->count(); ++i)
+      has_key |= !publish->messages->At(i).ordering_key().empty();
+    return !has_key;
+  }
+  return std::holds_alternative<engine::CreateTask>(command) ||
+         std::holds_alternative<engine::CreateTasks>(command);
+}
 
 }  // namespace
 
@@ -50,10 +71,25 @@ void World::Send(const std::string& what, engine::Command command, Callback call
   Trace("-> {}", what);
   const std::uint64_t id = next_command_++;
   pending_[id] = {what, now()};
+  if (id % kCommandsPerGoneClient == 0) {
+    if (IsUnorderedNewWork(command)) {
+      SendAbandonedTry(what, command);
+    } else {
+      command.client = &kGoneClient;
+    }
+  }
   server_->Submit(std::move(command), [this, what, id, callback](const engine::Reply& reply) {
     if (pending_.erase(id) == 0) return Fail(what + " was answered after another node took over");
     Trace("<- {}: {}", what, reply.ok() ? "ok" : Message(reply.status()));
+    if (absl::IsCancelled(reply.status())) return Fail(what + " was dropped");
     callback(reply);
+  });
+}
+
+void World::SendAbandonedTry(const std::string& what, engine::Command command) {
+  command.client = &kGoneClient;
+  server_->Submit(std::move(command), [this, what](const engine::Reply& reply) {
+    if (!absl::IsCancelled(reply.status())) Fail(what + " was carried out for a client that left");
   });
 }
 

@@ -72,6 +72,8 @@ class World {
 
   void TraceLine(const std::string& line);
   void CheckPendingCommands();
+  /// Sends a copy of new work whose client has gone, as an earlier try of the same call would be.
+  void SendAbandonedTry(const std::string& what, engine::Command command);
 
   const SimulationOptions options_;
   SimulationReport report_;

@@ -167,6 +167,7 @@ sluice_pytest(clock admin/clock_test.py LABELS server PROGRAMS clock_shift)
 # Shows a server less memory, more cores or a slower disk.
 add_library(other_machine MODULE support/other_machine.cc)
 sluice_pytest(small_memory admin/small_memory_test.py LABELS server PROGRAMS other_machine)
+sluice_pytest(stalls admin/stalls_test.py LABELS server PROGRAMS other_machine)
 
 sluice_pytest(messaging_combinations messaging LABELS server TIMEOUT 600 PROGRAMS other_machine)
 sluice_pytest(messaging_combinations_soak messaging --soak LABELS soak-only TIMEOUT 7200)

@@ -17,11 +17,17 @@ groups:
           summary: "{{ $labels.instance }} refuses new work, because its disk is nearly full"
 
       - alert: SluiceOverloaded
-        expr: rate(sluice_commands_refused_total[5m]) > 0
+        expr: rate(sluice_commands_refused_total[5m]) > 0 or rate(sluice_commands_dropped_total[5m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses calls, because they arrive faster than it can write them"
+          summary: "{{ $labels.instance }} refuses or drops calls, because they arrive faster than it can write them"
+
+      - alert: SluiceStalled
+        expr: increase(sluice_stalls_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has stalled for several seconds or more because of its {{ $labels.cause }}; see stalled in its log"
 
       - alert: SluiceQueueLate
         expr: (time() - sluice_queue_next_schedule_timestamp_seconds > 600) and on (instance, queue) (sluice_queue_running == 1)

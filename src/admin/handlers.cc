@@ -59,13 +59,6 @@ bool IsFromProxy(const Request& request) {
       kMarks, [&request](const char* name) { return request.FindHeader(name) != nullptr; });
 }
 
-Response MetricsResponse(telemetry::MetricsInput input) {
-  Response response;
-  response.content_type = std::string(telemetry::kMetricsContentType);
-  response.body = telemetry::RenderMetrics(std::move(input));
-  return response;
-}
-
 Response FaultsAreOff() {
   return ErrorResponse(absl::PermissionDeniedError(
       "fault injection is off; start the server with --enable-fault-injection"));
@@ -208,30 +201,6 @@ Response GetReadiness(Context& api, const Request& /*request*/) {
   if (status.ok() && api.parts.shards != nullptr)
     status = api.parts.shards->CheckCanServeOrForward();
   return status.ok() ? OkResponse(responses::ServerStatus{"ready"}) : ErrorResponse(status);
-}
-
-void GetMetrics(Context& api, const Request& /*request*/, const Respond& respond) {
-  if (!CheckNodeReady(api).ok()) {
-    telemetry::MetricsInput input = api.parts.collect_stats();
-    input.has_engine = false;
-    return respond(MetricsResponse(std::move(input)));
-  }
-  const auto render = [&api, respond](std::vector<engine::Reply> replies) {
-    for (const engine::Reply& reply : replies) {
-      if (!reply.ok()) return respond(ErrorResponse(reply.status()));
-    }
-    telemetry::MetricsInput input = api.parts.collect_stats();
-    input.engine = api.parts.engine->Metrics();
-    input.queues = std::get<std::vector<engine::NamedStats>>(*std::move(replies[0]));
-    input.subscriptions = std::get<std::vector<core::SubscriptionStats>>(
-        std::get<engine::MessageResult>(*std::move(replies[1])));
-    input.jobs = std::get<std::vector<core::Job>>(*std::move(replies[2]));
-    respond(MetricsResponse(std::move(input)));
-  };
-  SubmitAll(*api.parts.engine, *api.parts.worker,
-            Commands(engine::CollectStats{}, engine::MessageCommand(engine::CollectMessageStats{}),
-                     engine::JobCommand(engine::ListJobs{})),
-            render);
 }
 
 void GetResourceHistory(Context& api, const Request& request, const Respond& respond) {
@@ -414,13 +383,13 @@ void GetCluster(Context& api, const Request& request, const Respond& respond) {
 
 void GetNodes(Context& api, const Request& /*request*/, const Respond& respond) {
   api.parts.worker->Post([&api, respond] {
-    const telemetry::MetricsInput stats = api.parts.collect_stats();
+    const telemetry::MetricsInput stats = api.parts.collect_stats(/*may_use_disk=*/true);
     responses::NodeGroup group{.version = std::string(stats.version)};
     if (api.parts.cluster != nullptr) group.cluster = api.parts.cluster->Describe();
-    if (stats.upkeep.last_backup != absl::UnixEpoch()) {
+    const Time last_backup = stats.upkeep.last_backup.value_or(absl::UnixEpoch());
+    if (last_backup != absl::UnixEpoch()) {
       // The time of a backup is real, even if the server's is virtual.
-      group.backup_age_seconds =
-          absl::ToDoubleSeconds(env::SystemClock().Now() - stats.upkeep.last_backup);
+      group.backup_age_seconds = absl::ToDoubleSeconds(env::SystemClock().Now() - last_backup);
     }
     if (stats.upkeep.has_started_empty) group.started_empty = true;
     if (const auto& since = stats.upkeep.work_missing_since)

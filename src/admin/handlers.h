@@ -27,6 +27,7 @@
 #include "dispatch/outbound_policy.h"
 #include "engine/engine.h"
 #include "env/executor.h"
+#include "env/thread_pool.h"
 #include "net/http.h"
 #include "sluice/status.h"
 #include "telemetry/metrics.h"
@@ -58,8 +59,8 @@ struct Dependencies {
   env::VirtualClock* virtual_clock = nullptr;  // Null if the server runs on real time.
   FaultInjector* faults = nullptr;             // Null if fault injection is off.
   /// Returns the statistics of all parts of the server except the engine, which GetMetrics queries
-  /// itself.
-  std::function<telemetry::MetricsInput()> collect_stats;
+  /// itself. Without `may_use_disk`, it leaves out what could wait for the disk.
+  std::function<telemetry::MetricsInput(bool may_use_disk)> collect_stats;
   const telemetry::History* history = nullptr;  // Null if the server keeps no metrics history.
   ResourceHistory* resource_history = nullptr;  // Null if the server keeps no chart samples.
   /// The record of work that was removed unfinished, such as expired tasks. It may be null.
@@ -99,6 +100,8 @@ struct Context {
   std::atomic<Phase> phase = Phase::kStarting;
   std::atomic<bool> is_space_low = false;
   std::atomic<bool> is_backup_running = false;
+  /// Responds to scrapes during a stall, when the worker may be waiting for the disk too.
+  env::ThreadPool scrape_timer{{.name = "scrapes"}};
 };
 
 using Request = net::HttpRequest;

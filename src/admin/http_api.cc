@@ -66,7 +66,9 @@ bool HttpApi::IsAboutNode(std::string_view path) {
 
 void HttpApi::SetPhase(Phase phase) {
   context_.phase = phase;
-  if (phase == Phase::kStopping) context_.waits.Stop();
+  if (phase != Phase::kStopping) return;
+  context_.waits.Stop();
+  context_.scrape_timer.Stop();  // its jobs use parts that are destroyed before this one
 }
 
 void HttpApi::Handle(HttpRequest request, net::HttpResponder client) {
@@ -90,9 +92,11 @@ void HttpApi::Handle(HttpRequest request, net::HttpResponder client) {
       }
     }
     if (const auto* deferred = std::get_if<handlers::Deferred>(&match.route->handler)) {
-      // A node without its lease reports metrics without the engine, however many requests wait.
+      // A node that is stalled or without its lease reports metrics without the engine, however
+      // many requests wait.
       const bool is_exempt =
-          *deferred == &handlers::GetMetrics && !handlers::CheckNodeReady(context_).ok();
+          *deferred == &handlers::GetMetrics && (!handlers::CheckNodeReady(context_).ok() ||
+                                                 context_.parts.engine->Load().stalls.current);
       return Defer(std::bind_front(*deferred, std::ref(context_), std::cref(request)), is_exempt,
                    std::move(responder));
     }

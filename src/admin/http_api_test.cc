@@ -61,7 +61,7 @@ class HttpApiTest : public ::testing::Test {
     parts.clock = &clock_;
     parts.virtual_clock = virtual_clock;
     parts.faults = faults;
-    parts.collect_stats = [] { return telemetry::MetricsInput{}; };
+    parts.collect_stats = [](bool) { return telemetry::MetricsInput{}; };
     parts.worker = &inline_;
     parts.backup_worker = &inline_;
     parts.log = log;
@@ -162,6 +162,26 @@ TEST_F(HttpApiTest, MetricsShowQueuesAndEngine) {
   EXPECT_THAT(response.body,
               HasSubstr("sluice_queue_tasks{queue=\"projects/p/locations/l/queues/q\"} 3"));
   EXPECT_THAT(response.body, HasSubstr("sluice_frames_total 17"));
+}
+
+TEST_F(HttpApiTest, AScrapeThatTheInboxRefusesStillShowsTheLoad) {
+  engine_.refusal = ResourceExhausted("the inbox is full");
+  engine_.metrics.load.commands_refused = 5;
+  const AdminResponse response = Get("/metrics");
+  EXPECT_EQ(response.status, 200);
+  EXPECT_THAT(response.body, HasSubstr("\nsluice_commands_refused_total 5\n"));
+  EXPECT_THAT(response.body, ::testing::Not(HasSubstr("sluice_queues")));
+}
+
+TEST_F(HttpApiTest, AfterAMinuteOfAStallScrapesFailButProbesPass) {
+  engine_.metrics.load.stalls.current = {engine::StallCause::kDisk, absl::Seconds(60)};
+  EXPECT_EQ(Get("/metrics").status, 200);
+  engine_.metrics.load.stalls.current = {engine::StallCause::kDisk, absl::Seconds(61)};
+  const AdminResponse response = Get("/metrics");
+  EXPECT_EQ(response.status, 503);
+  EXPECT_THAT(response.message(), HasSubstr("stalled for 1m1s (cause: disk)"));
+  EXPECT_EQ(Get("/healthz").status, 200);
+  EXPECT_EQ(Get("/readyz").status, 200);
 }
 
 TEST_F(HttpApiTest, ExplainGivesCountersReasonsAndSentences) {

@@ -26,6 +26,8 @@
 
 namespace sluice::engine {
 
+struct ClientWait;
+
 struct CreateQueue {
   QueueName name;
   core::QueuePatch settings;
@@ -185,6 +187,10 @@ struct Command : AnyCommand {
   Command(Command&&) noexcept;
   Command& operator=(Command other) noexcept;
   ~Command();
+
+  /// The client that waits for the reply, or null if the command must run however late it is. The
+  /// object must stay alive until the reply.
+  const ClientWait* client = nullptr;
 };
 
 struct TaskPage {

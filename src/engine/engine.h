@@ -21,6 +21,7 @@
 #include "engine/commands.h"
 #include "engine/lane/lane_stats.h"
 #include "engine/ledger/message_reads.h"
+#include "engine/load_stats.h"
 #include "engine/records/erasure_records.h"
 #include "engine/space_use.h"
 #include "log/log.h"
@@ -114,6 +115,9 @@ class EngineListener {
   /// something delays the sweep (space/eraser.h). Unlike the other methods, it is called on the
   /// thread that flushes the store, and also on a standby.
   virtual void OnErasureSweep(const Status& /*status*/) {}
+  /// Report the beginning and the end of a stall. These two are called on the watchdog's thread.
+  virtual void OnStallBegan(const Stall& /*stall*/) {}
+  virtual void OnStallEnded(const Stall& /*stall*/) {}
   /// The following three methods may be called very often.
   virtual void OnTaskGaveUp(const core::TaskGaveUp& task) = 0;
   virtual void OnPushFailed(const core::FailedPush& push) = 0;
@@ -124,8 +128,7 @@ class EngineListener {
 /// but the numbers may be from slightly different moments.
 struct EngineMetrics {
   std::uint64_t commands = 0;
-  std::uint64_t commands_refused = 0;  // refused because the inbox was full
-  std::uint64_t commands_cold = 0;     // had to wait for a read from disk
+  std::uint64_t commands_cold = 0;  // had to wait for a read from disk
   std::uint64_t frames = 0;
   std::uint64_t frame_bytes = 0;
   std::uint64_t attempts_started = 0;
@@ -137,7 +140,7 @@ struct EngineMetrics {
   std::uint64_t tasks_ended[6] = {};  // indexed by core::TaskEnd
   core::DeadLetterStats dead_letters;
   MessageStats messages;
-  std::uint64_t inbox_commands = 0;
+  LoadStats load;
   std::uint64_t overlay_keys = 0;
   std::int32_t in_flight = 0;
   std::uint64_t history_bytes = 0;
@@ -201,7 +204,11 @@ class Engine {
   /// thread may call this.
   virtual Status CheckLogOpens() { return {}; }
 
+  /// May wait for the disk.
   [[nodiscard]] virtual EngineMetrics Metrics() const = 0;
+  /// Returns a part of the metrics, without waiting for the lane or the disk. An engine that has a
+  /// disk must override this.
+  [[nodiscard]] virtual LoadStats Load() const { return Metrics().load; }
 
   /// Returns a secret random number that never changes for a data directory. Clients keep some
   /// values across a restart of the server, such as acknowledgement ids. The keys that protect

@@ -108,7 +108,7 @@ TEST_F(RealMessages, AnAcknowledgementThatNobodyAwaitsSharesALaterSync) {
   std::atomic<bool> has_reply = false;
   engine_->Submit(MessageCommand(engine::Acknowledge{kSub, Ids(pulled), /*is_awaited=*/false}),
                   [&has_reply](Reply reply) { has_reply = reply.ok(); });
-  while (engine_->Metrics().inbox_commands > 0) std::this_thread::yield();
+  while (engine_->Load().inbox_commands > 0) std::this_thread::yield();
   Publish({"two"});
   EXPECT_TRUE(has_reply);
   EXPECT_EQ(engine_->Metrics().frames, frames + 1);

@@ -6,11 +6,13 @@
 //
 // Threading: thread-safe. Ownership: gate, observer, access and flow outlive every call.
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
 
+#include "engine/client_wait.h"
 #include "front/access/call_access.h"
 #include "front/call_gate.h"
 #include "sluice/status.h"
@@ -99,6 +101,9 @@ class CallFlow {
     gate_->Before(CallInfo{context.method, context.resource},
                   [this, context, work = std::move(work)](Status status) mutable {
                     if (!status.ok()) return Respond(context, std::move(status));
+                    // A delay that a fault rule has injected is not a sign of overload.
+                    if (engine::ClientWait* const wait = context.call->client_wait())
+                      wait->since = std::chrono::steady_clock::now();
                     work(context);
                   });
   }

@@ -25,6 +25,9 @@ class Message;
 namespace sluice::access {
 struct Caller;
 }
+namespace sluice::engine {
+struct ClientWait;
+}
 
 namespace sluice::front {
 
@@ -114,8 +117,11 @@ struct CallChange {
 class Call {
  public:
   /// Whether the client has cancelled the call. Checked before a command is submitted to the
-  /// engine; a later cancellation has no effect.
+  /// engine. The engine learns of a later cancellation from `client_wait`.
   [[nodiscard]] virtual bool IsCancelled() const = 0;
+  /// Lets the engine drop the call if it would add work after its client has gone. Null if the call
+  /// must be carried out in any case.
+  [[nodiscard]] virtual engine::ClientWait* client_wait() { return nullptr; }
   /// The time until the deadline of the client; infinite without one.
   [[nodiscard]] virtual Duration TimeLeft() const { return absl::InfiniteDuration(); }
 

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/trace_parent.h"
+#include "engine/client_wait.h"
 #include "front/access/entry_guard.h"
 #include "front/errors_grpc.h"
 #include "listener/request_fields.h"
@@ -81,12 +82,14 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
   UnaryCall(net::GrpcCall* call, const UnaryMethod& method)
       : GrpcUnaryCall(call),
         method_(method),
+        loop_(*call->context().loop),
         trace_parent_(ValidTraceParent(call->request_headers().Find(kTraceParentHeader))),
         caller_(CallerFrom(call->caller())),
         address_{call->peer().address,
                  std::string(call->request_headers().Find(kForwardedForHeader))} {}
 
   [[nodiscard]] bool IsCancelled() const override { return is_cancelled(); }
+  [[nodiscard]] engine::ClientWait* client_wait() override { return &wait_; }
   [[nodiscard]] Duration TimeLeft() const override {
     if (deadline() == env::MonotonicTime::max()) return absl::InfiniteDuration();
     return absl::FromChrono(deadline() - std::chrono::steady_clock::now());
@@ -106,7 +109,12 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
     return ToGrpcStatus(ParseRequest(bytes, messages_->request()));
   }
   [[nodiscard]] std::size_t ParsedBytes() const override { return messages_->added_bytes(); }
-  void Work() override { method_.Run(*messages_->request(), *messages_->response(), *this); }
+  void Work() override {
+    wait_.since = loop_.now();
+    wait_.deadline = deadline();
+    method_.Run(*messages_->request(), *messages_->response(), *this);
+  }
+  void OnAbandoned() override { wait_.left_at = loop_.now(); }
   void Respond(net::GrpcCall* call) override {
     if (IsDropCall(status_)) return call->Abort();
     if (status_.ok()) call->Send(net::ToGrpcPayload(*messages_->response()));
@@ -114,9 +122,11 @@ class UnaryCall final : public Call, public net::GrpcUnaryCall {
   }
 
   const UnaryMethod& method_;
+  const net::EventLoop& loop_;
   const std::string trace_parent_;
   const access::CallerPtr caller_;
   const ClientAddress address_;
+  engine::ClientWait wait_;
   Status status_;
   std::unique_ptr<Messages> messages_;  // null until the request arrives: idle calls stay small
 };

@@ -22,6 +22,7 @@ class ForwardingEngine : public engine::Engine {
   Status StageBackup(const std::string& dir) override { return inner_.StageBackup(dir); }
   Status CheckLogOpens() override { return inner_.CheckLogOpens(); }
   [[nodiscard]] engine::EngineMetrics Metrics() const override { return inner_.Metrics(); }
+  [[nodiscard]] engine::LoadStats Load() const override { return inner_.Load(); }
   [[nodiscard]] std::uint64_t identity_key() const override { return inner_.identity_key(); }
   [[nodiscard]] Time now() const override { return inner_.now(); }
 

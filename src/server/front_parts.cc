@@ -67,7 +67,7 @@ listener::PortServerOptions PortOptionsOf(const Context& context) {
 }
 
 /// Uses parts that start after the admin API, which refuses requests until the server is ready.
-telemetry::MetricsInput CollectStats(const Context& context) {
+telemetry::MetricsInput CollectStats(const Context& context, bool may_use_disk) {
   telemetry::MetricsInput input;
   input.removals = context.readiness->removals().totals();
   input.dispatch = context.dispatcher->stats();
@@ -78,7 +78,7 @@ telemetry::MetricsInput CollectStats(const Context& context) {
   if (context.faults != nullptr) input.fault_calls_held = context.faults->held_count();
   if (context.cluster_api != nullptr) input.cluster = context.cluster_api->stats();
   if (context.shard != nullptr) input.shards = context.shard->api().stats();
-  input.upkeep = ReadUpkeep(context);
+  input.upkeep = ReadUpkeep(context, may_use_disk);
   input.process = ReadProcessStats(context.start_time);
   input.version = context.host.version;
   return input;
@@ -218,7 +218,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.clock = context.clock;
   api.virtual_clock = context.virtual_clock;
   api.faults = context.faults;
-  api.collect_stats = [&context] { return CollectStats(context); };
+  api.collect_stats = std::bind_front(CollectStats, std::cref(context));
   api.history = context.history;
   api.resource_history = context.resource_history;
   api.removals = &context.readiness->removals();

@@ -82,7 +82,9 @@ class HttpRoutes final : public net::HttpHandler {
       return responder.Send(admin::ErrorResponse(
           FailedPrecondition("{} cannot be forwarded from another node", request.path)));
     }
-    Admit(std::move(request), std::move(responder));
+    if (!IsForApi(request.path)) return Admit(std::move(request), std::move(responder));
+    Admit(std::move(request),
+          net::HttpResponder(std::make_shared<DistantClient>(std::move(responder))));
   }
 
   std::optional<net::HttpResponse> CheckOrigin(const net::HttpRequest& header) override {
@@ -90,6 +92,17 @@ class HttpRoutes final : public net::HttpHandler {
   }
 
  private:
+  /// Never reports that the client of a forwarded call has left. This node can see only that the
+  /// forwarding node has left, while the client may count on the call being carried out.
+  class DistantClient final : public net::HttpResponder::Target {
+   public:
+    explicit DistantClient(net::HttpResponder node) : node_(std::move(node)) {}
+    void Respond(net::HttpResponse response) override { node_.Send(std::move(response)); }
+
+   private:
+    net::HttpResponder node_;
+  };
+
   [[nodiscard]] bool IsForPages(const net::HttpRequest& request) const {
     return pages_ != nullptr && pages::Pages::Owns(request.path);
   }

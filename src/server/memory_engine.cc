@@ -28,14 +28,25 @@ core::ReceiverId* StreamIdIn(engine::MessageCommand& command) {
   return nullptr;
 }
 
-/// Adds the counts of `from`, but not its levels.
+/// These two add the counts of `from`, but not its levels.
+void AddCounts(const engine::LoadStats& from, engine::LoadStats* to) {
+  to->commands_refused += from.commands_refused;
+  to->commands_dropped += from.commands_dropped;
+  to->lane_busy_time += from.lane_busy_time;
+  to->commit_time += from.commit_time;
+  for (std::size_t i = 0; i < from.stalls.counts.size(); ++i) {
+    to->stalls.counts[i] += from.stalls.counts[i];
+  }
+}
+
 void AddCounts(const engine::EngineMetrics& from, engine::EngineMetrics* to) {
   using M = engine::EngineMetrics;
   for (const auto count :
-       {&M::commands, &M::commands_refused, &M::commands_cold, &M::frames, &M::frame_bytes,
-        &M::attempts_started, &M::attempts_succeeded, &M::attempts_failed, &M::tasks_created}) {
+       {&M::commands, &M::commands_cold, &M::frames, &M::frame_bytes, &M::attempts_started,
+        &M::attempts_succeeded, &M::attempts_failed, &M::tasks_created}) {
     to->*count += from.*count;
   }
+  AddCounts(from.load, &to->load);
   using D = core::DeadLetterStats;
   for (const auto count : {&D::kept, &D::evicted, &D::expired, &D::redriven, &D::deleted}) {
     to->dead_letters.*count += from.dead_letters.*count;
@@ -287,7 +298,7 @@ void MemoryEngine::Submit(engine::Command command, engine::Done done) {
       held_.emplace_back(std::move(command), std::move(done));
       return;
     }
-    ++earlier_.commands_refused;
+    ++earlier_.load.commands_refused;
     lock.Unlock();
     return done(Unavailable("the server is being reset, and {} commands wait: retry with backoff",
                             options_.inbox_commands_max));
@@ -326,6 +337,13 @@ engine::EngineMetrics MemoryEngine::Metrics() const {
   engine::EngineMetrics metrics = current_->inner().Metrics();
   AddCounts(earlier_, &metrics);
   return metrics;
+}
+
+engine::LoadStats MemoryEngine::Load() const {
+  const env::MutexLock lock(mutex_);
+  engine::LoadStats load = current_->inner().Load();
+  AddCounts(earlier_.load, &load);
+  return load;
 }
 
 std::uint64_t MemoryEngine::identity_key() const {

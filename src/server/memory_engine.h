@@ -49,6 +49,7 @@ class MemoryEngine final : public engine::Engine {
   Status Backup(const std::string& dir) override;
   /// The counters continue across resets.
   [[nodiscard]] engine::EngineMetrics Metrics() const override;
+  [[nodiscard]] engine::LoadStats Load() const override;
   [[nodiscard]] std::uint64_t identity_key() const override;
   [[nodiscard]] Time now() const override;
 

@@ -44,6 +44,9 @@ class NodeEngine final : public engine::Engine {
   Status StageBackup(const std::string& dir) override {
     return is_open_ ? engine_->StageBackup(dir) : node_.Backup(dir, /*is_staged=*/true);
   }
+  [[nodiscard]] engine::LoadStats Load() const override {
+    return is_open_ ? engine_->Load() : engine::LoadStats();
+  }
   void Stop(Duration grace) override {
     // If the node was elected while it was stopping, it first opens the engine, because an owner
     // can leave the cluster cleanly only by stopping its engine.

@@ -7,6 +7,16 @@
 #include "telemetry/attempt_log.h"
 
 namespace sluice::server {
+namespace {
+
+std::string_view ReasonForStall(engine::StallCause cause) {
+  if (cause == engine::StallCause::kDisk) return "the server waits for the disk to finish a write";
+  if (cause == engine::StallCause::kJournal)
+    return "the server waits for the journal to accept a write";
+  return "the server computes: one step of its work is very large, or it gets too little CPU time";
+}
+
+}  // namespace
 
 void Readiness::Begin(admin::HttpApi* http, listener::PortServer* net) {
   const env::MutexLock lock(mutex_);
@@ -161,6 +171,22 @@ void Readiness::OnClockSkew(Duration clock_ahead) {
          {"effect", is_ahead
                         ? "the server's time follows when the clock has been stable for a minute"
                         : "the server's time runs 10% slower until the clock has caught up"}});
+  });
+}
+
+void Readiness::OnStallBegan(const engine::Stall& stall) {
+  writer_.Post([this, stall] {
+    log_.Warn("stalled", {{"reason", ReasonForStall(stall.cause)},
+                          {"duration", absl::FormatDuration(stall.duration)},
+                          {"effect", "calls and deliveries wait"}});
+  });
+}
+
+void Readiness::OnStallEnded(const engine::Stall& stall) {
+  writer_.Post([this, stall] {
+    log_.Info("stall_ended",
+              {{"cause", engine::kStallCauseNames.at(static_cast<std::size_t>(stall.cause))},
+               {"duration", absl::FormatDuration(stall.duration)}});
   });
 }
 

@@ -72,6 +72,8 @@ class Readiness final : public engine::EngineListener {
   void OnKeyHealthChanged(const core::QueueEvent& event) override;
   void OnJobWarning(const core::JobWarning& warning) override;
   void OnClockSkew(Duration clock_ahead) override;
+  void OnStallBegan(const engine::Stall& stall) override;
+  void OnStallEnded(const engine::Stall& stall) override;
   void OnTaskGaveUp(const core::TaskGaveUp& task) override;
   void OnPushFailed(const core::FailedPush& push) override;
   void OnWorkRemoved(const core::Removal& removal) override { removals_.Record(removal); }

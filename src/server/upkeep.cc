@@ -67,7 +67,7 @@ Status VerifyRequestedBackup(const Context& context, const std::string& dir) {
   return DataLoss("the backup was written, but it is damaged: {}", Message(status));
 }
 
-telemetry::UpkeepStats ReadUpkeep(const Context& context) {
+telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
   telemetry::UpkeepStats stats;
   stats.reload_failed = {
       {"config", context.has_config_reload_failed},
@@ -82,11 +82,12 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context) {
       stats.work_missing_since = takeover->ReportedLoss(context.clock->Now());
   }
   if (context.scrubber != nullptr) stats.is_data_damaged = context.scrubber->has_found_damage();
-  if (context.store != nullptr) stats.erasure_pending_since = PendingErasure(context);
-  stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (const auto tls = context.port->tls_context(); tls != nullptr && tls->expiry()) {
     stats.certificate_expiry["server"] = *tls->expiry();
   }
+  if (!may_use_disk) return stats;
+  if (context.store != nullptr) stats.erasure_pending_since = PendingErasure(context);
+  stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (context.client_certificate != nullptr) {
     const dispatch::ClientCertificate::Snapshot own = context.client_certificate->Current();
     stats.reload_failed["client_cert"] = !own.status.ok();

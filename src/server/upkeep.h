@@ -22,7 +22,8 @@ StatusOr<std::string> WriteBackupToBucket(const Context& context, const std::str
 /// but kept, since it may be all that the operator can get.
 Status VerifyRequestedBackup(const Context& context, const std::string& dir);
 
-[[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context);
+/// Without `may_use_disk`, leaves out the values that come from files or from the store.
+[[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk);
 
 /// Checks that the file of token signing keys is intact (dispatch::KeyRing::CheckFile). Always
 /// succeeds on a cluster node, which keeps the keys in its store.

@@ -26,7 +26,7 @@ const std::array<History::Series, History::kSeriesCount>& History::AllSeries() {
        }},
       {"messages_published", [](const M& m) { return m.messages.published; }},
       {"messages_delivered", [](const M& m) { return m.messages.delivered; }},
-      {"commands_refused", [](const M& m) { return m.commands_refused; }},
+      {"commands_refused", [](const M& m) { return m.load.commands_refused; }},
   }};
   return kAll;
 }

@@ -19,11 +19,23 @@ using Page = MetricPage;
 /// Since 1970.
 double Seconds(Time time) { return static_cast<double>(ToMicros(time)) / 1e6; }
 
+void AddLoad(const engine::LoadStats& load, Page* page) {
+  page->Set("sluice_commands_refused_total", load.commands_refused);
+  page->Set("sluice_commands_dropped_total", load.commands_dropped);
+  page->Set("sluice_inbox_commands", load.inbox_commands);
+  page->Set("sluice_lane_busy_seconds_total", absl::ToDoubleSeconds(load.lane_busy_time));
+  page->Set("sluice_commit_seconds_total", absl::ToDoubleSeconds(load.commit_time));
+  for (std::size_t i = 0; i < load.stalls.counts.size(); ++i) {
+    page->Set("sluice_stalls_total", load.stalls.counts[i],
+              {{"cause", std::string(engine::kStallCauseNames.at(i))}});
+  }
+  page->Set("sluice_stall_seconds",
+            absl::ToDoubleSeconds(load.stalls.current.value_or(engine::Stall()).duration));
+}
+
 void AddEngine(const engine::EngineMetrics& engine, Page* page) {
   page->Set("sluice_commands_total", engine.commands);
-  page->Set("sluice_commands_refused_total", engine.commands_refused);
   page->Set("sluice_commands_cold_total", engine.commands_cold);
-  page->Set("sluice_inbox_commands", engine.inbox_commands);
   page->Set("sluice_overlay_keys", engine.overlay_keys);
   page->Set("sluice_frames_total", engine.frames);
   page->Set("sluice_frame_bytes_total", engine.frame_bytes);
@@ -267,7 +279,8 @@ void AddUpkeep(const UpkeepStats& upkeep, Page* page) {
   page->Set("sluice_data_damaged", upkeep.is_data_damaged ? 1 : 0);
   if (upkeep.erasure_pending_since)
     page->Set("sluice_erasure_pending_timestamp_seconds", Seconds(*upkeep.erasure_pending_since));
-  page->Set("sluice_last_backup_timestamp_seconds", Seconds(upkeep.last_backup));
+  if (upkeep.last_backup)
+    page->Set("sluice_last_backup_timestamp_seconds", Seconds(*upkeep.last_backup));
 }
 
 void AddProcess(const MetricsInput& input, Page* page) {
@@ -282,6 +295,7 @@ void AddProcess(const MetricsInput& input, Page* page) {
 
 std::string RenderMetrics(MetricsInput input) {
   Page page;
+  if (input.has_engine || input.has_load) AddLoad(input.engine.load, &page);
   if (input.has_engine) {
     AddEngine(input.engine, &page);
     AddDeadLetters(input.engine.dead_letters, &page);

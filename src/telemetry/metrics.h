@@ -62,13 +62,14 @@ struct UpkeepStats {
   std::optional<bool> backup_removal_failed = {};  // likewise
   bool has_started_empty = false;
   std::optional<Time> work_missing_since = {};  // unset unless the restored data may lack work
-  Time last_backup = absl::UnixEpoch();
+  std::optional<Time> last_backup = {};         // unset if unknown; the epoch if there is no backup
   bool is_data_damaged = false;
   std::optional<Time> erasure_pending_since = {};  // unset if no erased data is left on the disk
 };
 
 struct MetricsInput {
-  bool has_engine = true;  // false: the next four are not known
+  bool has_engine = true;  // false: `engine` and the three fields after it are not known
+  bool has_load = false;   // true: `engine.load` is known even so
   engine::EngineMetrics engine;
   std::vector<engine::NamedStats> queues;
   std::vector<core::SubscriptionStats> subscriptions;  // in name order

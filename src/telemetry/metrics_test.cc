@@ -53,6 +53,7 @@ MetricsInput FullInput() {
                   .certificate_expiry = {{"server", absl::FromUnixSeconds(1000)}},
                   .backup_failed = false,
                   .backup_removal_failed = false,
+                  .last_backup = absl::UnixEpoch(),
                   .erasure_pending_since = absl::FromUnixSeconds(1000)};
   input.version = "1.2.3";
   return input;

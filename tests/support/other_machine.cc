@@ -4,6 +4,7 @@
 //   SHOWN_MEMORY_MIB  the physical memory, which is not enforced
 //   SHOWN_CORES       the number of cores
 //   SYNC_DELAY_MS     a delay that is added to each sync of a file
+//   SYNC_STALL_FILE   a path; no sync returns while a file exists there
 
 #include <sched.h>
 #include <sys/syscall.h>
@@ -24,6 +25,9 @@ int ReadVariable(const char* name) {
 
 int SyncSlowly(int call, int file) {
   std::this_thread::sleep_for(std::chrono::milliseconds(ReadVariable("SYNC_DELAY_MS")));
+  const char* stall_file = std::getenv("SYNC_STALL_FILE");  // NOLINT(concurrency-mt-unsafe)
+  while (stall_file != nullptr && access(stall_file, F_OK) == 0)
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
   return static_cast<int>(syscall(call, file));
 }
 

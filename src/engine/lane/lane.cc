@@ -7,6 +7,7 @@
 
 #include "base/cluster_format.h"
 #include "engine/command_traits.h"
+#include "engine/lane/late_work.h"
 #include "engine/records/id_blocks.h"
 #include "store/keys.h"
 
@@ -95,11 +96,15 @@ std::size_t Lane::frame_bytes_left() const {
          std::min(open_frame_bytes(), options_.frame_bytes_soft_max);
 }
 
-void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock) {
+void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock,
+                  env::MonotonicTime steady_now) {
   Observe(clock);
   BeginIdsIfAllowed(clock);
   ++command_count_;
-  if (Status status; IsRefusedForSpace(command, &status)) {
+  if (Status status = CheckNotTooLate(command, steady_now); !status.ok()) {
+    ++(absl::IsResourceExhausted(status) ? late_stats_.refused : late_stats_.dropped);
+    outbox_.AddReply(std::move(done), std::move(status));
+  } else if (IsRefusedForSpace(command, &status)) {
     outbox_.AddReply(std::move(done), std::move(status));
   } else if (auto* message = std::get_if<MessageCommand>(&command)) {
     messages_.Handle(std::move(*message), std::move(done));

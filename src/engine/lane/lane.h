@@ -39,6 +39,7 @@
 #include "engine/ledger/store_ledger.h"
 #include "engine/records/checkpoint.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/monotonic_clock.h"
 #include "sluice/status.h"
 
 namespace sluice::engine {
@@ -75,8 +76,10 @@ class Lane {
 
   /// Runs one command. `done` gets the reply once the changes behind it are durable. Requires:
   /// WantsCommands().
-  /// May move from `command` and `done`.
-  void Handle(Command&& command, Done&& done, const env::ClockReading& clock);
+  /// May move from `command` and `done`. New work that has waited too long fails instead
+  /// (late_work.h). `steady_now` measures that wait, so only a command with a client needs it.
+  void Handle(Command&& command, Done&& done, const env::ClockReading& clock,
+              env::MonotonicTime steady_now = {});
   /// Returns false while the open frame is full or too many reads are pending. The caller should
   /// then leave commands in the inbox.
   [[nodiscard]] bool WantsCommands() const;
@@ -162,6 +165,7 @@ class Lane {
   [[nodiscard]] bool is_idle() const;
   /// Returns the number of commands handled since the process started.
   [[nodiscard]] std::uint64_t command_count() const { return command_count_; }
+  [[nodiscard]] const LateStats& late_stats() const { return late_stats_; }
   [[nodiscard]] const TaskStats& task_stats() const { return tasks_.stats(); }
   [[nodiscard]] const Erasures& erasures() const { return tasks_.erasures(); }
   [[nodiscard]] const MessageStats& message_stats() const { return messages_.stats(); }
@@ -225,6 +229,7 @@ class Lane {
   FrameNumber applied_ = 0;    // last frame known to be in the store
   Time closed_at_;             // when `closed_` was handed to Commit
   std::uint64_t command_count_ = 0;
+  LateStats late_stats_;
 };
 
 }  // namespace sluice::engine

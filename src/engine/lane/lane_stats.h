@@ -7,6 +7,12 @@
 
 namespace sluice::engine {
 
+/// New work that had waited too long (late_work.h).
+struct LateStats {
+  std::uint64_t dropped = 0;  // the client had gone
+  std::uint64_t refused = 0;  // too little of the deadline was left
+};
+
 struct TaskStats {
   std::uint64_t commands_cold = 0;  // had to wait for a read from disk
   std::uint64_t attempts_started = 0;

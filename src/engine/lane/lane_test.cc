@@ -7,8 +7,10 @@
 
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <optional>
 
+#include "engine/client_wait.h"
 #include "engine/records/erasure_records.h"
 #include "engine/records/task_records.h"
 #include "engine/recovery/recovery.h"
@@ -109,6 +111,28 @@ class LaneTest : public testing::Test {
   FrameNumber applied_ = 0;
   Checkpoint checkpoint_;  // of the last frame written
 };
+
+TEST_F(LaneTest, LateWorkChangesNothingAndCountsAsDroppedOrRefused) {
+  MakeQueue();
+  const auto code_at = [this](std::chrono::milliseconds waited) {
+    const ClientWait client{.since = {}, .deadline = env::MonotonicTime(std::chrono::seconds(10))};
+    Command create = Create("a");
+    create.client = &client;
+    Status status = Internal("no reply");
+    lane_->Handle(
+        std::move(create), [&status](const Reply& reply) { status = reply.status(); }, now_,
+        client.since + waited);
+    lane_->FinishRound(now_);
+    Settle();
+    return status.code();
+  };
+  EXPECT_EQ(code_at(std::chrono::seconds(11)), absl::StatusCode::kDeadlineExceeded);
+  EXPECT_EQ(code_at(std::chrono::seconds(12)), absl::StatusCode::kDeadlineExceeded);
+  EXPECT_EQ(code_at(std::chrono::milliseconds(9500)), absl::StatusCode::kResourceExhausted);
+  EXPECT_EQ(code_at(std::chrono::seconds(8)), absl::StatusCode::kOk);  // the name was still free
+  EXPECT_EQ(lane_->late_stats().dropped, 2u);
+  EXPECT_EQ(lane_->late_stats().refused, 1u);
+}
 
 TEST_F(LaneTest, ErasuresAreCountedAcrossRestartsOnceTheFormatAllowsIt) {
   MakeQueue();

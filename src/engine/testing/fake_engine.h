@@ -20,6 +20,7 @@ class FakeEngine final : public Engine {
  public:
   void Submit(Command command, Done done) override {
     submitted_.push_back(std::visit([](const auto& c) { return NameOf(c); }, command));
+    if (!refusal.ok()) return done(refusal);
     if (is_silent) {
       pending_.push_back(std::move(done));
       return;
@@ -48,6 +49,7 @@ class FakeEngine final : public Engine {
   std::vector<core::DeadLetter> dead_letters;  // of every queue; each listing returns them all
   std::vector<HistoryRow> history;             // of every queue, newest first
   EngineMetrics metrics;
+  Status refusal;        // the reply to every command if it is an error
   Status update_status;  // the reply to UpdateQueue if it is an error
   Status backup_status;
   std::vector<std::string> backup_dirs;

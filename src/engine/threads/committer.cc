@@ -79,6 +79,7 @@ Committer::Committer(const CommitterOptions& options, log::Log& log, store::Stor
 Committer::~Committer() { Stop(); }
 
 void Committer::Commit(Frame frame) {
+  commit_watch_.Start();
   const bool is_small = replication_ == nullptr && FrameContentBytes(frame) <= kSmallFrameBytesMax;
   env::MutexLock lock(commit_mutex_);
   SLUICE_CHECK(!to_commit_, "one frame is committed at a time");
@@ -138,6 +139,7 @@ void Committer::Write(Frame frame) {
   if (!position.ok()) EndProcess("appending to the log", position.status());
   item.position = *position;
   if (replication_ == nullptr) RequireOk(log_.Sync(), "syncing the log");
+  commit_watch_.Stop();
   ++frames_;
   frame_bytes_ += payload.size();
   item.bytes = payload.size();
@@ -151,18 +153,25 @@ void Committer::Write(Frame frame) {
 
 // Returns the payload for the log. Earlier frames are synced while the journal works on this one.
 std::string Committer::Replicate(std::string_view payload, ToApply* item) {
+  const auto seal = [this] {
+    is_awaiting_journal_ = false;
+    Seal();
+    is_awaiting_journal_ = true;
+  };
+  is_awaiting_journal_ = true;
   replication_->Send(payload);
   if (unsynced_bytes_ >= kUnsyncedBytesMax || std::chrono::steady_clock::now() >= sync_at_) {
-    Seal();
+    seal();
     sync_at_ = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(kReplicaSyncInterval);
   }
   // A journal that is away may return without the last acknowledged frames, so they must not wait
   // here.
   std::optional<journal::Position> position = replication_->AwaitAccepted(kReplicaSyncInterval);
   while (!position) {
-    Seal();
+    seal();
     position = replication_->AwaitAccepted(kReplicaSyncInterval);
   }
+  is_awaiting_journal_ = false;
   item->frame.journal_position = journal::EncodePosition(*position);
   return WithJournalPosition(item->frame.journal_position, payload, &item->locations);
 }

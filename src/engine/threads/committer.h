@@ -36,6 +36,7 @@
 #include "engine/space/compactor.h"
 #include "engine/space/eraser.h"
 #include "engine/threads/inbox.h"
+#include "engine/threads/stopwatch.h"
 #include "env/posix/cpu_times.h"
 #include "log/log.h"
 #include "sluice/env/mutex.h"
@@ -94,9 +95,12 @@ class Committer {
   /// every frame is applied, ends the threads and flushes the store. Do not call Commit afterwards.
   void Stop();
 
-  /// Any thread may call these two methods.
+  /// Any thread may call these methods.
   [[nodiscard]] SpaceUse space_use() const;
   [[nodiscard]] CommitterStats stats() const { return {frames_, frame_bytes_}; }
+  /// Runs from each call of Commit until the frame is durable.
+  [[nodiscard]] const Stopwatch& commit_watch() const { return commit_watch_; }
+  [[nodiscard]] bool is_awaiting_journal() const { return is_awaiting_journal_; }
 
  private:
   struct ToApply {
@@ -137,6 +141,8 @@ class Committer {
   std::atomic<std::uint64_t> frame_bytes_ = 0;
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
   std::atomic<bool> is_flush_wanted_ = false;
+  Stopwatch commit_watch_;
+  std::atomic<bool> is_awaiting_journal_ = false;
 
   mutable env::Mutex space_mutex_;
   SpaceUse space_use_ ABSL_GUARDED_BY(space_mutex_);

@@ -47,8 +47,9 @@ Inbox::Refusal Inbox::PutCommand(Command& command, Done& done) {
   mutex_.lock();
   // The limit on bytes holds back only new work, and a command of any size gets in once the inbox
   // has emptied. The budget of the connections bounds the size of the other commands.
-  const bool is_too_large = command_bytes_ + bytes > bytes_max_ &&
-                            command_bytes_ > bytes_max_ / 8 &&
+  // Commands that the lane leaves here by choice must not keep a large one out.
+  const std::size_t emptied_bytes = bytes_max_ / (commands_min_ == kUntilCommitted ? 2 : 8);
+  const bool is_too_large = command_bytes_ + bytes > bytes_max_ && command_bytes_ > emptied_bytes &&
                             TraitsOf(command).effect == DataEffect::kNeedsSpace;
   const bool is_full = commands_.size() >= commands_max_ || is_too_large;
   Refusal refusal = Refusal::kNone;
@@ -71,6 +72,7 @@ void Inbox::PutEvent(LaneEvent event) {
   const bool is_outcome =
       std::holds_alternative<AttemptFinished>(event) || std::holds_alternative<PushFinished>(event);
   mutex_.lock();
+  if (std::holds_alternative<Committed>(event)) has_committed_event_ = true;
   events_.push_back(std::move(event));
   if (is_outcome) ++outcome_count_;
   const bool may_gather = is_outcome && commands_min_ != kNoCommands && !AreEnoughGathered();
@@ -96,6 +98,8 @@ void Inbox::UnlockAndWakeIf(bool is_needed) {
 }
 
 bool Inbox::AreEnoughGathered() const {
+  if (commands_min_ == kUntilCommitted)
+    return 2 * commands_.size() >= commands_max_ || 2 * command_bytes_ >= bytes_max_;
   const std::size_t count = commands_.size() + outcome_count_;
   if (commands_min_ == kNoCommands || count == 0) return false;
   return count >= commands_min_ || command_bytes_ >= bytes_min_;
@@ -106,7 +110,6 @@ Inbox::Taken Inbox::Take(std::size_t commands_min, Duration timeout, std::size_t
   const env::MutexLock lock(mutex_);
   commands_min_ = commands_min;
   bytes_min_ = bytes_min;
-  const bool wants_commands = commands_min != kNoCommands;
   // Here any event counts, also one that would not have woken the lane.
   const auto is_ready = [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     return is_woken_ || !events_.empty() || AreEnoughGathered();
@@ -120,7 +123,9 @@ Inbox::Taken Inbox::Take(std::size_t commands_min, Duration timeout, std::size_t
   Taken taken;
   taken.events.swap(events_);
   outcome_count_ = 0;
-  if (wants_commands) {
+  const bool has_committed = std::exchange(has_committed_event_, false);
+  const bool is_holding = commands_min == kUntilCommitted && !has_committed && !AreEnoughGathered();
+  if (commands_min != kNoCommands && !is_holding) {
     taken.commands = std::exchange(commands_, std::move(spare));
     command_bytes_ = 0;
   }

@@ -88,10 +88,13 @@ class Inbox {
     std::vector<InboundCommand> commands;
   };
   static constexpr std::size_t kNoCommands = 0;
+  static constexpr std::size_t kUntilCommitted = SIZE_MAX;
   static constexpr std::size_t kAnyBytes = SIZE_MAX;
   /// Waits for an event, for `commands_min` commands, for commands that total `bytes_min` bytes,
   /// for a command that does not fit, for Wake, or until `timeout` has passed. Then takes all
-  /// events and commands. If `commands_min` is kNoCommands, the commands stay in the inbox.
+  /// events and commands. If `commands_min` is kNoCommands, the commands stay in the inbox. If it
+  /// is kUntilCommitted, they stay until a `Committed` event arrives or the inbox is half full, by
+  /// count or by bytes.
   ///
   /// `spare` is an empty vector whose memory the inbox may reuse for the next commands. This avoids
   /// growing a new vector, which would move the commands several times.
@@ -114,6 +117,7 @@ class Inbox {
   std::size_t command_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   /// The number of outcomes of attempts and pushes in `events_`.
   std::size_t outcome_count_ ABSL_GUARDED_BY(mutex_) = 0;
+  bool has_committed_event_ ABSL_GUARDED_BY(mutex_) = false;
   bool is_waiting_ ABSL_GUARDED_BY(mutex_) = false;
   std::size_t commands_min_ ABSL_GUARDED_BY(mutex_) = 1;
   std::size_t bytes_min_ ABSL_GUARDED_BY(mutex_) = kAnyBytes;

@@ -51,6 +51,35 @@ TEST(Inbox, AFullInboxStillTakesCommandsOfOpenStreams) {
   EXPECT_EQ(Put(inbox, SomeCommand()), Inbox::Refusal::kFull);
 }
 
+std::size_t CountTakenInStall(Inbox& inbox) {
+  return inbox.Take(Inbox::kUntilCommitted, absl::ZeroDuration()).commands.size();
+}
+
+TEST(Inbox, HeldCommandsStayUntilTheCommitEnds) {
+  Inbox inbox(100, 1 << 20);
+  Put(inbox, SomeCommand());
+  inbox.PutEvent(Applied{1});
+  EXPECT_EQ(CountTakenInStall(inbox), 0u);
+  inbox.PutEvent(Committed{2});
+  EXPECT_EQ(CountTakenInStall(inbox), 1u);
+  Put(inbox, SomeCommand());
+  EXPECT_EQ(CountTakenInStall(inbox), 0u);
+}
+
+TEST(Inbox, HeldCommandsAreTakenWheneverItIsHalfFull) {
+  Inbox inbox(6, 100'000);
+  for (int i = 0; i < 2; ++i) Put(inbox, SomeCommand());
+  EXPECT_EQ(CountTakenInStall(inbox), 0u);
+  std::thread client([&] { Put(inbox, SomeCommand()); });
+  EXPECT_EQ(inbox.Take(Inbox::kUntilCommitted, kNever).commands.size(), 3u);
+  client.join();
+  Put(inbox, SomeCommand(40'000));
+  EXPECT_EQ(CountTakenInStall(inbox), 0u);
+  // It would have found the inbox empty, had the lane not held the other one.
+  EXPECT_EQ(Put(inbox, SomeCommand(90'000)), Inbox::Refusal::kNone);
+  EXPECT_EQ(CountTakenInStall(inbox), 2u);
+}
+
 TEST(Inbox, AClosedInboxTakesEventsOnly) {
   Inbox inbox(2, 1 << 20);
   inbox.Close();

@@ -17,6 +17,9 @@ constexpr std::size_t kRoundCommandsMax = 256;
 // Commands that may gather during a sync. With more, the lane starts at once, so that a slow disk
 // does not leave all the work for the moment when its sync returns.
 constexpr std::size_t kGatheredCommandsMax = 64;
+// Once a commit has lasted this long, commands stay in the inbox. No reply could leave anyway, and
+// new work can still be dropped there if its client gives up (lane/late_work.h).
+constexpr std::chrono::seconds kHoldCommandsAfter{2};
 
 /// What came from the inbox at once, in its order.
 class TakenCommands {
@@ -73,21 +76,24 @@ void LaneThread::Run() {
   TakenCommands waiting;
   Time stop_at = absl::InfiniteFuture();
   while (true) {
-    Inbox::Taken taken =
-        inbox_.Take(CommandsToWaitFor(waiting.empty()), SleepFor(waiting.empty(), stop_at),
-                    BytesToWaitFor(), waiting.TakeSpare());
+    const Duration until_hold = UntilHold();
+    Inbox::Taken taken = inbox_.Take(CommandsToWaitFor(waiting.empty(), until_hold),
+                                     SleepFor(waiting.empty(), until_hold, stop_at),
+                                     BytesToWaitFor(), waiting.TakeSpare());
+    const env::MonotonicTime steady_now = busy_watch_.Start();
     const env::ClockReading now = clock_.Read();
     for (LaneEvent& event : taken.events) OnEvent(event, now);
     if (waiting.empty()) waiting = TakenCommands(std::move(taken.commands));
     std::size_t handled = 0;
     for (; handled < kRoundCommandsMax && !waiting.empty() && lane_.WantsCommands(); ++handled) {
       InboundCommand& inbound = waiting.Next();
-      lane_.Handle(std::move(inbound.command), std::move(inbound.done), now);
+      lane_.Handle(std::move(inbound.command), std::move(inbound.done), now, steady_now);
     }
     now_us_ = ToMicros(lane_.now());  // before the replies leave
     FinishRound(handled, now);
     ReportClock();
     PublishMetrics();
+    busy_watch_.Stop();
     if (is_stopping_) {
       if (stop_at == absl::InfiniteFuture()) {
         // Grace is real time: a virtual clock may stand still.
@@ -137,6 +143,7 @@ void LaneThread::FinishRound(std::size_t commands, const env::ClockReading& now)
   pacer_.OnChanged(lane_.is_open_frame_awaited(), steady);
   if (pacer_.MayClose(lane_.open_frame_bytes(), steady) || !lane_.WantsCommands() || is_stopping_) {
     pacer_.OnClosed(steady);
+    frame_closed_at_ = steady;
     lane_.CloseFrame();
   }
 }
@@ -145,17 +152,24 @@ std::size_t LaneThread::BytesToWaitFor() const {
   return std::min(lane_.frame_bytes_left(), FramePacer::BytesToWaitFor(lane_.open_frame_bytes()));
 }
 
+Duration LaneThread::UntilHold() const {
+  if (!lane_.is_committing()) return absl::InfiniteDuration();
+  return absl::FromChrono(frame_closed_at_ + kHoldCommandsAfter - std::chrono::steady_clock::now());
+}
+
 // While a frame is being synced no reply can leave, so a few commands may gather until the sync
 // returns: one wake-up for all of them.
-std::size_t LaneThread::CommandsToWaitFor(bool is_nothing_waiting) const {
+std::size_t LaneThread::CommandsToWaitFor(bool is_nothing_waiting, Duration until_hold) const {
   if (!is_nothing_waiting || !lane_.WantsCommands()) return Inbox::kNoCommands;
+  if (until_hold <= absl::ZeroDuration()) return Inbox::kUntilCommitted;
   if (lane_.is_committing()) return kGatheredCommandsMax;
   return lane_.has_frame_to_close() ? pacer_.CommandsToWaitFor() : 1;
 }
 
-Duration LaneThread::SleepFor(bool is_nothing_waiting, Time stop_at) const {
+Duration LaneThread::SleepFor(bool is_nothing_waiting, Duration until_hold, Time stop_at) const {
   if (!is_nothing_waiting && lane_.WantsCommands()) return absl::ZeroDuration();
   Duration sleep = kSleepMax;
+  if (until_hold > absl::ZeroDuration()) sleep = std::min(sleep, until_hold);
   const Time deadline = lane_.NextDeadline();
   if (deadline != absl::InfiniteFuture()) {
     sleep = std::min(sleep, clock_.RealTimeUntil(deadline));
@@ -182,6 +196,8 @@ void LaneThread::PublishMetrics() {
   const TaskStats& tasks = lane_.task_stats();
   const env::MutexLock lock(metrics_mutex_);
   metrics_.commands = lane_.command_count();
+  metrics_.load.commands_dropped = lane_.late_stats().dropped;
+  metrics_.load.commands_refused = lane_.late_stats().refused;
   metrics_.commands_cold = tasks.commands_cold;
   metrics_.attempts_started = tasks.attempts_started;
   metrics_.attempts_succeeded = tasks.attempts_succeeded;

@@ -16,7 +16,9 @@
 #include "engine/lane/lane.h"
 #include "engine/threads/frame_pacer.h"
 #include "engine/threads/inbox.h"
+#include "engine/threads/stopwatch.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/monotonic_clock.h"
 #include "sluice/env/mutex.h"
 
 namespace sluice::engine {
@@ -42,6 +44,9 @@ class LaneThread {
   /// Returns the lane's metrics as of its last Lane::FinishRound. The engine fills in the fields
   /// for the inbox, the committer, the log and the store.
   [[nodiscard]] EngineMetrics Metrics() const;
+  /// Runs during each round. The lane's host stops it while it commits a frame on this thread.
+  [[nodiscard]] Stopwatch& busy_watch() { return busy_watch_; }
+  [[nodiscard]] const Stopwatch& busy_watch() const { return busy_watch_; }
 
  private:
   void Run();
@@ -51,8 +56,11 @@ class LaneThread {
   void PublishMetrics();
 
   [[nodiscard]] std::size_t BytesToWaitFor() const;
-  [[nodiscard]] std::size_t CommandsToWaitFor(bool is_nothing_waiting) const;
-  [[nodiscard]] Duration SleepFor(bool is_nothing_waiting, Time stop_at) const;
+  [[nodiscard]] std::size_t CommandsToWaitFor(bool is_nothing_waiting, Duration until_hold) const;
+  [[nodiscard]] Duration SleepFor(bool is_nothing_waiting, Duration until_hold, Time stop_at) const;
+  /// Returns the time until the commit in progress has lasted so long that commands should stay in
+  /// the inbox. It is infinite if there is no such commit.
+  [[nodiscard]] Duration UntilHold() const;
   [[nodiscard]] bool IsStopped(bool is_nothing_waiting, Time stop_at) const;
 
   Inbox& inbox_;
@@ -62,9 +70,11 @@ class LaneThread {
 
   // Only the lane's thread uses these fields.
   FramePacer pacer_;
+  env::MonotonicTime frame_closed_at_;
   bool is_space_low_ = false;
   bool is_clock_skewed_ = false;
 
+  Stopwatch busy_watch_;
   std::atomic<std::int64_t> now_us_ = 0;
   std::atomic<bool> is_stopping_ = false;
   env::Mutex stop_mutex_;

@@ -23,6 +23,7 @@
 #include "engine/threads/committer.h"
 #include "engine/threads/inbox.h"
 #include "engine/threads/lane_thread.h"
+#include "engine/threads/watchdog.h"
 #include "env/thread_pool.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/mutex.h"
@@ -97,6 +98,11 @@ class ThreadedEngine final : public Engine, private LaneHost {
     committer_.emplace(committer_options_, *log_, *store_, inbox_, &files_, log_dir_, replication_);
     if (replication_ != nullptr) replication_->OnStarted(inbox_);
     lane_thread_.Start();
+    watchdog_.Start([this] {
+      return Watchdog::Activity{.commit = committer_->commit_watch().current_run(),
+                                .is_awaiting_journal = committer_->is_awaiting_journal(),
+                                .round = lane_thread_.busy_watch().current_run()};
+    });
     return absl::OkStatus();
   }
 
@@ -133,6 +139,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
     committer_->BeginStop();
     if (replication_ != nullptr) replication_->OnStopping();
     lane_thread_.Stop(grace);
+    watchdog_.Stop();
     if (replication_ != nullptr) replication_->Leave();
     readers_.Stop();
     // A running backup ends at its next chunk. Until then it needs the committer.
@@ -181,17 +188,30 @@ class ThreadedEngine final : public Engine, private LaneHost {
     const CommitterStats committed = committer_->stats();
     m.frames = committed.frames;
     m.frame_bytes = committed.frame_bytes;
-    m.commands_refused = refused_;
-    m.inbox_commands = inbox_.command_count();
+    m.load = Load();
     m.space = committer_->space_use();
     m.log = log_->stats();
     m.store = store_->Stats();
     return m;
   }
 
+  LoadStats Load() const override {
+    LoadStats load = lane_thread_.Metrics().load;
+    load.commands_refused += refused_;
+    load.inbox_commands = inbox_.command_count();
+    load.lane_busy_time = lane_thread_.busy_watch().total();
+    load.commit_time = committer_->commit_watch().total();
+    load.stalls = watchdog_.stats();
+    return load;
+  }
+
  private:
   // --- LaneHost, called on the lane's thread ---
-  void Commit(Frame frame) override { committer_->Commit(std::move(frame)); }
+  void Commit(Frame frame) override {
+    lane_thread_.busy_watch().Stop();  // the call may wait for the disk
+    committer_->Commit(std::move(frame));
+    lane_thread_.busy_watch().Start();
+  }
   void Read(ReadRequest request) override {
     readers_.Post([this, request = std::move(request)] {
       // After the lane has stopped, nothing waits for the result.
@@ -268,6 +288,7 @@ class ThreadedEngine final : public Engine, private LaneHost {
   std::optional<Committer> committer_;
   env::ThreadPool readers_{{.name = "reader", .threads_max = kReaderThreads}};
   LaneThread lane_thread_;
+  Watchdog watchdog_{listener_};
 
   env::Mutex backup_mutex_;  // held while a backup is written
   bool has_stopped_ ABSL_GUARDED_BY(backup_mutex_) = false;

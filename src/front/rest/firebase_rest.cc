@@ -51,6 +51,7 @@ class EnqueueCall final : public Call {
   }
 
   [[nodiscard]] bool IsCancelled() const override { return call_.IsCancelled(); }
+  [[nodiscard]] engine::ClientWait* client_wait() override { return call_.client_wait(); }
   [[nodiscard]] Duration TimeLeft() const override { return call_.TimeLeft(); }
   [[nodiscard]] std::string_view TraceParent() const override { return call_.TraceParent(); }
   [[nodiscard]] const access::Caller* caller() const override { return call_.caller(); }

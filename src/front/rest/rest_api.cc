@@ -7,11 +7,14 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <memory>
 #include <string>
 
 #include "api/errors.h"
 #include "base/http_headers.h"
 #include "base/trace_parent.h"
+#include "engine/client_wait.h"
 #include "front/access/entry_guard.h"
 #include "front/rest/gzip.h"
 #include "front/rest/json_text.h"
@@ -74,9 +77,19 @@ class RestCall final : public Call {
   [[nodiscard]] const access::Caller* caller() const override { return caller_.get(); }
   [[nodiscard]] ClientAddress address() const override { return address_; }
 
-  // The HTTP layer does not report disconnected clients; the command is executed and its response
-  // discarded.
+  /// Requires: called within HttpHandler::Handle.
+  void WatchClient() {
+    wait_ = std::make_shared<engine::ClientWait>();
+    wait_->since = std::chrono::steady_clock::now();
+    // The callback may run after this object is gone.
+    responder_.WhenClientLeaves(
+        [wait = wait_] { wait->left_at = std::chrono::steady_clock::now(); });
+  }
+
+  // A client that has closed its side of the connection may still expect the call to be carried
+  // out. Only the engine drops calls, after a long wait.
   [[nodiscard]] bool IsCancelled() const override { return false; }
+  [[nodiscard]] engine::ClientWait* client_wait() override { return wait_.get(); }
   [[nodiscard]] std::string_view TraceParent() const override { return trace_parent_; }
 
   void Finish(Status status) override {
@@ -110,6 +123,7 @@ class RestCall final : public Call {
   const std::string trace_parent_;
   const access::CallerPtr caller_;
   const ClientAddress address_;
+  std::shared_ptr<engine::ClientWait> wait_;
 };
 
 /// Parses the body into `message` or the field `body_field` of it.
@@ -249,6 +263,8 @@ void RestApi::Handle(net::HttpRequest request, net::HttpResponder responder) {
     auto call = std::make_unique<RestCall>(
         worker_, std::move(responder), *method.request, *method.response, style, route.wrap,
         trace == nullptr ? std::string_view() : ValidTraceParent(*trace), request);
+    // Raw routes take the webhooks of any sender, which may never send them again.
+    if (!is_raw) call->WatchClient();
     const Status status =
         is_raw ? route.fill(request, *bindings, &call->mutable_request())
                : FillRequest(request, route.body, *bindings, *parameters, &call->mutable_request());

@@ -53,6 +53,7 @@ template <typename SubjectOf, typename Then>
 void SubmitCommand(engine::Engine& engine, CallFlow& flow, const CallFlow::Context& context,
                    engine::Command command, SubjectOf subject_of, Then then) {
   if (EndIfCancelled(flow, context)) return;
+  command.client = context.call->client_wait();
   engine.Submit(std::move(command), [&flow, context, subject_of = std::move(subject_of),
                                      then = std::move(then)](engine::Reply reply) mutable {
     if (!reply.ok()) {
