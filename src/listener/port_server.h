@@ -118,9 +118,10 @@ class PortServer : private ConnectionSink {
   [[nodiscard]] ListenerStats stats() const;
 
   /// Stops accepting, waits for open calls and requests until the drain deadline, fails the rest
-  /// with an error and closes all connections. Idempotent. `after_drain` is as in
+  /// with an error and closes all connections. Idempotent. The arguments are as in
   /// net::Server::Stop.
-  void Stop(const std::function<void()>& after_drain = {});
+  void Stop(const std::function<void()>& after_drain = {},
+            Duration ack_wait = absl::ZeroDuration());
 
  private:
   explicit PortServer(const PortServerOptions& options);

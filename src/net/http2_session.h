@@ -33,6 +33,10 @@ class Http2Session final : public Http2Endpoint {
   /// Sends GOAWAY twice, so that no call in flight is lost: first without a last stream id, and
   /// with one after the peer has acknowledged a ping. A second call does not wait for that ack.
   void BeginDrain() override;
+  /// Whether the peer may not have read the first GOAWAY yet, and may therefore still start calls.
+  [[nodiscard]] bool IsAwaitingDrainAck() const {
+    return is_draining_ && !has_sent_final_goaway_ && !IsFinished();
+  }
   void Cancel() override;
   [[nodiscard]] bool IsFinished() const override;
   [[nodiscard]] bool IsEstablished() const override { return is_established_; }

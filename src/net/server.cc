@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/server.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
+
+#include "env/sleep.h"
 
 namespace sluice::net {
 namespace {
@@ -53,13 +57,19 @@ void Server::DismissClients() {
   for (const auto& worker : workers_) worker->DismissClients();
 }
 
-void Server::Stop(Duration within, const std::function<void()>& after_drain) {
+void Server::Stop(Duration within, const std::function<void()>& after_drain, Duration ack_wait) {
   if (workers_.empty()) return;
   if (within > absl::ZeroDuration()) {
     group_.pending_drain_notices = static_cast<int>(workers_.size());
-    for (const auto& worker : workers_) worker->BeginDrain();
-    const env::MutexLock lock(group_.mutex);
+    const env::MonotonicTime acks_until = env::After(std::chrono::steady_clock::now(), ack_wait);
+    for (const auto& worker : workers_) worker->BeginDrain(acks_until);
+    env::MutexLock lock(group_.mutex);
     group_.all_closed.WaitFor(group_.mutex, within, [this] { return group_.connections == 0; });
+    lock.Unlock();
+    env::PollUntil(absl::FromChrono(acks_until - std::chrono::steady_clock::now()), [this] {
+      return std::none_of(workers_.begin(), workers_.end(),
+                          [](const auto& worker) { return worker->IsAwaitingDrainAcks(); });
+    });
   }
   if (after_drain) after_drain();
   for (const auto& worker : workers_) worker->BeginStop();

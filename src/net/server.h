@@ -43,7 +43,12 @@ class Server {
   /// Drains for at most `within`, then fails the remaining calls and requests and waits for their
   /// work. Unresponsive idle clients add at most three seconds. Idempotent; not thread-safe.
   /// `after_drain` may extend the drain by blocking.
-  void Stop(Duration within = absl::ZeroDuration(), const std::function<void()>& after_drain = {});
+  ///
+  /// The drain also lasts up to `ack_wait`, counted from its start, while an HTTP/2 peer has
+  /// neither acknowledged the GOAWAY nor closed. Such a peer may be about to start calls. This wait
+  /// comes before `after_drain`, and only if `within` is not zero.
+  void Stop(Duration within = absl::ZeroDuration(), const std::function<void()>& after_drain = {},
+            Duration ack_wait = absl::ZeroDuration());
 
   [[nodiscard]] std::size_t connections() const { return group_.connections; }
   /// The total numbers of HTTP/2 and HTTP/1.1 connections.

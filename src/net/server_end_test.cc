@@ -2,6 +2,7 @@
 // How connections are assigned to the threads of a server, and how drain and stop close them.
 
 #include <gtest/gtest.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <atomic>
@@ -94,6 +95,41 @@ TEST(ServerEnd, ASilentConnectionDelaysADrainOnlyBriefly) {
   const UniqueFd silent = testing::ConnectToLoopback(server.port());
   ASSERT_TRUE(WaitUntil([&] { return server.server().connections() == 1; }));
   server.Stop(absl::Hours(1));
+}
+
+TEST(ServerEnd, ASlowPeerMayStartCallsUntilItAcknowledgesTheGoaway) {
+  TestServer server;
+  server.Start();
+  const std::unique_ptr<RawClient> slow = ConnectRaw(server);
+  std::thread stopper([&] { server.server().Stop(absl::Milliseconds(1), {}, absl::Hours(1)); });
+  const Frame ping = slow->ReadUntil(NGHTTP2_PING).value_or(Frame());
+  // Without the wait, the final GOAWAY would come after a second at the latest.
+  pollfd input{.fd = slow->fd(), .events = POLLIN, .revents = 0};
+  EXPECT_EQ(::poll(&input, 1, 1200), 0);
+  Call(slow.get(), 1, "/test/Echo");
+  EXPECT_EQ(slow->ReadResponse(1).fields["grpc-status"], "0");
+  slow->WriteFrame(NGHTTP2_PING, NGHTTP2_FLAG_ACK, 0, ping.payload);
+  stopper.join();
+}
+
+TEST(ServerEnd, TheWaitForAnAcknowledgementHasALimit) {
+  TestServer server;
+  server.Start();
+  const std::unique_ptr<RawClient> silent = ConnectRaw(server);
+  server.server().Stop(absl::Milliseconds(1), {}, absl::Milliseconds(50));
+  EXPECT_TRUE(silent->ReadUntil(NGHTTP2_GOAWAY));
+}
+
+TEST(ServerEnd, AnIdleHttp1ConnectionOwesNoAcknowledgement) {
+  TestServer server;
+  server.SpeakHttp1();
+  ServerOptions options;
+  options.http.lingers_in_drain = true;
+  server.Start(options);
+  const UniqueFd idle = testing::ConnectToLoopback(server.port());
+  ASSERT_TRUE(WaitUntil([&] { return server.server().http1_total() == 1; }));
+  server.server().Stop(absl::Milliseconds(1), {}, absl::Hours(1));
+  EXPECT_EQ(server.server().connections(), 0U);
 }
 
 // A stream that ends when the server drains.

@@ -2,6 +2,7 @@
 #include "net/worker.h"
 
 #include <algorithm>
+#include <future>
 #include <string_view>
 #include <vector>
 
@@ -43,12 +44,17 @@ struct Worker::Entry final : Http2Session::Factory {
     return std::make_unique<Http2Request>(&worker->http_, &peer);
   }
 
+  [[nodiscard]] bool IsAwaitingDrainAck() const {
+    return http2_session != nullptr && http2_session->IsAwaitingDrainAck();
+  }
+
   Worker* const worker;
   const std::shared_ptr<void> slot;  // released last
   PeerInfo peer;
   const bool is_http2;
   bool is_dismissed = false;
   std::unique_ptr<Connection> connection;
+  const Http2Session* http2_session = nullptr;  // owned by `connection`
 };
 
 Worker::Worker(std::unique_ptr<EventLoop> loop, WorkerGroup* group)
@@ -98,7 +104,9 @@ std::unique_ptr<Session> Worker::MakeSession(Connection* connection) {
   ++(is_http2 ? group_->http2_total : group_->http1_total);
   if (!is_http2) return std::make_unique<Http1Session>(&http_, &entry.peer);
   Http2Session::Factory* const factory = &entry;
-  return std::make_unique<Http2Session>(group_->options.http2, &group_->budget, factory);
+  auto session = std::make_unique<Http2Session>(group_->options.http2, &group_->budget, factory);
+  entry.http2_session = session.get();
+  return session;
 }
 
 void Worker::OnEnd(Connection* connection) {
@@ -175,9 +183,10 @@ void Worker::DismissClients() {
 
 // --- Shutdown ---
 
-void Worker::BeginDrain() {
-  loop_->Post([this] {
+void Worker::BeginDrain(env::MonotonicTime acks_until) {
+  loop_->Post([this, acks_until] {
     phase_ = Phase::kDraining;
+    drain_acks_until_ = acks_until;
     DrainSessions();
     // Runs in the next round, after this one has sent the notices.
     loop_->Post([this] {
@@ -186,9 +195,23 @@ void Worker::BeginDrain() {
   });
 }
 
-// From the second call on, sessions no longer wait for their clients.
+bool Worker::IsAwaitingDrainAcks() {
+  std::promise<bool> promise;
+  std::future<bool> result = promise.get_future();
+  loop_->Post([this, promise = std::move(promise)]() mutable {
+    promise.set_value(std::any_of(connections_.begin(), connections_.end(), [](const auto& each) {
+      return each.second->IsAwaitingDrainAck();
+    }));
+  });
+  return result.get();
+}
+
+// From the second call on, sessions no longer wait for their clients, except for HTTP/2 peers that
+// still have time to acknowledge the notice.
 void Worker::DrainSessions() {
+  const bool awaits_acks = loop_->now() < drain_acks_until_;
   for (const auto& [connection, entry] : connections_) {
+    if (awaits_acks && entry->IsAwaitingDrainAck()) continue;
     if (connection->session() != nullptr) connection->session()->BeginDrain();
   }
   loop_->timers().Set(this, env::After(loop_->now(), kDrainNoticeTimeout));

@@ -68,7 +68,11 @@ class Worker final : private Connection::Owner, private LoopTask, private Timer 
   void RequestShedding();
   /// Tells all clients to start no more requests. When all workers have done so, long-lived streams
   /// are ended (GrpcMethod::BeginDrain), so that clients reopen them on other connections.
-  void BeginDrain();
+  /// Until `acks_until`, HTTP/2 peers that have not acknowledged the notice may still start calls.
+  void BeginDrain(env::MonotonicTime acks_until);
+  /// Whether an HTTP/2 peer has neither acknowledged the notice nor closed. Waits for the worker's
+  /// thread. Requires: BeginStop was not called.
+  [[nodiscard]] bool IsAwaitingDrainAcks();
   /// See Server::DismissClients.
   void DismissClients();
   /// Fails open requests and closes all connections. The thread exits when all work is done.
@@ -102,6 +106,7 @@ class Worker final : private Connection::Owner, private LoopTask, private Timer 
   std::atomic<bool> is_shedding_posted_ = false;
   Shedding shedding_ = Shedding::kNone;
   Phase phase_ = Phase::kServing;
+  env::MonotonicTime drain_acks_until_;
   std::thread thread_;
 };
 

@@ -112,6 +112,15 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   auto link = LinkOptionsOf(options_, parts_.version);
   if (!link.ok()) return SettingsFailure(link.status());
   link->on_lease_overdue = [this] { parts_.readiness->DismissClients(); };
+  link->on_owner_silent = [parts = parts_](const Status& reason) {
+    parts.log_writer->Post([log = parts.log, reason] {
+      log->Warn(
+          "owner_silent",
+          {{"reason", Message(reason)},
+           {"effect", "calls to this standby fail, though the owner may still carry some out"},
+           {"advice", "check the owner's CPU, and the network between the nodes"}});
+    });
+  };
   security_ = link->security;
   engine_options_ = engine;
   auto loop = net::LoopThread::Start();

@@ -29,6 +29,10 @@ namespace {
 constexpr Duration kLastAttemptsGrace = absl::Seconds(1);
 /// For the calls that are about to reach the engine of an owner that hands over.
 constexpr auto kHandOverDrain = std::chrono::milliseconds(50);
+/// A busy proxy may send calls on an idle connection before it reads the GOAWAY there, and it
+/// cannot repeat them elsewhere. A node that can still forward these calls waits this long for the
+/// proxy.
+constexpr Duration kSlowPeerWait = absl::Seconds(3);
 
 /// Logs what Google would refuse in the declared topics and subscriptions.
 void ReportDeclaredMessaging(const config::Config& config, const Context& context) {
@@ -130,9 +134,11 @@ void BecomeUnready(Context& context) {
 }
 
 void StopPort(Context& context) {
-  context.port->Stop([&context] {
-    if (context.router != nullptr) context.router->FinishCalls();
-  });
+  front::cluster::Router* const router = context.router;
+  if (router == nullptr) return context.port->Stop();
+  const Duration ack_wait = std::min(kSlowPeerWait, context.options.shutdown_grace);
+  context.port->Stop([router] { router->FinishCalls(); },
+                     router->CanForward() ? ack_wait : absl::ZeroDuration());
 }
 
 void DrainPort(Context& context) {

@@ -166,6 +166,7 @@ void OwnerLink::Run() {
       OnOwnerUnavailable(NoLease());  // a report may have succeeded just before
     Follow(view);
     ReportIfDue(view);
+    NoteSilence(view);
     ReleaseWaiting();
     env::MutexLock lock(mutex_);
     const bool is_calm = waiting_.empty() && (reachability_.ok() || view.is_owner);
@@ -193,6 +194,7 @@ void OwnerLink::Follow(const engine::ClusterView& view) {
                                      Counterpart{.on_unavailable = [this] { ReportSoon(); }});
     reachability_ = Unreachable(view.owner, "it has not responded yet");
     report_at_ = {};
+    silent_at_ = env::After(now, options_.wait_max);
   }
 }
 
@@ -217,12 +219,25 @@ void OwnerLink::ReportIfDue(const engine::ClusterView& view) {
       });
 }
 
+void OwnerLink::NoteSilence(const engine::ClusterView& view) {
+  env::MutexLock lock(mutex_);
+  const bool needs_owner = !is_draining_ && !view.is_owner && !view.owner.empty();
+  if (!needs_owner || reachability_.ok() || std::chrono::steady_clock::now() < silent_at_) return;
+  silent_at_ = env::MonotonicTime::max();
+  const Status reason = reachability_;
+  lock.Unlock();
+  options_.on_owner_silent(reason);
+}
+
 void OwnerLink::OnReported(const Route* route, const Status& status) {
   {
     const env::MutexLock lock(mutex_);
     if (route != route_.get()) return;
     reachability_ = status;
-    if (status.ok()) reached_at_ = std::chrono::steady_clock::now();
+    if (status.ok()) {
+      reached_at_ = std::chrono::steady_clock::now();
+      silent_at_ = env::After(reached_at_, options_.wait_max);
+    }
     report_at_ =
         std::chrono::steady_clock::now() + (status.ok() ? kReportInterval : kRetryInterval);
   }

@@ -39,6 +39,9 @@ struct LinkOptions {
   Duration wait_max = absl::Seconds(5);  // for an owner
   /// Called every `wait_max` while this node is an owner without its lease. Must not block.
   std::function<void()> on_lease_overdue = [] {};
+  /// Called when this standby has not reached the owner for `wait_max`, so that calls begin to
+  /// fail. It is called again only after an owner was reached or has changed. Must not block.
+  std::function<void(const Status& reason)> on_owner_silent = [](const Status&) {};
 };
 
 [[nodiscard]] Status NoLease();
@@ -92,6 +95,7 @@ class OwnerLink {
   void Run();
   void Follow(const engine::ClusterView& view);
   void ReportIfDue(const engine::ClusterView& view);
+  void NoteSilence(const engine::ClusterView& view);
   void OnReported(const Route* route, const Status& status);
   void ReleaseWaiting();
 
@@ -107,6 +111,8 @@ class OwnerLink {
   std::shared_ptr<Route> previous_ ABSL_GUARDED_BY(mutex_);
   env::MonotonicTime previous_until_ ABSL_GUARDED_BY(mutex_);
   env::MonotonicTime reached_at_ ABSL_GUARDED_BY(mutex_) = env::MonotonicTime::min();
+  /// When the current owner counts as silent, unless it responds before.
+  env::MonotonicTime silent_at_ ABSL_GUARDED_BY(mutex_) = env::MonotonicTime::max();
   std::function<Settings()> read_settings_ ABSL_GUARDED_BY(mutex_);
   Status reachability_ ABSL_GUARDED_BY(mutex_);
   env::MonotonicTime report_at_ ABSL_GUARDED_BY(mutex_);  // max() while a report is in flight

@@ -57,6 +57,10 @@ class Router final : private net::GrpcGuard {
   [[nodiscard]] bool is_serving() const { return is_serving_; }
   /// Whether it also has its lease, so that new calls go to its engine.
   [[nodiscard]] bool takes_calls() const { return is_serving_ && has_lease_ && !is_leaving_; }
+  /// Whether a new call would go to another node, which is likely to serve it.
+  [[nodiscard]] bool CanForward() const {
+    return is_serving_ ? is_leaving_.load() : link_.CheckUsable().ok();
+  }
   void SetLease(bool has_lease);
 
   [[nodiscard]] OwnerLink& link() { return link_; }
