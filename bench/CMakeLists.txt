@@ -37,6 +37,9 @@ if(NOT SLUICE_CORE_ONLY)
   sluice_executable(sluice_bench_net_client
     SOURCES net_client_load.cc DEPS sluice_net_client sluice_proto_messages CLI11::CLI11)
   sluice_link_archives(sluice_bench_net_client)
+  sluice_executable(sluice_bench_paced_load
+    SOURCES paced_load.cc DEPS sluice_net_client sluice_proto_messages CLI11::CLI11)
+  sluice_link_archives(sluice_bench_paced_load)
   foreach(driver create_load deliver_load rest_load net_client sink_routes)
     target_include_directories(sluice_bench_${driver} PRIVATE "${PROJECT_SOURCE_DIR}")
   endforeach()
