@@ -48,7 +48,7 @@ sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
   SOURCES
     src/cloud_store_test.cc src/dead_letter_index_test.cc src/dispatcher_limits_test.cc src/dispatcher_test.cc
     src/deletion_test.cc src/empty_check_test.cc
-    src/folder_store_test.cc src/in_parallel_test.cc src/key_metadata_test.cc src/key_test.cc
+    src/folder_store_test.cc src/key_metadata_test.cc src/key_test.cc
     src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/object_store_test.cc src/outage_test.cc
     src/queue_test.cc src/races_test.cc src/retrying_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc
     src/system_defaults_test.cc src/transitions_test.cc src/testing/strict_cloud.cc

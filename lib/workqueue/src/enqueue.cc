@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "enqueue.h"
 
-#include "in_parallel.h"
+#include "env/in_parallel.h"
 #include "sluice/workqueue/key.h"
 
 namespace sluice::workqueue {
@@ -53,7 +53,7 @@ std::vector<Status> EnqueueKeys(Context& context, std::span<const NewKey> keys,
   for (std::size_t i = 0; i < created.size(); ++i) {
     if (!created[i].ok()) unfinished.push_back(i);
   }
-  InParallel(unfinished.size(), context.store.calls_max(), [&](std::size_t n) {
+  env::InParallel(unfinished.size(), context.store.calls_max(), [&](std::size_t n) {
     const std::size_t i = unfinished[n];
     results[places[i]] = Finish(context, objects[i], created[i].status());
   });

@@ -6,7 +6,7 @@
 
 #include "context.h"
 #include "env/backoff.h"
-#include "in_parallel.h"
+#include "env/in_parallel.h"
 #include "system_defaults.h"
 
 namespace sluice::workqueue {
@@ -74,7 +74,7 @@ StatusOr<Object> RetryingStore::Create(const std::string& name, const Metadata& 
 std::vector<StatusOr<Object>> RetryingStore::CreateAll(std::span<const NewObject> objects) {
   std::vector<StatusOr<Object>> results(objects.size());
   std::atomic<bool> is_unreachable = false;
-  InParallel(objects.size(), calls_max(), [&](std::size_t i) {
+  env::InParallel(objects.size(), calls_max(), [&](std::size_t i) {
     if (is_unreachable) {
       results[i] = Unavailable("not sent, because the store is not responding");
       return;

@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "in_parallel.h"
+#include "env/in_parallel.h"
 #include "sluice/workqueue/cloud_store.h"
 #include "sluice/workqueue/folder_store.h"
 #include "sluice/workqueue/key_metadata.h"
@@ -76,7 +76,7 @@ TEST(LockedRandom, UsesTheGivenSource) {
 TEST(LockedRandom, ConcurrentCallersGetDistinctValues) {
   LockedRandom random;
   std::vector<std::uint64_t> values(10'000);
-  InParallel(values.size(), 4, [&](std::size_t i) { values[i] = random.Bits(); });
+  env::InParallel(values.size(), 4, [&](std::size_t i) { values[i] = random.Bits(); });
   EXPECT_EQ(std::set<std::uint64_t>(values.begin(), values.end()).size(), values.size());
 }
 

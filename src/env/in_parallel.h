@@ -3,7 +3,8 @@
 
 // Makes many blocking calls on a few threads.
 //
-// Threading: any thread; returns when all calls have.
+// Threading: any thread; returns when all calls have. The caller makes calls too, and the other
+// threads inherit its name and priority.
 
 #include <algorithm>
 #include <atomic>
@@ -11,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-namespace sluice::workqueue {
+namespace sluice::env {
 
 /// Calls `each` with 0 to `count` - 1, in about this order, at most `calls_max` at the same time.
 template <typename Each>
@@ -25,4 +26,4 @@ void InParallel(std::size_t count, std::size_t calls_max, const Each& each) {
   work();
 }
 
-}  // namespace sluice::workqueue
+}  // namespace sluice::env

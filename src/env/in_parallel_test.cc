@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "in_parallel.h"
+#include "env/in_parallel.h"
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <barrier>
+#include <vector>
 
-namespace sluice::workqueue {
+namespace sluice::env {
 namespace {
 
 TEST(InParallel, CallsOnceForEachIndex) {
@@ -24,4 +26,4 @@ TEST(InParallel, CallsDoNotWaitForEachOther) {
 }
 
 }  // namespace
-}  // namespace sluice::workqueue
+}  // namespace sluice::env
