@@ -1,15 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A TCP relay that can simulate a broken network connection."""
+"""A TCP relay that can simulate a slow or broken network connection."""
 
 import socket
 import struct
 import threading
+import time
 
 
 class Relay:
-    """Forwards connections to `address` to a loopback port."""
+    """Forwards connections to `address` to a loopback port. `bytes_per_second` limits the rate of the responses."""
 
-    def __init__(self, port):
+    def __init__(self, port, bytes_per_second=None):
+        self._rate = bytes_per_second
+        self.passed = 0  # the bytes of responses so far
         self._port = port
         self._ends = []
         self.lost = None  # after lose_responses(), the bytes that were discarded
@@ -44,11 +47,14 @@ class Relay:
 
     def _pass_on(self, source, sink, is_from_server):
         try:
-            while data := source.recv(65536):
+            while data := source.recv(self._rate // 20 if self._rate else 65536):
                 if is_from_server and self.lost is not None:
                     self.lost += data
-                else:
-                    sink.sendall(data)
+                    continue
+                sink.sendall(data)
+                if is_from_server:
+                    self.passed += len(data)
+                    time.sleep(len(data) / self._rate if self._rate else 0)
         except OSError:
             pass
         source.close()

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "lease_table.h"
 #include "net/grpc_message.h"
 #include "sluice/gcp/method.h"
 #include "sluice/gcp/transient.h"
@@ -15,7 +16,8 @@ namespace {
 namespace pubsub = google::pubsub::v1;
 
 constexpr Method kStreamingPull{"/google.pubsub.v1.Subscriber/StreamingPull", "subscription"};
-// How long to wait for the service to end a stream after our half-close.
+// How long to wait for the service to end a stream after our half-close. Unless the subscriber is
+// stopping, the time starts again whenever bytes arrive.
 constexpr Duration kHalfCloseLimit = absl::Seconds(2);
 
 }  // namespace
@@ -43,16 +45,20 @@ PullStream::When PullStream::Run(std::optional<std::int64_t> messages_max) {
     if (now < schedule_.open_at()) return schedule_.open_at();
     Open(*messages_max);
   }
-  if (now >= cancel_at_) {
-    cancel_at_ = When::max();
-    Cancel();
-  }
-  if (is_half_closed_) return cancel_at_;
+  if (is_half_closed_) return CancelIfDue(now);
   if (now >= schedule_.heartbeat_at()) {
     call_->Send(net::ToGrpcPayload(pubsub::StreamingPullRequest()));
     schedule_.OnRequest(now);
   }
   return schedule_.heartbeat_at();
+}
+
+PullStream::When PullStream::CancelIfDue(When now) {
+  const When silent_since = std::max(half_closed_at_, call_->last_data_at());
+  const When due = std::min(env::After(silent_since, kHalfCloseLimit), cancel_by_);
+  if (now < due) return due;
+  Cancel();
+  return When::max();
 }
 
 void PullStream::Open(std::int64_t messages_max) {
@@ -85,11 +91,14 @@ void PullStream::Resume() {
 void PullStream::Stop() {
   is_stopping_ = true;
   Close();
+  cancel_by_ = std::min(cancel_by_, env::After(clock_.Now(), kHalfCloseLimit));
 }
 
 void PullStream::Close() {
   if (call_ == nullptr || std::exchange(is_half_closed_, true)) return;
-  cancel_at_ = env::After(clock_.Now(), kHalfCloseLimit);
+  half_closed_at_ = clock_.Now();
+  // A service might ignore the half-close. By then, whatever it had sent before has lost its lease.
+  cancel_by_ = env::After(half_closed_at_, kAckDeadlineMax);
   call_->HalfClose();
   Resume();  // to read its end
 }
@@ -112,7 +121,6 @@ void PullStream::OnMessage(std::string_view bytes) {
 void PullStream::OnEnd(const Status& end) {
   const std::shared_ptr<net::GrpcClientCall> ended = std::move(call_);
   call_ = nullptr;
-  cancel_at_ = When::max();
   if (!is_stopping_ && !end.ok() && !IsTransient(end.code())) {
     schedule_.Stop();
     owner_->OnEnd(Status(end.code(), fmt::format("{}: {}", settings_->subscription, Message(end))));

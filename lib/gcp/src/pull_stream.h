@@ -47,9 +47,9 @@ class PullStream {
   When Run(std::optional<std::int64_t> messages_max);
   void Resume();
   /// Ends the stream, after what the service has already sent. The next one needs no backoff.
-  /// Leases are not affected.
+  /// Leases are not affected. On a slow link, this takes as long as responses keep arriving.
   void Close();
-  /// Closes the stream; no other follows.
+  /// Closes the stream within two seconds, even if responses are arriving. No other follows.
   void Stop();
   /// Ends the stream at once.
   void Cancel();
@@ -60,6 +60,8 @@ class PullStream {
   class Handler;
 
   void Open(std::int64_t messages_max);
+  /// Cancels a half-closed stream if that is due. Returns when to call it again.
+  When CancelIfDue(When now);
   void OnMessage(std::string_view bytes);
   void OnEnd(const Status& end);
 
@@ -72,7 +74,8 @@ class PullStream {
 
   std::shared_ptr<net::GrpcClientCall> call_;  // null between two streams
   StreamSchedule schedule_;
-  When cancel_at_ = When::max();  // of a stream that is half-closed
+  When half_closed_at_;
+  When cancel_by_;  // the latest end of a half-closed stream
   bool is_paused_ = false;
   bool is_half_closed_ = false;
   bool is_stopping_ = false;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "service_connection.h"
 
+#include <cstdint>
 #include <utility>
 
 #include "credentials/default_credentials.h"
@@ -14,6 +15,10 @@ namespace {
 
 // Google's service ends a stream that was silent for a minute or more.
 constexpr Duration kSilenceMax = absl::Seconds(30);
+// A stream receives between half a window and a whole one in each round trip, and a paused stream
+// holds up to one window unread. Servers have many channels, so theirs keep the smaller default.
+constexpr std::int32_t kClientStreamWindowBytes = 8 << 20;
+constexpr std::int32_t kClientConnectionWindowBytes = 16 << 20;
 
 }  // namespace
 
@@ -30,6 +35,8 @@ StatusOr<std::unique_ptr<ServiceConnection>> ServiceConnection::Make(
   options.target = address.target;
   options.host.proxy = net::ProxySettings::FromEnvironment(VariableOfProcess);
   options.ping_after = kSilenceMax;
+  options.http2.stream_window_bytes = kClientStreamWindowBytes;
+  options.http2.connection_window_bytes = kClientConnectionWindowBytes;
   const Credentials& credentials = address.credentials;
   if (credentials.kind == Credentials::Kind::kPlaintext) {
     // Without TLS, a token must not leave this machine.

@@ -211,6 +211,7 @@ void GrpcClientCall::OnHeaderTooLarge(std::size_t bytes_max) {
 }
 
 void GrpcClientCall::OnData(std::string_view bytes) {
+  last_data_at_ = common_->loop->now();
   unaccepted_bytes_ += bytes.size();
   Deliver(bytes);
 }

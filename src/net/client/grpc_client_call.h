@@ -97,6 +97,8 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
   [[nodiscard]] bool was_sent() const { return attempts_ > 0; }
   /// Whether the connection closed before the response was complete. Requires the same.
   [[nodiscard]] bool was_disconnected() const { return was_disconnected_; }
+  /// When the latest bytes of a response message arrived, even if that message is incomplete.
+  [[nodiscard]] env::MonotonicTime last_data_at() const { return last_data_at_; }
   /// Within OnMessage: stops delivering messages until Resume. The server gets backpressure when
   /// the stream's window is full.
   void Pause() { is_paused_ = true; }
@@ -143,6 +145,7 @@ class GrpcClientCall final : public std::enable_shared_from_this<GrpcClientCall>
 
   std::string authorization_;
   env::MonotonicTime deadline_ = env::MonotonicTime::max();
+  env::MonotonicTime last_data_at_ = env::MonotonicTime::min();
   GrpcClientStream* stream_ = nullptr;     // while there is one
   Http2ClientSession* session_ = nullptr;  // of the stream
   GrpcResponse response_;
