@@ -33,37 +33,40 @@ StatusOr<Result> Await(const IsCancelled& is_cancelled, const Call& call) {
   return result.get();
 }
 
+/// `head` has no body, so that a large body is not kept twice while the request waits.
 StatusOr<net::HttpClientResponse> SendOnce(const IdentifiedClient& client,
-                                           const net::HttpClientRequest& request,
-                                           const IsCancelled& is_cancelled) {
-  return Await<net::HttpClientResponse>(is_cancelled, [&](auto done) {
+                                           const net::HttpClientRequest& head,
+                                           const RestClient::Request& request) {
+  return Await<net::HttpClientResponse>(request.is_cancelled, [&](auto done) {
     // The job has a copy of the request, because a cancelled caller does not wait for it.
-    client.loop()->Post([&client, request, done = std::move(done)]() mutable {
-      client.http().Send(request, std::move(done));
+    net::HttpClientRequest whole = head;
+    whole.body = request.body;
+    client.loop()->Post([&client, whole = std::move(whole), done = std::move(done)]() mutable {
+      client.http().Send(whole, std::move(done));
     });
   });
 }
 
 StatusOr<net::HttpClientResponse> SendIdentified(const IdentifiedClient& client,
-                                                 net::HttpClientRequest request,
-                                                 const IsCancelled& is_cancelled) {
+                                                 net::HttpClientRequest head,
+                                                 const RestClient::Request& request) {
   GoogleCredentials* const identity = client.identity().get();
-  if (identity == nullptr) return SendOnce(client, request, is_cancelled);
+  if (identity == nullptr) return SendOnce(client, head, request);
   if (!identity->quota_project().empty()) {
-    request.headers.push_back({"x-goog-user-project", identity->quota_project()});
+    head.headers.push_back({"x-goog-user-project", identity->quota_project()});
   }
   const auto authorization = [&] {
-    return Await<std::string>(is_cancelled,
-                              [&](auto done) { identity->Get(request.url, std::move(done)); });
+    return Await<std::string>(request.is_cancelled,
+                              [&](auto done) { identity->Get(head.url, std::move(done)); });
   };
   SLUICE_ASSIGN_OR_RETURN(const std::string token, authorization());
-  request.headers.push_back({"Authorization", token});
-  StatusOr<net::HttpClientResponse> response = SendOnce(client, request, is_cancelled);
+  head.headers.push_back({"Authorization", token});
+  StatusOr<net::HttpClientResponse> response = SendOnce(client, head, request);
   if (!response.ok() || response->status != kUnauthorized) return response;
   // The service may have revoked a token before its expiry.
   identity->Reject(token);
-  SLUICE_ASSIGN_OR_RETURN(request.headers.back().value, authorization());
-  return SendOnce(client, request, is_cancelled);
+  SLUICE_ASSIGN_OR_RETURN(head.headers.back().value, authorization());
+  return SendOnce(client, head, request);
 }
 
 }  // namespace
@@ -98,16 +101,20 @@ StatusOr<std::unique_ptr<RestClient>> RestClient::Make(const RestClientOptions& 
 
 StatusOr<RestClient::Response> RestClient::Send(const Request& request) {
   net::HttpClientRequest http{
-      .method = request.method, .url = origin_ + request.target, .body = request.body};
+      .method = request.method, .url = origin_ + request.target, .extra_time = request.extra_time};
   if (!request.content_type.empty()) http.headers.push_back({"Content-Type", request.content_type});
   free_.acquire();
   const StatusOr<net::HttpClientResponse> response =
-      SendIdentified(*client_, std::move(http), request.is_cancelled);
+      SendIdentified(*client_, std::move(http), request);
   free_.release();
   if (!response.ok()) return response.status();
   return Response{.status = response->status,
                   .date = std::string(response->FindHeader("date")),
                   .body = response->body};
+}
+
+void RestClient::CloseIdleConnections() {
+  client_->loop()->Post([client = client_.get()] { client->http().CloseIdleConnections(); });
 }
 
 RestClientOptions StorageClientOptions(const std::string& emulator) {

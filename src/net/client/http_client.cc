@@ -37,9 +37,10 @@ bool IsSameServer(const HttpUrl& a, const HttpUrl& b) {
 /// A request, until its result is delivered.
 class HttpClient::Exchange final : public Timer {
  public:
-  Exchange(HttpClient* client, HttpUrl url, std::string request, Done done)
+  Exchange(HttpClient* client, HttpUrl url, std::string request, Duration deadline, Done done)
       : client_(client),
         url_(std::move(url)),
+        deadline_(deadline),
         request_(std::move(request)),
         done_(std::move(done)) {}
   ~Exchange() override { client_->loop_->timers().Clear(this); }
@@ -53,7 +54,7 @@ class HttpClient::Exchange final : public Timer {
 
   void StartTimer() {
     EventLoop* const loop = client_->loop_;
-    loop->timers().Set(this, env::After(loop->now(), client_->options_.deadline));
+    loop->timers().Set(this, env::After(loop->now(), deadline_));
   }
   void OnConnected(StatusOr<std::unique_ptr<ByteStream>> stream);
   void Fail(const Status& error) {
@@ -66,6 +67,7 @@ class HttpClient::Exchange final : public Timer {
 
   HttpClient* const client_;
   const HttpUrl url_;
+  const Duration deadline_;
   std::string request_;
   Done done_;
   PooledConnection* link_ = nullptr;
@@ -78,9 +80,8 @@ class HttpClient::PooledConnection final : public Connection::Owner,
  public:
   PooledConnection(HttpClient* client, Exchange* exchange, std::unique_ptr<ByteStream> stream)
       : client_(client), url_(exchange->url()), exchange_(exchange) {
-    // The exchange's own deadline comes first.
-    const Duration never = 2 * client->options_.deadline;
-    const KeepAlive keep_alive{.handshake_max = never, .ping_after = never};
+    // The exchange has its own deadline.
+    const KeepAlive keep_alive{.handshake_max = absl::InfiniteDuration()};
     connection_ = std::make_unique<Connection>(client->loop_, client->budget_, std::move(stream),
                                                keep_alive, this);
   }
@@ -115,7 +116,11 @@ class HttpClient::PooledConnection final : public Connection::Owner,
     Exchange* const exchange = std::exchange(exchange_, nullptr);
     exchange->set_link(nullptr);
     StatusOr<HttpClientResponse> response = session_->TakeResponse();
-    client_->ReturnToPool(this);
+    if (response.ok() && response->status >= 500) {
+      Close();
+    } else {
+      client_->ReturnToPool(this);
+    }
     client_->Finish(exchange, std::move(response));  // may begin the next exchange here
   }
 
@@ -161,7 +166,7 @@ void HttpClient::Exchange::OnTimer() {
   const char* const missing = link_ == nullptr       ? "no connection"
                               : !link_->HasSession() ? "no TLS handshake"
                                                      : "no complete response";
-  Fail(DeadlineExceeded("{} within {}", missing, absl::FormatDuration(client_->options_.deadline)));
+  Fail(DeadlineExceeded("{} within {}", missing, absl::FormatDuration(deadline_)));
 }
 
 HttpClient::HttpClient(EventLoop* loop, MemoryBudget* budget, HttpConnector* connector,
@@ -187,7 +192,8 @@ void HttpClient::Send(const HttpClientRequest& request, Done done) {
                                   url->Address(), exchanges_.size()));
   }
   const auto exchange =
-      std::make_shared<Exchange>(this, *std::move(url), *std::move(text), std::move(done));
+      std::make_shared<Exchange>(this, *std::move(url), *std::move(text),
+                                 options_.deadline + request.extra_time, std::move(done));
   exchanges_.emplace(exchange.get(), exchange);
   exchange->StartTimer();
   if (PooledConnection* const idle = TakeIdle(exchange->url()); idle != nullptr) {
@@ -201,6 +207,10 @@ void HttpClient::Send(const HttpClientRequest& request, Done done) {
                         if (const auto waiting = weak.lock())
                           waiting->OnConnected(std::move(stream));
                       });
+}
+
+void HttpClient::CloseIdleConnections() {
+  for (PooledConnection* const link : std::exchange(idle_, {})) link->Close();
 }
 
 void HttpClient::ReturnToPool(PooledConnection* link) {

@@ -2,7 +2,8 @@
 #pragma once
 
 // An HTTP/1.1 client for small responses, such as access tokens and JSON APIs. Each request uses a
-// new connection, or an idle one to the same server. Redirects are not followed.
+// new connection, or an idle one to the same server. A connection is not reused after a status of
+// 500 or more, since a load balancer would pass it to the same machine. Redirects are not followed.
 //
 // Threading: the loop's thread; the client may also be destroyed after the loop has stopped.
 // Ownership: loop, budget and connector outlive the client.
@@ -46,6 +47,7 @@ struct HttpClientRequest {
   /// In addition to Host, Connection and Content-Length.
   std::vector<HttpHeader> headers;
   std::string body;
+  Duration extra_time = absl::ZeroDuration();  ///< Is added to HttpClientOptions::deadline.
 };
 
 struct HttpClientOptions {
@@ -74,6 +76,8 @@ class HttpClient {
   /// destroy the client. Errors: INVALID_ARGUMENT for an invalid URL or header; DEADLINE_EXCEEDED;
   /// RESOURCE_EXHAUSTED for too many open exchanges; otherwise UNAVAILABLE.
   void Send(const HttpClientRequest& request, Done done);
+  /// Makes the next request open a new connection.
+  void CloseIdleConnections();
 
  private:
   class Exchange;

@@ -116,6 +116,13 @@ TEST_F(HttpClientTest, AServerThatNeverRespondsTimesOut) {
   EXPECT_THAT(Message(response.status()), HasSubstr("no complete response within 50ms"));
 }
 
+TEST_F(HttpClientTest, ARequestCanProlongItsDeadline) {
+  const HttpEndpoint endpoint([](const std::string&) { return ""; });
+  const auto response = Send({.url = endpoint.Url("/"), .extra_time = absl::Milliseconds(70)},
+                             {.deadline = absl::Milliseconds(10)});
+  EXPECT_THAT(Message(response.status()), HasSubstr("within 80ms"));
+}
+
 TEST_F(HttpClientTest, AConnectorThatNeverCompletesTimesOut) {
   class Silent final : public HttpConnector {
    public:

@@ -22,7 +22,7 @@ using testing::HttpEndpoint;
 class EchoHandler final : public HttpHandler {
  public:
   void Handle(HttpRequest request, HttpResponder responder) override {
-    responder.Send({.body = request.path});
+    responder.Send({.status = request.path.ends_with("down") ? 503 : 200, .body = request.path});
   }
 };
 
@@ -106,6 +106,12 @@ TEST_F(HttpConnectionPoolTest, AConnectionIsNotReusedAfterACloseOrTrailingBytes)
     EXPECT_THAT(Send({endpoint.Url("/"), endpoint.Url("/")}), ::testing::Each("ab")) << bytes;
     EXPECT_EQ(connector_.count() - before, 2) << bytes;
   }
+}
+
+TEST_F(HttpConnectionPoolTest, AConnectionIsNotReusedAfterAnErrorOfTheServer) {
+  EXPECT_THAT(Send({UrlOf(one_), UrlOf(one_) + "/down", UrlOf(one_), UrlOf(one_)}),
+              ::testing::ElementsAre("/path", "/path/down", "/path", "/path"));
+  EXPECT_EQ(connector_.count(), 2);
 }
 
 TEST_F(HttpConnectionPoolTest, AnUnusedConnectionIsClosedAfterAWhile) {

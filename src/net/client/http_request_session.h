@@ -52,7 +52,7 @@ class HttpRequestSession final : public Session {
   void Receive(std::string_view bytes) override;
   void Produce(Output* output) override {
     output->Add(request_);
-    request_ = {};
+    std::string().swap(request_);  // frees its memory, which an assignment would keep
   }
   [[nodiscard]] bool HasOwnDeadlines() const override { return true; }
   void BeginDrain() override {}

@@ -54,6 +54,8 @@ class RestClient {
     /// or a response, and returns CANCELLED once it returns true. The request may still reach the
     /// service.
     std::function<bool()> is_cancelled = {};
+    /// Prolongs RestClientOptions::deadline for this request, for example for a large upload.
+    Duration extra_time = absl::ZeroDuration();
   };
   struct Response {
     int status = 0;
@@ -73,6 +75,8 @@ class RestClient {
   ~RestClient();
 
   [[nodiscard]] StatusOr<Response> Send(const Request& request);
+  /// Makes the next request open a new connection, which may reach another machine of the service.
+  void CloseIdleConnections();
 
  private:
   RestClient(const RestClientOptions& options, std::unique_ptr<IdentifiedClient> client);
