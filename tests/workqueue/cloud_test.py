@@ -6,19 +6,22 @@ form of requests, which ignores most preconditions; and against Google's service
 bucket, and application default credentials.
 """
 
+import itertools
 import json
 import os
 import pathlib
+import random
 import socket
 import subprocess
 import tempfile
+import threading
 import unittest
 import urllib.error
 import urllib.request
 
-from calls import run_program
+from calls import run_program, send_request
 from options import BINARY, BUILD, DEPS
-from server import end_with_the_test, wait_until
+from server import Request, Target, end_with_the_test, wait_until
 
 BUCKET = "bucket-1"  # of the strict server, too
 READY_SECONDS = 30
@@ -132,6 +135,53 @@ class FakeGcsServerTest(Commands):
 
     def test_life_of_keys(self) -> None:
         self.check_the_life_of_keys()
+
+    def start_with_dead_letters(self, keys: list[str]) -> Target:
+        """Returns a proxy in front of the store. It first passes each request to `intercept`, which may return a status."""
+        self.work("enqueue", *keys)
+        self.work("run", "--max", str(len(keys)), "--concurrency", "4", "--", "sh", "-c", "exit 65")
+        address = self.environment["STORAGE_EMULATOR_HOST"].removeprefix("http://")
+        self.intercept = lambda request: None
+
+        def forward(request: Request) -> object:
+            if status := self.intercept(request):
+                return status
+            response = send_request(address, request.method, request.path, request.body or None, status=None,
+                                    headers={name: value for name, value in request.headers if name == "Content-Type"})
+            return response.status, {}, response.body
+        proxy = self.enterContext(Target(forward))
+        self.environment = {"STORAGE_EMULATOR_HOST": proxy.url}
+        return proxy
+
+    def test_sixteen_keys_at_a_time_give_the_output_of_one_at_a_time(self) -> None:
+        keys = [f"key-{i:02}" for i in range(24)]
+        proxy = self.start_with_dead_letters(keys)
+        words = random.Random(1).sample([*keys, *keys[:12], "key-missing"], 37)
+
+        def run_together(command: str, *arguments: str, text: str | None = None) -> str:
+            together, requests = threading.Barrier(16, timeout=READY_SECONDS), itertools.count()
+            self.intercept = lambda request: "key-" in request.path and next(requests) < 16 and together.wait() * 0
+            return self.work(command, *arguments, code=1, text=text)
+        self.assertEqual(run_together("revive", *words), "24 of 37 keys were revived\n")
+        self.assertEqual(self.errors.count("\n"), 1)
+        deleted = [key for i, key in enumerate(words) if key in keys and key not in words[:i]]
+        missing = [key for i, key in enumerate(words) if key not in keys or key in words[:i]]
+        self.assertEqual(run_together("delete", "-", text="\n".join(words) + "\n"), "".join(f"{key}: deleted\n" for key in deleted))
+        self.assertEqual([line.split('"')[1] for line in self.errors.splitlines()], missing)
+        self.assertEqual((proxy.open_max, self.listed()), (16, []))
+
+    def test_after_an_error_of_the_store_revive_goes_on_and_delete_stops(self) -> None:
+        keys = [f"key-{i:02}" for i in range(20)]
+        proxy = self.start_with_dead_letters(keys)
+        self.intercept = lambda request: 403 if "key-03" in request.path else None
+        self.assertEqual(self.work("revive", "--all", code=1), "19 of 20 keys were revived\n")
+        output = self.work("delete", *keys, *(f"unused-{i}" for i in range(1000)), code=1)
+        errors = self.errors
+        self.assertFalse([request.path for request in proxy.requests if "unused-999" in request.path])
+        self.intercept = lambda request: None
+        left = {key for _, key in self.listed()}
+        self.assertEqual(output, "".join(f"{key}: deleted\n" for key in keys if key not in left))
+        self.assertRegex(errors, f"403.*; stopped at key {min(left)}\n$")
 
 
 @unittest.skipUnless(os.environ.get("SLUICE_GOOGLE_BUCKET"), "SLUICE_GOOGLE_BUCKET is not set")

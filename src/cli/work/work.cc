@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <nlohmann/json.hpp>
@@ -19,6 +20,7 @@
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "cli/work/commands.h"
+#include "cli/work/work_keys.h"
 #include "sluice/workqueue/key_metadata.h"
 #include "sluice/workqueue/open_queue.h"
 
@@ -294,13 +296,18 @@ CommandResult WorkCommands::Revive() const {
     });
     if (!status.ok()) return status;
   }
-  std::uint64_t revived = 0;
-  const ExitCode code = ForEachName(keys, [&](const std::string& key) -> Status {
+  std::atomic<std::uint64_t> revived = 0;
+  const auto revive = [&](const std::string& key) -> Status {
     SLUICE_ASSIGN_OR_RETURN(const bool is_revived, open->queue().Revive(key));
     if (is_revived) ++revived;
     return absl::OkStatus();
-  });
-  PrintLine("{} of {} keys were revived", revived, keys.size());
+  };
+  ExitCode code = ExitCode::kOk;
+  const auto report = [&code](const std::string& /*key*/, const Status& status) {
+    if (!status.ok()) code = Fail(status);
+  };
+  ForEachKey(keys, open->store().calls_max(), revive, report);
+  PrintLine("{} of {} keys were revived", revived.load(), keys.size());
   return code;
 }
 
