@@ -3,10 +3,12 @@
 
 #include <curl/curl.h>
 
+#include <chrono>
 #include <memory>
 #include <utility>
 
 #include "dispatch/curl_trust.h"
+#include "sluice/env/monotonic_clock.h"
 
 namespace sluice::server {
 namespace {
@@ -15,13 +17,32 @@ constexpr long kConnectSecondsMax = 5;
 constexpr long kStalledBytesPerSecond = 100;
 constexpr long kTransferBufferBytes = 256L << 10;
 
+using CurlHandle = std::unique_ptr<CURL, void (*)(CURL*)>;
+
+/// A handle of libcurl owns its open connections.
+struct KeptConnection {
+  CurlHandle handle{nullptr, &::curl_easy_cleanup};
+  env::MonotonicTime idle_since;
+};
+
+KeptConnection& KeptConnectionOfThread() {
+  thread_local KeptConnection kept;
+  return kept;
+}
+
 struct FetchState {
   const FetchRequest* request = nullptr;
   FetchResponse response = {};
+  int sends = 0;  // how often libcurl was about to send a request that must not be resent
 };
 
+int AbortIfResent(void* state, char* /*server_ip*/, char* /*own_ip*/, int /*server_port*/,
+                  int /*own_port*/) {
+  return ++static_cast<FetchState*>(state)->sends > 1 ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+}
+
 std::size_t AppendToBody(char* data, std::size_t size, std::size_t count, void* state) {
-  auto& [request, response] = *static_cast<FetchState*>(state);
+  auto& [request, response, sends] = *static_cast<FetchState*>(state);
   if (response.body.size() + size * count > request->response_bytes_max) return 0;  // aborts
   response.body.append(data, size * count);
   return size * count;
@@ -49,6 +70,10 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
     ::curl_easy_setopt(curl, CURLOPT_BUFFERSIZE, kTransferBufferBytes);
     ::curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, kTransferBufferBytes);
   }
+  // Nobody reads a kept connection. With HTTP/2, a stopping server would wait for its reply.
+  if (request.reuse_within) {
+    ::curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  }
   if (!request.may_use_proxy) ::curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   if (!request.verifies_host_name) ::curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
   if (!request.certificate_file.empty()) {
@@ -57,18 +82,9 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
   }
 }
 
-}  // namespace
-
-StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
+StatusOr<FetchResponse> FetchWith(CURL* curl, const FetchRequest& request) {
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers(nullptr, &::curl_slist_free_all);
-  using Handle = std::unique_ptr<CURL, void (*)(CURL*)>;
-  thread_local Handle kept(nullptr, &::curl_easy_cleanup);
-  Handle own(nullptr, &::curl_easy_cleanup);
-  Handle& handle = request.keeps_connection ? kept : own;
-  if (handle == nullptr) handle.reset(::curl_easy_init());
-  CURL* const curl = handle.get();
-  const Handle reset(curl, &::curl_easy_reset);  // its options refer to local variables
-  SLUICE_CHECK(curl != nullptr, "libcurl allocates a handle");
+  const CurlHandle reset(curl, &::curl_easy_reset);  // its options refer to local variables
   for (const std::string& header : request.headers) {
     headers.reset(::curl_slist_append(headers.release(), header.c_str()));
     SLUICE_CHECK(headers != nullptr, "libcurl allocates a header");
@@ -91,7 +107,16 @@ StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
     ::curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, &AbortIfCancelled);
     ::curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &state);
   }
+  if (!request.may_resend) {
+    ::curl_easy_setopt(curl, CURLOPT_PREREQFUNCTION, &AbortIfResent);
+    ::curl_easy_setopt(curl, CURLOPT_PREREQDATA, &state);
+  }
   const CURLcode code = ::curl_easy_perform(curl);
+  // To resend a request, libcurl first connects again, which can fail too.
+  if (state.sends > 1 || (state.sends == 1 && code == CURLE_COULDNT_CONNECT)) {
+    return absl::UnknownError(
+        "the connection was closed after the request was sent, so it may have taken effect");
+  }
   if (code == CURLE_WRITE_ERROR) return absl::ResourceExhaustedError("the response is too large");
   if (code == CURLE_COULDNT_CONNECT) return absl::UnavailableError(::curl_easy_strerror(code));
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
@@ -108,5 +133,23 @@ StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
   }
   return std::move(state.response);
 }
+
+}  // namespace
+
+StatusOr<FetchResponse> Fetch(const FetchRequest& request) {
+  KeptConnection own;
+  KeptConnection& connection = request.reuse_within ? KeptConnectionOfThread() : own;
+  if (connection.handle == nullptr ||
+      std::chrono::steady_clock::now() > env::After(connection.idle_since, *request.reuse_within)) {
+    connection.handle.reset(::curl_easy_init());
+    SLUICE_CHECK(connection.handle != nullptr, "libcurl allocates a handle");
+  }
+  StatusOr<FetchResponse> response = FetchWith(connection.handle.get(), request);
+  connection.idle_since = std::chrono::steady_clock::now();
+  if (!response.ok() || response->http_status >= 500) connection.handle.reset();
+  return response;
+}
+
+void CloseKeptConnection() { KeptConnectionOfThread().handle.reset(); }
 
 }  // namespace sluice::server

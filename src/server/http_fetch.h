@@ -36,8 +36,13 @@ struct FetchRequest {
   bool uses_large_buffers = false;
   /// The request fails if it transfers less than 100 bytes per second for this long.
   std::optional<Duration> stall_max;
-  /// Whether to keep the connection open for this thread's next request.
-  bool keeps_connection = false;
+  /// If set, the request reuses this thread's connection unless that has been idle for longer, and
+  /// keeps its connection for the next request. A connection is not kept after a status of 500 or
+  /// more, since a load balancer would pass the retry to the same machine.
+  std::optional<Duration> reuse_within;
+  /// If a reused connection closes without a response, libcurl silently sends the request again.
+  /// Clear this if the server must not get the request twice.
+  bool may_resend = true;
   /// The name of a response header whose value the caller wants, or null.
   const char* wanted_header = nullptr;
 };
@@ -52,5 +57,8 @@ struct FetchResponse {
 /// Errors: UNAVAILABLE if no connection could be made, RESOURCE_EXHAUSTED if the response is too
 /// large, and UNKNOWN otherwise.
 StatusOr<FetchResponse> Fetch(const FetchRequest& request);
+
+/// Makes this thread's next request open a new connection.
+void CloseKeptConnection();
 
 }  // namespace sluice::server

@@ -2,11 +2,13 @@
 """Backups in S3 and Cloud Storage, against MinIO and fake-gcs-server, and `sluice restore`."""
 
 import base64
+import collections
 import concurrent.futures
 import hashlib
 import itertools
 import json
 import os
+import pathlib
 import random
 import re
 import shutil
@@ -21,12 +23,19 @@ import urllib.request
 from buckets import KEY, OPENER, PREFIX, SECRET, FakeGcs, LockedMinio, Minio
 from commands import NOWHERE, QUEUES, CommandTest
 from erased_customer import ErasedCustomer, await_sweeps, files_with_secret
+from options import BUILD, SEED
 from pubsub import SOON, http_call, metric
 from server import Request, Server, Target, wait_until
+from small_machine import small_machine
 
 ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "4"))
 RESTORE = "--backup-restore-if-empty"
 MISSING = "sluice_work_missing_timestamp_seconds"
+
+
+def is_upload(request, folder=""):
+    """Whether the request stores an object in this folder, in either kind of bucket."""
+    return request.method in ("PUT", "POST") and f"{folder}/" in urllib.parse.unquote(request.path)
 
 
 class BucketCase(CommandTest):
@@ -77,6 +86,13 @@ class BucketCase(CommandTest):
         with response:
             return response.status, {}, response.read()
 
+    def put_proxy_in_front(self, respond):
+        """Later servers and commands reach the store through this proxy."""
+        proxy = self.enterContext(Target(respond))
+        for environment in self.environment, self.store.environment:
+            environment.update(AWS_ENDPOINT_URL=proxy.url, STORAGE_EMULATOR_HOST=proxy.url)
+        return proxy
+
     def manifests(self):
         return sorted(name for name in self.store.objects() if "/backups/" in name)
 
@@ -104,8 +120,80 @@ class BothStores:
         self.server.stop()
         self.start("second", *flags)
         self.assertEqual((self.bodies("q"), metric(self.server, MISSING)), (["before the stop"], 0))
+        self.assertNotIn("restore_waiting", self.server.whole_output(), "finding the region is not a failure")
+        self.assertNotIn("retrying", self.sluice("restore", self.store.url, "--list").stderr)
         self.server.kill()
         self.assertGreater(metric(self.start("third", *flags), MISSING), 0)
+
+    def test_four_pieces_at_a_time_and_each_only_once_fit_a_small_machine(self):
+        self.start("data", "--topics", "orders:billing")
+        # The messages of zeros have equal pieces.
+        for data in [bytes(9_000_000)] * 2 + [os.urandom(4_000_000) for _ in range(6)]:
+            self.call("POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": base64.b64encode(data).decode()}]})
+        self.server.stop()
+        together, large, open_at_manifest = threading.Barrier(4, timeout=SOON), itertools.count(), []
+
+        def forward(request):
+            if len(request.body) == 4 << 20 and next(large) < 4:
+                together.wait()
+            if is_upload(request, "/backups") and request.body.startswith(b"{"):
+                open_at_manifest.append(proxy.open_now)
+            return self.forward(request)
+        proxy = self.put_proxy_in_front(forward)
+        self.store.environment["AWS_REGION"] = "eu-north-1"
+        self.back_up(**{name: value for name, value in small_machine(BUILD, 256).items() if name not in os.environ or name == "LD_PRELOAD"})
+        peak_kib = re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{self.server.process.pid}/status").read_text())[1]
+        print("peak memory in KiB", peak_kib)
+        self.assertLess(int(peak_kib), 192 << 10)
+        self.assertEqual((together.broken, proxy.open_max, open_at_manifest), (False, 4, [1]))
+        named = [piece for file in json.loads(self.store.call("GET", self.written()[0]))["files"] for piece in file["pieces"]]
+        self.assertLess(len(set(named)), len(named))
+        self.assertCountEqual([request.path[-64:] for request in proxy.requests if is_upload(request, "/pieces")], set(named))
+        self.sluice("restore", self.store.url, "--verify")
+
+    def test_bad_responses_and_machines_end_neither_a_last_backup_nor_a_restore(self):
+        seed = SEED or random.randrange(10**6)
+        print(f"--seed={seed}")
+        chance, lock = random.Random(seed), threading.Lock()
+        attempts, bad_connections, reused = collections.Counter(), set(), []
+
+        def forward(request):
+            """Fails the first attempt of each request, and four attempts of the first download of a piece."""
+            with lock:
+                key = request.method, request.path
+                attempts[key] += 1
+                first_piece = next((each for each in attempts if each[0] == "GET" and re.search("[0-9a-f]{64}", each[1])), None)
+                if request.connection in bad_connections:
+                    reused.append(key)
+                fault = chance.choice(["status", "body", "bytes"])
+                if request.method == "DELETE" or attempts[key] > (4 if key == first_piece else 1):
+                    fault = None
+                # After a bad body, other threads may use a connection to Cloud Storage until the retry closes it.
+                if fault == "status":
+                    bad_connections.add(request.connection)
+            if fault == "status":
+                return 503, {}, b""
+            if fault == "body":
+                return 200, {}, b"<Error><Code>InternalError</Code></Error>"
+            if fault == "bytes" and request.body:
+                request.body = b"?" + request.body[1:]
+            status, headers, body = self.forward(request)
+            return status, headers, body[:-30] if fault == "bytes" and request.method == "GET" else body
+        self.put_proxy_in_front(lambda request: self.forward(request) if is_healthy else forward(request))
+        is_healthy, flags = True, ("--backup-to", self.store.url, RESTORE)
+        self.start("first", *flags)
+        wait_until(self.written, SOON, self.server.output)
+        self.paused_queue("q")
+        self.add_task("only in the last backup")
+        is_healthy = False
+        self.server.stop()
+        self.start("second", *flags)
+        self.assertEqual((self.bodies("q"), metric(self.server, MISSING), reused), (["only in the last backup"], 0, []))
+
+    def test_an_endpoint_that_is_no_bucket_fails_after_five_attempts_on_new_connections(self):
+        proxy = self.put_proxy_in_front(lambda _request: (200, {}, b"<html>Welcome</html>"))
+        self.assertIn("did not respond with a listing", self.restore("new", code=1).stderr)
+        self.assertEqual((proxy.count(), len({request.connection for request in proxy.requests})), (5, 5))
 
     def test_a_restore_has_what_was_acknowledged_before_the_last_backup_began(self):
         seed = random.randrange(10**6)

@@ -185,6 +185,24 @@ class LastBackup(MockBucketCase):
         self.start("second", RESTORE)
         self.assertEqual((self.bodies("q"), self.is_reported()), (["first", "late"], False))
 
+    def test_a_refused_piece_ends_the_uploads_that_wait_beside_it(self):
+        self.start_with_task("data", RESTORE)
+        self.back_up()
+        for name in self.bucket.names("pieces"):
+            del self.bucket.stored[name]
+        manifests, refusal = self.bucket.names("backups"), []
+
+        def refuse(method, name):
+            if method == "PUT" and "/pieces/" in name:
+                return refusal.pop() if refusal else (503, "SlowDown")
+        self.bucket.refuse = refuse
+        self.server.process.terminate()
+        wait_until(lambda: "last_backup_slow" in self.server.output(), SOON, self.server.output)
+        refusal.append((403, "AccessDenied"))
+        self.assertEqual(self.server.process.wait(SOON), 1)
+        self.assertRegex(self.server.output(), "the last backup failed, .*AccessDenied")
+        self.assertEqual((self.server.whole_output().count("last_backup_slow"), self.bucket.names("backups")), (1, manifests))
+
     def test_on_a_disposable_disk_a_second_signal_or_a_refusal_ends_it_with_an_error(self):
         self.start_with_task("data", RESTORE)
         self.hold(lambda _method, _name: True)

@@ -11,13 +11,15 @@ import os
 import pathlib
 import re
 import subprocess
+import threading
 
 import grpc
 import pytest
 from google.api_core import exceptions
 
+from buckets import MockS3
 from calls import run_program
-from options import NAMESPACE_FOLDER
+from options import BINARY, NAMESPACE_FOLDER
 from pubsub import SOON, PubsubTest, http_call, ids, metric, texts
 from server import Server, wait_until
 from traffic import Traffic
@@ -34,6 +36,26 @@ def setUpModule():
     os.mkdir(DISK)
     if subprocess.call(["mount", "-t", "tmpfs", "-o", f"size={DISK_MIB}m", "none", DISK]) != 0:
         pytest.skip("this user cannot mount a tmpfs")
+
+
+def test_all_uploads_of_a_backup_give_up_if_they_hold_space_that_the_server_needs():
+    disk = pathlib.Path(NAMESPACE_FOLDER, "with-backups")
+    disk.mkdir()
+    run_program("mount", "-t", "tmpfs", "-o", "size=380m", "none", disk)
+    bucket, released = MockS3(), threading.Event()
+    bucket.refuse = lambda method, _name: released.wait() and None if method == "PUT" else None
+    server = Server(BINARY, disk, "--backup-to", bucket.url, environment=bucket.environment).start()
+    try:
+        wait_until(lambda: bucket.target.open_now == 4, SOON, server.output)
+        for segment in disk.glob("backup.outgoing/log/*.log"):  # Now only the backup holds them, as if they had been released.
+            (disk / "log" / segment.name).unlink()
+        wait_until(lambda: "held space on a disk that is nearly full" in server.output(), SOON, server.output)
+        assert not (disk / "backup.outgoing").exists()
+    finally:
+        server.kill()
+        released.set()
+        bucket.close()
+        run_program("umount", disk)
 
 
 class FullDisk(PubsubTest):

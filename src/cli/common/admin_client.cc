@@ -27,6 +27,9 @@ namespace {
 using Json = nlohmann::json;
 
 constexpr Duration kAdminTimeout = absl::Seconds(30);
+/// Servers and proxies keep an idle connection for longer, so it rarely closes just as it is
+/// reused.
+constexpr Duration kAdminReuseWithin = absl::Seconds(1);
 constexpr std::size_t kAdminResponseBytesMax = std::size_t{16} << 20;
 
 /// Whether the URL has a loopback address. Uses the URL parser of libcurl, which will connect to
@@ -108,6 +111,9 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
     fetch.is_cancelled = [&request] { return request.stop.stop_requested(); };
   }
   fetch.may_use_proxy = false;
+  fetch.reuse_within = kAdminReuseWithin;
+  fetch.may_resend =
+      request.method == nullptr ? !fetch.body : std::string_view(request.method) == "GET";
   // The certificate has the server's public name, and nobody can intercept a loopback connection.
   fetch.verifies_host_name = !is_loopback;
   fetch.ca_file = request.ca_file;

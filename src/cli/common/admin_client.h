@@ -3,6 +3,9 @@
 
 // HTTP client for the subcommands that call a running server, by its admin API and its REST APIs.
 //
+// Calls that follow each other within a second share a connection. A command that polls must call
+// server::CloseKeptConnection between its rounds, so that a load balancer can choose another node.
+//
 // Threading: blocks the calling thread. Failure: UNAVAILABLE if no server responds; otherwise the
 // server's error.
 

@@ -60,6 +60,7 @@ bool BacklogWait::Ask(const std::stop_token& stop) {
   if (!request_) return false;
   request_->stop = stop;
   const auto found = CallAdmin<responses::Subscription>(*request_);
+  server::CloseKeptConnection();
   if (found.ok()) backlog_ = BacklogOf(*found);
   is_refused_ = absl::IsPermissionDenied(found.status()) || absl::IsUnauthenticated(found.status());
   return found.ok();

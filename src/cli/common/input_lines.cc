@@ -74,8 +74,9 @@ Status ReadInputLines(const LineHandler& handler) {
   LineSplitter lines(&handler);
   std::string text;
   bool has_begun = false;
+  Duration timeout = kReadTimeout;
   while (!input->is_end()) {
-    SLUICE_RETURN_IF_ERROR(input->Read(kReadTimeout, &text).status());
+    SLUICE_ASSIGN_OR_RETURN(const bool has_read, input->Read(timeout, &text));
     if (!has_begun) {
       const bool has_part = text.size() < kUtf8ByteOrderMark.size();
       if (has_part && kUtf8ByteOrderMark.starts_with(text) && !input->is_end()) continue;
@@ -85,7 +86,11 @@ Status ReadInputLines(const LineHandler& handler) {
     SLUICE_RETURN_IF_ERROR(lines.Add(text));
     text.clear();
     if (input->is_end()) SLUICE_RETURN_IF_ERROR(lines.EndLine());
+    const bool may_delay = handler.flush_delay && has_read && !input->is_end();
+    timeout = may_delay ? handler.flush_delay() : absl::ZeroDuration();
+    if (timeout > absl::ZeroDuration()) continue;
     SLUICE_RETURN_IF_ERROR(handler.flush());
+    timeout = kReadTimeout;
   }
   return absl::OkStatus();
 }

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::cli {
 
@@ -22,6 +23,8 @@ struct LineHandler {
   std::function<Status(std::string_view)> take;
   /// Called before waiting for more input, and at the end.
   std::function<Status()> flush;
+  /// Optional. Returns how long `flush` may be put off in the hope of more input.
+  std::function<Duration()> flush_delay = nullptr;
   /// Optional. Called before `take` with the number of the first line that is not UTF-8.
   std::function<void(std::size_t)> on_invalid_utf8 = nullptr;
   /// Optional. Always has the number of the line that is being read, from 1. After an error, that

@@ -40,6 +40,7 @@ auto RetryWhileUnavailable(std::chrono::seconds wait_max, const Call& call) {
     if (!absl::IsUnavailable(response.status()) || std::chrono::steady_clock::now() > end) {
       return response;
     }
+    server::CloseKeptConnection();
     env::SleepFor(kClusterPollInterval);
   }
 }

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -24,6 +25,7 @@
 #include "cli/common/terminal.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/public_api.h"
+#include "sluice/env/monotonic_clock.h"
 
 namespace sluice::cli {
 namespace {
@@ -32,10 +34,17 @@ using Json = nlohmann::json;
 
 // The service's limits are 1000 messages and 10 MB a request.
 constexpr std::size_t kBatchCountMax = 1000;
-constexpr std::size_t kBatchBytesMax = std::size_t{1} << 20;
+// As JSON. Up to 1 MiB, a request passes nginx's default limit, and libcurl sends it without first
+// waiting for "100 Continue".
+constexpr std::size_t kBatchBytesMax = 1'000'000;
+// A refused batch above this size is split, because limits.publish_bytes_max may have been lowered.
+constexpr std::size_t kUnsplitBytesMax = 64 << 10;
+// A batch that is not full leaves once the input pauses, or its first line has waited long enough.
+constexpr Duration kInputPause = absl::Milliseconds(5);
+constexpr Duration kFirstLineWaitMax = absl::Milliseconds(50);
 constexpr std::size_t kMessageBytesMax = std::size_t{10} << 20;
 
-/// Publishes messages in batches and prints their ids.
+/// Publishes messages in batches and prints their ids. One call at a time keeps them in order.
 class Publisher {
  public:
   /// `common` has the fields that all messages share.
@@ -46,23 +55,31 @@ class Publisher {
         is_json_(is_json) {}
 
   Status Add(std::string_view data) {
-    const std::size_t bytes = data.size() + shared_bytes_;
-    const bool is_full =
-        batch_.size() == kBatchCountMax || (!batch_.empty() && bytes_ + bytes > kBatchBytesMax);
-    if (is_full) SLUICE_RETURN_IF_ERROR(Flush());
     Json message = common_;
     message["data"] = absl::Base64Escape({data.data(), data.size()});
-    batch_.push_back(std::move(message));
-    bytes_ += bytes;
-    return absl::OkStatus();
+    return AddEncoded(std::move(message));
+  }
+
+  /// How long the batch may wait for another message.
+  [[nodiscard]] Duration FlushDelay() const {
+    const Duration waited = absl::FromChrono(std::chrono::steady_clock::now() - begun_at_);
+    return std::min(kInputPause, kFirstLineWaitMax - waited);
   }
 
   Status Flush() {
     if (batch_.empty()) return absl::OkStatus();
-    bytes_ = 0;
-    const Json request = {{"messages", std::exchange(batch_, Json::array())}};
+    const std::size_t bytes = std::exchange(bytes_, 0);
+    Json request = {{"messages", std::exchange(batch_, Json::array())}};
     const StatusOr<Json> published =
         service_.Call(topic_, "publish", request, PublicApi::kPublished);
+    Json& messages = request["messages"];
+    // The server has published nothing of a request that it calls invalid.
+    if (absl::IsInvalidArgument(published.status()) && bytes > kUnsplitBytesMax &&
+        messages.size() > 1) {
+      bytes_max_ = bytes / 2;
+      for (Json& message : messages) SLUICE_RETURN_IF_ERROR(AddEncoded(std::move(message)));
+      return Flush();
+    }
     if (!published.ok()) {
       return Status(published.status().code(),
                     fmt::format("{} ({} {} published)", Message(published.status()),
@@ -77,14 +94,26 @@ class Publisher {
   }
 
  private:
+  Status AddEncoded(Json message) {
+    const std::size_t bytes = message["data"].get_ref<const std::string&>().size() + shared_bytes_;
+    if (batch_.size() == kBatchCountMax || bytes_ + bytes > bytes_max_)
+      SLUICE_RETURN_IF_ERROR(Flush());
+    if (batch_.empty()) begun_at_ = std::chrono::steady_clock::now();
+    batch_.push_back(std::move(message));
+    bytes_ += bytes;
+    return absl::OkStatus();
+  }
+
   const PublicApi& service_;
   const std::string topic_;
   const Json common_;
   // Attributes and ordering key count towards the request's limit, once per message.
-  const std::size_t shared_bytes_ = SerializeJsonLossy(common_).size();
+  const std::size_t shared_bytes_ = SerializeJsonLossy(common_).size() + sizeof(R"("data":"",)");
   const bool is_json_;
   Json batch_ = Json::array();
   std::size_t bytes_ = 0;
+  std::size_t bytes_max_ = kBatchBytesMax;
+  env::MonotonicTime begun_at_;  // when the batch got its first message
   std::uint64_t published_ = 0;
 };
 
@@ -98,10 +127,14 @@ void WarnOfInvalidUtf8(std::size_t line) {
 Status PublishAll(const std::vector<std::string>& messages, bool reads_lines,
                   Publisher* publisher) {
   if (reads_lines) {
-    return ReadInputLines({.line_bytes_max = kMessageBytesMax,
-                           .take = [&](std::string_view line) { return publisher->Add(line); },
-                           .flush = [&] { return publisher->Flush(); },
-                           .on_invalid_utf8 = WarnOfInvalidUtf8});
+    Status read =
+        ReadInputLines({.line_bytes_max = kMessageBytesMax,
+                        .take = [&](std::string_view line) { return publisher->Add(line); },
+                        .flush = [&] { return publisher->Flush(); },
+                        .flush_delay = [&] { return publisher->FlushDelay(); },
+                        .on_invalid_utf8 = WarnOfInvalidUtf8});
+    SLUICE_RETURN_IF_ERROR(publisher->Flush());  // the lines before one that could not be read
+    return read;
   }
   for (const std::string& message : messages) SLUICE_RETURN_IF_ERROR(publisher->Add(message));
   return publisher->Flush();

@@ -140,6 +140,7 @@ CommandResult ShardsCommand::Run() const {
   while (
       (view.ok() ? !ShardProblems(*view, version_).empty() : absl::IsUnavailable(view.status())) &&
       std::chrono::steady_clock::now() < end) {
+    server::CloseKeptConnection();
     env::SleepFor(kShardsPollInterval);
     view = CallAdmin<responses::Shards>(request);
   }

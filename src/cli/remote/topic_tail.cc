@@ -75,6 +75,7 @@ Status TopicTail::Print(const std::string& server, const std::string& topic, boo
     } else if (std::exchange(is_reachable, false)) {
       PrintError("warning: {}; retrying", Message(page.status()));
     }
+    server::CloseKeptConnection();
     env::SleepFor(kTailPollInterval, signals.stop_token());
   }
   return absl::OkStatus();

@@ -36,10 +36,14 @@ class BucketCopy final : public CopySource {
     const Manifest::File& file = manifest_.files.at(index);
     const std::string& digest = file.pieces.at(offset / kPieceBytes);
     const std::string name = generation_ + kPiecesFolder + digest;
-    StatusOr<std::string> piece = bucket_.Get(name);
     const std::uint64_t bytes = file.BytesOfPiece(offset / kPieceBytes);
+    bool is_intact = false;
+    StatusOr<std::string> piece = bucket_.GetIntact(name, [&](const std::string& found) {
+      is_intact = found.size() == bytes && Sha256Hex(found) == digest;
+      return is_intact;
+    });
     if (!piece.ok() && !absl::IsNotFound(piece.status())) return piece;
-    if (piece.ok() && piece->size() == bytes && Sha256Hex(*piece) == digest) return piece;
+    if (is_intact) return piece;
     Status damage = DataLoss(
         "the object {}, a piece of {}, is {}", name, file.name,
         piece.ok() ? "damaged; if its server still has that file, delete the object, and the "
@@ -102,9 +106,12 @@ StatusOr<std::vector<ManifestName>> ListManifests(Bucket& bucket, const std::str
 }
 
 StatusOr<Manifest> ReadManifest(Bucket& bucket, const std::string& path) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, bucket.Get(path));
+  const auto is_intact = [&path](const std::string& content) {
+    return path.ends_with(ManifestName::Of(0, {}, content).digest + ".json");
+  };
+  SLUICE_ASSIGN_OR_RETURN(const std::string text, bucket.GetIntact(path, is_intact));
   StatusOr<Manifest> manifest = Manifest::Decode(text);
-  if (manifest.ok() && !path.ends_with(ManifestName::Of(0, {}, text).digest + ".json"))
+  if (manifest.ok() && !is_intact(text))
     manifest = DataLoss("its content does not match the checksum in its name");
   if (manifest.ok()) return manifest;
   return Status(manifest.status().code(), fmt::format("the manifest {} cannot be used: {}", path,

@@ -24,7 +24,9 @@ class FolderBucket final : public Bucket {
  public:
   FolderBucket(env::FileSystem& files, std::string dir) : files_(files), dir_(std::move(dir)) {}
 
-  Status Put(const std::string&, std::string) override { return Unimplemented("it is only read"); }
+  Status Put(const std::string&, std::string, const std::string&) override {
+    return Unimplemented("it is only read");
+  }
   Status Delete(const std::string&) override { return Unimplemented("it is only read"); }
   StatusOr<std::string> Get(const std::string& name) override {
     return env::ReadFile(files_, env::JoinPath(dir_, name), kObjectBytesMax);
@@ -55,6 +57,15 @@ void Bucket::Listing::Add(std::string_view key, std::uint64_t bytes, std::string
     folders.insert(name);
   } else {
     objects[name] = {bytes, ParseTime(written_at).value_or(absl::UnixEpoch()), is_archived};
+  }
+}
+
+StatusOr<std::string> Bucket::GetIntact(const std::string& name,
+                                        const std::function<bool(const std::string&)>& is_intact) {
+  for (int attempt = 1;; ++attempt) {
+    StatusOr<std::string> bytes = Get(name);
+    if (!bytes.ok() || is_intact(*bytes) || attempt == kBucketAttemptsMin) return bytes;
+    Reconnect();
   }
 }
 

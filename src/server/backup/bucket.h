@@ -3,7 +3,7 @@
 
 // Reads and writes the objects below one prefix of a bucket in S3 or Cloud Storage. It can also
 // read a copy of these objects in a local folder. Object names are relative to the prefix. Requests
-// are retried after transient errors.
+// are retried after transient errors and unreadable responses, each time on a new connection.
 //
 // Threading: any thread; calls block.
 // Failure: NOT_FOUND for a missing object; FAILED_PRECONDITION for a missing bucket;
@@ -28,6 +28,7 @@ namespace sluice::server {
 /// Returns the value of an environment variable, or an empty string.
 using Variables = std::function<std::string(const char* name)>;
 
+/// The functions are called on each thread that uses the bucket.
 struct BucketOptions {
   Variables variables = {};                 // if empty, the process's environment is used
   std::function<bool()> is_cancelled = {};  // may be empty
@@ -57,14 +58,27 @@ class Bucket {
 
   virtual ~Bucket() = default;
   /// Stores an object, and uses a checksum to confirm that the service received it intact.
-  virtual Status Put(const std::string& name, std::string bytes) = 0;
+  /// `digest` is the Sha256Hex of the bytes, which most callers already have.
+  virtual Status Put(const std::string& name, std::string bytes, const std::string& digest) = 0;
   virtual StatusOr<std::string> Get(const std::string& name) = 0;
   /// Deletes an object. Succeeds even if the object does not exist.
   virtual Status Delete(const std::string& name) = 0;
   /// Lists the objects and folders directly within `folder`, which must be an empty string or end
   /// with a slash.
   virtual StatusOr<Listing> List(const std::string& folder) = 0;
+
+  /// Downloads an object up to five times, until `is_intact` accepts it. Returns the last download,
+  /// so if `is_intact` has accepted none, the damage is in the stored object.
+  StatusOr<std::string> GetIntact(const std::string& name,
+                                  const std::function<bool(const std::string&)>& is_intact);
+
+ private:
+  /// Makes this thread's next request use a new connection, which may reach another machine.
+  virtual void Reconnect() {}
 };
+
+/// The number of pieces that a backup uploads at a time.
+inline constexpr std::size_t kUploadsMax = 4;
 
 /// The size of the largest object that can be read. That is enough for the manifest (the list of
 /// files, see manifest.h) of a backup of about three terabytes.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Scheduled backups in a bucket. A backup is staged as hard links and verified. Then the pieces
-// that the bucket lacks are uploaded, and its manifest last.
+// that the bucket lacks are uploaded, several at a time, and its manifest last.
 
 #include <fmt/ranges.h>
 
@@ -13,11 +13,13 @@
 #include <vector>
 
 #include "base/sha256.h"
+#include "env/in_parallel.h"
 #include "server/backup/archive.h"
 #include "server/backup/bucket_pruner.h"
 #include "server/backup/generation.h"
 #include "server/backup/target.h"
 #include "server/backup/verify.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::server {
 namespace {
@@ -99,10 +101,8 @@ class BucketTarget final : public BackupTarget {
       manifest.missing_since = parts_.takeover->LossOfHeldServer(now);
     }
     const Status uploaded = UploadFiles(&manifest);
-    const Status allowed = CheckMayContinue();
-    held_.clear();
     IgnoreError(env::RemoveTree(files_, staging_), "the next backup or start removes it");
-    if (!uploaded.ok()) return absl::IsResourceExhausted(allowed) ? allowed : uploaded;
+    SLUICE_RETURN_IF_ERROR(uploaded);
 
     std::string content = manifest.Encode();
     const std::uint64_t number = std::max(generation_.last ? generation_.last->number : 0,
@@ -124,6 +124,14 @@ class BucketTarget final : public BackupTarget {
   }
 
  private:
+  /// What the threads of an upload share. They only read the other members of the target.
+  struct Upload {
+    /// For each file that is still staged, the number of its pieces that are not finished.
+    std::map<std::string, std::size_t> held;
+    std::map<std::string, Bucket::Object> claimed;  // the pieces that some thread uploads
+    Status failure;                                 // the first one, which cancels all threads
+  };
+
   /// No server deletes another generation, because it may hold the only copy of some work.
   Status LogOtherGenerations() {
     const BackupWriter own = BackupWriter::Of(generation_.name);
@@ -166,15 +174,22 @@ class BucketTarget final : public BackupTarget {
   }
 
   /// An upload gives up if its links keep space that the server has released and may soon need.
-  [[nodiscard]] Status CheckMayContinue() const {
+  [[nodiscard]] Status CheckMayContinue() {
     SLUICE_RETURN_IF_ERROR(parts_.check_running());
-    if (held_.empty() || files_.FreeBytes(data_dir_).value_or(0) >= kUploadFreeBytesMin) return {};
-    for (const std::string& name : held_) {
-      if (absl::IsNotFound(files_.Stat(env::JoinPath(data_dir_, name)).status()))
-        return ResourceExhausted(
-            "the upload was abandoned because it held space on a disk that is nearly full");
+    const env::MutexLock lock(mutex_);
+    if (upload_.failure.ok() && HoldsNeededSpace()) {
+      upload_.failure = ResourceExhausted(
+          "the upload was abandoned because it held space on a disk that is nearly full");
     }
-    return {};
+    return upload_.failure;
+  }
+
+  [[nodiscard]] bool HoldsNeededSpace() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (upload_.held.empty() || files_.FreeBytes(data_dir_).value_or(0) >= kUploadFreeBytesMin)
+      return false;
+    return std::ranges::any_of(upload_.held, [this](const auto& each) {
+      return absl::IsNotFound(files_.Stat(env::JoinPath(data_dir_, each.first)).status());
+    });
   }
 
   Status UploadFiles(Manifest* manifest) {
@@ -183,7 +198,6 @@ class BucketTarget final : public BackupTarget {
     SLUICE_ASSIGN_OR_RETURN(const auto files, engine::ListBackupFiles(files_, staging_));
     std::set<std::string> unchanged;
     for (const engine::BackupFile& file : files) {
-      held_.insert(file.name);
       const auto known = uploaded_.find(file.name);
       if (known != uploaded_.end() && known->second.bytes == file.bytes &&
           IsStored(known->second, known->second.pieces.size())) {
@@ -205,44 +219,87 @@ class BucketTarget final : public BackupTarget {
           file.pieces.resize(count);
         }
       }
-      SLUICE_RETURN_IF_ERROR(UploadRest(&file));
-      SLUICE_RETURN_IF_ERROR(files_.Remove(env::JoinPath(staging_, each.name)));
-      held_.erase(each.name);
-      uploaded_[each.name] = file;
       manifest->files.push_back(std::move(file));
     }
+    SLUICE_RETURN_IF_ERROR(UploadRest(&manifest->files));
     uploaded_.clear();
     for (const Manifest::File& file : manifest->files) uploaded_[file.name] = file;
     return {};
   }
 
-  Status UploadRest(Manifest::File* file) {
-    const std::string path = env::JoinPath(staging_, file->name);
-    SLUICE_ASSIGN_OR_RETURN(const auto in, files_.Open(path, env::OpenMode::kRead));
-    for (std::size_t i = file->pieces.size(); i * kPieceBytes < file->bytes; ++i) {
-      SLUICE_RETURN_IF_ERROR(CheckMayContinue());
-      const std::uint64_t bytes = file->BytesOfPiece(i);
-      std::string piece(bytes, '\0');
-      SLUICE_ASSIGN_OR_RETURN(const std::uint64_t got,
-                              in->ReadAt(i * kPieceBytes, bytes, piece.data()));
-      if (got < bytes) return DataLoss("{} is shorter than {} bytes", path, file->bytes);
-      const std::string& digest = file->pieces.emplace_back(Sha256Hex(piece));
-      if (!HasPiece(digest, bytes)) {
-        SLUICE_RETURN_IF_ERROR(
-            PutOnce(generation_.name + kPiecesFolder + digest, digest, std::move(piece)));
-        stored_[digest] = {bytes, absl::UnixEpoch()};
+  /// Completes the `pieces` of each file, and uploads those that the bucket lacks. Returns only
+  /// when all uploads have ended.
+  Status UploadRest(std::vector<Manifest::File>* files) {
+    std::vector<std::pair<Manifest::File*, std::size_t>> pieces;
+    Upload upload;
+    for (Manifest::File& file : *files) {
+      for (std::size_t i = file.pieces.size(); i * kPieceBytes < file.bytes; ++i) {
+        file.pieces.emplace_back();
+        pieces.emplace_back(&file, i);
+        ++upload.held[file.name];
       }
+      if (!upload.held.contains(file.name)) SLUICE_RETURN_IF_ERROR(Unstage(file));
     }
+    SwapUpload(&upload);
+    env::InParallel(pieces.size(), kUploadsMax, [&](std::size_t n) {
+      const auto [file, index] = pieces[n];
+      Status status = UploadPiece(file, index);
+      const env::MutexLock lock(mutex_);
+      if (status.ok() && --upload_.held[file->name] == 0) {
+        upload_.held.erase(file->name);
+        status = Unstage(*file);
+      }
+      upload_.failure.Update(status);
+    });
+    SwapUpload(&upload);
+    // After a failure, the next backup need not read these files again if it finds their pieces.
+    for (const Manifest::File& file : *files) {
+      if (!upload.held.contains(file.name)) uploaded_[file.name] = file;
+    }
+    SLUICE_RETURN_IF_ERROR(upload.failure);
+    for (const auto& [digest, object] : upload.claimed) stored_[digest] = object;
     return {};
+  }
+
+  void SwapUpload(Upload* other) {
+    const env::MutexLock lock(mutex_);
+    std::swap(upload_, *other);
+  }
+
+  Status Unstage(const Manifest::File& file) {
+    return files_.Remove(env::JoinPath(staging_, file.name));
+  }
+
+  /// Runs on any thread, and changes only this piece's digest in `file`.
+  Status UploadPiece(Manifest::File* file, std::size_t index) {
+    SLUICE_RETURN_IF_ERROR(CheckMayContinue());
+    const std::string path = env::JoinPath(staging_, file->name);
+    const std::uint64_t bytes = file->BytesOfPiece(index);
+    std::string piece(bytes, '\0');
+    SLUICE_ASSIGN_OR_RETURN(const auto in, files_.Open(path, env::OpenMode::kRead));
+    SLUICE_ASSIGN_OR_RETURN(const std::uint64_t got,
+                            in->ReadAt(index * kPieceBytes, bytes, piece.data()));
+    if (got < bytes) return DataLoss("{} is shorter than {} bytes", path, file->bytes);
+    const std::string& digest = file->pieces[index] = Sha256Hex(piece);
+    if (HasPiece(digest, bytes) || !Claim(digest, bytes)) return {};
+    return PutOnce(generation_.name + kPiecesFolder + digest, digest, std::move(piece));
+  }
+
+  /// Returns false if an equal piece was claimed before. If both were uploaded, the failure of one
+  /// could delete the object that the other has stored.
+  bool Claim(const std::string& digest, std::uint64_t bytes) {
+    const env::MutexLock lock(mutex_);
+    return upload_.claimed.try_emplace(digest, Bucket::Object{bytes, absl::UnixEpoch()}).second;
   }
 
   /// A retention policy refuses to overwrite an object, even if that is only the retry of an upload
   /// whose response was lost.
   Status PutOnce(const std::string& name, const std::string& digest, std::string bytes) {
-    Status status = bucket_->Put(name, std::move(bytes));
+    Status status = bucket_->Put(name, std::move(bytes), digest);
     if (status.ok() || absl::IsUnavailable(status)) return status;
-    const StatusOr<std::string> found = bucket_->Get(name);
-    return found.ok() && Sha256Hex(*found) == digest ? Status() : status;
+    const auto is_intact = [&](const std::string& found) { return Sha256Hex(found) == digest; };
+    const StatusOr<std::string> found = bucket_->GetIntact(name, is_intact);
+    return found.ok() && is_intact(*found) ? Status() : status;
   }
 
   const Dependencies parts_;
@@ -262,7 +319,9 @@ class BucketTarget final : public BackupTarget {
   std::map<std::string, Bucket::Object> stored_;  // the pieces in the bucket
   /// By name. Only this process knows them: after a restore or a failover, a name is another file.
   std::map<std::string, Manifest::File> uploaded_;
-  std::set<std::string> held_;  // the staged files that are not uploaded yet
+
+  env::Mutex mutex_;
+  Upload upload_ ABSL_GUARDED_BY(mutex_);  // empty except during UploadRest
 };
 
 }  // namespace

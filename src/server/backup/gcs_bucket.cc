@@ -4,6 +4,7 @@
 
 #include <absl/strings/escaping.h>
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -16,6 +17,12 @@
 
 namespace sluice::server {
 namespace {
+
+/// An upload gets the time that it needs if it shares a link of 1 Mbit/s with the other uploads.
+Duration UploadTimeOf(std::size_t bytes) {
+  constexpr std::size_t kBytesPerSecondMin = 125'000;
+  return absl::Seconds(bytes * kUploadsMax / kBytesPerSecondMin);
+}
 
 std::string TextAt(const nlohmann::json& json, const char* name) {
   return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
@@ -32,20 +39,26 @@ class GcsBucket final : public Bucket {
   GcsBucket(BucketUrl url, BucketOptions options, std::unique_ptr<gcp::RestClient> client)
       : url_(std::move(url)), options_(std::move(options)), client_(std::move(client)) {}
 
-  Status Put(const std::string& name, std::string bytes) override {
+  Status Put(const std::string& name, std::string bytes, const std::string& /*digest*/) override {
     std::string checksum;  // big-endian
     for (const std::uint32_t crc = Crc32c(bytes); const int shift : {24, 16, 8, 0})
       checksum += static_cast<char>(crc >> shift);
-    SLUICE_ASSIGN_OR_RETURN(const std::string response,
-                            Send({"POST",
-                                  fmt::format("/upload{}?uploadType=media&name={}", objects_,
-                                              Encoded(url_.prefix + name)),
-                                  "application/octet-stream", std::move(bytes)}));
-    if (TextAt(ParseBoundedJson<nlohmann::json>(response), "crc32c") ==
-        absl::Base64Escape(checksum))
-      return {};
-    SLUICE_RETURN_IF_ERROR(Delete(name));
-    return Unavailable("{} was damaged in transit", name);
+    const auto check = [&](const std::string& body) -> Status {
+      if (TextAt(ParseBoundedJson<nlohmann::json>(body), "crc32c") == absl::Base64Escape(checksum))
+        return {};
+      // Otherwise a later backup would find the object in the listing, and rely on it.
+      SLUICE_RETURN_IF_ERROR(Delete(name));
+      return absl::UnknownError(fmt::format("{} was damaged in transit", name));
+    };
+    const Duration extra_time = UploadTimeOf(bytes.size());
+    return Send({.method = "POST",
+                 .target = fmt::format("/upload{}?uploadType=media&name={}", objects_,
+                                       Encoded(url_.prefix + name)),
+                 .content_type = "application/octet-stream",
+                 .body = std::move(bytes),
+                 .extra_time = extra_time},
+                check)
+        .status();
   }
   StatusOr<std::string> Get(const std::string& name) override {
     return Send({"GET", PathOf(name) + "?alt=media", "", ""});
@@ -62,15 +75,19 @@ class GcsBucket final : public Bucket {
         objects_, Encoded(url_.prefix + folder));
     Listing listing;
     std::string token;
+    nlohmann::json page;
+    const auto parse_page = [&page](const std::string& body) {
+      page = ParseBoundedJson<nlohmann::json>(body);
+      if (TextAt(page, "kind") == "storage#objects") return Status();
+      return absl::UnknownError("the endpoint did not respond with a listing of Cloud Storage");
+    };
     do {
       const auto body =
-          Send({"GET", target + (token.empty() ? "" : "&pageToken=") + Encoded(token), "", ""});
+          Send({"GET", target + (token.empty() ? "" : "&pageToken=") + Encoded(token), "", ""},
+               parse_page);
       if (absl::IsNotFound(body.status()))
         return FailedPrecondition("the bucket {} does not exist", url_.bucket);
       SLUICE_RETURN_IF_ERROR(body.status());
-      const auto page = ParseBoundedJson<nlohmann::json>(*body);
-      if (TextAt(page, "kind") != "storage#objects")
-        return absl::UnknownError("the endpoint did not respond with a listing of Cloud Storage");
       for (const nlohmann::json& each : page.value("items", nlohmann::json()))
         listing.Add(TextAt(each, "name"),
                     ParseNumber<std::uint64_t>(TextAt(each, "size")).value_or(0),
@@ -84,18 +101,27 @@ class GcsBucket final : public Bucket {
   }
 
  private:
+  void Reconnect() override { client_->CloseIdleConnections(); }
+
   [[nodiscard]] std::string PathOf(const std::string& name) const {
     return objects_ + "/" + Encoded(url_.prefix + name);
   }
 
-  StatusOr<std::string> Send(gcp::RestClient::Request request) {
+  /// `check` inspects the body of a successful response, so that a bad one is retried.
+  StatusOr<std::string> Send(gcp::RestClient::Request request,
+                             const std::function<Status(const std::string&)>& check = nullptr) {
     request.is_cancelled = options_.is_cancelled;
+    bool is_retry = false;
     return WithRetries(options_, request.method == "DELETE", [&]() -> StatusOr<std::string> {
+      if (std::exchange(is_retry, true)) Reconnect();
       StatusOr<gcp::RestClient::Response> response = client_->Send(request);
       if (absl::IsDeadlineExceeded(response.status()) || absl::IsCancelled(response.status()))
         return Unavailable("{}", Message(response.status()));
       SLUICE_RETURN_IF_ERROR(response.status());
-      if (response->status / 100 == 2) return std::move(response->body);
+      if (response->status / 100 == 2) {
+        if (check) SLUICE_RETURN_IF_ERROR(check(response->body));
+        return std::move(response->body);
+      }
       const auto json = ParseBoundedJson<nlohmann::json>(response->body);
       return ErrorOfResponse(response->status, json.contains("error")
                                                    ? TextAt(json["error"], "message")

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/aws_signature.h"
-#include "base/sha256.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "env/posix/file_system.h"
@@ -33,10 +32,10 @@ bool IsArchiveClass(std::string_view storage_class) {
 }
 
 /// Returns the parts of the signed request that are the same in every attempt.
-AwsRequest DescribeForSigning(const FetchRequest& request) {
+AwsRequest DescribeForSigning(const FetchRequest& request, const std::string& body_digest) {
   AwsRequest described{.method = request.method, .host = "", .target = ""};
   if (request.body) {
-    described.body_sha256 = Sha256Hex(*request.body);
+    described.body_sha256 = body_digest;
     described.headers["Content-Type"] = "application/octet-stream";
     // A bucket with Object Lock requires this checksum, although the signature has a better one.
     if (const std::string md5 = Md5Base64(*request.body); !md5.empty())
@@ -44,6 +43,24 @@ AwsRequest DescribeForSigning(const FetchRequest& request) {
   }
   described.headers["x-amz-content-sha256"] = described.body_sha256;
   return described;
+}
+
+std::string ReasonOfS3Error(const std::string& body) {
+  return fmt::format("{} {}", XmlText(body, "Code"), XmlText(body, "Message"));
+}
+
+/// S3 can report an error after it has sent the status 200.
+Status CheckS3Change(const std::string& body) {
+  if (body.find("<Error") == std::string::npos) return {};
+  return ErrorOfResponse(200, ReasonOfS3Error(body));
+}
+
+/// An incomplete listing must not look like a bucket without backups.
+Status CheckS3Listing(const std::string& xml) {
+  const bool lacks_token =
+      XmlText(xml, "IsTruncated") == "true" && XmlText(xml, "NextContinuationToken").empty();
+  if (xml.find("</ListBucketResult>") != std::string::npos && !lacks_token) return {};
+  return absl::UnknownError("the endpoint did not respond with a listing of S3");
 }
 
 class S3Bucket final : public Bucket {
@@ -54,14 +71,15 @@ class S3Bucket final : public Bucket {
         endpoint_(std::move(endpoint)),
         region_(std::move(region)) {}
 
-  Status Put(const std::string& name, std::string bytes) override {
-    return Send({.method = "PUT", .body = std::move(bytes)}, PathOf(name)).status();
+  Status Put(const std::string& name, std::string bytes, const std::string& digest) override {
+    return Send({.method = "PUT", .body = std::move(bytes)}, PathOf(name), CheckS3Change, digest)
+        .status();
   }
   StatusOr<std::string> Get(const std::string& name) override {
     return Send({.method = "GET"}, PathOf(name));
   }
   Status Delete(const std::string& name) override {
-    const Status status = Send({.method = "DELETE"}, PathOf(name)).status();
+    const Status status = Send({.method = "DELETE"}, PathOf(name), CheckS3Change).status();
     return absl::IsNotFound(status) ? Status() : status;
   }
 
@@ -74,13 +92,9 @@ class S3Bucket final : public Bucket {
       query += token.empty() ? "" : "&";
       query += "delimiter=%2F&list-type=2&prefix=";
       AppendPercentEncoded(url_.prefix + folder, kUnreservedMarks, &query);
-      SLUICE_ASSIGN_OR_RETURN(const std::string xml, Send({.method = "GET"}, query));
+      SLUICE_ASSIGN_OR_RETURN(const std::string xml,
+                              Send({.method = "GET"}, query, CheckS3Listing));
       token = XmlText(xml, "NextContinuationToken");
-      // An incomplete listing must not look like a bucket without backups.
-      if (xml.find("</ListBucketResult>") == std::string::npos ||
-          (token.empty() && XmlText(xml, "IsTruncated") == "true")) {
-        return absl::UnknownError("the endpoint did not respond with a listing of S3");
-      }
       for (const std::string_view each : XmlElements(xml, "Contents")) {
         listing.Add(XmlText(each, "Key"),
                     ParseNumber<std::uint64_t>(XmlText(each, "Size")).value_or(0),
@@ -93,6 +107,8 @@ class S3Bucket final : public Bucket {
   }
 
  private:
+  void Reconnect() override { CloseKeptConnection(); }
+
   [[nodiscard]] std::string PathOf(const std::string& name) const {
     std::string path;
     AppendPercentEncoded(url_.prefix + name, "-_.~/", &path);
@@ -113,50 +129,71 @@ class S3Bucket final : public Bucket {
     return region_;
   }
 
-  StatusOr<std::string> Send(FetchRequest request, const std::string& target) {
-    AwsRequest to_sign = DescribeForSigning(request);
+  /// `check` inspects the body of a successful response, so that a bad one is retried.
+  StatusOr<std::string> Send(FetchRequest request, const std::string& target,
+                             Status (*check)(const std::string&) = nullptr,
+                             const std::string& body_digest = "") {
+    const AwsRequest to_sign = DescribeForSigning(request, body_digest);
     request.response_bytes_max = kObjectBytesMax;
     request.is_cancelled = options_.is_cancelled;
     request.ca_file = options_.variables("AWS_CA_BUNDLE");
     request.stall_max = kS3StallMax;
-    request.keeps_connection = true;
+    request.reuse_within = absl::InfiniteDuration();
     request.wanted_header = "x-amz-bucket-region";
     request.uses_large_buffers = true;
+    bool is_retry = false;
     return WithRetries(options_, to_sign.method == "DELETE", [&]() -> StatusOr<std::string> {
-      SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
-      const std::string signed_region = region();
-      const StatusOr<S3Address> base = S3Address::Of(BaseUrl(signed_region));
-      if (!base.ok()) return Unavailable("AWS_ENDPOINT_URL: {}", Message(base.status()));
-      to_sign.host = base->host;
-      to_sign.target = base->path + target;
-      request.url = base->origin + to_sign.target;
-      request.headers.clear();
-      // S3 compares the time with its own, so the server's clock, which may be virtual, won't do.
-      for (const auto& [name, value] :
-           SignAwsRequest(to_sign, signed_region, "s3", keys, env::SystemClock().Now())) {
-        request.headers.push_back(fmt::format("{}: {}", name, value));
+      if (std::exchange(is_retry, true)) Reconnect();
+      std::string signed_region = region();
+      StatusOr<FetchResponse> response = SendSigned(&request, to_sign, target, signed_region);
+      // This is how the region is found, so it is not a failure.
+      if (response.ok() && CorrectRegion(*response, signed_region)) {
+        signed_region = region();
+        response = SendSigned(&request, to_sign, target, signed_region);
       }
-      StatusOr<FetchResponse> response = Fetch(request);
-      if (!response.ok())
-        return Unavailable("{}{}: {}", base->origin, base->path, Message(response.status()));
-      if (response->http_status / 100 == 2) return std::move(response->body);
-      return ErrorOf(*response, signed_region);
+      SLUICE_RETURN_IF_ERROR(response.status());
+      if (response->http_status / 100 != 2) return ErrorOf(*response, signed_region);
+      if (check != nullptr) SLUICE_RETURN_IF_ERROR(check(response->body));
+      return std::move(response->body);
     });
+  }
+
+  StatusOr<FetchResponse> SendSigned(FetchRequest* request, AwsRequest to_sign,
+                                     const std::string& target, const std::string& signed_region) {
+    SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
+    const StatusOr<S3Address> base = S3Address::Of(BaseUrl(signed_region));
+    if (!base.ok()) return Unavailable("AWS_ENDPOINT_URL: {}", Message(base.status()));
+    to_sign.host = base->host;
+    to_sign.target = base->path + target;
+    request->url = base->origin + to_sign.target;
+    request->headers.clear();
+    // S3 compares the time with its own, so the server's clock, which may be virtual, won't do.
+    for (const auto& [name, value] :
+         SignAwsRequest(to_sign, signed_region, "s3", keys, env::SystemClock().Now())) {
+      request->headers.push_back(fmt::format("{}: {}", name, value));
+    }
+    StatusOr<FetchResponse> response = Fetch(*request);
+    if (response.ok()) return response;
+    return Unavailable("{}{}: {}", base->origin, base->path, Message(response.status()));
+  }
+
+  /// If the response is an error that names another region, adopts that region and returns true.
+  bool CorrectRegion(const FetchResponse& response, const std::string& signed_region) {
+    if (response.http_status / 100 == 2 || response.http_status == 404) return false;
+    const std::string actual =
+        response.header.empty() ? XmlText(response.body, "Region") : response.header;
+    if (!IsAwsRegion(actual) || actual == signed_region) return false;
+    const env::MutexLock lock(mutex_);
+    region_ = actual;
+    return true;
   }
 
   Status ErrorOf(const FetchResponse& response, const std::string& signed_region) {
     const std::string code = XmlText(response.body, "Code");
-    const std::string reason = fmt::format("{} {}", code, XmlText(response.body, "Message"));
-    const Status error = ErrorOfResponse(response.http_status, reason);
+    const Status error = ErrorOfResponse(response.http_status, ReasonOfS3Error(response.body));
     if (code == "NoSuchBucket")
       return FailedPrecondition("the bucket {} does not exist", url_.bucket);
-    const std::string actual =
-        response.header.empty() ? XmlText(response.body, "Region") : response.header;
-    if (IsAwsRegion(actual) && actual != signed_region && response.http_status != 404) {
-      const env::MutexLock lock(mutex_);
-      region_ = actual;
-      return Unavailable("{}", Message(error));
-    }
+    if (CorrectRegion(response, signed_region)) return Unavailable("{}", Message(error));
     const bool has_expired = code == "ExpiredToken" || code == "TokenRefreshRequired";
     const bool are_keys_wrong = code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
     if (has_expired || are_keys_wrong || response.http_status == 401) credentials_.Forget();

@@ -289,7 +289,7 @@ BucketOptions BackupSchedule::RequestOptions() {
 // Without a time limit, a service manager may kill the process before it can log a failure.
 void BackupSchedule::WarnOfSlowLast(std::string_view reason) {
   if (!last_began_ || last_limit_ != absl::InfiniteDuration()) return;
-  if (std::exchange(has_warned_of_slow_last_, true)) return;
+  if (has_warned_of_slow_last_.exchange(true)) return;
   context_.host.log->Warn(
       "last_backup_slow",
       {{"dir", options_.to},

@@ -96,6 +96,7 @@ class BackupSchedule {
   StatusOr<std::string> Write(const ClusterMark& mark, Time now);
   void RemoveOld();
   Status TryLast();
+  /// The threads of an upload call this and WarnOfSlowLast, while the schedule waits for them.
   Status CheckRunning();
   [[nodiscard]] BucketOptions RequestOptions();
   void WarnOfSlowLast(std::string_view reason);
@@ -124,7 +125,7 @@ class BackupSchedule {
 
   std::optional<env::MonotonicTime> last_began_;  // set only after the thread has ended
   Duration last_limit_ = absl::InfiniteDuration();
-  bool has_warned_of_slow_last_ = false;
+  std::atomic<bool> has_warned_of_slow_last_ = false;
   env::ThreadPool thread_{{.name = "backups"}};
 };
 

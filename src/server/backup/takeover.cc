@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/sha256.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "base/value_text.h"
@@ -110,7 +111,7 @@ Status Takeover::AddRecord(const BucketOptions& options) {
   SLUICE_RETURN_IF_ERROR(Save(*context_.host.files, context_.options.data_dir, own, loss()));
   known_ = own;
   has_tried_to_add_ = true;
-  Status added = bucket->Put(kTakeoversFolder + name(), "\n");
+  Status added = bucket->Put(kTakeoversFolder + name(), "\n", Sha256Hex("\n"));
   if (absl::IsUnavailable(added)) return added;
 
   SLUICE_ASSIGN_OR_RETURN(const std::vector<TakeoverName> records, ListTakeovers(*bucket));

@@ -24,7 +24,7 @@ class BackupTarget {
   struct Dependencies {
     const Context& context;
     std::string series;  // "sluice-" and an id of the data
-    /// Returns an error once the target must abandon its work.
+    /// Returns an error once the target must abandon its work. Several threads may call it at once.
     std::function<Status()> check_running;
     /// Says how requests to a bucket are retried. `check_running` cancels them.
     BucketOptions retries;

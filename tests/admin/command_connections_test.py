@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: Apache-2.0
+"""How commands use their connections, and how `publish -` forms its batches. A proxy records the requests."""
+
+import json
+import socket
+import ssl
+import subprocess
+import time
+
+from calls import send_request
+from certificates import Authority
+from commands import CommandTest
+from pubsub import SOON
+from server import Target, wait_until
+
+
+class ProxyCase(CommandTest):
+    def start(self, *flags):
+        self.serve("--topics", "events:all", *flags)
+        self.is_dropped = lambda _request: False
+        self.proxy = self.enterContext(Target(self.forward))
+        self.environment["SLUICE_SERVER"] = self.proxy.url
+
+    def forward(self, request):
+        response = send_request(self.server.address, request.method, request.path, request.body or None, status=None)
+        if self.is_dropped(request):
+            request.connection.shutdown(socket.SHUT_RDWR)
+        return response.status, {}, response.body
+
+    def connections(self):
+        return len({request.connection for request in self.proxy.requests})
+
+    def start_publisher(self):
+        process = self.enterContext(subprocess.Popen([self.binary, "publish", "events", "-"], env=self.environment, bufsize=0,
+                                                     stdin=subprocess.PIPE, stdout=subprocess.DEVNULL))
+        self.addCleanup(process.kill)
+        return process.stdin
+
+    def publish(self, count, code=0, end=""):
+        """Publishes lines of 1 kB from a pipe."""
+        return self.sluice("publish", "events", "-", text="".join(f"{number:0999}\n" for number in range(count)) + end, code=code)
+
+
+class Batches(ProxyCase):
+    def test_a_pipe_fills_batches_of_at_most_one_megabyte_that_leave_one_by_one(self):
+        self.start()
+
+        def takes_few_calls():  # A busy machine can pause the input, which ends a batch early.
+            self.proxy.requests.clear()
+            ids = list(map(int, self.publish(2000).stdout.split()))
+            self.assertEqual((len(ids), ids), (2000, sorted(ids)))
+            self.assertLessEqual(max(map(len, self.proxy.bodies())), 1 << 20)
+            return self.proxy.count() <= 8 and self.connections() == 1
+        wait_until(takes_few_calls, 2 * SOON, lambda: f"{self.proxy.count()} calls on {self.connections()} connections")
+        self.assertEqual(self.proxy.open_max, 1)
+
+    def test_a_line_does_not_wait_for_the_next_one_or_for_a_pause(self):
+        self.start()
+        pipe = self.start_publisher()
+        pipe.write(b"typed\n")
+        self.proxy.wait_for(1)
+        while self.proxy.count() < 2:
+            pipe.write(b"steady\n")
+            time.sleep(0.002)  # the pace of the input, which never pauses for long
+        self.assertLess(len(json.loads(self.proxy.bodies()[1])["messages"]), 1000)
+
+    def test_the_lines_before_an_unreadable_one_are_published(self):
+        self.start()
+        self.assertEqual(len(self.publish(10, code=2, end="x" * (11 << 20)).stdout.split()), 10)
+
+    def test_batches_shrink_to_a_lowered_limit_of_the_server(self):
+        self.start("--config", str(self.write("config.yaml", "limits: {publish_bytes_max: 100000}")))
+        self.assertEqual((len(self.publish(1000).stdout.split()), self.backlog("all")), (1000, 1000))
+        self.assertIn("limits.publish_bytes_max", self.publish(0, code=2, end="x" * 100_001).stderr)
+
+
+class Connections(ProxyCase):
+    def drop_the_second_response(self):
+        self.proxy.requests.clear()
+        self.is_dropped = lambda _request: self.proxy.count() == 2
+
+    def test_a_connection_is_not_reused_after_a_second(self):
+        self.start()
+        pipe = self.start_publisher()
+        pipe.write(b"first\n")
+        self.proxy.wait_for(1)
+
+        def is_new_after_a_pause():  # On a busy machine, the command may see its response late.
+            time.sleep(1.2)
+            count = self.proxy.count()
+            pipe.write(b"next\n")
+            *_, before, after = self.proxy.wait_for(count + 1)
+            return before.connection is not after.connection
+        wait_until(is_new_after_a_pause, SOON, lambda: "the connection is reused")
+
+    def test_a_command_avoids_http_2_whose_idle_connection_would_delay_the_stop_of_a_server(self):
+        authority, tls = Authority(self.folder, "ca"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(*authority.sign("server"))
+        tls.set_alpn_protocols(["h2", "http/1.1"])
+        protocols = []
+        server = self.enterContext(Target(lambda request: protocols.append(request.connection.selected_alpn_protocol())
+                                          or (200, {}, b'{"messageIds": ["1"]}'), tls))
+        self.environment.update(SLUICE_SERVER=server.url, SSL_CERT_FILE=str(authority.certificate))
+        self.sluice("publish", "events", "hello")
+        self.assertEqual(protocols, ["http/1.1"])
+
+    def test_a_post_is_not_resent(self):
+        self.start()
+        self.drop_the_second_response()
+        done = self.publish(2000, code=1)
+        self.assertEqual(self.proxy.count(), 2)
+        self.assertIn("no response", done.stderr)
+
+    def test_a_get_is_resent(self):
+        self.start()
+        for number in range(3):
+            self.call("PUT", f"/v1/projects/local/topics/more{number}", {})
+
+        def forward_with_small_pages(request):
+            request.path += "&pageSize=1" if "?" in request.path else "?pageSize=1"
+            return self.forward(request)
+        self.proxy.answer = forward_with_small_pages
+        self.drop_the_second_response()
+        self.assertEqual(len(self.rows("topics", "list")), 4)
+        self.assertEqual(self.proxy.requests[1].path, self.proxy.requests[2].path)
+
+    def test_a_command_that_polls_connects_anew(self):
+        self.start()
+        self.spawn("topics", "tail", "events")
+        self.assertEqual(len({request.connection for request in self.proxy.wait_for(4)[1:4]}), 3)
