@@ -44,6 +44,8 @@ if(NOT SLUICE_CORE_ONLY)
     target_include_directories(sluice_bench_${driver} PRIVATE "${PROJECT_SOURCE_DIR}")
   endforeach()
 
+  sluice_executable(sluice_bench_link SOURCES ../tests/support/link.cc)
+
   add_library(sluice_bench_slow_names MODULE slow_names.cc)
   add_library(sluice_bench_fast_forward MODULE fast_forward.cc)
 

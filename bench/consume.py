@@ -33,11 +33,11 @@ def run(command: list[str], environment: Mapping[str, str] | None = None) -> dic
     return result
 
 
-def build_go(b: Any) -> str:
+def build_go(b: Any, name: str = "consume_load") -> str:
     """The program with Google's Go client; empty without Go and the modules of tools/bootstrap."""
-    program = b.scratch / "consume_load"
+    program = b.scratch / name
     folder = ROOT / "tests" / "conformance" / "go"
-    built = subprocess.run([folder / "run", ROOT / ".deps" / "go", "--program", "consume_load", program], check=False)
+    built = subprocess.run([folder / "run", ROOT / ".deps" / "go", "--program", name, program], check=False)
     return str(program) if built.returncode == 0 else ""
 
 

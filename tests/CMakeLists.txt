@@ -157,6 +157,7 @@ foreach(suite access access_methods access_roles audit client_identity commands 
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
 endforeach()
 sluice_pytest(transfer_commands admin/transfer_commands_test.py LABELS server)
+sluice_pytest(command_connections admin/command_connections_test.py LABELS server)
 sluice_pytest(reverse_proxy admin/reverse_proxy_test.py LABELS browser)
 sluice_pytest(reset_soak admin/reset_test.py::Reset::test_memory_does_not_grow --size=10000 LABELS soak-only TIMEOUT 900)
 
@@ -240,7 +241,13 @@ foreach(target workqueue_cloud_test workqueue_cloud_server)
   target_include_directories(${target}
     PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/lib/workqueue/src")
 endforeach()
-sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800)
+sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800 PROGRAMS other_machine)
+# These join two network namespaces by a link with a delay, which needs root.
+sluice_pytest(slow_link admin/slow_link_test.py LABELS soak-only TIMEOUT 900)
+sluice_binary_test(distance
+  COMMAND "${PROJECT_SOURCE_DIR}/bench/run" --build "${PROJECT_BINARY_DIR}" --only distance
+  LABELS soak-only TIMEOUT 1800)
+set_tests_properties(distance PROPERTIES RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "network namespaces: absent")
 sluice_pytest(s3_signatures admin/s3_signatures_test.py LABELS server)
 sluice_pytest(s3_signatures_soak admin/s3_signatures_test.py --size=1000 LABELS soak-only TIMEOUT 1800)
 sluice_pytest(disposable_disk admin/disposable_disk_test.py LABELS server TIMEOUT 600)
@@ -253,6 +260,7 @@ sluice_pytest(work_queue_kill_rounds_cloud workqueue/kill_test.py -k cloud
   LABELS soak-only TIMEOUT 1800 PROGRAMS workqueue_cloud_server)
 
 sluice_pytest(consume consumer/consume_test.py LABELS server)
+sluice_pytest(consume_slow_stream consumer/slow_stream_test.py LABELS server)
 sluice_pytest(client_endings consumer/endings_test.py LABELS server TIMEOUT 600)
 sluice_pytest(shell_idioms consumer/shell_idioms_test.py LABELS server)
 sluice_pytest(consumer_outage consumer/outage_test.py LABELS server TIMEOUT 600)

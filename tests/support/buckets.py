@@ -35,15 +35,16 @@ def md5_of(content: bytes) -> str:
 class Store:
     """`url` is the value for backup.to, and `environment` has the variables for Sluice."""
 
-    def __init__(self, program: pathlib.Path, scheme: str) -> None:
+    def __init__(self, program: pathlib.Path, scheme: str, host: str) -> None:
         if not os.access(program, os.X_OK):
             raise unittest.SkipTest(f"{program.name} is not installed; run tools/bootstrap buckets")
         self.program = program
         self.url = f"{scheme}://{BUCKET}/{PREFIX}"
         with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
+            free.bind((host, 0))
             self.port = free.getsockname()[1]
-        self.origin = f"http://127.0.0.1:{self.port}"
+        self.address = f"{host}:{self.port}"
+        self.origin = f"http://{self.address}"
         self.environment = {"PATH": os.environ["PATH"], "AWS_EC2_METADATA_DISABLED": "true", "AWS_ENDPOINT_URL": self.origin,
                             "AWS_ACCESS_KEY_ID": KEY, "AWS_SECRET_ACCESS_KEY": SECRET, "STORAGE_EMULATOR_HOST": self.origin}
 
@@ -78,16 +79,16 @@ class Store:
 class Minio(Store):
     """It verifies signatures, and has a region that the variables do not name."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
-        super().__init__(DEPS / "minio/bin/minio", "s3")
-        self.start(["server", "--quiet", "--address", f"127.0.0.1:{self.port}", "--certs-dir", str(folder / "certs"), str(folder / "minio")],
+    def __init__(self, folder: pathlib.Path, host: str = "127.0.0.1") -> None:
+        super().__init__(DEPS / "minio/bin/minio", "s3", host)
+        self.start(["server", "--quiet", "--address", self.address, "--certs-dir", str(folder / "certs"), str(folder / "minio")],
                    {"HOME": str(folder), "MINIO_ROOT_USER": KEY, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_BROWSER": "off", "MINIO_UPDATE": "off",
                     "MINIO_SITE_REGION": "eu-north-1", "PATH": os.environ["PATH"]})
 
     def send(self, method: str, path: str, query: str = "", body: bytes | None = None, more: dict[str, str] | None = None) -> bytes:
         url = f"{self.origin}/{BUCKET}/{urllib.parse.quote(path)}" + (f"?{query}" if query else "")
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
-        headers = dict(sorted({"host": f"127.0.0.1:{self.port}", "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now, **(more or {})}.items()))
+        headers = dict(sorted({"host": self.address, "x-amz-content-sha256": "UNSIGNED-PAYLOAD", "x-amz-date": now, **(more or {})}.items()))
         request = "\n".join([method, urllib.parse.urlsplit(url).path, query, *map(":".join, headers.items()), "", ";".join(headers), "UNSIGNED-PAYLOAD"])
         scope = [now[:8], "eu-north-1", "s3", "aws4_request"]
         signature = b"AWS4" + SECRET.encode()
@@ -126,10 +127,10 @@ class LockedMinio(Minio):
 
 
 class FakeGcs(Store):
-    def __init__(self, folder: pathlib.Path) -> None:
-        super().__init__(DEPS / "go/bin/fake-gcs-server", "gs")
-        self.start(["-scheme", "http", "-backend", "memory", "-host", "127.0.0.1", "-port", str(self.port),
-                    "-public-host", f"127.0.0.1:{self.port}", "-log-level", "error"], {"HOME": str(folder)})
+    def __init__(self, folder: pathlib.Path, host: str = "127.0.0.1") -> None:
+        super().__init__(DEPS / "go/bin/fake-gcs-server", "gs", host)
+        self.start(["-scheme", "http", "-backend", "memory", "-host", host, "-port", str(self.port),
+                    "-public-host", self.address, "-log-level", "error"], {"HOME": str(folder)})
 
     def send(self, method: str, target: str, body: bytes | None = None) -> bytes:
         with OPENER.open(urllib.request.Request(self.origin + target, body, {"Content-Type": "application/json"}, method=method),

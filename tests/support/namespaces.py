@@ -43,13 +43,13 @@ class Network:
     def __init__(self) -> None:
         if ctypes.CDLL(None).unshare(CLONE_NEWNET) != 0:
             raise OSError("cannot create a network namespace")
-        _ip(f"link set dev lo up\nlink add name hub type bridge\naddress add {HUB}/24 dev hub\nlink set dev hub up")
+        ip(f"link set dev lo up\nlink add name hub type bridge\naddress add {HUB}/24 dev hub\nlink set dev hub up")
         self._machines = 0
 
     def add_machine(self) -> Machine:
         self._machines += 1
         machine, link = Machine(f"10.99.0.{10 + self._machines}"), f"link{self._machines}"
-        _ip(f"link add name {link} type veth peer name eth0 netns {machine.pid}\nlink set dev {link} master hub up")
+        ip(f"link add name {link} type veth peer name eth0 netns {machine.pid}\nlink set dev {link} master hub up")
         machine.run("ip", "-batch", "-",
                     text=f"link set dev lo up\naddress add {machine.host}/24 dev eth0\nlink set dev eth0 up")
         return machine
@@ -72,5 +72,5 @@ class Machine(Namespace):
             self.run("nft", "delete", "table", "inet", "partition")
 
 
-def _ip(commands: str) -> None:
+def ip(commands: str) -> None:
     subprocess.run(["ip", "-batch", "-"], input=commands, text=True, check=True)
