@@ -93,6 +93,12 @@ class BucketCase(CommandTest):
             environment.update(AWS_ENDPOINT_URL=proxy.url, STORAGE_EMULATOR_HOST=proxy.url)
         return proxy
 
+    def publish_and_stop(self, messages):
+        self.start("data", "--topics", "orders:billing")
+        for data in messages:
+            self.call("POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": base64.b64encode(data).decode()}]})
+        self.server.stop()
+
     def manifests(self):
         return sorted(name for name in self.store.objects() if "/backups/" in name)
 
@@ -126,17 +132,14 @@ class BothStores:
         self.assertGreater(metric(self.start("third", *flags), MISSING), 0)
 
     def test_four_pieces_at_a_time_and_each_only_once_fit_a_small_machine(self):
-        self.start("data", "--topics", "orders:billing")
         # The messages of zeros have equal pieces.
-        for data in [bytes(9_000_000)] * 2 + [os.urandom(4_000_000) for _ in range(6)]:
-            self.call("POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": base64.b64encode(data).decode()}]})
-        self.server.stop()
+        self.publish_and_stop([bytes(9_000_000)] * 2 + [os.urandom(4_000_000) for _ in range(6)])
         together, large, open_at_manifest = threading.Barrier(4, timeout=SOON), itertools.count(), []
 
         def forward(request):
             if len(request.body) == 4 << 20 and next(large) < 4:
                 together.wait()
-            if is_upload(request, "/backups") and request.body.startswith(b"{"):
+            if is_upload(request) and request.path.endswith(".json"):
                 open_at_manifest.append(proxy.open_now)
             return self.forward(request)
         proxy = self.put_proxy_in_front(forward)
@@ -149,6 +152,25 @@ class BothStores:
         named = [piece for file in json.loads(self.store.call("GET", self.written()[0]))["files"] for piece in file["pieces"]]
         self.assertLess(len(set(named)), len(named))
         self.assertCountEqual([request.path[-64:] for request in proxy.requests if is_upload(request, "/pieces")], set(named))
+        self.sluice("restore", self.store.url, "--verify")
+
+    def test_after_a_request_has_failed_pieces_are_uploaded_one_at_a_time(self):
+        self.publish_and_stop(os.urandom(4_000_000) for _ in range(7))
+        together, large, open_later = threading.Barrier(4, timeout=SOON), itertools.count(), []
+
+        def forward(request):
+            """The first four whole pieces time out, as on a link that is too slow for all of them."""
+            if len(request.body) == 4 << 20 and next(large) < 4:
+                together.wait()
+                return 408
+            response = self.forward(request)
+            if len(request.body) == 4 << 20:
+                open_later.append(proxy.open_now)
+            return response
+        proxy = self.put_proxy_in_front(forward)
+        self.store.environment["AWS_REGION"] = "eu-north-1"
+        self.back_up()
+        self.assertEqual((together.broken, set(open_later)), (False, {1}))
         self.sluice("restore", self.store.url, "--verify")
 
     def test_bad_responses_and_machines_end_neither_a_last_backup_nor_a_restore(self):
@@ -192,7 +214,9 @@ class BothStores:
 
     def test_an_endpoint_that_is_no_bucket_fails_after_five_attempts_on_new_connections(self):
         proxy = self.put_proxy_in_front(lambda _request: (200, {}, b"<html>Welcome</html>"))
-        self.assertIn("did not respond with a listing", self.restore("new", code=1).stderr)
+        errors = self.restore("new", code=1).stderr
+        self.assertIn("did not respond with a listing", errors)
+        self.assertEqual(errors.count("; retrying\n"), 4, "it does not promise to retry for minutes")
         self.assertEqual((proxy.count(), len({request.connection for request in proxy.requests})), (5, 5))
 
     def test_a_restore_has_what_was_acknowledged_before_the_last_backup_began(self):
@@ -423,6 +447,24 @@ class Moves(BucketCase):
 
 
 class S3(BothStores, BucketCase):
+    def test_the_kernel_buffers_little_of_a_piece_because_a_slow_link_would_seem_to_stall(self):
+        self.publish_and_stop([os.urandom(5_000_000)])
+        first, buffered = threading.Lock(), []
+
+        def measure_and_go_on(connection):
+            """The client soon sends its body without "100 Continue", until the buffers are full."""
+            ends = f":{connection.getpeername()[1]:04X} 0100007F:{connection.getsockname()[1]:04X} 01 "
+
+            def has_settled():
+                buffered.append(int(pathlib.Path("/proc/net/tcp").read_text().split(ends)[1][:8], 16))
+                return buffered[-3:] == [buffered[-1]] * 3 and buffered[-1] > 0
+            if first.acquire(blocking=False):
+                wait_until(has_settled, SOON, lambda: str(buffered))
+            return True
+        self.put_proxy_in_front(self.forward).wants_body = measure_and_go_on
+        self.back_up()
+        self.assertTrue(0 < max(buffered) < 512 << 10, buffered)
+
     def test_uploads_are_incremental_and_old_backups_thin_out(self):
         self.back_up()
         self.paused_queue("q")

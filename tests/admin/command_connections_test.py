@@ -109,7 +109,27 @@ class Connections(ProxyCase):
         self.drop_the_second_response()
         done = self.publish(2000, code=1)
         self.assertEqual(self.proxy.count(), 2)
-        self.assertIn("no response", done.stderr)
+        self.assertIn("may have taken effect", done.stderr)
+
+    def test_a_post_moves_to_a_new_connection_if_the_kept_one_closes_before_its_body(self):
+        self.start()
+        closed = []
+
+        def close_kept(connection):
+            if any(request.connection is connection for request in self.proxy.requests):
+                closed.append(connection)
+            return connection not in closed
+        self.proxy.wants_body = close_kept
+        self.assertEqual((len(self.publish(3000).stdout.split()), self.backlog("all")), (3000, 3000))
+        self.assertTrue(closed)
+        self.assertEqual(self.connections(), self.proxy.count())
+
+    def test_a_change_without_a_body_uses_a_new_connection(self):
+        self.start()
+        self.sluice("topics", "create", "one", "two", "three")
+        self.proxy.requests.clear()
+        self.sluice("topics", "delete", "one", "two", "three")
+        self.assertEqual(len({request.connection for request in self.proxy.requests if request.method == "DELETE"}), 3)
 
     def test_a_get_is_resent(self):
         self.start()

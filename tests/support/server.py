@@ -163,10 +163,12 @@ class Request:
 class Target:
     """An HTTP server that records requests. `answer(request)` returns the status, (status, headers),
     or (status, headers, body).
-    With `tls`, an SSLContext, it serves HTTPS."""
+    With `tls`, an SSLContext, it serves HTTPS. If a client waits for "100 Continue", and `wants_body(connection)`
+    returns false, the connection is closed instead."""
 
     def __init__(self, answer=lambda request: 200, tls=None):
         self.answer = answer
+        self.wants_body = lambda _connection: True
         self.requests = []
         self.open_now = 0
         self.open_max = 0
@@ -175,6 +177,12 @@ class Target:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             protocol_version = "HTTP/1.1"
+
+            def handle_expect_100(self):
+                if target.wants_body(self.connection):
+                    return super().handle_expect_100()
+                self.close_connection = True
+                return False
 
             def handle_any(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length") or 0))

@@ -34,8 +34,7 @@ using Json = nlohmann::json;
 
 // The service's limits are 1000 messages and 10 MB a request.
 constexpr std::size_t kBatchCountMax = 1000;
-// As JSON. Up to 1 MiB, a request passes nginx's default limit, and libcurl sends it without first
-// waiting for "100 Continue".
+// As JSON. Up to 1 MiB, a request passes nginx's default limit.
 constexpr std::size_t kBatchBytesMax = 1'000'000;
 // A refused batch above this size is split, because limits.publish_bytes_max may have been lowered.
 constexpr std::size_t kUnsplitBytesMax = 64 << 10;

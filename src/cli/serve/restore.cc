@@ -49,6 +49,8 @@ StatusOr<std::vector<StoredBackup>> ListSource(env::FileSystem& files, const std
   const server::BucketOptions options{
       .on_retry =
           [](const Status& error) {
+            // Other errors get only a few attempts.
+            if (!absl::IsUnavailable(error)) return PrintError("{}; retrying", Message(error));
             PrintError("{}; retrying for up to {} minutes", Message(error), kRestoreRetryMinutes);
           },
       .keeps_trying = [](Duration spent) { return spent < absl::Minutes(kRestoreRetryMinutes); }};

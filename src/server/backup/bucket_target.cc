@@ -37,6 +37,7 @@ class BucketTarget final : public BackupTarget {
     if (bucket_ == nullptr) {
       BucketOptions options = parts_.retries;
       options.is_cancelled = [this] { return !CheckMayContinue().ok(); };
+      options.on_retry = [this](const Status& error) { OnRetry(error); };
       SLUICE_ASSIGN_OR_RETURN(bucket_, OpenBucket(url_, std::move(options)));
       generation_ = mark.cluster_id == 0
                         ? Generation::Load(files_, data_dir_, series_, now)
@@ -130,6 +131,8 @@ class BucketTarget final : public BackupTarget {
     std::map<std::string, std::size_t> held;
     std::map<std::string, Bucket::Object> claimed;  // the pieces that some thread uploads
     Status failure;                                 // the first one, which cancels all threads
+    std::size_t sending = 0;                        // the threads that have their turn
+    std::size_t sending_max = kUploadsMax;
   };
 
   /// No server deletes another generation, because it may hold the only copy of some work.
@@ -282,7 +285,35 @@ class BucketTarget final : public BackupTarget {
     if (got < bytes) return DataLoss("{} is shorter than {} bytes", path, file->bytes);
     const std::string& digest = file->pieces[index] = Sha256Hex(piece);
     if (HasPiece(digest, bytes) || !Claim(digest, bytes)) return {};
-    return PutOnce(generation_.name + kPiecesFolder + digest, digest, std::move(piece));
+    {
+      const env::MutexLock lock(mutex_);
+      AwaitTurn();
+    }
+    Status status = PutOnce(generation_.name + kPiecesFolder + digest, digest, std::move(piece));
+    const env::MutexLock lock(mutex_);
+    --upload_.sending;
+    turn_ended_.NotifyAll();
+    return status;
+  }
+
+  /// Needs no cancellation, because a request that is cancelled ends its turn.
+  void AwaitTurn() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    turn_ended_.Wait(mutex_, [this]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+      return upload_.sending < upload_.sending_max;
+    });
+    ++upload_.sending;
+  }
+
+  /// A piece may have timed out because it shared a slow link with the others. So after a transient
+  /// error, the rest of the backup is uploaded one piece at a time, beginning with the retries.
+  void OnRetry(const Status& error) {
+    if (parts_.retries.on_retry) parts_.retries.on_retry(error);
+    const env::MutexLock lock(mutex_);
+    const bool is_of_piece = upload_.sending > 0;
+    if (!is_of_piece || !absl::IsUnavailable(error)) return;
+    upload_.sending_max = 1;
+    --upload_.sending;
+    AwaitTurn();
   }
 
   /// Returns false if an equal piece was claimed before. If both were uploaded, the failure of one
@@ -321,6 +352,7 @@ class BucketTarget final : public BackupTarget {
   std::map<std::string, Manifest::File> uploaded_;
 
   env::Mutex mutex_;
+  env::CondVar turn_ended_;
   Upload upload_ ABSL_GUARDED_BY(mutex_);  // empty except during UploadRest
 };
 
