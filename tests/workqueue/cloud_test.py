@@ -175,6 +175,7 @@ class FakeGcsServerTest(Commands):
         proxy = self.start_with_dead_letters(keys)
         self.intercept = lambda request: 403 if "key-03" in request.path else None
         self.assertEqual(self.work("revive", "--all", code=1), "19 of 20 keys were revived\n")
+        self.assertIn("sluice: key-03: ", self.errors)
         output = self.work("delete", *keys, *(f"unused-{i}" for i in range(1000)), code=1)
         errors = self.errors
         self.assertFalse([request.path for request in proxy.requests if "unused-999" in request.path])
@@ -182,6 +183,31 @@ class FakeGcsServerTest(Commands):
         left = {key for _, key in self.listed()}
         self.assertEqual(output, "".join(f"{key}: deleted\n" for key in keys if key not in left))
         self.assertRegex(errors, f"403.*; stopped at key {min(left)}\n$")
+
+    def test_delete_prints_each_result_at_once_and_stays_close_to_a_slow_key(self) -> None:
+        keys = [f"key-{i:02}" for i in range(60)]
+        proxy, may_go_on = self.start_with_dead_letters(keys[:4]), threading.Event()
+        self.addCleanup(may_go_on.set)
+        self.intercept = lambda request: "key-03" in request.path and may_go_on.wait() * 0
+        process = self.enterContext(subprocess.Popen([BINARY, "work", "delete", "--store", self.store, *keys], text=True,
+                                                     env=os.environ | self.environment, stdout=subprocess.PIPE))
+        self.addCleanup(process.kill)
+
+        def started() -> set[str]:
+            return {key for key in keys for request in proxy.requests if key in request.path}
+        # The last of these keys starts only when the first three have been printed.
+        wait_until(lambda: keys[34] in started() and proxy.open_now == 1, READY_SECONDS, lambda: str(started()))
+        process.kill()
+        self.assertEqual((process.communicate()[0], max(started())), ("".join(f"{key}: deleted\n" for key in keys[:3]), keys[34]))
+
+    def test_delete_stops_when_its_output_fails(self) -> None:
+        keys = [f"key-{i:02}" for i in range(40)]
+        self.work("enqueue", *keys)
+        with open("/dev/full", "w") as full:
+            done = subprocess.run([BINARY, "work", "delete", "--store", self.store, *keys], env=os.environ | self.environment,
+                                  stdout=full, stderr=subprocess.PIPE, text=True, timeout=READY_SECONDS, check=False)
+        self.assertIn("No space left", done.stderr)
+        self.assertEqual((done.returncode, self.listed()[-1][1]), (1, keys[-1]))
 
 
 @unittest.skipUnless(os.environ.get("SLUICE_GOOGLE_BUCKET"), "SLUICE_GOOGLE_BUCKET is not set")

@@ -303,8 +303,12 @@ CommandResult WorkCommands::Revive() const {
     return absl::OkStatus();
   };
   ExitCode code = ExitCode::kOk;
-  const auto report = [&code](const std::string& /*key*/, const Status& status) {
-    if (!status.ok()) code = Fail(status);
+  const auto report = [&code](const std::string& key, const Status& status) {
+    if (status.ok()) return;
+    // An invalid key may not be printable, and the store's errors do not name a valid one.
+    const bool is_valid = !key.empty() && !absl::IsInvalidArgument(status);
+    code = Fail(is_valid ? Status(status.code(), fmt::format("{}: {}", key, Message(status)))
+                         : status);
   };
   ForEachKey(keys, open->store().calls_max(), revive, report);
   PrintLine("{} of {} keys were revived", revived.load(), keys.size());

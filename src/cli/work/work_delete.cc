@@ -6,7 +6,6 @@
 
 #include <CLI/CLI.hpp>
 #include <atomic>
-#include <cstdio>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -97,11 +96,7 @@ Status DeleteInputKeys(KeyDeleter* deleter) {
     keys.emplace_back(key);
     return absl::OkStatus();
   };
-  const auto flush = [&] {
-    Status status = deleter->DeleteAll(std::exchange(keys, {}));
-    std::fflush(stdout);
-    return status;
-  };
+  const auto flush = [&] { return deleter->DeleteAll(std::exchange(keys, {})); };
   Status read = ReadInputKeys(take, flush);
   SLUICE_RETURN_IF_ERROR(flush());  // the lines before one that could not be read
   return read;
