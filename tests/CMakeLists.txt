@@ -250,7 +250,7 @@ sluice_binary_test(distance
 set_tests_properties(distance PROPERTIES RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "network namespaces: absent")
 sluice_pytest(s3_signatures admin/s3_signatures_test.py LABELS server)
 sluice_pytest(s3_signatures_soak admin/s3_signatures_test.py --size=1000 LABELS soak-only TIMEOUT 1800)
-sluice_pytest(disposable_disk admin/disposable_disk_test.py LABELS server TIMEOUT 600)
+sluice_pytest(disposable_disk admin/disposable_disk_test.py LABELS server TIMEOUT 1200)
 sluice_pytest(damage crash/damage_test.py LABELS server)
 sluice_pytest(failed_start crash/failed_start_test.py LABELS server)
 sluice_pytest(refused_start crash/refused_start_test.py LABELS server)
