@@ -158,13 +158,14 @@ struct Counter {
         self.make_tree(**sources)
         return self.run_lint()
 
-    def make_release(self):
+    def make_release(self, exemptions=""):
         """The release has a finding in `old`, which shows whether that file is checked."""
         self.write("src/deep/inner.h", "")
         self.write("src/deep/outer.h", '#include "inner.h"\n')
         self.write("src/old/inner.h", "")
         self.write("tools/bootstrap", "clang_version=1\n")
         self.make_tree(old='#include "inner.h"\nstruct in_old {};\n', user='#include "deep/outer.h"\n', other="")
+        self.write("tools/exemptions.txt", exemptions)
         self.git("init")
         self.git("add", ".")
         self.git("commit", "-m", "release")
@@ -213,11 +214,16 @@ struct Counter {
 
     def test_everything_is_checked_after_a_change_of_the_configuration(self):
         self.make_release()
-        for name, line in (".clang-tidy", "# a comment"), ("tools/exemptions.txt", "[new]"), ("tools/bootstrap", "clang_version=2"):
+        for name, line in (".clang-tidy", "# a comment"), ("tools/bootstrap", "clang_version=2"):
             with self.subTest(name):
                 self.write(name, f"{(self.folder / name).read_text()}{line}\n")
                 self.assertEqual(self.findings_since_release(), {"in_old"})
                 self.git("restore", name)
+
+    def test_a_file_that_has_lost_its_exemption_is_checked_but_no_other(self):
+        self.make_release("[clang-tidy]\nsrc/old/ a.cc\nsrc/other/ a.cc\n")
+        self.write("tools/exemptions.txt", "[clang-tidy]\nsrc/other/ a.cc\n")
+        self.assertRegex(self.run_lint("--since-release").stdout, "(?s)struct 'in_old'.*lint: 1 files")
 
     def test_everything_is_checked_without_the_release(self):
         self.make_release()

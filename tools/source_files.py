@@ -21,10 +21,13 @@ def language_of(path: pathlib.Path) -> str | None:
     return INTERPRETERS.get(shebang[1]) if shebang else None
 
 
-def exempt_from(check: str) -> set[str]:
+def exempt_from(check: str, exemptions: str | None = None) -> set[str]:
+    """The files that are exempt from the check, according to today's list or to the text of an earlier one."""
     names: set[str] = set()
     section = ""
-    for line in (ROOT / "tools/exemptions.txt").read_text().splitlines():
+    if exemptions is None:
+        exemptions = (ROOT / "tools/exemptions.txt").read_text()
+    for line in exemptions.splitlines():
         if line.startswith("["):
             section = line.strip("[]")
         elif line and section == check:
