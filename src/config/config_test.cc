@@ -453,13 +453,13 @@ TEST(Config, ErrorsInTopicsAndSubscriptionsHaveAPosition) {
       "  - {name: projects/p/topics/abc, nonsense: 1}\n"
       "subscriptions:\n"
       "  - {name: projects/p/subscriptions/sub, topic: projects/p/topics/abc,\n"
-      "     ackDeadlineSeconds: 9}\n",
+      "     ackDeadlineSeconds: 601}\n",
       "c.yaml");
   const std::string text(Message(config.status()));
   EXPECT_THAT(text, testing::HasSubstr("c.yaml:2:5: topics[0]"));
   EXPECT_THAT(text, testing::HasSubstr("the topic id has 2 characters"));
   EXPECT_THAT(text, testing::HasSubstr("c.yaml:3:35: topics[1].nonsense: unknown key"));
-  EXPECT_THAT(text, testing::HasSubstr("subscriptions[0]: ack_deadline_seconds is 9"));
+  EXPECT_THAT(text, testing::HasSubstr("subscriptions[0]: ack_deadline_seconds is 601"));
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ StatusOr<Json> SubscriptionJson(std::string_view project, const TopicName& topic
   Json resource = {{"name", fmt::format("projects/{}/subscriptions/{}", project, id)},
                    {"topic", topic.ToString()}};
   if (has_deadline) {
-    SLUICE_ASSIGN_OR_RETURN(resource["ackDeadlineSeconds"], ParseInteger(deadline, 10, 600));
+    SLUICE_ASSIGN_OR_RETURN(resource["ackDeadlineSeconds"], ParseInteger(deadline, 1, 600));
   }
   if (is_push) {
     SLUICE_ASSIGN_OR_RETURN(resource["pushConfig"]["pushEndpoint"], PushEndpointUrl(endpoint));

@@ -112,7 +112,7 @@ TEST(ShortDeclarations, WrongTextIsRefusedWithTheReason) {
   EXPECT_THAT(topics("orders,,bills"), HasSubstr("an entry is empty"));
   EXPECT_THAT(topics("orders:"), HasSubstr("the name of a subscription is missing"));
   EXPECT_THAT(topics("orders::sub"), HasSubstr("the subscription id has 0 characters"));
-  EXPECT_THAT(topics("orders:sub~9"), HasSubstr("9 is outside 10 to 600"));
+  EXPECT_THAT(topics("orders:sub~0"), HasSubstr("0 is outside 1 to 600"));
   for (const char* endpoint : {"", "app#8080/push", "http://app/push", "ftp|//app", "http|/app",
                                "app|80|80", "app|port", "/push", "//app/push"}) {
     EXPECT_THAT(topics(std::string("orders:sub+") + endpoint), HasSubstr("instead of a colon"))

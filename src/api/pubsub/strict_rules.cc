@@ -22,6 +22,7 @@
 namespace sluice::api {
 namespace {
 
+constexpr std::int32_t kGoogleAckDeadlineSecondsMin = 10;
 constexpr std::size_t kGooglePublishBytesMax = 10'000'000;
 constexpr std::int64_t kFileBytesMin = 1000;
 constexpr std::int64_t kFileBytesMax = std::int64_t{10} << 30;
@@ -61,6 +62,13 @@ Status CheckRequired(std::string_view parent,
 }
 
 // --- Subscriptions ---
+
+Status CheckAckDeadlineOfGoogle(std::int32_t seconds) {
+  if (seconds >= kGoogleAckDeadlineSecondsMin) return absl::OkStatus();
+  return AtField("ack_deadline_seconds",
+                 InvalidArgument("ack_deadline_seconds is {}; Google requires at least {}", seconds,
+                                 kGoogleAckDeadlineSecondsMin));
+}
 
 Status CheckRetentionWithinExpiration(const core::SubscriptionConfig& config) {
   if (!config.expiration || config.retention <= *config.expiration) return absl::OkStatus();
@@ -212,6 +220,10 @@ std::size_t ContentBytes(const pubsub::PubsubMessage& message) {
 Status CheckSubscriptionRules(const core::SubscriptionConfig& wanted,
                               const core::SubscriptionConfig* present,
                               const Compatibility& compatibility) {
+  if (present == nullptr || present->ack_deadline_seconds != wanted.ack_deadline_seconds) {
+    SLUICE_RETURN_IF_ERROR(compatibility.Refuse(
+        "short-ack-deadline", CheckAckDeadlineOfGoogle(wanted.ack_deadline_seconds)));
+  }
   if (present == nullptr || present->retention != wanted.retention ||
       present->expiration != wanted.expiration) {
     SLUICE_RETURN_IF_ERROR(

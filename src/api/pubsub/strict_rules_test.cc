@@ -75,6 +75,21 @@ std::string Push(std::string_view url, std::string_view account = "a@b.example")
       account);
 }
 
+TEST(StrictRules, AShortAckDeadlineIsRefusedOnlyWhereItIsNewOrChanged) {
+  const std::string rule = "short-ack-deadline";
+  const std::string field = "ack_deadline_seconds";
+  EXPECT_EQ(RuleOfSubscription(field + ": 1"), rule);
+  EXPECT_EQ(RuleOfSubscription(field + ": 9"), rule);
+  EXPECT_EQ(RuleOfSubscription(field + ": 10"), "");
+  EXPECT_EQ(RuleOfSubscription(""), "");
+  EXPECT_EQ(RuleOfUpdate("", field + ": 5", field), rule);
+  EXPECT_EQ(RuleOfUpdate(field + ": 5", field + ": 6", field), rule);
+  EXPECT_EQ(RuleOfUpdate(field + ": 5", field + ": 5", field), "");
+  EXPECT_EQ(RuleOfUpdate(field + ": 5", field + ": 10", field), "");
+  EXPECT_EQ(RuleOfUpdate(field + ": 5", "retain_acked_messages: true", "retain_acked_messages"),
+            "");
+}
+
 TEST(StrictRules, RetentionIsNotAboveExpiration) {
   const std::string rule = "retention-above-expiration";
   const std::string day = "expiration_policy { ttl { seconds: 86400 } }";

@@ -33,7 +33,7 @@ constexpr std::string_view kMutableSubscriptionFields[] = {"push_config",
                                                            "message_transforms"};
 constexpr std::string_view kSnapshotMutable[] = {"labels", "expire_time"};
 
-constexpr std::int32_t kAckDeadlineMin = 10;
+constexpr std::int32_t kAckDeadlineMin = 1;  // strict mode has a higher minimum
 constexpr std::int32_t kAckDeadlineMax = 600;
 constexpr std::int32_t kAttemptsDefault = 5;
 constexpr std::int32_t kAttemptsMin = 5;

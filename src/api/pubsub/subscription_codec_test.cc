@@ -111,9 +111,7 @@ TEST(SubscriptionCodec, EncodesOutputOnlyFields) {
 }
 
 TEST(SubscriptionCodec, LimitsTheAckDeadline) {
-  EXPECT_EQ(CodeOf("ack_deadline_seconds: 10"), kOk);
-  EXPECT_EQ(CodeOf("ack_deadline_seconds: 9"), kInvalid);
-  EXPECT_EQ(CodeOf("ack_deadline_seconds: 1"), kInvalid);
+  EXPECT_EQ(CodeOf("ack_deadline_seconds: 1"), kOk);
   EXPECT_EQ(CodeOf("ack_deadline_seconds: 600"), kOk);
   EXPECT_EQ(CodeOf("ack_deadline_seconds: 601"), kInvalid);
   EXPECT_EQ(CodeOf("ack_deadline_seconds: -1"), kInvalid);
@@ -294,7 +292,7 @@ TEST_F(SubscriptionUpdate, RefusesImmutableFields) {
 }
 
 TEST_F(SubscriptionUpdate, ValidatesTheResult) {
-  EXPECT_EQ(Update("ack_deadline_seconds: 9", "paths: 'ack_deadline_seconds'").status().code(),
+  EXPECT_EQ(Update("ack_deadline_seconds: 601", "paths: 'ack_deadline_seconds'").status().code(),
             kInvalid);
   EXPECT_EQ(Update("enable_exactly_once_delivery: true", "paths: 'enable_exactly_once_delivery'")
                 .status()

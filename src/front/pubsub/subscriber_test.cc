@@ -176,11 +176,12 @@ TEST_F(SubscriberTest, ReportsMissingResourcesBeforeOtherErrors) {
                 .status()
                 .code(),
             kNotFound);
-  const Status no_topic = CreateSubscription("new", "none", "ack_deadline_seconds: 5").status();
+  const Status no_topic = CreateSubscription("new", "none", "ack_deadline_seconds: 601").status();
   EXPECT_EQ(no_topic.code(), kNotFound);
   EXPECT_THAT(std::string(Message(no_topic)),
               StartsWith("Resource not found (resource=projects/p/topics/none)"));
-  EXPECT_EQ(CreateSubscription("new", "top", "ack_deadline_seconds: 5").status().code(), kInvalid);
+  EXPECT_EQ(CreateSubscription("new", "top", "ack_deadline_seconds: 601").status().code(),
+            kInvalid);
 }
 
 TEST_F(SubscriberTest, ReportsTheFirstErrorIfTheEngineIsOverloaded) {

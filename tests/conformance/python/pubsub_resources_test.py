@@ -149,7 +149,11 @@ class Subscriptions(PubsubTest):
 
     def test_ack_deadlines(self):
         self.new_topic()
-        self.assertEqual(self.make_each("ack_deadline_seconds", (0, 10, 600), (9, 601, -1)), [10, 10, 600])
+        self.assertEqual(self.make_each("ack_deadline_seconds", (0, 10, 600), (601, -1)), [10, 10, 600])
+        if STRICT:
+            self.make_each("ack_deadline_seconds", bad=(1, 9))
+        else:
+            self.assertEqual(self.make_each("ack_deadline_seconds", (1, 9)), [1, 9])
 
     def test_a_name_of_the_servers(self):
         self.new_topic()
