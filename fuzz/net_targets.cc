@@ -181,10 +181,12 @@ void FuzzGrpcFields(std::string_view input) {
 }
 
 void FuzzGzip(std::string_view input) {
-  std::string text;
-  const net::GunzipResult result = net::Gunzip(input, kMessageBytesMax, &text);
-  SLUICE_CHECK(result != net::GunzipResult::kDone || text.size() <= kMessageBytesMax,
-               "no message exceeds the limit");
+  for (const net::Compression format : {net::Compression::kGzip, net::Compression::kDeflate}) {
+    std::string text;
+    const net::GunzipResult result = net::Gunzip(input, kMessageBytesMax, &text, format);
+    SLUICE_CHECK(result != net::GunzipResult::kDone || text.size() <= kMessageBytesMax,
+                 "no message exceeds the limit");
+  }
 }
 
 }  // namespace sluice::fuzz

@@ -119,7 +119,8 @@ void GrpcCall::ReadField(std::string_view name, std::string_view value) {
   } else if (name == ":method") {
     is_post_ = value == "POST";
   } else if (name == "grpc-encoding") {
-    is_gzip_ = value == "gzip";
+    if (value == "gzip") compression_ = Compression::kGzip;
+    if (value == "deflate") compression_ = Compression::kDeflate;
   } else if (name == "grpc-timeout") {
     const std::optional<Duration> timeout = ParseGrpcTimeout(value);
     if (timeout) {
@@ -237,19 +238,23 @@ void GrpcCall::HandleMessage(GrpcMessageReader::Result result) {
 }
 
 void GrpcCall::HandleCompressed() {
-  if (!is_gzip_) {
-    return FinishAndCancel({StatusCode::kUnimplemented, "only gzip compression is supported"});
+  if (!compression_.has_value()) {
+    return FinishAndCancel(
+        {StatusCode::kUnimplemented, "only gzip and deflate compression are supported"});
   }
   // The decompressed size is not known in advance, so the free budget limits it. Small messages are
   // always allowed.
   const std::size_t room = std::max(context_->budget->room(), kSmallMessageBytes);
   std::string message;
-  switch (Gunzip(reader_.message(), std::min(context_->message_bytes_max, room), &message)) {
+  switch (Gunzip(reader_.message(), std::min(context_->message_bytes_max, room), &message,
+                 *compression_)) {
     case GunzipResult::kDone:
       return handler_->OnMessage(message);
     case GunzipResult::kInvalid:
       return FinishAndCancel(
-          {StatusCode::kInternal, "the message is marked as gzip but is not valid gzip"});
+          {StatusCode::kInternal,
+           fmt::format("the message is marked as {0} but is not valid {0}",
+                       compression_ == Compression::kGzip ? "gzip" : "deflate")});
     case GunzipResult::kTooLarge:
       if (room < context_->message_bytes_max) return FinishAndCancel(NoMemory());
       return FinishAndCancel(
@@ -336,7 +341,7 @@ void GrpcCall::SendStatus(const GrpcStatus& status, bool is_trailers_only) {
   const std::string details = EncodeBinaryField(status.details);
   if (!details.empty()) fields[count++] = {"grpc-status-details-bin", details};
   if (status.code == StatusCode::kUnimplemented) {
-    fields[count++] = {"grpc-accept-encoding", "identity,gzip", true};
+    fields[count++] = {"grpc-accept-encoding", "identity,deflate,gzip", true};
   }
   if (metadata_ != nullptr) {
     for (const auto& [name, value] : metadata_->trailers) fields[count++] = {name, value};

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "net/grpc_framing.h"
 #include "net/grpc_handler.h"
 #include "net/grpc_wire.h"
+#include "net/gzip.h"
 #include "net/http.h"
 #include "net/http2_stream.h"
 #include "net/memory_budget.h"
@@ -160,7 +162,7 @@ class GrpcCall final : public Http2Stream, private Timer, private ReadGate::Read
   std::size_t unread_begin_ = 0;            // the bytes before it are consumed
   std::unique_ptr<std::string> delegated_;  // the message of Delegate, while reading is paused
   Token token_;
-  bool is_gzip_ = false;  // the encoding of compressed messages
+  std::optional<Compression> compression_;  // of compressed messages, if we support it
   bool is_post_ = false;
   bool has_headers_sent_ = false;
   bool is_paused_ = false;

@@ -5,8 +5,6 @@
 #include "net/grpc_call.h"
 
 #include <gtest/gtest.h>
-#define ZLIB_CONST
-#include <zlib.h>
 
 #include <atomic>
 #include <chrono>
@@ -16,7 +14,9 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 
+#include "base/testing/compress.h"
 #include "net/testing/framed.h"
 #include "net/testing/raw_client.h"
 #include "net/testing/test_server.h"
@@ -30,20 +30,6 @@ using testing::RawClient;
 using testing::RawResponse;
 using testing::TestCall;
 using testing::TestServer;
-
-std::string Gzip(std::string_view text) {
-  z_stream stream{};
-  EXPECT_EQ(deflateInit2(&stream, 1, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY), Z_OK);
-  std::string out(::deflateBound(&stream, text.size()), '\0');
-  stream.next_in = reinterpret_cast<const Bytef*>(text.data());
-  stream.avail_in = static_cast<uInt>(text.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  EXPECT_EQ(::deflate(&stream, Z_FINISH), Z_STREAM_END);
-  out.resize(stream.total_out);
-  ::deflateEnd(&stream);
-  return out;
-}
 
 class GrpcCallTest : public ::testing::Test {
  protected:
@@ -172,21 +158,30 @@ TEST_F(GrpcCallTest, EachOfTheCallsInOnePacketGetsItsResponse) {
   for (std::int32_t i = 0; i < 100; ++i) EXPECT_EQ(data[2 * i + 1], Framed(std::to_string(i)));
 }
 
-TEST_F(GrpcCallTest, GzipIsDecompressedUpToTheLimit) {
+TEST_F(GrpcCallTest, GzipAndDeflateAreDecompressedUpToTheLimit) {
   ServerOptions options;
   options.message_bytes_max = 1000;
   Start(options);
-  const auto ask = [this](std::string_view packed) {
+  const auto ask = [this](const char* encoding, std::string_view packed) {
     std::string body = Framed(packed);
     body[0] = 1;
-    return Ask(body, {{"grpc-encoding", "gzip"}});
+    return Ask(body, {{"grpc-encoding", encoding}});
   };
-  EXPECT_EQ(ask(Gzip(std::string(1000, 'x'))).data, Framed(std::string(1000, 'x')));
-  EXPECT_EQ(ask(Gzip(std::string(1001, 'x'))).fields["grpc-status"], "8");
-  EXPECT_EQ(ask(Gzip(std::string(50'000'000, 'x')).substr(0, 1000)).fields["grpc-status"], "8");
-  EXPECT_EQ(ask(Gzip("text").substr(0, 15)).fields["grpc-status"], "13");
-  EXPECT_EQ(ask(Gzip("text") + "more").fields["grpc-status"], "13");
-  EXPECT_EQ(ask("text").fields["grpc-status"], "13");
+  for (const auto& [encoding, pack] : {std::pair("gzip", &Gzip), std::pair("deflate", &Deflate)}) {
+    SCOPED_TRACE(encoding);
+    EXPECT_EQ(ask(encoding, pack(std::string(1000, 'x'))).data, Framed(std::string(1000, 'x')));
+    EXPECT_EQ(ask(encoding, pack(std::string(1001, 'x'))).fields["grpc-status"], "8");
+    const std::string bomb = pack(std::string(5'000'000, 'x')).substr(0, 1000);
+    EXPECT_EQ(ask(encoding, bomb).fields["grpc-status"], "8");
+    EXPECT_EQ(ask(encoding, pack("text").substr(0, 10)).fields["grpc-status"], "13");
+    EXPECT_EQ(ask(encoding, pack("text") + "more").fields["grpc-status"], "13");
+    EXPECT_EQ(ask(encoding, "text").fields["grpc-status"], "13");
+  }
+  EXPECT_EQ(ask("gzip", Deflate("text")).fields["grpc-status"], "13");
+  EXPECT_EQ(ask("deflate", Gzip("text")).fields["grpc-status"], "13");
+  RawResponse unknown = ask("snappy", "text");
+  EXPECT_EQ(unknown.fields["grpc-status"], "12");
+  EXPECT_EQ(unknown.fields["grpc-accept-encoding"], "identity,deflate,gzip");
 }
 
 // --- Closing connections ---

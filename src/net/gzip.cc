@@ -9,10 +9,12 @@
 
 namespace sluice::net {
 
-GunzipResult Gunzip(std::string_view bytes, std::size_t bytes_max, std::string* out) {
-  constexpr int kGzipWindowBits = 15 + 16;  // the largest window, with a gzip header
+GunzipResult Gunzip(std::string_view bytes, std::size_t bytes_max, std::string* out,
+                    Compression format) {
+  constexpr int kGzipHeaderFlag = 16;
+  const int window_bits = MAX_WBITS + (format == Compression::kGzip ? kGzipHeaderFlag : 0);
   z_stream stream{};
-  if (::inflateInit2(&stream, kGzipWindowBits) != Z_OK) return GunzipResult::kInvalid;
+  if (::inflateInit2(&stream, window_bits) != Z_OK) return GunzipResult::kInvalid;
   const std::unique_ptr<z_stream, int (*)(z_stream*)> end(&stream, &::inflateEnd);
   stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
   stream.avail_in = static_cast<uInt>(bytes.size());

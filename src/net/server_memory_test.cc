@@ -7,7 +7,6 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <atomic>
@@ -19,6 +18,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/testing/compress.h"
 #include "base/testing/rounds.h"
 #include "env/sleep.h"
 #include "net/server.h"
@@ -43,23 +43,6 @@ constexpr std::size_t kBudget = 32 * kMiB;
 constexpr std::size_t kLargeResponseBytes = 2 * kMiB;
 // Each thread may respond to a few calls before the largest connections are closed.
 constexpr std::size_t kSlack = 4 * kLargeResponseBytes;
-
-std::string Gzip(const std::string& bytes) {
-  constexpr int kGzipWindowBits = 15 + 16;
-  z_stream stream{};
-  EXPECT_EQ(
-      deflateInit2(&stream, Z_BEST_COMPRESSION, Z_DEFLATED, kGzipWindowBits, 8, Z_DEFAULT_STRATEGY),
-      Z_OK);
-  std::string packed(deflateBound(&stream, bytes.size()), '\0');
-  stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data()));
-  stream.avail_in = static_cast<uInt>(bytes.size());
-  stream.next_out = reinterpret_cast<Bytef*>(packed.data());
-  stream.avail_out = static_cast<uInt>(packed.size());
-  EXPECT_EQ(deflate(&stream, Z_FINISH), Z_STREAM_END);
-  packed.resize(stream.total_out);
-  deflateEnd(&stream);
-  return packed;
-}
 
 std::size_t ResidentBytes() {
   std::ifstream file("/proc/self/statm");

@@ -9,7 +9,7 @@ from google.api_core import exceptions
 from google.protobuf import duration_pb2, timestamp_pb2
 from google.pubsub_v1 import SubscriberClient
 from google.pubsub_v1.services.subscriber.transports import SubscriberGrpcTransport
-from google.pubsub_v1.types import StreamingPullRequest
+from google.pubsub_v1.types import PublishRequest, StreamingPullRequest
 
 from calls import send_request
 from pubsub import SOON, HandWritten, PubsubTest, google_info, texts
@@ -131,6 +131,54 @@ class Behaviour(Settings):
         self.publish(*(str(i) for i in range(20)))
         wait_until(lambda: target.count() == 20, SOON, lambda: f"{target.count()} of 20 came")
         self.assertEqual(target.open_max, 1)
+
+
+class LikeTheEmulator(Settings):
+    """What programs for Google's emulator and its C++ client do."""
+
+    ARGUMENTS = ("--virtual-time", "--topics", "declared:quick~2")
+
+    def test_a_short_deadline_applies_to_pulls_but_not_to_streams(self):
+        self.new_pair(ack_deadline_seconds=1)
+        self.publish("m")
+        self.pull_until(1)
+        self.advance(2)
+        stream = self.stream()
+        stream.wait_messages(1)
+        self.advance(5)
+        self.assertEqual(self.pull(), [])
+        self.assertEqual(len(stream.messages), 1)
+
+    def test_a_declared_short_deadline_is_applied_and_named_in_the_log(self):
+        declared = self.subscriber.get_subscription(subscription="projects/local/subscriptions/quick")
+        self.assertEqual(declared.ack_deadline_seconds, 2)
+        self.assertRegex(self.server.whole_output(), "google_would_refuse.*short-ack-deadline")
+
+    def test_a_publish_may_be_compressed(self):
+        self.new_pair()
+        with grpc.insecure_channel(self.server.address) as channel:
+            publish = channel.unary_unary("/google.pubsub.v1.Publisher/Publish", PublishRequest.serialize)
+            for compression in grpc.Compression.Deflate, grpc.Compression.Gzip:
+                publish(PublishRequest(topic=self.topic, messages=[{"data": b"order " * 200}]), compression=compression)
+                self.assertEqual(texts(self.pull_until(1)), ["order " * 200])
+
+
+class ShortPushTimeout(Settings):
+    def test_a_push_times_out_after_a_short_deadline_and_the_others_keep_their_pace(self):
+        is_over = threading.Event()
+
+        def answer(request):
+            if request.body == b"hangs" and target.bodies().count(b"hangs") == 1:
+                is_over.wait()
+            return 200
+
+        target = self.enterContext(Target(answer))
+        self.addCleanup(is_over.set)
+        self.new_pair(ack_deadline_seconds=1, push_config={"push_endpoint": target.url, "no_wrapper": {}})
+        wanted = [b"hangs", *(b"%d" % i for i in range(100))]
+        self.publish(*({"data": each} for each in wanted))
+        # With the default deadline, the second attempt would need more than ten seconds.
+        wait_until(lambda: target.bodies().count(b"hangs") >= 2 and set(target.bodies()) == set(wanted), 9, target.bodies)
 
 
 class Ceiling(Settings):

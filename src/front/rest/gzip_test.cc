@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "front/rest/testing.h"
+#include "base/testing/compress.h"
 
 namespace sluice::front {
 namespace {

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/testing/compress.h"
 #include "front/rest/tasks_rest.h"
-#include "front/rest/testing.h"
 #include "front/tasks/testing/service_fixture.h"
 #include "listener/request_fields.h"
 #include "nlohmann/json.hpp"
