@@ -18,6 +18,7 @@ namespace sluice::yaml {
 namespace {
 
 constexpr std::size_t kShownBytesMax = 200;
+constexpr std::size_t kAnyColumn = std::string_view::npos;
 
 std::string Quoted(std::string_view value) {
   const std::string shown(value.substr(0, kShownBytesMax));
@@ -58,6 +59,7 @@ class Inspector final : public YAML::EventHandler {
                 const std::string& value) override {
     CheckTag(mark, tag);
     const std::size_t begin = SkipAnchorAndTag(text_, static_cast<std::size_t>(mark.pos));
+    BeginNode(mark);
     if (text_[begin] == '"' || text_[begin] == '\'') {
       CheckQuoted(mark, begin, value);
     } else if (tag == "?") {
@@ -73,13 +75,13 @@ class Inspector final : public YAML::EventHandler {
   void OnSequenceStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                        YAML::EmitterStyle::value /*style*/) override {
     CheckTag(mark, tag);
-    levels_.push_back({.is_map = false, .anchor = anchor});
+    BeginLevel(mark, {.is_map = false, .anchor = anchor});
   }
   void OnSequenceEnd() override { EndLevel(); }
   void OnMapStart(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                   YAML::EmitterStyle::value /*style*/) override {
     CheckTag(mark, tag);
-    levels_.push_back({.is_map = true, .anchor = anchor});
+    BeginLevel(mark, {.is_map = true, .anchor = anchor});
   }
   void OnMapEnd() override { EndLevel(); }
 
@@ -110,9 +112,40 @@ class Inspector final : public YAML::EventHandler {
     std::size_t bytes = 0;  // of its scalars, with aliases expanded
     std::string key{};      // of the value that is being read
     YAML::Mark key_mark{};
+    // The column of the key or dash that the current node belongs to. If that key or dash does not
+    // begin a line, as in `a: {b: 1}`, this is the column of the enclosing level.
+    std::size_t column = 0;
+    std::size_t enclosing_column = 0;
 
     [[nodiscard]] bool expects_key() const { return is_map && nodes % 2 == 0; }
   };
+
+  /// Notes the column of a key, or of the dash before an entry of a list.
+  void BeginNode(const YAML::Mark& mark) {
+    if (levels_.empty() || (levels_.back().is_map && !levels_.back().expects_key())) return;
+    Level& level = levels_.back();
+    level.column = level.enclosing_column;
+    const std::size_t at = std::min(static_cast<std::size_t>(mark.pos), text_.size());
+    const std::optional<std::size_t> column = ColumnAtLineStart(text_, at);
+    if (!column.has_value()) return;
+    const std::size_t dash = std::string_view(text_).substr(at - *column, *column).rfind('-');
+    if (level.is_map) {
+      level.column = *column;
+    } else if (dash != std::string_view::npos) {
+      level.column = dash;
+    }
+  }
+
+  /// A valid text indents its later lines beyond this column.
+  [[nodiscard]] std::size_t OwnerColumn() const {
+    return levels_.empty() ? 0 : levels_.back().column;
+  }
+
+  void BeginLevel(const YAML::Mark& mark, Level level) {
+    BeginNode(mark);
+    level.column = level.enclosing_column = OwnerColumn();
+    levels_.push_back(std::move(level));
+  }
 
   void EndLevel() {
     const Level level = std::move(levels_.back());
@@ -179,9 +212,14 @@ class Inspector final : public YAML::EventHandler {
   void CheckPlain(const YAML::Mark& mark, std::size_t begin, std::string_view value) {
     const std::size_t end = EndOfPlain(text_, begin, value);
     const bool is_in_list = !levels_.empty() && !levels_.back().is_map;
-    const bool spans_lines =
-        std::string_view(text_).substr(begin, end - begin).find('\n') != std::string_view::npos;
-    if (spans_lines && (is_in_list || FindSettingInValue(text_, begin, end).has_value())) {
+    const std::string_view written = std::string_view(text_).substr(begin, end - begin);
+    const std::size_t line_end = written.find('\n');
+    if (line_end == std::string_view::npos) return;
+    // A single word above entries of a list is itself an entry, whose dash is missing or lacks its
+    // space. Wrapped prose has several words in its first line.
+    const bool is_prose = Trimmed(written.substr(0, line_end)).find(' ') != std::string_view::npos;
+    if (is_in_list ||
+        FindSettingInValue(text_, begin, end, is_prose ? OwnerColumn() : kAnyColumn).has_value()) {
       Warn(mark,
            "this line and the next are read as one value; to list several, begin each with \"- \" "
            "at the same indentation");
@@ -193,7 +231,8 @@ class Inspector final : public YAML::EventHandler {
     const std::size_t end = close.value_or(text_.size());
     quote_ends_[end] = open;
     if (text_[open] == '"') ReplaceLatin1Escapes(open, end, &text_);
-    const std::optional<int> below = FindSettingInValue(text_, open, end);
+    const std::optional<int> below =
+        FindSettingInValue(text_, open, end, close.has_value() ? OwnerColumn() : kAnyColumn);
     if (close.has_value() && !below.has_value()) return;
     if (!suspect_quote_.has_value()) suspect_quote_ = mark;
 

@@ -121,6 +121,27 @@ TEST(Yaml, CorrectFilesGetNoWarning) {
   EXPECT_EQ(ValueOfA("a: |\n  x"), "x");
 }
 
+TEST(Yaml, AWrappedTextGetsNoWarningWhereverItBegins) {
+  for (const char* text :
+       {"a:\n  \"Its\n  owner: us\"\nb: 1\n", "a:\n  'x\n  - y'\n", "a:\n  for all\n  - or some\n",
+        "- a:\n    \"Its\n    owner: us\"\n  b: 1\n", "a: &n\n  \"Its\r\n  owner: us\"\n",
+        "a:\n- 'Its\n  owner: us'\n- y\n", "a:\n  - - 'Its\n      owner: us'\n",
+        "{a: {b: 1,\n    c: 2}, d: 'Its\n    owner: us'}\n", "a: [x,\n  'Its\n  owner: us']\n"}) {
+    EXPECT_EQ(Report(text), "") << text;
+  }
+}
+
+TEST(Yaml, AMissingQuoteOrDashIsFoundInAValueBelowItsKey) {
+  EXPECT_THAT(Report("a:\n  b:\n    \"x\n  c: 1\n"), StartsWith("error 3: a.b: the closing quote"));
+  for (const char* text :
+       {"a:\n  b:\n    'x\n  c: 1  # the users'\n", "a:\n  - y\n  - 'x\n  - users'\n",
+        "a: {\n  d: 1,\n  b: 'x,\n  c: users'}\n"}) {
+    EXPECT_THAT(Report(text), AllOf(StartsWith("warning 3: a"), HasSubstr("includes line 4")))
+        << text;
+  }
+  EXPECT_THAT(Report("a:\n  x:1\n  - y:2\n"), StartsWith("warning 2: a: this line and the next"));
+}
+
 TEST(Yaml, WarningsAreLimited) {
   std::string text;
   for (std::size_t count = 1; count <= kWarningsMax + 1; ++count) {

@@ -64,11 +64,18 @@ std::size_t EndOfPlain(std::string_view text, std::size_t begin, std::string_vie
   return end;
 }
 
-std::optional<int> FindSettingInValue(std::string_view text, std::size_t begin, std::size_t end) {
+std::optional<std::size_t> ColumnAtLineStart(std::string_view text, std::size_t at) {
+  const std::size_t start = text.substr(0, at).find_last_not_of(" -") + 1;  // npos + 1 is 0
+  if (start > 0 && text[start - 1] != '\n') return std::nullopt;
+  return at - start;
+}
+
+std::optional<int> FindSettingInValue(std::string_view text, std::size_t begin, std::size_t end,
+                                      std::size_t column_max) {
   std::string_view rest = text.substr(begin, end - begin);
   if (rest.find('\n') == std::string_view::npos) return std::nullopt;
   const std::size_t line_start = text.rfind('\n', begin) + 1;  // zero in the first line
-  const std::size_t column = ContentColumn(text.substr(line_start));
+  const std::size_t column = std::min(ContentColumn(text.substr(line_start)), column_max);
   // In a value that ends properly, a quoted key is more likely part of a JSON template.
   const bool may_quote_key = end == text.size();
   for (int below = 1; rest.find('\n') != std::string_view::npos; ++below) {

@@ -23,11 +23,14 @@ namespace sluice::yaml {
 [[nodiscard]] std::size_t EndOfPlain(std::string_view text, std::size_t begin,
                                      std::string_view value);
 
+/// Returns the column of `at`, if only indentation and the dashes of lists precede it in its line.
+[[nodiscard]] std::optional<std::size_t> ColumnAtLineStart(std::string_view text, std::size_t at);
+
 /// Looks for a later line of the value from `begin` to `end` that seems meant as a setting: it
-/// begins with a key or a dash, and is not indented beyond the value's own key. Returns how many
-/// lines below the value's first line it is.
+/// begins with a key or a dash, and is indented neither beyond the value's first line nor beyond
+/// `column_max`. Returns how many lines below the value's first line it is.
 [[nodiscard]] std::optional<int> FindSettingInValue(std::string_view text, std::size_t begin,
-                                                    std::size_t end);
+                                                    std::size_t end, std::size_t column_max);
 
 /// Replaces the escapes `\_` and `\N` between the double quotes at `open` and `close` with their
 /// characters, because yaml-cpp 0.7 and 0.8 decode them as Latin-1. Each character has two bytes,
