@@ -130,6 +130,33 @@ class Api(JobTest):
                          f'httpTarget.headers, httpTarget.httpMethod (was "POST"), httpTarget.uri (was "{self.target.url}"), '
                          'attemptDeadline (was "180s")\n')
 
+    def test_an_update_names_a_header_that_it_changes_and_ignores_the_case_of_names(self):
+        def update(*headers):
+            return self.sluice("jobs", "update", "j", *(f"--header={each}" for each in headers)).stderr
+
+        self.serve()
+        self.call("POST", f"/v1/{PARENT}/jobs", {"name": JOB, "schedule": "0 0 1 1 *", "httpTarget": {
+            "uri": self.target.url, "body": "e30=", "headers": {"Authorization": "old", "Content-Type": "text/plain"}}})
+        self.assertEqual(update("authorization=new", "content-type=application/json"), "")
+        self.assertRegex(update("Authorization=newer"), r'(?i)^[^\n]*also changed httpTarget.headers.content-type from "application/json" '
+                                                        r'to "application/octet-stream"[^\n]*\n$')
+        self.assertEqual(update("Authorization=newest"), "")
+
+    def test_an_update_prints_no_secret_of_a_url(self):
+        self.serve("--topics", "ticks:clock")
+        url = "https://me:secret@example.com/hooks/path?token=secret"
+        token = {"serviceAccountEmail": "a@example.com", "audience": url}
+        for target, shown in (
+                ({"httpTarget": {"uri": url, "oidcToken": token}},
+                 ['uri (was "https://...@example.com/...")', '"https://...@example.com/hooks/path?..."', '"a@example.com"']),
+                ({"appEngineHttpTarget": {"relativeUri": "/secret?token=secret"}}, ["appEngineHttpTarget.relativeUri"])):
+            self.call("POST", f"/v1/{PARENT}/jobs", {"name": JOB, "schedule": "0 0 1 1 *", **target})
+            warning = self.sluice("jobs", "update", "j", "--topic", "ticks", "--message", "tick").stderr
+            self.assertNotIn("secret", warning)
+            for text in shown:
+                self.assertIn(text, warning)
+            self.call("DELETE", f"/v1/{JOB}")
+
 
 class Runs(JobTest):
     def test_a_failing_job_is_retried_explained_and_reported_until_it_succeeds(self):

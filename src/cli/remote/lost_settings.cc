@@ -9,9 +9,11 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/http_headers.h"
 #include "base/json_codec.h"
 #include "base/printable.h"
 #include "base/status.h"
+#include "base/url.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "core/tasks/commands/queue_config.h"
@@ -21,11 +23,44 @@ namespace {
 
 using Json = nlohmann::json;
 
+constexpr std::string_view kJobHeadersPath = "httpTarget.headers";
+
+Json::json_pointer PlaceOfSetting(std::string_view path) {
+  return Json::json_pointer("/" + absl::StrReplaceAll(std::string(path), {{".", "/"}}));
+}
+
+/// Returns null if `headers` has none with this name, in any case.
+const Json* FindHeaderValue(const Json& headers, std::string_view name) {
+  for (const auto& header : headers.items()) {
+    if (IsSameHeader(header.key(), name)) return &header.value();
+  }
+  return nullptr;
+}
+
 /// Standard error often ends up in a log, so we don't print values that may contain credentials or
 /// be very long.
 bool IsContentOfJob(std::string_view path) {
   return path.ends_with("Target.headers") || path.ends_with("Target.body") ||
-         path.ends_with("Target.data") || path.ends_with("Target.attributes");
+         path.ends_with("Target.data") || path.ends_with("Target.attributes") ||
+         path.ends_with("Target.relativeUri");
+}
+
+/// Leaves out the password and the query of each URL in `value`, such as a token's audience. A
+/// job's own URL loses its path too, because many webhooks have their secret there.
+Json WithoutUrlSecrets(std::string_view path, Json value) {
+  if (value.is_object()) {
+    for (Json& member : value) member = WithoutUrlSecrets(path, std::move(member));
+  }
+  if (!value.is_string()) return value;
+  const UrlParts url = SplitUrl(value.get_ref<const std::string&>());
+  std::string_view rest = url.rest;
+  const std::size_t cut = rest.find_first_of(path.ends_with("Target.uri") ? "/?#" : "?#");
+  const bool is_cut = cut != std::string_view::npos && cut + 1 < rest.size();
+  if (is_cut) rest = rest.substr(0, cut + 1);
+  // Without a scheme, the text before an @ belongs to an email address.
+  const bool has_user = !url.prefix.empty() && url.authority != url.HostAndPort();
+  return fmt::format("{}{}{}{}{}", url.prefix, has_user ? "...@" : "",
+                     has_user ? url.HostAndPort() : url.authority, rest, is_cut ? "..." : "");
 }
 
 std::int32_t BurstOfQueue(const Json& queue) {
@@ -60,18 +95,24 @@ RemovedSettings::RemovedSettings(const PublicApi& service, std::string name,
 
 void RemovedSettings::Remember(const std::string& path, const Json& value,
                                const ResourcePatch& patch) {
-  const Json::json_pointer place("/" + absl::StrReplaceAll(path, {{".", "/"}}));
+  const Json::json_pointer place = PlaceOfSetting(path);
   if (patch.Names(path)) {
     if (!value.is_object() || !patch.resource.contains(place) || patch.resource.at(place).empty())
       return;
     for (const auto& entry : value.items()) {
-      unnamed_.push_back({place / entry.key(), fmt::format("{}.{}", path, Printable(entry.key()))});
+      if (path != kJobHeadersPath) {
+        unnamed_.push_back(
+            {place / entry.key(), fmt::format("{}.{}", path, Printable(entry.key()))});
+      } else if (FindHeaderValue(patch.resource.at(place), entry.key()) == nullptr) {
+        unnamed_headers_.push_back({entry.key(), entry.value()});
+      }
     }
     return;
   }
   const bool is_top_level = path.find('.') == std::string::npos;
   if (!value.is_object() || (!is_top_level && !patch.NamesPartOf(path))) {
-    const std::string old = IsContentOfJob(path) ? "" : " (was " + SerializeJson(value) + ")";
+    const std::string old =
+        IsContentOfJob(path) ? "" : " (was " + SerializeJson(WithoutUrlSecrets(path, value)) + ")";
     unnamed_.push_back({place, path + old});
     return;
   }
@@ -88,6 +129,20 @@ void RemovedSettings::Warn(const Json& updated) const {
         name_, read_error_);
   }
   std::vector<std::string> removed;
+  const Json headers = updated.value(PlaceOfSetting(kJobHeadersPath), Json::object());
+  for (const Header& header : unnamed_headers_) {
+    const std::string path = fmt::format("{}.{}", kJobHeadersPath, Printable(header.name));
+    const Json* const now = FindHeaderValue(headers, header.name);
+    if (now == nullptr) {
+      removed.push_back(path);
+    } else if (*now != header.value) {
+      // Only a header that the server has a default for can change, so its value is not a secret.
+      PrintError(
+          "warning: {}: this update also changed {} from {} to {}; to set it back, repeat the "
+          "update with a --header for it too",
+          name_, path, SerializeJson(header.value), SerializeJson(*now));
+    }
+  }
   for (const Setting& setting : unnamed_) {
     if (!updated.contains(setting.place)) removed.push_back(setting.text);
   }

@@ -18,7 +18,8 @@
 namespace sluice::cli {
 
 /// Finds the settings that disappear together with another one, such as the token of a push
-/// endpoint that is emptied. Create it before the update.
+/// endpoint that is emptied, and the headers that the server replaces with its defaults. Create it
+/// before the update.
 class RemovedSettings {
  public:
   /// `fields` are the top-level fields whose settings depend on each other. If `patch` names a
@@ -34,11 +35,17 @@ class RemovedSettings {
     std::string text;  // its name and, unless that may be secret, its value
   };
 
+  struct Header {
+    std::string name;
+    nlohmann::json value;
+  };
+
   /// Adds `value`, or the members of it that no flag names. A flag such as --header replaces a
   /// whole map, but names only the entries that it sets.
   void Remember(const std::string& path, const nlohmann::json& value, const ResourcePatch& patch);
 
   const std::string name_;
+  std::vector<Header> unnamed_headers_;
   std::vector<Setting> unnamed_;
   std::string read_error_;
 };
