@@ -3,14 +3,13 @@
 // The channel with servers that refuse calls, reset them, violate the protocol or hang.
 
 #include <gtest/gtest.h>
-#define ZLIB_CONST
-#include <zlib.h>
 
 #include <atomic>
 #include <future>
 #include <string>
 #include <string_view>
 
+#include "base/testing/compress.h"
 #include "net/client/grpc_channel.h"
 #include "net/testing/channel_client.h"
 #include "net/testing/framed.h"
@@ -342,17 +341,7 @@ TEST(GrpcChannelFaults, AnInformationalHeaderIsSkipped) {
 }
 
 std::string GzipFramed(std::string_view text) {
-  z_stream stream{};
-  EXPECT_EQ(deflateInit2(&stream, 1, Z_DEFLATED, 15 + 16, 8, Z_DEFAULT_STRATEGY), Z_OK);
-  std::string out(::deflateBound(&stream, text.size()), '\0');
-  stream.next_in = reinterpret_cast<const Bytef*>(text.data());
-  stream.avail_in = static_cast<uInt>(text.size());
-  stream.next_out = reinterpret_cast<Bytef*>(out.data());
-  stream.avail_out = static_cast<uInt>(out.size());
-  EXPECT_EQ(::deflate(&stream, Z_FINISH), Z_STREAM_END);
-  out.resize(stream.total_out);
-  ::deflateEnd(&stream);
-  std::string framed = Framed(out);
+  std::string framed = Framed(Gzip(text));
   framed[0] = 1;
   return framed;
 }
