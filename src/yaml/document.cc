@@ -215,11 +215,13 @@ class Inspector final : public YAML::EventHandler {
     const std::string_view written = std::string_view(text_).substr(begin, end - begin);
     const std::size_t line_end = written.find('\n');
     if (line_end == std::string_view::npos) return;
-    // A single word above entries of a list is itself an entry, whose dash is missing or lacks its
-    // space. Wrapped prose has several words in its first line.
-    const bool is_prose = Trimmed(written.substr(0, line_end)).find(' ') != std::string_view::npos;
-    if (is_in_list ||
-        FindSettingInValue(text_, begin, end, is_prose ? OwnerColumn() : kAnyColumn).has_value()) {
+    // A word that is alone in its line, above entries of a list, is itself an entry whose dash is
+    // missing or lacks its space.
+    const bool is_lone_word =
+        ColumnAtLineStart(text_, begin).has_value() &&
+        Trimmed(written.substr(0, line_end)).find(' ') == std::string_view::npos;
+    const std::size_t column_max = is_lone_word ? kAnyColumn : OwnerColumn();
+    if (is_in_list || FindSettingInValue(text_, begin, end, column_max).has_value()) {
       Warn(mark,
            "this line and the next are read as one value; to list several, begin each with \"- \" "
            "at the same indentation");

@@ -126,7 +126,8 @@ TEST(Yaml, AWrappedTextGetsNoWarningWhereverItBegins) {
        {"a:\n  \"Its\n  owner: us\"\nb: 1\n", "a:\n  'x\n  - y'\n", "a:\n  for all\n  - or some\n",
         "- a:\n    \"Its\n    owner: us\"\n  b: 1\n", "a: &n\n  \"Its\r\n  owner: us\"\n",
         "a:\n- 'Its\n  owner: us'\n- y\n", "a:\n  - - 'Its\n      owner: us'\n",
-        "{a: {b: 1,\n    c: 2}, d: 'Its\n    owner: us'}\n", "a: [x,\n  'Its\n  owner: us']\n"}) {
+        "{a: {b: 1,\n    c: 2}, d: 'Its\n    owner: us'}\n",
+        "a: {b: 'x\n    y', c: all\n    - or some}\n", "a: [x,\n  'Its\n  owner: us']\n"}) {
     EXPECT_EQ(Report(text), "") << text;
   }
 }
