@@ -220,8 +220,9 @@ run-server:
 install-rest:
 	@tools/run-suites install $(SUITES)
 
+# The longest of these tests mostly wait, so it takes four at a time to keep two cores busy.
 run-rest:
-	@tools/run-suites test $(filter-out lint,$(SUITES))
+	@tools/run-suites test $(filter-out lint,$(SUITES)) --jobs 4
 
 build-unit build-simulation: build-%:
 	@$(call quietly,$(when_idle) tools/run-suites build $*)

@@ -15,6 +15,8 @@ endfunction()
 sluice_flink_test(flink_unit 2 "flink;soak" unit)
 sluice_flink_test(flink_cluster 2 "flink;soak" cluster)
 sluice_flink_test(flink_example 2 "flink;soak" example stream)
+# These three take turns, so they start early. Otherwise a run would end with one of them and idle cores.
+set_tests_properties(flink_unit flink_cluster flink_example PROPERTIES COST 100)
 sluice_flink_test(flink_1_20_smoke 1.20 soak-only smoke)
 
 # A platform for which the jar has no helper.

@@ -338,7 +338,7 @@ sluice_suite_on_shards(conformance_java SERVED CreateQueue=a,b,main StreamingPul
   COMMAND "${suites}/java/run" "${SLUICE_DEPS_DIR}/java/lib" {server} ConformanceTest PubsubTest)
 
 # These have servers of their own and time limits, need root, or may compile the previous release.
-foreach(name network partition repair upgrade)
+foreach(name network partition repair slow_peers upgrade)
   sluice_pytest(cluster_${name} cluster/soak/${name}_test.py LABELS soak-only TIMEOUT 7200)
   set_tests_properties(cluster_${name} PROPERTIES RUN_SERIAL ON)
 endforeach()
@@ -353,7 +353,9 @@ endforeach()
 # These run alone and leave most of the CPU free. They start first, while `make test-rest` still has lint to run beside them.
 set_tests_properties(burn_in cluster shards_failover shards_keys PROPERTIES COST 10000)
 # The longest tests start first, so that a run does not end with one of them and idle cores.
-set_tests_properties(compaction consumer_outage disposable_disk full_disk keys pubsub_python_examples sink_kill_rounds wrong_server
+set_tests_properties(
+  bucket_backups compaction consumer_outage disposable_disk full_disk keys pages_browser pubsub_python_examples sink_kill_rounds
+  sink_outbox_service wrong_server
   PROPERTIES COST 200)
 set_tests_properties(
   access access_methods client_endings conformance_gcloud consume consumer_conformance_sluice consumer_kill_rounds damage history
