@@ -2,10 +2,10 @@
 #include "listener/port_server.h"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 #include "listener/bound_sockets.h"
+#include "listener/cpu_limit.h"
 #include "listener/grpc_reflection.h"
 #include "listener/tls.h"
 #include "net/byte_stream.h"
@@ -43,9 +43,7 @@ StatusOr<std::shared_ptr<const net::TlsServerContext>> LoadTls(const TlsFiles& f
 
 // One thread is enough for two cores, since the engine and the store need time too
 // (docs/adr/0003).
-int Threads() {
-  return std::clamp(static_cast<int>(std::thread::hardware_concurrency()) / 2, 1, 8);
-}
+int Threads() { return std::clamp(static_cast<int>(UsableCores()) / 2, 1, 8); }
 
 net::ServerOptions TransportOptions(const PortServerOptions& options) {
   net::ServerOptions transport;

@@ -12,7 +12,6 @@
 #include <set>
 #include <span>
 #include <string>
-#include <thread>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -24,6 +23,7 @@
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
+#include "listener/cpu_limit.h"
 #include "server/applied_declarations.h"
 #include "server/backup/empty_start.h"
 #include "server/backup/held_engine.h"
@@ -314,8 +314,7 @@ std::optional<Failure> OpenTokenIssuer(Context& context, PartObjects& objects) {
   context.issuer = objects.Make<dispatch::TokenIssuer>(
       dispatch::TokenIssuer::Dependencies{*std::move(ring), context.host.clock});
   context.token_worker = objects.Make<env::ThreadPool>(env::ThreadPool::Options{
-      .name = "tokens",
-      .threads_max = std::clamp(std::thread::hardware_concurrency(), 1u, kSigningThreadsMax)});
+      .name = "tokens", .threads_max = std::min(listener::UsableCores(), kSigningThreadsMax)});
   return std::nullopt;
 }
 
@@ -348,7 +347,7 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
       options.strict,
       std::bind_front(&LocalFailureLog::Add,
                       objects.Make<LocalFailureLog>(context.host.log, context.log_writer)));
-  client.threads = std::clamp(std::thread::hardware_concurrency(), 1u, kSendingThreadsMax);
+  client.threads = std::min(listener::UsableCores(), kSendingThreadsMax);
   client.in_flight_max =
       static_cast<std::size_t>(options.limits.in_flight_max) +
       static_cast<std::size_t>(core::JobAttemptsMax(options.limits.in_flight_max)) +

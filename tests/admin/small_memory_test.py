@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A server with little memory serves every client that reads, and says when it closes a stream or meets a limit."""
+"""A server with little memory serves every client that reads, and says when it closes a stream or meets a limit.
+A server with a small CPU quota starts few threads."""
 
 import base64
 import concurrent.futures
 import itertools
+import pathlib
+import unittest
 
 import grpc
+import namespaces
 from commands import QUEUES, CommandTest
 from options import BUILD
 from pubsub import SOON, http_call, metric
@@ -67,3 +71,24 @@ class SmallMemory(CommandTest):
                                    {"name": f"{QUEUES}/fast", "rateLimits": {"maxDispatchesPerSecond": 501}})
         self.assertEqual(status, 400)
         self.assertIn("limits.dispatches_per_second_max", answer["error"]["message"])
+
+
+@unittest.skipUnless(namespaces.can_create(), "showing other control groups needs root")
+class CpuQuota(CommandTest):
+    def count_threads(self, quota_us):
+        """Starts a server that sees 64 cores and this quota for each 100 ms. Returns its threads for clients and targets."""
+        mounts = self.enterContext(namespaces.Namespace("mount"))
+        mounts.run("sh", "-ec", f"""mount -t tmpfs none /sys/fs/cgroup; cd /sys/fs/cgroup; mkdir cpu; echo {quota_us} 100000 >cpu.max
+                                    echo {quota_us} >cpu/cpu.cfs_quota_us; echo 100000 >cpu/cpu.cfs_period_us""")
+        launcher = self.folder / f"sluice-{quota_us}"
+        launcher.write_text(f'#!/bin/sh\nexec {" ".join(mounts.launcher)} {pathlib.Path(self.binary).resolve()} "$@"\n')
+        launcher.chmod(0o700)
+        server = Server(launcher, self.folder / f"data-{quota_us}", environment=small_machine(BUILD, 1024)).start()
+        self.addCleanup(server.kill)
+        threads = pathlib.Path(f"/proc/{server.process.pid}/task")
+        return lambda: [[path.read_text().strip() for path in threads.glob("*/comm")].count(name) for name in ("net", "http-out")]
+
+    def test_threads_follow_the_quota_instead_of_the_cores(self):
+        for quota_us, expected in (50_000, [1, 2]), (350_000, [2, 8]):
+            count = self.count_threads(quota_us)
+            wait_until(lambda: count() == expected, SOON, lambda: f"{count()} threads with a quota of {quota_us}")
