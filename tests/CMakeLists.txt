@@ -156,6 +156,7 @@ foreach(suite access access_methods access_roles audit client_identity commands 
     pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures unique_ids wrong_server)
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
 endforeach()
+sluice_pytest(blocked_log admin/blocked_log_test.py LABELS server)
 sluice_pytest(transfer_commands admin/transfer_commands_test.py LABELS server)
 sluice_pytest(command_connections admin/command_connections_test.py LABELS server)
 sluice_pytest(reverse_proxy admin/reverse_proxy_test.py LABELS browser)

@@ -117,7 +117,7 @@ RULES = [
     Rule("sink_.*|conformance_google_sink_here", SINK),
     Rule("messaging_combinations", f"{ENGINE} {TRANSPORT} {SINK} {CONSUMER}"),
     Rule("small_memory", f"{ENGINE} {TRANSPORT} src/front src/server"),
-    Rule("stalls", f"{ENGINE} {ADMIN} {TRANSPORT} src/front src/server"),
+    Rule("stalls|blocked_log", f"{ENGINE} {ADMIN} {TRANSPORT} src/front src/server"),
     Rule("consume(_slow_stream)?", CONSUMER),
     Rule("command_connections", "src/cli/common src/cli/remote src/server"),
     Rule("client_endings|shell_idioms", f"{SINK} {CONSUMER} {WORK}"),

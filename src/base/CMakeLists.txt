@@ -3,7 +3,7 @@ sluice_library(sluice_base
   SOURCES
     codec.cc crc32c.cc duration_text.cc http_headers.cc message_names.cc metrics_text.cc name_pattern.cc names.cc
     nearest.cc operation_name.cc printable.cc server_address.cc status.cc text.cc text_encoding.cc time.cc
-    error_texts.cc json_codec.cc nesting.cc redact.cc trace_parent.cc url_host.cc value_text.cc
+    error_texts.cc fatal_message.cc json_codec.cc nesting.cc redact.cc trace_parent.cc url_host.cc value_text.cc
   DEPS absl::status absl::statusor absl::strings absl::time fmt::fmt)
 find_package(nlohmann_json REQUIRED)
 target_link_libraries(sluice_base PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

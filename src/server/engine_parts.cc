@@ -362,11 +362,10 @@ std::optional<Failure> MakeDispatchers(Context& context, PartObjects& objects) {
 std::optional<Failure> MakeEventLog(Context& context, PartObjects& objects) {
   context.readiness =
       objects.Make<Readiness>(*context.host.log, *context.log_writer, *context.clock);
-  context.audit_log = objects.Make<telemetry::AuditLog>(*context.rpc_recorder, *context.host.log,
-                                                        *context.log_writer);
+  context.audit_log = objects.Make<telemetry::AuditLog>(*context.rpc_recorder, *context.host.log);
   auto* failures = objects.Make<FailureLog>(context.dispatcher, &context.readiness->attempts());
   context.engine_dependencies->dispatcher =
-      objects.Make<telemetry::AttemptLog>(failures, context.log_writer, context.host.log);
+      objects.Make<telemetry::AttemptLog>(failures, context.host.log);
   return std::nullopt;
 }
 

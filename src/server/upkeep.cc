@@ -74,6 +74,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
       {"tls", context.has_tls_reload_failed},
       {"access", context.access != nullptr && context.access->has_failed_source()},
       {"signing_secrets", context.signing_file->has_failed()}};
+  stats.log_lines_dropped = context.host.log->lines_dropped();
   if (context.backup_schedule != nullptr) {
     stats.backup_failed = context.backup_schedule->has_failed();
     stats.backup_removal_failed = context.backup_schedule->has_removal_failed();

@@ -52,29 +52,19 @@ void AttemptLog::Start(core::StartAttempt attempt, Finished finished) {
                                        core::AttemptOutcome outcome) mutable {
     line.outcome = outcome;
     finished(std::move(outcome));
-    if (waiting_.fetch_add(1) >= kAttemptLinesWaitingMax) {
-      waiting_.fetch_sub(1);
-      ++dropped_;
-      return;
-    }
-    writer_.Post([this, line = std::move(line)] {
-      Write(line);
-      waiting_.fetch_sub(1);
-    });
+    Write(line);
   });
 }
 
 void AttemptLog::Write(const Line& line) {
-  if (const std::uint64_t dropped = dropped_.exchange(0); dropped > 0) {
-    log_.Warn("attempt_lines_dropped", {{"count", dropped}});
-  }
-  log_.Info("attempt", {{"queue", line.queue},
-                        {"task", line.task_id},
-                        {"attempt", line.attempt},
-                        {"url", line.url},
-                        {"outcome", OutcomeName(line.outcome.kind)},
-                        {"status", line.outcome.http_status},
-                        {"message", line.outcome.message}});
+  log_.PostInfo(LineKind::kAttempt, "attempt",
+                {{"queue", line.queue},
+                 {"task", line.task_id},
+                 {"attempt", line.attempt},
+                 {"url", line.url},
+                 {"outcome", OutcomeName(line.outcome.kind)},
+                 {"status", line.outcome.http_status},
+                 {"message", line.outcome.message}});
 }
 
 }  // namespace sluice::telemetry

@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -52,11 +54,10 @@ class AttemptLogTest : public ::testing::Test {
   Logger logger_{LogLevel::kInfo, LogFormat::kText, clock_,
                  [this](std::string_view line) { lines_.emplace_back(line); }};
   Target target_;
-  env::InlineExecutor inline_;
 };
 
 TEST_F(AttemptLogTest, ASampledAttemptIsOneLineWithoutSecrets) {
-  AttemptLog log(&target_, &inline_, &logger_);
+  AttemptLog log(&target_, &logger_);
   EXPECT_TRUE(Start(1, 1, log));
   EXPECT_THAT(lines_, ElementsAre("1970-01-01T00:00:00Z INFO attempt "
                                   "queue=projects/p/locations/l/queues/q task=t attempt=2 "
@@ -64,7 +65,7 @@ TEST_F(AttemptLogTest, ASampledAttemptIsOneLineWithoutSecrets) {
 }
 
 TEST_F(AttemptLogTest, TheRatioDecidesHowManyAreLogged) {
-  AttemptLog log(&target_, &inline_, &logger_);
+  AttemptLog log(&target_, &logger_);
   for (int i = 0; i < kAttempts; ++i) EXPECT_TRUE(Start(static_cast<std::uint64_t>(i), 0, log));
   EXPECT_THAT(lines_, IsEmpty());
   for (int i = 0; i < kAttempts; ++i) EXPECT_TRUE(Start(static_cast<std::uint64_t>(i), 0.25, log));
@@ -73,11 +74,20 @@ TEST_F(AttemptLogTest, TheRatioDecidesHowManyAreLogged) {
 }
 
 TEST_F(AttemptLogTest, LinesAreDroppedAndCountedWhileTheLogBlocks) {
-  env::SteppedExecutor stuck;
-  AttemptLog log(&target_, &stuck, &logger_);
-  for (int i = 0; i < kAttemptLinesWaitingMax + 3; ++i) EXPECT_TRUE(Start(1, 1, log));
-  EXPECT_TRUE(stuck.RunOne());
-  EXPECT_THAT(lines_[0], HasSubstr("WARN attempt_lines_dropped count=3"));
+  std::promise<void> resume;
+  OutputQueue queue(
+      [this, resumed = resume.get_future().share()](std::string_view line) {
+        resumed.wait();
+        lines_.emplace_back(line);
+      },
+      absl::ZeroDuration());
+  Logger logger(LogLevel::kInfo, LogFormat::kText, clock_, &queue);
+  AttemptLog log(&target_, &logger);
+  logger.Info("blocks");
+  for (int i = 0; i < kAttempts + 3; ++i) EXPECT_TRUE(Start(1, 1, log));
+  resume.set_value();
+  queue.Drain(env::After(std::chrono::steady_clock::now(), absl::Minutes(1)));
+  EXPECT_THAT(lines_.back(), HasSubstr("WARN attempt_lines_dropped count=3"));
 }
 
 TEST(UrlForLog, PathQueryFragmentAndCredentialsAreRemoved) {

@@ -6,7 +6,6 @@
 namespace sluice::telemetry {
 namespace {
 
-constexpr int kAuditEventsWaitingMax = 50'000;
 constexpr std::size_t kForwardedForBytesMax = 256;
 
 }  // namespace
@@ -27,37 +26,25 @@ void AuditLog::Changed(const front::CallInfo& info, const front::Call& call) {
 }
 
 void AuditLog::Record(AuditEvent event) {
-  if (waiting_ >= kAuditEventsWaitingMax) {
-    ++dropped_;
-    return;
-  }
   // Proxies append to this header, so its end is the part that can be trusted.
   if (std::string& claimed = event.address.forwarded_for; claimed.size() > kForwardedForBytesMax) {
     claimed = claimed.substr(claimed.size() - kForwardedForBytesMax);
   }
-  ++waiting_;
-  writer_.Post([this, event = std::move(event)] { Write(event); });
-}
-
-void AuditLog::Write(const AuditEvent& event) {
   const auto write = [&](const auto&... more) {
-    log_.Info("audit", {{"caller", event.caller},
-                        {"address", event.address.peer},
-                        {"action", event.action},
-                        {"resource", event.resource},
-                        {"removed", event.removed},
-                        {"queued", event.queued},
-                        {"forwarded_for", event.address.forwarded_for},
-                        {"key", more}...});
+    log_.PostInfo(LineKind::kAudit, "audit",
+                  {{"caller", event.caller},
+                   {"address", event.address.peer},
+                   {"action", event.action},
+                   {"resource", event.resource},
+                   {"removed", event.removed},
+                   {"queued", event.queued},
+                   {"forwarded_for", event.address.forwarded_for},
+                   {"key", more}...});
   };
   if (event.key.empty()) {
     write();
   } else {
     write(event.key);
-  }
-  --waiting_;
-  if (const std::uint64_t dropped = dropped_.exchange(0); dropped > 0) {
-    log_.Error("audit_events_dropped", {{"count", dropped}});
   }
 }
 

@@ -4,14 +4,12 @@
 // Writes the event `audit` for each administrative change. It observes the calls of the public
 // APIs; the admin API reports its own requests.
 //
-// Threading: any thread; never blocks. Ownership: the dependencies outlive it, and it outlives the
-// writer's jobs. Failure: if nothing reads the log, events are dropped and counted.
+// Threading: any thread; never blocks. Ownership: the dependencies outlive it.
+// Failure: if nothing reads the log, events beyond their own limit are dropped and counted.
 
-#include <atomic>
 #include <cstdint>
 #include <string>
 
-#include "env/executor.h"
 #include "front/call_gate.h"
 #include "telemetry/logging.h"
 
@@ -33,8 +31,7 @@ struct AuditEvent {
 class AuditLog final : public front::CallObserver {
  public:
   /// `next` gets the start and the end of every call.
-  AuditLog(front::CallObserver& next, Logger& log, env::Executor& writer)
-      : next_(next), log_(log), writer_(writer) {}
+  AuditLog(front::CallObserver& next, Logger& log) : next_(next), log_(log) {}
 
   void Record(AuditEvent event);
 
@@ -46,13 +43,8 @@ class AuditLog final : public front::CallObserver {
   }
 
  private:
-  void Write(const AuditEvent& event);
-
   front::CallObserver& next_;
   Logger& log_;
-  env::Executor& writer_;
-  std::atomic<int> waiting_ = 0;
-  std::atomic<std::uint64_t> dropped_ = 0;
 };
 
 }  // namespace sluice::telemetry

@@ -6,6 +6,7 @@
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
+#include <array>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -18,6 +19,16 @@ namespace sluice::telemetry {
 namespace {
 
 constexpr std::string_view kCutMark = "...";
+
+struct DropEvent {
+  LogLevel level;
+  std::string_view name;
+};
+/// The event that reports the dropped lines of each LineKind.
+constexpr std::array<DropEvent, kLinesWaitingMax.size()> kDropEvents = {
+    DropEvent{LogLevel::kError, "log_lines_dropped"},
+    DropEvent{LogLevel::kError, "audit_events_dropped"},
+    DropEvent{LogLevel::kWarn, "attempt_lines_dropped"}};
 
 spdlog::level::level_enum LevelOf(LogLevel level) {
   switch (level) {
@@ -87,9 +98,10 @@ std::string Cut(std::string_view text) {
 
 }  // namespace
 
-Logger::Logger(LogLevel level, LogFormat format, const env::Clock& clock)
+Logger::Logger(LogLevel level, LogFormat format, const env::Clock& clock, OutputQueue* queue)
     : format_(format),
       clock_(clock),
+      queue_(queue),
       out_(std::make_unique<spdlog::logger>("sluice",
                                             std::make_shared<spdlog::sinks::stderr_sink_mt>())) {
   out_->set_level(LevelOf(level));
@@ -107,12 +119,44 @@ Logger::Logger(LogLevel level, LogFormat format, const env::Clock& clock, LineSi
 Logger::~Logger() = default;
 
 void Logger::Log(LogLevel level, std::string_view event, Fields fields) {
+  if (Post(LineKind::kOther, level, event, fields)) queue_->Await();
+}
+
+void Logger::WriteText(std::string text) {
+  Enqueue(LineKind::kOther, clock_.Now(), std::move(text));
+  queue_->Await();
+}
+
+std::uint64_t Logger::lines_dropped() const {
+  return queue_ == nullptr ? 0 : queue_->lines_dropped();
+}
+
+bool Logger::Post(LineKind kind, LogLevel level, std::string_view event, Fields fields) {
   const spdlog::level::level_enum severity = LevelOf(level);
-  if (!out_->should_log(severity)) return;
-  const std::string time = TimeText(clock_.Now());
+  if (!out_->should_log(severity)) return false;
+  const Time now = clock_.Now();
+  std::string line = FormatLine(format_, now, level, event, fields);
+  if (queue_ == nullptr) {
+    out_->log(spdlog::source_loc{}, severity, spdlog::string_view_t(line.data(), line.size()));
+    return false;
+  }
+  Enqueue(kind, now, std::move(line) + '\n');
+  return true;
+}
+
+void Logger::Enqueue(LineKind kind, Time now, std::string text) {
+  // The report has the time of the first line that is missing. It may outlive this logger.
+  queue_->Post(kind, std::move(text), [format = format_, kind, now](std::uint64_t count) {
+    const DropEvent& report = kDropEvents[static_cast<std::size_t>(kind)];
+    return FormatLine(format, now, report.level, report.name, {{"count", count}}) + '\n';
+  });
+}
+
+std::string Logger::FormatLine(LogFormat format, Time time, LogLevel level, std::string_view event,
+                               Fields fields) {
   std::string line;
-  if (format_ == LogFormat::kJson) {
-    line = fmt::format(R"({{"time":"{}","level":"{}","event":{})", time, LevelName(level),
+  if (format == LogFormat::kJson) {
+    line = fmt::format(R"({{"time":"{}","level":"{}","event":{})", TimeText(time), LevelName(level),
                        Quoted(event));
     for (const Field& field : fields) {
       line += fmt::format(",{}:{}", Quoted(field.key_),
@@ -120,13 +164,13 @@ void Logger::Log(LogLevel level, std::string_view event, Fields fields) {
     }
     line += '}';
   } else {
-    line = fmt::format("{} {} {}", time, LevelName(level), event);
+    line = fmt::format("{} {} {}", TimeText(time), LevelName(level), event);
     for (const Field& field : fields) {
       const std::string value = Cut(field.value_);
       line += fmt::format(" {}={}", field.key_, NeedsQuotes(value) ? Quoted(value) : value);
     }
   }
-  out_->log(spdlog::source_loc{}, severity, spdlog::string_view_t(line.data(), line.size()));
+  return line;
 }
 
 }  // namespace sluice::telemetry

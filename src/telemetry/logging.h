@@ -6,7 +6,8 @@
 // or as a JSON object with the members time, level, event and the fields. Event names are words
 // with underscores, to be easy to search for. Never log bodies, headers or tokens.
 //
-// Threading: any thread except the lane: writing may block.
+// Threading: any thread. The lane and the I/O threads call only PostInfo, because the other methods
+// wait for their line: up to a second with an OutputQueue, and otherwise without a limit.
 // Failure: lines that cannot be written are lost without an error.
 
 #include <fmt/format.h>
@@ -21,6 +22,7 @@
 #include <string_view>
 
 #include "sluice/env/clock.h"
+#include "telemetry/output_queue.h"
 
 namespace spdlog {
 class logger;
@@ -58,8 +60,9 @@ class Logger {
   /// Gets lines without the line break; for tests.
   using LineSink = std::function<void(std::string_view)>;
 
-  /// Writes to standard error. `clock` is for the timestamps and must outlive this.
-  Logger(LogLevel level, LogFormat format, const env::Clock& clock);
+  /// Writes to `queue`, as a running server must, or else straight to standard error. `clock` is
+  /// for the timestamps. Both must outlive this.
+  Logger(LogLevel level, LogFormat format, const env::Clock& clock, OutputQueue* queue = nullptr);
   Logger(LogLevel level, LogFormat format, const env::Clock& clock, LineSink sink);
   Logger(const Logger&) = delete;
   Logger& operator=(const Logger&) = delete;
@@ -70,10 +73,26 @@ class Logger {
   void Warn(std::string_view event, Fields fields = {}) { Log(LogLevel::kWarn, event, fields); }
   void Error(std::string_view event, Fields fields = {}) { Log(LogLevel::kError, event, fields); }
   void Log(LogLevel level, std::string_view event, Fields fields);
+  /// Like Info, but does not wait for the line. It is for events that can be frequent.
+  void PostInfo(LineKind kind, std::string_view event, Fields fields) {
+    Post(kind, LogLevel::kInfo, event, fields);
+  }
+  /// Writes `text` as it is, at any level, and waits like Log. Requires: the logger has a queue.
+  void WriteText(std::string text);
+
+  /// How many lines of any kind were dropped because the reader did not keep up.
+  [[nodiscard]] std::uint64_t lines_dropped() const;
 
  private:
+  static std::string FormatLine(LogFormat format, Time time, LogLevel level, std::string_view event,
+                                Fields fields);
+  /// Returns whether the line went to the queue.
+  bool Post(LineKind kind, LogLevel level, std::string_view event, Fields fields);
+  void Enqueue(LineKind kind, Time now, std::string text);
+
   const LogFormat format_;
   const env::Clock& clock_;
+  OutputQueue* const queue_ = nullptr;
   std::unique_ptr<spdlog::logger> out_;
 };
 

@@ -82,6 +82,8 @@ const std::vector<MetricDescription>& MetricTable() {
        "1 if the last reload of config, tls, access, signing_secrets or client_cert failed."},
       {"sluice_certificate_expiry_timestamp_seconds", kGauge, "seconds", "certificate",
        "When the chain in use expires: server (tls.cert) or dispatch (dispatch.client_cert)."},
+      {"sluice_log_lines_dropped_total", kCounter, "lines", "",
+       "Log lines that were dropped because the reader of standard error did not keep up."},
       {"sluice_clock_ahead_seconds", kGauge, "seconds", "",
        "How far the clock is ahead of the server's time; negative if it is behind."},
       {"sluice_work_removed_total", kCounter, "items", "kind, reason, requested",

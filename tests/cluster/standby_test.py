@@ -8,6 +8,7 @@ import tempfile
 
 from cluster_case import ClusterCase, NodeClients, PostgresCase
 from erased_customer import ErasedCustomer, await_sweeps, files_with_secret
+from log_collector import LogCollector
 from pubsub import PROJECT, backlog
 from server import wait_until
 from traffic import Traffic
@@ -45,6 +46,24 @@ class ErasureTest(PostgresCase):
         self.command(owner, "cluster", "raise-format")
         self.assertNotIn("raise-format", self.command(owner, "keys", "erase", "hooks", "acme", "--yes").stderr)
         await_sweeps(owner, 1)
+
+
+class BlockedLogTest(PostgresCase):
+    def test_a_standby_whose_log_is_blocked_takes_over_and_returns_as_a_standby(self):
+        cluster = self.start_cluster(size=1)
+        first, blocked = cluster.owner(), cluster.add()
+        NodeClients(first).create_paused_queue().create_task(b"kept")
+        collector = self.enterContext(LogCollector(blocked))
+        cluster.start()
+        collector.block()
+        first.stop()
+        self.assertIs(cluster.owner(), blocked)
+        self.assertEqual(NodeClients(blocked).task_bodies(), [b"kept"])
+        cluster.start()
+        self.command(blocked, "cluster", "hand-over")
+        wait_until(first.is_ready, 60, cluster.output)
+        cluster.settle()
+        self.assertEqual(NodeClients(blocked).task_bodies(), [b"kept"])
 
 
 class StandbyTest(ClusterCase):

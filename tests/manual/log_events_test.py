@@ -8,10 +8,11 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 # The group of each pattern has the names of events as its only string literals.
 PLACES = [
-    r"(?:\.|->)(?:Debug|Info|Warn|Error|Log)\(([^{;]*)",
+    r"(?:\.|->)(?:Debug|Info|PostInfo|Warn|Error|Log)\(([^{;]*)",
     r'(?:LogOnce|LogWhenDurable|Warning|warnings\.push_back)[({\s]+("\w+")',
     r'\w_\(("\w+"), "\w+", [&\w.]*log',  # a WarningLimiter
     r'(?:add\(|return \{)("job_\w+")',
+    r'DropEvent\{[\w:]+, ("\w+")',
     r'kEventDropped = ("\w+")',
 ]
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cli/common/signals.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -32,7 +33,10 @@ void DieIfInterrupted() {
 void ExitImmediately(int /*signal*/) {
   constexpr std::string_view kText = "sluice: received a second signal; exiting immediately\n";
   EraseStatusLine();
-  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
+  // A reader that has stopped must not hold up this exit.
+  if (pollfd output{STDERR_FILENO, POLLOUT, 0}; ::poll(&output, 1, 0) == 1) {
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, kText.data(), kText.size());
+  }
   ::_exit(EXIT_FAILURE);
 }
 

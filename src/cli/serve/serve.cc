@@ -11,7 +11,6 @@
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <cstdint>
-#include <cstdio>
 #include <cstdlib>
 #include <map>
 #include <memory>
@@ -21,6 +20,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/fatal_message.h"
 #include "base/printable.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/port_file.h"
@@ -40,6 +40,8 @@
 #include "server/settings.h"
 #include "server/start_check.h"
 #include "sluice/env/system.h"
+#include "telemetry/library_output.h"
+#include "telemetry/output_queue.h"
 
 namespace sluice::cli {
 namespace {
@@ -49,15 +51,21 @@ using FailureKind = server::Failure::Kind;
 
 constexpr std::string_view kQuickstartName = "quickstart.yaml";
 
-/// Ignores write errors: a server does not need a reader of its output.
-void Print(std::FILE* stream, std::string_view lines) {
-  const std::string text = PrintableLines(lines);
-  std::fwrite(text.data(), 1, text.size(), stream);
-  std::fflush(stream);
+void Print(std::string_view lines) { telemetry::StandardOutput().Print(PrintableLines(lines)); }
+
+void PrintFatalMessage(const std::string& text) {
+  telemetry::StandardError().Print(text);
+  telemetry::DrainStandardStreams();
+}
+
+/// Ends the process without running destructors, for a failure that another thread has met.
+[[noreturn]] void ExitAtOnce(ExitCode code) {
+  telemetry::DrainStandardStreams();
+  std::_Exit(static_cast<int>(code));
 }
 
 ExitCode FailServer(const server::Failure& failure) {
-  Print(stderr, fmt::format("sluice: {}\n", failure.message));
+  telemetry::StandardError().Print(PrintableLines(fmt::format("sluice: {}\n", failure.message)));
   switch (failure.kind) {
     case FailureKind::kSettings:
       return ExitCode::kUsage;
@@ -109,8 +117,7 @@ void WarnOfFewDescriptors(std::uint64_t limit, const config::ServerOptions& opti
 }
 
 void PrintReady(const config::ServerOptions& options, const server::Server& server) {
-  Print(stdout,
-        ReadyMessage(options.ready_message, server.port()) + ReadyLine(server.addresses().front()));
+  Print(ReadyMessage(options.ready_message, server.port()) + ReadyLine(server.addresses().front()));
 }
 
 void PrintStartupMessage(const server::Settings& settings, const server::Server& server) {
@@ -122,9 +129,9 @@ void PrintStartupMessage(const server::Settings& settings, const server::Server&
   info.is_access_controlled = settings.is_access_controlled();
   info.is_source_tree = settings.options.config.ends_with(kQuickstartName);
   info.has_examples = info.is_source_tree || ::isatty(STDOUT_FILENO) == 1;
-  Print(stdout, StartupMessage(info));
+  Print(StartupMessage(info));
   if (settings.options.cluster.is_on()) {
-    Print(stdout, StandbyLine(server.addresses().front()));
+    Print(StandbyLine(server.addresses().front()));
   } else {
     PrintReady(settings.options, server);
   }
@@ -153,7 +160,8 @@ class ServerProcess final : public server::NodeProcess {
     env::PosixFileSystem files;
     env::SystemClock clock;
     SLUICE_ASSIGN_OR_RETURN(const server::Settings settings, Load(flags_, files));
-    telemetry::Logger errors(telemetry::LogLevel::kError, settings.options.log_format, clock);
+    telemetry::Logger errors(telemetry::LogLevel::kError, settings.options.log_format, clock,
+                             &telemetry::StandardError());
     const auto failures = server::CheckStart(settings, files, clock, errors);
     return failures.empty() ? Status() : FailedPrecondition("{}", failures.front().message);
   }
@@ -165,15 +173,15 @@ class ServerProcess final : public server::NodeProcess {
   [[nodiscard]] const char* restart_reason() const { return restart_reason_; }
   // Acts on the calling thread, since the main one may wait for the engine.
   void OnFailed(const Status& status) override {
-    const ExitCode code = absl::IsAborted(status) ? ReturnAsStandby(Message(status))
-                                                  : FailServer(server::DataFailure(status));
-    ::_exit(static_cast<int>(code));
+    ExitAtOnce(absl::IsAborted(status) ? ReturnAsStandby(Message(status))
+                                       : FailServer(server::DataFailure(status)));
   }
 
   /// Returns only if that fails, or a stop was requested.
   ExitCode ReturnAsStandby(std::string_view reason) {
     if (signals_.Release()) return ExitCode::kOk;
     log_.Info("restarting", {{"reason", reason}});
+    telemetry::DrainStandardStreams();
     return FailServer({FailureKind::kOther, std::string(Message(server::RestartProcess()))});
   }
 
@@ -202,14 +210,11 @@ ExitCode CheckServe(const FlagValues& flags) {
   }
   if (code != ExitCode::kOk) return code;
   const config::Config& declared = settings->config;
-  Print(
-      stdout,
-      fmt::format(
-          "the settings are valid{}; queues: {}, topics: {}, subscriptions: {}{}\n",
-          options.config.empty() ? "" : fmt::format(" ({})", options.config),
-          declared.queues.size(), declared.messaging.topics.size(),
-          declared.messaging.subscriptions.size(),
-          declared.jobs.list.empty() ? "" : fmt::format(", jobs: {}", declared.jobs.list.size())));
+  Print(fmt::format(
+      "the settings are valid{}; queues: {}, topics: {}, subscriptions: {}{}\n",
+      options.config.empty() ? "" : fmt::format(" ({})", options.config), declared.queues.size(),
+      declared.messaging.topics.size(), declared.messaging.subscriptions.size(),
+      declared.jobs.list.empty() ? "" : fmt::format(", jobs: {}", declared.jobs.list.size())));
   return code;
 }
 
@@ -221,6 +226,7 @@ ExitCode Serve(const FlagValues& flags) {
   ::umask(S_IRWXG | S_IRWXO);
   const std::uint64_t descriptor_limit = server::RaiseDescriptorLimit();
   server::GrowDescriptorTable(descriptor_limit);
+  SetFatalMessageWriter(&PrintFatalMessage);
   env::PosixFileSystem files;
   env::SystemClock clock;
   const StatusOr<server::Settings> settings = Load(flags, files);
@@ -228,7 +234,8 @@ ExitCode Serve(const FlagValues& flags) {
     return FailServer({FailureKind::kSettings, std::string(Message(settings.status()))});
   }
   const config::ServerOptions& options = settings->options;
-  telemetry::Logger log(options.log_level, options.log_format, clock);
+  telemetry::Logger log(options.log_level, options.log_format, clock, &telemetry::StandardError());
+  const telemetry::LibraryOutput library_output(log);
   log.Debug("starting", {{"version", kVersion}, {"pid", ::getpid()}});
   WarnOfFewDescriptors(descriptor_limit, options, log);
   WarnOfLittleMemory(log);
@@ -241,7 +248,7 @@ ExitCode Serve(const FlagValues& flags) {
   // A node of a cluster must be restarted instead, so that it can fetch a copy from another node.
   if (!options.cluster.is_on() && !options.in_memory) {
     engine::SetDamagedRecordHandler([dir = options.data_dir](const Status& damage) {
-      std::_Exit(static_cast<int>(FailServer(server::RecoveryFailure(dir, damage))));
+      ExitAtOnce(FailServer(server::RecoveryFailure(dir, damage)));
     });
   }
 
@@ -350,7 +357,11 @@ void AddServeFlags(CLI::App* serve, ServeFlags* out) {
 void AddServeCommand(Registry& registry) {
   auto* const flags = registry.Make<ServeFlags>();
   const auto run = [flags](const std::vector<std::string>& /*arguments*/) {
-    return flags->is_check ? CheckServe(flags->Given()) : Serve(flags->Given());
+    const ExitCode code = flags->is_check ? CheckServe(flags->Given()) : Serve(flags->Given());
+    // The output of `--check` is its result, so it waits for a slow reader.
+    telemetry::DrainStandardStreams(flags->is_check ? absl::InfiniteDuration()
+                                                    : telemetry::kDrainWaitMax);
+    return code;
   };
   AddServeFlags(
       registry.AddStandalone("serve", "Run the server.", {.help = &ServeHelp, .run = run}), flags);

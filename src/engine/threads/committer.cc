@@ -3,10 +3,10 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <cstdlib>
 #include <utility>
 
+#include "base/fatal_message.h"
 #include "engine/lane/lane.h"
 #include "engine/space/space_holders.h"
 #include "env/file_system.h"
@@ -52,11 +52,10 @@ void RequireOk(const Status& status, std::string_view what) {
 }  // namespace
 
 void EndProcess(std::string_view what, const Status& status) {
-  std::fprintf(stderr,
-               "FATAL: %.*s: %s. Stopping: what was acknowledged is durable, nothing else "
-               "may be assumed of this process.\n",
-               static_cast<int>(what.size()), what.data(), std::string(Message(status)).c_str());
-  std::fflush(stderr);
+  WriteFatalMessage(
+      fmt::format("FATAL: {}: {}. Stopping: what was acknowledged is durable, nothing else may be "
+                  "assumed of this process.\n",
+                  what, Message(status)));
   std::_Exit(EXIT_FAILURE);
 }
 
