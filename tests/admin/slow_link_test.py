@@ -3,12 +3,15 @@
 
 import base64
 import os
+import threading
+import time
 
 import link
 from buckets import FakeGcs, Minio
+from calls import send_request
 from commands import CommandTest
 from options import BUILD
-from server import Server, wait_until
+from server import Server, Target, wait_until
 
 
 class SlowLink(CommandTest):
@@ -46,6 +49,40 @@ class SlowLink(CommandTest):
 
     def test_a_backup_to_cloud_storage_succeeds_at_2_megabits(self):
         self.check_backup_at_2_megabits(FakeGcs)
+
+    def test_a_restore_from_cloud_storage_succeeds_at_1_megabit(self):
+        with self.link.far():
+            store = FakeGcs(self.folder, link.FAR)
+        self.addCleanup(store.close)
+        self.environment.update(store.environment)
+        self.start("--backup-to", store.url, environment=store.environment)
+        self.fill(8, 1_000_000)  # one whole piece, which needs more than 30 s
+        self.sluice("backup", store.url)
+        self.server.kill()
+        self.link.set(rtt_ms=30, megabits=1)
+        self.assertEqual(self.spawn("restore", store.url, "restored").wait(200), 0, self.read("out"))
+        self.assertNotIn("retrying", self.read("out"))
+
+    def test_a_silent_upload_to_cloud_storage_is_repeated_within_30_seconds(self):
+        store = FakeGcs(self.folder)
+        self.addCleanup(store.close)
+        has_ended, times = threading.Event(), []
+        self.addCleanup(has_ended.set)
+
+        def forward_all_but_the_first_piece(request):
+            if len(request.body) == 4 << 20:
+                times.append(time.monotonic())
+                if len(times) == 1:
+                    has_ended.wait()
+            response = send_request(store.origin.removeprefix("http://"), request.method, request.path, request.body or None, status=None)
+            return response.status, {}, response.body
+        proxy = self.enterContext(Target(forward_all_but_the_first_piece))
+        self.start()
+        self.fill(8, 1_000_000)  # one whole piece
+        self.server.stop()
+        self.start("--backup-to", store.url, environment={**store.environment, "STORAGE_EMULATOR_HOST": proxy.url})
+        wait_until(lambda: "backup_written" in self.server.output(), 60, self.server.output)
+        self.assertTrue(20 <= round(times[1] - times[0]) < 30, times)
 
     def test_a_consumer_gets_each_message_on_its_first_attempt_at_10_megabits(self):
         with self.link.far():

@@ -100,8 +100,10 @@ StatusOr<std::unique_ptr<RestClient>> RestClient::Make(const RestClientOptions& 
 }
 
 StatusOr<RestClient::Response> RestClient::Send(const Request& request) {
-  net::HttpClientRequest http{
-      .method = request.method, .url = origin_ + request.target, .extra_time = request.extra_time};
+  net::HttpClientRequest http{.method = request.method,
+                              .url = origin_ + request.target,
+                              .extra_time = request.extra_time,
+                              .stall_max = request.stall_max};
   if (!request.content_type.empty()) http.headers.push_back({"Content-Type", request.content_type});
   free_.acquire();
   const StatusOr<net::HttpClientResponse> response =

@@ -121,6 +121,17 @@ TEST(RestClientWithoutTls, MoreCallersThanConnectionsWaitForTheirTurn) {
   EXPECT_EQ(service.tokens(), std::vector<std::string>(16));
 }
 
+TEST(RestClientWithoutTls, SilentServerMeetsTheDeadlineOrTheStallLimit) {
+  const net::testing::HttpEndpoint endpoint([](const std::string&) { return ""; });
+  const auto client =
+      RestClient::Make({.origin = endpoint.Url(""), .deadline = absl::Milliseconds(10)});
+  ASSERT_TRUE(client.ok()) << client.status();
+  RestClient::Request request{.method = "GET", .target = "/", .extra_time = absl::Milliseconds(70)};
+  EXPECT_THAT(Message((*client)->Send(request).status()), HasSubstr("within 80ms"));
+  request.stall_max = absl::Milliseconds(50);
+  EXPECT_THAT(Message((*client)->Send(request).status()), HasSubstr("within 50ms"));
+}
+
 TEST(RestClientWithoutTls, ServerThatIsGoneIsUnavailable) {
   const net::testing::HttpEndpoint endpoint([](const std::string&) { return "HTTP/1.1 200"; });
   const auto client = RestClient::Make({.origin = endpoint.Url("")});

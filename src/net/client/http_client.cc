@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/client/http_client.h"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 #include "base/http_headers.h"
@@ -10,6 +14,10 @@
 
 namespace sluice::net {
 namespace {
+
+constexpr int kProgressBytesPerSecondMin = 100;
+// A stall is noticed up to one check late.
+constexpr int kProgressChecksPerStall = 20;
 
 StatusOr<std::string> Serialize(const HttpClientRequest& request, const HttpUrl& url,
                                 bool is_last) {
@@ -37,10 +45,13 @@ bool IsSameServer(const HttpUrl& a, const HttpUrl& b) {
 /// A request, until its result is delivered.
 class HttpClient::Exchange final : public Timer {
  public:
-  Exchange(HttpClient* client, HttpUrl url, std::string request, Duration deadline, Done done)
+  /// With `is_stall_limit`, the time of `limit` begins again whenever the exchange makes progress.
+  Exchange(HttpClient* client, HttpUrl url, std::string request, Duration limit,
+           bool is_stall_limit, Done done)
       : client_(client),
         url_(std::move(url)),
-        deadline_(deadline),
+        limit_(limit),
+        is_stall_limit_(is_stall_limit),
         request_(std::move(request)),
         done_(std::move(done)) {}
   ~Exchange() override { client_->loop_->timers().Clear(this); }
@@ -52,10 +63,7 @@ class HttpClient::Exchange final : public Timer {
   [[nodiscard]] PooledConnection* link() const { return link_; }
   void set_link(PooledConnection* link) { link_ = link; }
 
-  void StartTimer() {
-    EventLoop* const loop = client_->loop_;
-    loop->timers().Set(this, env::After(loop->now(), deadline_));
-  }
+  void StartTimer();
   void OnConnected(StatusOr<std::unique_ptr<ByteStream>> stream);
   void Fail(const Status& error) {
     client_->Finish(this, Status(error.code(),
@@ -64,10 +72,15 @@ class HttpClient::Exchange final : public Timer {
 
  private:
   void OnTimer() override;
+  void SetTimer();
+  [[nodiscard]] std::int64_t TransferredBytes() const;
 
   HttpClient* const client_;
   const HttpUrl url_;
-  const Duration deadline_;
+  const Duration limit_;
+  const bool is_stall_limit_;
+  env::MonotonicTime deadline_;
+  std::int64_t bytes_at_start_ = 0;  // when the time of `limit_` last began
   std::string request_;
   Done done_;
   PooledConnection* link_ = nullptr;
@@ -90,6 +103,14 @@ class HttpClient::PooledConnection final : public Connection::Owner,
   [[nodiscard]] bool Start() { return connection_->Start(); }
   [[nodiscard]] const HttpUrl& url() const { return url_; }
   [[nodiscard]] bool HasSession() const { return session_ != nullptr; }
+  /// Written bytes count only once the peer has acknowledged them. The kernel can buffer megabytes,
+  /// so an upload on a slow link would otherwise seem to stall.
+  [[nodiscard]] std::int64_t TransferredBytes() const {
+    if (session_ == nullptr) return 0;
+    int unacked_bytes = 0;
+    ::ioctl(connection_->stream().fd(), SIOCOUTQ, &unacked_bytes);
+    return session_->TransferredBytes() - unacked_bytes;
+  }
 
   void Begin(Exchange* exchange) {
     client_->loop_->timers().Clear(this);
@@ -162,11 +183,32 @@ void HttpClient::Exchange::OnConnected(StatusOr<std::unique_ptr<ByteStream>> str
   if (!link_->Start()) Fail(Unavailable("cannot add a file descriptor to epoll"));
 }
 
+std::int64_t HttpClient::Exchange::TransferredBytes() const {
+  return is_stall_limit_ && link_ != nullptr ? link_->TransferredBytes() : 0;
+}
+
+void HttpClient::Exchange::StartTimer() {
+  deadline_ = env::After(client_->loop_->now(), limit_);
+  bytes_at_start_ = TransferredBytes();
+  SetTimer();
+}
+
+void HttpClient::Exchange::SetTimer() {
+  EventLoop* const loop = client_->loop_;
+  const Duration wait = is_stall_limit_ ? limit_ / kProgressChecksPerStall : limit_;
+  loop->timers().Set(this, std::min(deadline_, env::After(loop->now(), wait)));
+}
+
 void HttpClient::Exchange::OnTimer() {
+  const auto new_bytes = static_cast<double>(TransferredBytes() - bytes_at_start_);
+  if (is_stall_limit_ && new_bytes > kProgressBytesPerSecondMin * absl::ToDoubleSeconds(limit_))
+    return StartTimer();
+  if (client_->loop_->now() < deadline_) return SetTimer();
   const char* const missing = link_ == nullptr       ? "no connection"
                               : !link_->HasSession() ? "no TLS handshake"
+                              : is_stall_limit_      ? "no progress"
                                                      : "no complete response";
-  Fail(DeadlineExceeded("{} within {}", missing, absl::FormatDuration(deadline_)));
+  Fail(DeadlineExceeded("{} within {}", missing, absl::FormatDuration(limit_)));
 }
 
 HttpClient::HttpClient(EventLoop* loop, MemoryBudget* budget, HttpConnector* connector,
@@ -191,16 +233,14 @@ void HttpClient::Send(const HttpClientRequest& request, Done done) {
     return done(ResourceExhausted("request to {}: the limit of {} requests in flight is reached",
                                   url->Address(), exchanges_.size()));
   }
-  const auto exchange =
-      std::make_shared<Exchange>(this, *std::move(url), *std::move(text),
-                                 options_.deadline + request.extra_time, std::move(done));
+  const Duration limit = request.stall_max.value_or(options_.deadline + request.extra_time);
+  const auto exchange = std::make_shared<Exchange>(this, *std::move(url), *std::move(text), limit,
+                                                   request.stall_max.has_value(), std::move(done));
   exchanges_.emplace(exchange.get(), exchange);
+  PooledConnection* const idle = TakeIdle(exchange->url());
+  exchange->set_link(idle);
   exchange->StartTimer();
-  if (PooledConnection* const idle = TakeIdle(exchange->url()); idle != nullptr) {
-    exchange->set_link(idle);
-    idle->Begin(exchange.get());
-    return;
-  }
+  if (idle != nullptr) return idle->Begin(exchange.get());
   const env::MonotonicTime connect_deadline = env::After(loop_->now(), options_.connect_deadline);
   connector_->Connect(exchange->url(), connect_deadline,
                       [weak = std::weak_ptr(exchange)](auto stream) {

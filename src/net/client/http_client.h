@@ -7,12 +7,13 @@
 //
 // Threading: the loop's thread; the client may also be destroyed after the loop has stopped.
 // Ownership: loop, budget and connector outlive the client.
-// Failure: one deadline covers the whole exchange. Errors name the host and the cause, never the
-// path, headers or body. Nothing is retried, even if a server closes an idle connection just as it
-// is reused: only the caller knows whether a retry is safe.
+// Failure: one deadline covers the whole exchange, unless the request has `stall_max`. Errors name
+// the host and the cause, never the path, headers or body. Nothing is retried, even if a server
+// closes an idle connection just as it is reused: only the caller knows whether a retry is safe.
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,9 @@ struct HttpClientRequest {
   std::vector<HttpHeader> headers;
   std::string body;
   Duration extra_time = absl::ZeroDuration();  ///< Is added to HttpClientOptions::deadline.
+  /// If set, the request has no deadline. Instead, it fails if it transfers less than 100 bytes per
+  /// second for this long. server/http_fetch.h has the same rule.
+  std::optional<Duration> stall_max = std::nullopt;
 };
 
 struct HttpClientOptions {

@@ -3,11 +3,19 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <poll.h>
+#include <sys/socket.h>
 
+#include <array>
 #include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
 
+#include "env/sleep.h"
 #include "net/client/http_host_connector.h"
 #include "net/testing/http_endpoint.h"
+#include "net/testing/loopback.h"
 #include "net/testing/loopback_connector.h"
 
 namespace sluice::net {
@@ -17,6 +25,48 @@ using ::testing::HasSubstr;
 using testing::HttpEndpoint;
 using testing::MakeHttpResponse;
 using ::testing::StartsWith;
+
+/// Serves one request like a server behind a slow link. It takes `kSteps` steps to read the
+/// request, whose body must end with "!", and as many to send a body of `step_bytes` for each step.
+class SlowEndpoint {
+ public:
+  static constexpr std::size_t kSteps = 30;
+  static constexpr Duration kStep = absl::Milliseconds(50);
+
+  explicit SlowEndpoint(std::size_t step_bytes) {
+    const int buffer_bytes = 4096;
+    ::setsockopt(listening_.socket.get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes,
+                 sizeof buffer_bytes);
+    thread_ = std::jthread([=, this](const std::stop_token& stop) { Serve(step_bytes, stop); });
+  }
+  [[nodiscard]] std::string url() const {
+    return fmt::format("http://127.0.0.1:{}/", listening_.port);
+  }
+
+ private:
+  void Serve(std::size_t step_bytes, const std::stop_token& stop) const {
+    pollfd wait{listening_.socket.get(), POLLIN, 0};
+    ASSERT_EQ(::poll(&wait, 1, 60'000), 1);
+    const UniqueFd socket(::accept4(wait.fd, nullptr, nullptr, SOCK_CLOEXEC));
+    std::array<char, 8192> buffer{};
+    for (std::size_t step = 0;; ++step) {
+      const ssize_t size = ::recv(socket.get(), buffer.data(), buffer.size(), 0);
+      if (size <= 0) return;
+      if (buffer.at(static_cast<std::size_t>(size) - 1) == '!') break;
+      if (step < kSteps) env::SleepFor(kStep, stop);
+    }
+    std::string part =
+        fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n", kSteps * step_bytes);
+    for (std::size_t step = 0; step <= kSteps; ++step) {
+      if (::send(socket.get(), part.data(), part.size(), MSG_NOSIGNAL) < 0) return;
+      part.assign(step_bytes, 'x');
+      env::SleepFor(kStep, stop);
+    }
+  }
+
+  const testing::Listening listening_ = testing::ListenOnLoopback();
+  std::jthread thread_;
+};
 
 class HttpClientTest : public ::testing::Test {
  protected:
@@ -121,6 +171,24 @@ TEST_F(HttpClientTest, ARequestCanProlongItsDeadline) {
   const auto response = Send({.url = endpoint.Url("/"), .extra_time = absl::Milliseconds(70)},
                              {.deadline = absl::Milliseconds(10)});
   EXPECT_THAT(Message(response.status()), HasSubstr("within 80ms"));
+}
+
+TEST_F(HttpClientTest, AStallLimitLetsATransferTakeAnyTimeInBothDirections) {
+  // The kernel takes much of this body at once, so only its acknowledgements show the progress.
+  const std::string body = std::string(400'000, 'x') + "!";
+  const SlowEndpoint endpoint(1000);
+  const auto response =
+      Send({.method = "POST", .url = endpoint.url(), .body = body, .stall_max = absl::Seconds(1)},
+           {.deadline = absl::Milliseconds(10)});
+  ASSERT_TRUE(response.ok()) << response.status();
+  EXPECT_EQ(response->body.size(), SlowEndpoint::kSteps * 1000);
+}
+
+TEST_F(HttpClientTest, AStallLimitEndsAResponseThatOnlyTrickles) {
+  const SlowEndpoint endpoint(1);
+  const auto response = Send(
+      {.method = "POST", .url = endpoint.url(), .body = "!", .stall_max = absl::Milliseconds(200)});
+  EXPECT_TRUE(absl::IsDeadlineExceeded(response.status())) << response.status();
 }
 
 TEST_F(HttpClientTest, AConnectorThatNeverCompletesTimesOut) {

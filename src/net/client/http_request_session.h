@@ -6,6 +6,7 @@
 // Threading: the thread of the connection's loop.
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -45,15 +46,14 @@ class HttpRequestSession final : public Session {
   /// Returns the response, or an error if it is incomplete. Call it once per request.
   [[nodiscard]] StatusOr<HttpClientResponse> TakeResponse();
   [[nodiscard]] bool HasResponse() const { return parser_ && parser_->IsDone(); }
+  /// The bytes that the connection has read or written so far, for all requests.
+  [[nodiscard]] std::int64_t TransferredBytes() const;
   /// Closes the connection at the end of the loop's round.
   void Close() { CloseConnection(); }
 
   void Start() override { WantOutput(); }
   void Receive(std::string_view bytes) override;
-  void Produce(Output* output) override {
-    output->Add(request_);
-    std::string().swap(request_);  // frees its memory, which an assignment would keep
-  }
+  void Produce(Output* output) override;
   [[nodiscard]] bool HasOwnDeadlines() const override { return true; }
   void BeginDrain() override {}
   void Ping() override {}
@@ -67,6 +67,9 @@ class HttpRequestSession final : public Session {
   Listener* const listener_;
   std::string request_;                       // empty once it is in the output
   std::optional<HttpResponseParser> parser_;  // none between exchanges
+  const Output* output_ = nullptr;            // the connection's; null until the first request
+  std::size_t received_bytes_ = 0;
+  std::size_t produced_bytes_ = 0;
 };
 
 }  // namespace sluice::net

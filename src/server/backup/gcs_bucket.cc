@@ -18,11 +18,8 @@
 namespace sluice::server {
 namespace {
 
-/// An upload gets the time that it needs if it shares a link of 1 Mbit/s with the other uploads.
-Duration UploadTimeOf(std::size_t bytes) {
-  constexpr std::size_t kBytesPerSecondMin = 125'000;
-  return absl::Seconds(bytes * kUploadsMax / kBytesPerSecondMin);
-}
+/// As for S3. A stopping server has time to repeat a silent upload before it is killed.
+constexpr Duration kGcsStallMax = absl::Seconds(20);
 
 std::string TextAt(const nlohmann::json& json, const char* name) {
   return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
@@ -50,13 +47,11 @@ class GcsBucket final : public Bucket {
       SLUICE_RETURN_IF_ERROR(Delete(name));
       return absl::UnknownError(fmt::format("{} was damaged in transit", name));
     };
-    const Duration extra_time = UploadTimeOf(bytes.size());
     return Send({.method = "POST",
                  .target = fmt::format("/upload{}?uploadType=media&name={}", objects_,
                                        Encoded(url_.prefix + name)),
                  .content_type = "application/octet-stream",
-                 .body = std::move(bytes),
-                 .extra_time = extra_time},
+                 .body = std::move(bytes)},
                 check)
         .status();
   }
@@ -111,6 +106,7 @@ class GcsBucket final : public Bucket {
   StatusOr<std::string> Send(gcp::RestClient::Request request,
                              const std::function<Status(const std::string&)>& check = nullptr) {
     request.is_cancelled = options_.is_cancelled;
+    request.stall_max = kGcsStallMax;
     bool is_retry = false;
     return WithRetries(options_, request.method == "DELETE", [&]() -> StatusOr<std::string> {
       if (std::exchange(is_retry, true)) Reconnect();

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <semaphore>
 #include <string>
 
@@ -56,6 +57,9 @@ class RestClient {
     std::function<bool()> is_cancelled = {};
     /// Prolongs RestClientOptions::deadline for this request, for example for a large upload.
     Duration extra_time = absl::ZeroDuration();
+    /// Set this for a transfer that may take any time on a slow link. The request then has no
+    /// deadline, and fails only if it transfers less than 100 bytes per second for this long.
+    std::optional<Duration> stall_max = std::nullopt;
   };
   struct Response {
     int status = 0;
