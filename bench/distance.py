@@ -163,7 +163,8 @@ def jobs_of(b: Any, rig: Rig, go: str) -> list[Job]:
         consumers["go"] = functools.partial(rig.consume, lambda name: [go, "local", "consume", name])
     if rclone := shutil.which("rclone", path=f"{DEPS / 'brokers/bin'}:{os.environ['PATH']}"):
         backups["rclone"] = functools.partial(rig.copy, rclone)
-    return [Job(f"publish - of {LINES} lines of 1 kB", 55, publishers),
+    # Each batch of `publish -` opens a connection, whose window must grow again. Its goal is a third of the 613 round trips of 0.7.1.
+    return [Job(f"publish - of {LINES} lines of 1 kB", 200, publishers),
             Job(f"consume of {MESSAGES} messages of 1 MB", 30, consumers),
             Job(f"work revive of {len(KEYS)} keys", len(KEYS) // 2, each_build(functools.partial(rig.work, "revive"))),
             Job(f"work delete of {len(KEYS)} keys", len(KEYS) * 3 // 4, each_build(functools.partial(rig.work, "delete"))),

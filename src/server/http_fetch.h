@@ -41,9 +41,7 @@ struct FetchRequest {
   /// more, since a load balancer would pass the retry to the same machine.
   std::optional<Duration> reuse_within;
   /// If a reused connection closes without a response, libcurl silently sends the request again.
-  /// Clear this if the server must not get the request twice. On a reused connection, the body then
-  /// waits for "100 Continue", and the request is resent only if none of the body has left. Without
-  /// a body, it uses a new connection.
+  /// Clear this if the server must not get the request twice. It then opens a new connection.
   bool may_resend = true;
   /// The name of a response header whose value the caller wants, or null.
   const char* wanted_header = nullptr;

@@ -32,7 +32,7 @@ class ProxyCase(CommandTest):
 
     def start_publisher(self):
         process = self.enterContext(subprocess.Popen([self.binary, "publish", "events", "-"], env=self.environment, bufsize=0,
-                                                     stdin=subprocess.PIPE, stdout=subprocess.DEVNULL))
+                                                     stdin=subprocess.PIPE, stdout=self.enterContext(open(self.folder / "out", "wb"))))
         self.addCleanup(process.kill)
         return process.stdin
 
@@ -50,8 +50,8 @@ class Batches(ProxyCase):
             ids = list(map(int, self.publish(2000).stdout.split()))
             self.assertEqual((len(ids), ids), (2000, sorted(ids)))
             self.assertLessEqual(max(map(len, self.proxy.bodies())), 1 << 20)
-            return self.proxy.count() <= 8 and self.connections() == 1
-        wait_until(takes_few_calls, 2 * SOON, lambda: f"{self.proxy.count()} calls on {self.connections()} connections")
+            return self.proxy.count() <= 8
+        wait_until(takes_few_calls, 2 * SOON, lambda: f"{self.proxy.count()} calls")
         self.assertEqual(self.proxy.open_max, 1)
 
     def test_a_line_does_not_wait_for_the_next_one_or_for_a_pause(self):
@@ -73,25 +73,55 @@ class Batches(ProxyCase):
         self.assertEqual((len(self.publish(1000).stdout.split()), self.backlog("all")), (1000, 1000))
         self.assertIn("limits.publish_bytes_max", self.publish(0, code=2, end="x" * 100_001).stderr)
 
+    def test_batches_shrink_to_the_limit_of_a_proxy(self):
+        self.start()
+        for refusal in b"<html>Request Entity Too Large</html>", b'{"message": "Request size limit exceeded"}':
+            self.proxy.answer = lambda request, body=refusal: (413, {}, body) if len(request.body) > 20_000 else self.forward(request)
+            before = self.backlog("all")
+            self.assertEqual((len(self.publish(100).stdout.split()), self.backlog("all") - before), (100, 100))
+            self.assertIn("HTTP 413; raise its size limit", self.publish(0, code=1, end="x" * 20_000).stderr)
+
+    def test_the_ids_of_a_batch_are_printed_at_once(self):
+        self.start()
+        self.start_publisher().write(b"first\n")
+        self.wait_for("\n")
+
 
 class Connections(ProxyCase):
     def drop_the_second_response(self):
         self.proxy.requests.clear()
         self.is_dropped = lambda _request: self.proxy.count() == 2
 
-    def test_a_connection_is_not_reused_after_a_second(self):
-        self.start()
-        pipe = self.start_publisher()
-        pipe.write(b"first\n")
-        self.proxy.wait_for(1)
+    def list_topics_in_pages(self):
+        """Makes `topics list` need four requests."""
+        for number in range(3):
+            self.call("PUT", f"/v1/projects/local/topics/more{number}", {})
 
-        def is_new_after_a_pause():  # On a busy machine, the command may see its response late.
-            time.sleep(1.2)
-            count = self.proxy.count()
-            pipe.write(b"next\n")
-            *_, before, after = self.proxy.wait_for(count + 1)
-            return before.connection is not after.connection
-        wait_until(is_new_after_a_pause, SOON, lambda: "the connection is reused")
+        def forward_with_small_pages(request):
+            request.path += "&pageSize=1" if "?" in request.path else "?pageSize=1"
+            return self.forward(request)
+        self.proxy.answer = forward_with_small_pages
+
+    def test_gets_share_a_connection(self):
+        self.start()
+        self.list_topics_in_pages()
+
+        def uses_one_connection():  # On a busy machine, a second may pass between two calls.
+            self.proxy.requests.clear()
+            self.assertEqual(len(self.rows("topics", "list")), 4)
+            return self.connections() == 1
+        wait_until(uses_one_connection, SOON, lambda: f"{self.connections()} connections")
+
+    def test_a_connection_is_not_reused_after_a_second(self):
+        def respond(request):
+            topics = [{"name": f"projects/local/topics/{number:0200}"} for number in range(1000)]  # more than a pipe holds
+            return 200, {}, json.dumps({} if "pageToken" in request.path else {"topics": topics, "nextPageToken": "next"}).encode()
+        self.proxy = self.enterContext(Target(respond))
+        with subprocess.Popen([self.binary, "topics", "list", "--server", self.proxy.url], env=self.environment, stdout=subprocess.PIPE) as process:
+            process.stdout.readline()
+            time.sleep(1.2)  # the pause of a slow reader, which holds up the command between two pages
+            process.stdout.read()
+        self.assertEqual((process.returncode, self.proxy.count(), self.connections()), (0, 2, 2))
 
     def test_a_command_avoids_http_2_whose_idle_connection_would_delay_the_stop_of_a_server(self):
         authority, tls = Authority(self.folder, "ca"), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -111,18 +141,11 @@ class Connections(ProxyCase):
         self.assertEqual(self.proxy.count(), 2)
         self.assertIn("may have taken effect", done.stderr)
 
-    def test_a_post_moves_to_a_new_connection_if_the_kept_one_closes_before_its_body(self):
+    def test_each_post_has_a_new_connection_and_does_not_wait_for_100_continue(self):
         self.start()
-        closed = []
-
-        def close_kept(connection):
-            if any(request.connection is connection for request in self.proxy.requests):
-                closed.append(connection)
-            return connection not in closed
-        self.proxy.wants_body = close_kept
-        self.assertEqual((len(self.publish(3000).stdout.split()), self.backlog("all")), (3000, 3000))
-        self.assertTrue(closed)
+        self.assertEqual((len(self.publish(2000, end="x" * 2_000_000).stdout.split()), self.backlog("all")), (2001, 2001))
         self.assertEqual(self.connections(), self.proxy.count())
+        self.assertEqual([request.path for request in self.proxy.requests if "Expect" in dict(request.headers)], [])
 
     def test_a_change_without_a_body_uses_a_new_connection(self):
         self.start()
@@ -133,13 +156,7 @@ class Connections(ProxyCase):
 
     def test_a_get_is_resent(self):
         self.start()
-        for number in range(3):
-            self.call("PUT", f"/v1/projects/local/topics/more{number}", {})
-
-        def forward_with_small_pages(request):
-            request.path += "&pageSize=1" if "?" in request.path else "?pageSize=1"
-            return self.forward(request)
-        self.proxy.answer = forward_with_small_pages
+        self.list_topics_in_pages()
         self.drop_the_second_response()
         self.assertEqual(len(self.rows("topics", "list")), 4)
         self.assertEqual(self.proxy.requests[1].path, self.proxy.requests[2].path)

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <string_view>
 
+#include "absl/strings/cord.h"
 #include "api/errors.h"
 #include "base/error_texts.h"
 #include "base/json_codec.h"
@@ -31,6 +32,7 @@ constexpr Duration kAdminTimeout = absl::Seconds(30);
 /// reused.
 constexpr Duration kAdminReuseWithin = absl::Seconds(1);
 constexpr std::size_t kAdminResponseBytesMax = std::size_t{16} << 20;
+constexpr char kTooLargeForProxyPayload[] = "sluice/too-large-for-proxy";
 
 /// Whether the URL has a loopback address. Uses the URL parser of libcurl, which will connect to
 /// it.
@@ -77,6 +79,19 @@ bool IsUnknownToServer(const std::string& path, const std::string& message) {
   return path.starts_with("/admin/") && IsUnknownRouteOrMember(message, path);
 }
 
+/// Whether `json` is an error in the format of Google's APIs, which a proxy does not send.
+bool IsErrorOfServer(const Json& json) {
+  return json.contains(Json::json_pointer("/error/status"));
+}
+
+Status TooLargeForProxy(const AdminRequest& request) {
+  Status status =
+      Internal("a proxy at {} refused a request of {} bytes with HTTP 413; raise its size limit",
+               request.server, request.json_body ? request.json_body->size() : 0);
+  status.SetPayload(kTooLargeForProxyPayload, absl::Cord());
+  return status;
+}
+
 /// `subject` contains the name of what was not found.
 std::string FetchProjectHint(const std::string& server, std::string_view subject) {
   const std::string project = FirstProjectIn(subject);
@@ -98,6 +113,8 @@ StatusOr<RawResponse> CallAdminRaw(const AdminRequest& request) {
   fetch.body = request.json_body;
   fetch.headers.emplace_back(fetch.body.has_value() ? "Content-Type: application/json"
                                                     : "Accept: application/json");
+  // libcurl would send this header with a large body, and some proxies ignore or refuse it.
+  fetch.headers.emplace_back("Expect:");
   const bool is_loopback = IsLoopback(fetch.url);
   if (!identity.token_file.empty()) {
     const bool is_private = SchemeOf(fetch.url) == UrlScheme::kHttps || is_loopback;
@@ -132,9 +149,14 @@ Status NotSluice(std::string_view server, std::string_view reason) {
   return Internal("{} is not a Sluice server: {}; check --server or SLUICE_SERVER", server, reason);
 }
 
+bool IsTooLargeForProxy(const Status& status) {
+  return status.GetPayload(kTooLargeForProxyPayload).has_value();
+}
+
 StatusOr<Json> CallForJson(const AdminRequest& request) {
   SLUICE_ASSIGN_OR_RETURN(const RawResponse response, CallAdminRaw(request));
   Json json = ParseBoundedJson<Json>(response.body);
+  if (response.http_status == 413 && !IsErrorOfServer(json)) return TooLargeForProxy(request);
   if (!json.is_object()) {
     SLUICE_ASSIGN_OR_RETURN(const std::string server, BaseUrl(request.server));
     if (response.http_status == 200)

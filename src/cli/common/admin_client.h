@@ -3,7 +3,8 @@
 
 // HTTP client for the subcommands that call a running server, by its admin API and its REST APIs.
 //
-// Calls that follow each other within a second share a connection. A command that polls must call
+// A GET reuses the connection of a call that ended within the last second. Any other call opens a
+// new connection, because it must not be resent. A command that polls must call
 // server::CloseKeptConnection between its rounds, so that a load balancer can choose another node.
 //
 // Threading: blocks the calling thread. Failure: UNAVAILABLE if no server responds; otherwise the
@@ -47,6 +48,9 @@ template <responses::Response Request>
 
 /// The error for a response that no Sluice server would send.
 [[nodiscard]] Status NotSluice(std::string_view server, std::string_view reason);
+
+/// Whether a proxy has refused the request as too large, so that the server has seen none of it.
+[[nodiscard]] bool IsTooLargeForProxy(const Status& status);
 
 /// Returns any JSON object. The caller has to check that it is the expected response.
 StatusOr<nlohmann::json> CallForJson(const AdminRequest& request);

@@ -15,6 +15,7 @@
 #include "base/counted.h"
 #include "base/json_codec.h"
 #include "base/message_names.h"
+#include "cli/common/admin_client.h"
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
@@ -73,8 +74,10 @@ class Publisher {
         service_.Call(topic_, "publish", request, PublicApi::kPublished);
     Json& messages = request["messages"];
     // The server has published nothing of a request that it calls invalid.
-    if (absl::IsInvalidArgument(published.status()) && bytes > kUnsplitBytesMax &&
-        messages.size() > 1) {
+    const bool may_be_too_large =
+        IsTooLargeForProxy(published.status()) ||
+        (absl::IsInvalidArgument(published.status()) && bytes > kUnsplitBytesMax);
+    if (may_be_too_large && messages.size() > 1) {
       bytes_max_ = bytes / 2;
       for (Json& message : messages) SLUICE_RETURN_IF_ERROR(AddEncoded(std::move(message)));
       return Flush();
@@ -89,6 +92,7 @@ class Publisher {
       if (!is_json_) PrintLine("{}", id.get<std::string>());
       ++published_;
     }
+    FlushOutput();  // so that the ids show how far an interrupted command got
     return absl::OkStatus();
   }
 
