@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""How commands use their connections, and how `publish -` forms its batches. A proxy records the requests."""
+"""How commands use their connections, how `publish -` forms its batches, and when `pull` prints. A proxy records the requests."""
 
+import base64
 import json
 import socket
 import ssl
@@ -85,6 +86,47 @@ class Batches(ProxyCase):
         self.start()
         self.start_publisher().write(b"first\n")
         self.wait_for("\n")
+
+
+class PullWithoutAck(ProxyCase):
+    def test_it_stops_when_messages_come_again_and_returns_them(self):
+        self.start("--virtual-time")
+
+        def forward_and_let_leases_expire(request):
+            response = self.forward(request)
+            if self.proxy.count() == 1:
+                self.call("POST", "/admin/v1/time:advance", {"by": "61s"})
+            return response
+        self.proxy.answer = forward_and_let_leases_expire
+        for name, is_exactly_once in ("plain", False), ("exact", True):
+            path = f"/v1/projects/local/subscriptions/{name}"
+            self.call("PUT", path, {"topic": "projects/local/topics/events", "enableExactlyOnceDelivery": is_exactly_once})
+            ids = self.call("POST", "/v1/projects/local/topics/events:publish", {"messages": [{"data": "eA=="}] * 3})["messageIds"]
+            self.proxy.requests.clear()
+            done = self.sluice("pull", name)
+            self.assertEqual([line.split()[0] for line in done.stdout.splitlines()], ids)
+            self.assertIn("stopped after 3 messages", done.stderr)
+            self.assertEqual([request.path.partition(":")[2] for request in self.proxy.requests], ["pull", "pull", "modifyAckDeadline"])
+            self.assertEqual(len(self.call("POST", f"{path}:pull", {"maxMessages": 10, "returnImmediately": True})["receivedMessages"]), 3)
+
+    def test_it_holds_back_up_to_64_mib_until_it_has_returned_the_messages(self):
+        data = base64.b64encode(b"x" * ((1 << 20) - 21)).decode()  # with the id, a line has 1 MiB
+        printed = []  # at each request
+
+        def respond(request):
+            printed.append((self.folder / "out").stat().st_size)
+            message = {"ackId": "a", "message": {"messageId": str(len(printed)), "data": data}}
+            return 200, {}, json.dumps({"receivedMessages": [message]} if request.path.endswith(":pull") else {}).encode()
+        self.environment["SLUICE_SERVER"] = self.enterContext(Target(respond)).url
+        self.assertEqual(self.spawn("pull", "all", "--limit", 66).wait(4 * SOON), 0)
+        self.assertEqual([round(size / 2**20) for size in printed], [0] * 65 + [65, 65])
+        self.assertEqual((self.folder / "out").stat().st_size, 66 << 20)
+
+    def test_an_error_does_not_hide_the_messages_that_were_received(self):
+        self.start()
+        self.sluice("publish", "events", "hello")
+        self.proxy.answer = lambda request: self.forward(request) if request.path.endswith(":pull") else 503
+        self.assertIn("hello", self.sluice("pull", "all", code=1).stdout)
 
 
 class Connections(ProxyCase):

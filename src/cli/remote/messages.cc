@@ -11,10 +11,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/escaping.h"
 #include "base/counted.h"
 #include "base/json_codec.h"
 #include "base/message_names.h"
+#include "base/printable.h"
 #include "cli/common/admin_client.h"
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
@@ -43,6 +45,8 @@ constexpr std::size_t kUnsplitBytesMax = 64 << 10;
 constexpr Duration kInputPause = absl::Milliseconds(5);
 constexpr Duration kFirstLineWaitMax = absl::Milliseconds(50);
 constexpr std::size_t kMessageBytesMax = std::size_t{10} << 20;
+// Above this size, `pull` prints its output although it has not yet returned the messages.
+constexpr std::size_t kHeldOutputBytesMax = std::size_t{64} << 20;
 
 /// Publishes messages in batches and prints their ids. One call at a time keeps them in order.
 class Publisher {
@@ -153,10 +157,13 @@ StatusOr<std::vector<std::string>> ReadMessageFiles(const std::vector<std::strin
   return contents;
 }
 
-void PrintMessage(const Json& received) {
+/// The line that `pull` prints for a message.
+std::string PulledLine(const Json& received, bool is_json) {
+  if (is_json) return PrintableJson(SerializeJsonLossy(received)) + "\n";
   const Json message = received.value("message", Json::object());
-  PrintLine("{:<19} {}{}", message.value("messageId", ""), DataText(message.value("data", "")),
-            AttributesText(message.value("attributes", Attributes())));
+  return fmt::format("{:<19} {}{}\n", Printable(message.value("messageId", "")),
+                     Printable(DataText(message.value("data", ""))),
+                     Printable(AttributesText(message.value("attributes", Attributes()))));
 }
 
 /// Makes the messages available to other receivers immediately.
@@ -165,13 +172,27 @@ Status Nack(const PublicApi& service, const std::string& subscription, const Jso
     const auto first = ids.begin() + static_cast<std::ptrdiff_t>(begin);
     const auto count = std::min(kBatchCountMax, ids.size() - begin);
     const Json part(Json::array_t(first, first + static_cast<std::ptrdiff_t>(count)));
-    SLUICE_RETURN_IF_ERROR(service
-                               .Call(subscription, "modifyAckDeadline",
-                                     {{"ackIds", part}, {"ackDeadlineSeconds", 0}},
-                                     PublicApi::kEmpty)
-                               .status());
+    Status status = service
+                        .Call(subscription, "modifyAckDeadline",
+                              {{"ackIds", part}, {"ackDeadlineSeconds", 0}}, PublicApi::kEmpty)
+                        .status();
+    // With exactly-once delivery, an expired lease causes one of these errors. Its message is
+    // available already, and the server still returns the other messages.
+    if (absl::IsFailedPrecondition(status) || absl::IsInvalidArgument(status)) continue;
+    if (!status.ok()) return status;
   }
   return absl::OkStatus();
+}
+
+/// Returns the next messages, or an empty array if none are available.
+StatusOr<Json> PullPage(const PublicApi& service, const std::string& subscription,
+                        std::uint64_t count_max) {
+  SLUICE_ASSIGN_OR_RETURN(
+      const Json pulled,
+      service.Call(subscription, "pull",
+                   {{"maxMessages", std::min(count_max, kPageMax)}, {"returnImmediately", true}},
+                   PublicApi::kPulled));
+  return pulled.value("receivedMessages", Json::array());
 }
 
 class PublishCommand {
@@ -247,6 +268,11 @@ class PullCommand {
 
  private:
   CommandResult Run() const;
+  Status PullAndAcknowledge(const PublicApi& service, const std::string& subscription) const;
+  /// Leaves its lines in `output`, because leases would expire while a slow reader holds it up. It
+  /// extends no lease, since an interrupted command would then hide the messages for longer.
+  Status PullAndReturn(const PublicApi& service, const std::string& subscription,
+                       std::string* output) const;
 
   std::string server_;
   ShortNames names_;
@@ -271,37 +297,66 @@ void PullCommand::AddTo(Registry& registry) {
   AddServerOption(command, &server_);
 }
 
+Status PullCommand::PullAndAcknowledge(const PublicApi& service,
+                                       const std::string& subscription) const {
+  for (std::uint64_t count = 0; count < count_max_;) {
+    SLUICE_ASSIGN_OR_RETURN(const Json page, PullPage(service, subscription, count_max_ - count));
+    if (page.empty()) break;
+    Json ids = Json::array();
+    for (const Json& each : page) {
+      fmt::print("{}", PulledLine(each, is_json_));
+      ids.push_back(each.value("ackId", ""));
+    }
+    count += page.size();
+    // Do not acknowledge messages that could not be written.
+    FlushOutput();
+    SLUICE_RETURN_IF_ERROR(
+        service.Call(subscription, "acknowledge", {{"ackIds", ids}}, PublicApi::kEmpty).status());
+  }
+  return absl::OkStatus();
+}
+
+Status PullCommand::PullAndReturn(const PublicApi& service, const std::string& subscription,
+                                  std::string* output) const {
+  Json ids = Json::array();
+  absl::flat_hash_set<std::string> seen;
+  bool has_repeat = false;
+  while (seen.size() < count_max_ && !has_repeat) {
+    SLUICE_ASSIGN_OR_RETURN(const Json page,
+                            PullPage(service, subscription, count_max_ - seen.size()));
+    if (page.empty()) break;
+    for (const Json& each : page) {
+      ids.push_back(each.value("ackId", ""));
+      if (seen.insert(ValueText(each, "/message/messageId", "")).second) {
+        *output += PulledLine(each, is_json_);
+      } else {
+        has_repeat = true;
+      }
+    }
+    if (output->size() > kHeldOutputBytesMax) fmt::print("{}", std::exchange(*output, {}));
+  }
+  SLUICE_RETURN_IF_ERROR(Nack(service, subscription, ids));
+  if (has_repeat) {
+    fmt::print("{}", std::exchange(*output, {}));
+    FlushOutput();  // so that a terminal shows the warning last
+    PrintError(
+        "warning: stopped after {}, because the acknowledgement deadline has passed and messages "
+        "are being delivered again; to see more, use `sluice subscriptions peek`",
+        Counted(seen.size(), "message"));
+  }
+  return absl::OkStatus();
+}
+
 CommandResult PullCommand::Run() const {
   SLUICE_ASSIGN_OR_RETURN(const SubscriptionName subscription,
                           SubscriptionName::Parse(names_.Subscription(subscription_)));
   const std::string name = subscription.ToString();
   const PublicApi service(server_, PublicApi::kPubsub);
-  Json unacknowledged = Json::array();
-  for (std::uint64_t left = count_max_; left > 0;) {
-    SLUICE_ASSIGN_OR_RETURN(
-        const Json pulled,
-        service.Call(name, "pull",
-                     {{"maxMessages", std::min(left, kPageMax)}, {"returnImmediately", true}},
-                     PublicApi::kPulled));
-    const Json messages = pulled.value("receivedMessages", Json::array());
-    if (messages.empty()) break;
-    Json ids = Json::array();
-    for (const Json& each : messages) {
-      if (is_json_) PrintJson(each);
-      if (!is_json_) PrintMessage(each);
-      ids.push_back(each.value("ackId", ""));
-      --left;
-    }
-    if (!is_acknowledged_) {
-      unacknowledged.insert(unacknowledged.end(), ids.begin(), ids.end());
-      continue;
-    }
-    // Do not acknowledge messages that could not be written.
-    FlushOutput();
-    SLUICE_RETURN_IF_ERROR(
-        service.Call(name, "acknowledge", {{"ackIds", ids}}, PublicApi::kEmpty).status());
-  }
-  SLUICE_RETURN_IF_ERROR(Nack(service, name, unacknowledged));
+  std::string output;
+  const Status status =
+      is_acknowledged_ ? PullAndAcknowledge(service, name) : PullAndReturn(service, name, &output);
+  fmt::print("{}", output);
+  SLUICE_RETURN_IF_ERROR(status);
   return ExitCode::kOk;
 }
 
