@@ -2,8 +2,10 @@
 """All kinds of clients work through nginx and HAProxy with the configurations of the manual."""
 
 import contextlib
+import http.client
 import pathlib
 import socket
+import ssl
 import subprocess
 
 import grpc
@@ -79,6 +81,22 @@ class ReverseProxy:
             for path in "", "/", "/ui":
                 self.assertEqual(self.send("GET", prefix + path, headers={"Accept": "text/html"}).url, f"https://{self.address}{prefix}/ui/")
             self.assertEqual(self.send("POST", f"{prefix}/v2/{QUEUES}/hooks:pause", json={}, headers=site).json()["state"], "PAUSED")
+
+    def test_the_server_learns_that_a_rest_client_has_left(self):
+        self.process.kill()
+        self.process.wait()
+        server = self.enterContext(socket.create_server(("127.0.0.1", self.server_port)))
+        server.settimeout(SOON)
+        client = self.enterContext(contextlib.closing(http.client.HTTPSConnection(self.address, context=ssl.create_default_context(cafile=self.ca))))
+        client.request("POST", f"/v2/{QUEUES}/hooks/tasks", "{}")
+        connection = self.enterContext(server.accept()[0])
+        connection.settimeout(SOON)
+        request = b""
+        while not request.endswith(b"{}"):
+            request += connection.recv(4096) or self.fail(request)
+        client.close()
+        with contextlib.suppress(ConnectionResetError):
+            self.assertEqual(connection.recv(1), b"")
 
     def test_a_forwarded_request_is_not_local(self):
         self.assertIn("without a proxy", self.sluice("backup", "copy", code=1).stderr)
