@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The benchmark of bench/run in which callers offer five times what a server with a small share of a core can do."""
+"""The benchmark of bench/run in which callers offer more than a server with a small share of a core can do.
+
+A much higher load has no goal. Two retries turn five times the capacity into fifteen, and merely resetting those calls takes the whole CPU.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ from server import Server
 QUEUES = "projects/p/locations/l/queues"
 CPU_SHARE = 0.05
 PERIOD_SECONDS = 0.1  # as for a container's CPU limit
-OVERLOAD = 5
+OVERLOAD = 1.2
 BURST_SECONDS = 30
 RECOVERY_SECONDS = 15
 CALM_SECONDS = 5  # measured before the burst, and again after the recovery
