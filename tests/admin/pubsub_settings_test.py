@@ -149,6 +149,14 @@ class LikeTheEmulator(Settings):
         self.assertEqual(self.pull(), [])
         self.assertEqual(len(stream.messages), 1)
 
+    def test_a_stream_may_begin_with_a_short_deadline(self):
+        self.new_pair()
+        self.publish("m")
+        stream = self.stream(stream_ack_deadline_seconds=3)
+        stream.wait_messages(1)
+        self.advance(3.5)
+        self.assertEqual(texts(stream.wait_messages(2)), ["m", "m"])
+
     def test_a_declared_short_deadline_is_applied_and_named_in_the_log(self):
         declared = self.subscriber.get_subscription(subscription="projects/local/subscriptions/quick")
         self.assertEqual(declared.ack_deadline_seconds, 2)

@@ -192,7 +192,7 @@ void PullStream::TakeRequest() {
 }
 
 void PullStream::TakeFirst() {
-  StatusOr<engine::OpenStream> open = DecodeStreamStart(request_);
+  StatusOr<engine::OpenStream> open = DecodeStreamStart(request_, parts_.options.compatibility);
   if (!open.ok()) return Refuse(open.status());
   name_ = open->name;
   resource_ = request_.subscription();

@@ -14,25 +14,34 @@ namespace {
 
 using PullRequest = google::pubsub::v1::StreamingPullRequest;
 
-constexpr std::int32_t kLeaseMin = 10;
+constexpr std::int32_t kLeaseMin = 1;
+constexpr std::int32_t kGoogleLeaseMin = 10;
 constexpr std::int32_t kLeaseMax = 600;
 constexpr std::size_t kClientIdBytesMax = 1024;
 
-bool IsLease(std::int32_t seconds) { return seconds >= kLeaseMin && seconds <= kLeaseMax; }
+Status CheckLeaseOfGoogle(std::int32_t seconds) {
+  if (seconds >= kGoogleLeaseMin) return absl::OkStatus();
+  return api::AtField(
+      "stream_ack_deadline_seconds",
+      InvalidArgument("stream_ack_deadline_seconds is {}; Google requires at least {}", seconds,
+                      kGoogleLeaseMin));
+}
 
-Status CheckStart(const PullRequest& request) {
-  if (!IsLease(request.stream_ack_deadline_seconds())) {
+Status CheckStart(const PullRequest& request, const Compatibility& compatibility) {
+  const std::int32_t seconds = request.stream_ack_deadline_seconds();
+  if (seconds < kLeaseMin || seconds > kLeaseMax) {
     return api::AtField(
         "stream_ack_deadline_seconds",
-        InvalidArgument("stream_ack_deadline_seconds is {}; it must lie between {} and {}",
-                        request.stream_ack_deadline_seconds(), kLeaseMin, kLeaseMax));
+        InvalidArgument("stream_ack_deadline_seconds is {}; it must lie between {} and {}", seconds,
+                        kLeaseMin, kLeaseMax));
   }
   if (request.client_id().size() > kClientIdBytesMax) {
     return api::AtField("client_id",
                         InvalidArgument("client_id has {} bytes; the limit is {}",
                                         request.client_id().size(), kClientIdBytesMax));
   }
-  return absl::OkStatus();
+  // Some clients open their streams with the subscription's deadline, so both follow one rule.
+  return compatibility.Refuse("short-ack-deadline", CheckLeaseOfGoogle(seconds));
 }
 
 std::vector<std::string> MovedFrom(google::protobuf::RepeatedPtrField<std::string>* strings) {
@@ -41,11 +50,12 @@ std::vector<std::string> MovedFrom(google::protobuf::RepeatedPtrField<std::strin
 
 }  // namespace
 
-StatusOr<engine::OpenStream> DecodeStreamStart(const PullRequest& request) {
+StatusOr<engine::OpenStream> DecodeStreamStart(const PullRequest& request,
+                                               const Compatibility& compatibility) {
   engine::OpenStream open;
   SLUICE_ASSIGN_OR_RETURN(open.name,
                           api::ReadName<SubscriptionName>(request.subscription(), "subscription"));
-  SLUICE_RETURN_IF_ERROR(UnlessMissing(open.name, CheckStart(request)));
+  SLUICE_RETURN_IF_ERROR(UnlessMissing(open.name, CheckStart(request, compatibility)));
   open.request.lease = absl::Seconds(request.stream_ack_deadline_seconds());
   open.request.outstanding_max = std::max<std::int64_t>(request.max_outstanding_messages(), 0);
   open.request.outstanding_bytes = std::max<std::int64_t>(request.max_outstanding_bytes(), 0);
@@ -72,9 +82,10 @@ Status CheckLaterRequest(const PullRequest& request) {
 }
 
 std::optional<Duration> NewLeaseIn(const PullRequest& request) {
-  // Some client libraries send values out of range, which are ignored.
-  if (!IsLease(request.stream_ack_deadline_seconds())) return std::nullopt;
-  return absl::Seconds(request.stream_ack_deadline_seconds());
+  // Some client libraries send values outside Google's range, which are ignored.
+  const std::int32_t seconds = request.stream_ack_deadline_seconds();
+  if (seconds < kGoogleLeaseMin || seconds > kLeaseMax) return std::nullopt;
+  return absl::Seconds(seconds);
 }
 
 Status DecodeStreamAcks(PullRequest&& request, const SubscriptionName& subscription,

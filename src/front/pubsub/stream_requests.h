@@ -4,13 +4,14 @@
 // Checks and decodes the requests of a StreamingPull call. The first one opens the stream; all may
 // contain acknowledgements and changes of deadlines.
 //
-// Threading: pure functions, any thread. Failure: INVALID_ARGUMENT naming the field.
+// Threading: any thread. Failure: INVALID_ARGUMENT naming the field.
 
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "api/pubsub/ack_id_sealer.h"
+#include "base/compatibility.h"
 #include "engine/message_commands.h"
 #include "google/pubsub/v1/pubsub.pb.h"
 
@@ -28,9 +29,9 @@ struct StreamAcks {
 };
 
 /// Decodes the first request, except for its acknowledgements and the sink. Errors may be marked by
-/// UnlessMissing.
+/// UnlessMissing. Only strict mode refuses a lease of 1 to 9 seconds.
 StatusOr<engine::OpenStream> DecodeStreamStart(
-    const google::pubsub::v1::StreamingPullRequest& request);
+    const google::pubsub::v1::StreamingPullRequest& request, const Compatibility& compatibility);
 
 /// Checks that a later request has no field that only the first one may have.
 Status CheckLaterRequest(const google::pubsub::v1::StreamingPullRequest& request);

@@ -34,14 +34,15 @@ void ExpectRefused(const Status& status, std::string_view text) {
   EXPECT_THAT(std::string(status.message()), HasSubstr(std::string(text)));
 }
 
-Status StartWith(const std::string& rest) {
-  return DecodeStreamStart(ReadRequest(kSub + rest)).status();
+Status StartWith(const std::string& rest, const Compatibility& compatibility = {}) {
+  return DecodeStreamStart(ReadRequest(kSub + rest), compatibility).status();
 }
 
 TEST(StreamRequests, TheFirstOneOpensTheStream) {
   const auto open = DecodeStreamStart(
       ReadRequest(std::string(kSub) + "stream_ack_deadline_seconds: 20 max_outstanding_messages: 5 "
-                                      "max_outstanding_bytes: -1 client_id: 'me'"));
+                                      "max_outstanding_bytes: -1 client_id: 'me'"),
+      {});
   ASSERT_TRUE(open.ok()) << open.status();
   EXPECT_EQ(open->name, kName);
   EXPECT_EQ(open->request.lease, absl::Seconds(20));
@@ -51,11 +52,19 @@ TEST(StreamRequests, TheFirstOneOpensTheStream) {
 }
 
 TEST(StreamRequests, TheFirstOneHasALeaseWithinTheLimits) {
-  EXPECT_TRUE(StartWith("stream_ack_deadline_seconds: 10").ok());
+  EXPECT_TRUE(StartWith("stream_ack_deadline_seconds: 1").ok());
   EXPECT_TRUE(StartWith("stream_ack_deadline_seconds: 600").ok());
-  ExpectRefused(StartWith(""), "stream_ack_deadline_seconds is 0; it must lie between 10 and 600");
-  ExpectRefused(StartWith("stream_ack_deadline_seconds: 9"), "is 9");
+  ExpectRefused(StartWith(""), "stream_ack_deadline_seconds is 0; it must lie between 1 and 600");
+  ExpectRefused(StartWith("stream_ack_deadline_seconds: -1"), "is -1");
   ExpectRefused(StartWith("stream_ack_deadline_seconds: 601"), "is 601");
+}
+
+TEST(StreamRequests, StrictModeRefusesALeaseBelowTenSeconds) {
+  const Compatibility strict(/*is_strict=*/true);
+  EXPECT_TRUE(StartWith("stream_ack_deadline_seconds: 10", strict).ok());
+  Status refusal = StartWith("stream_ack_deadline_seconds: 9", strict);
+  ExpectRefused(refusal, "stream_ack_deadline_seconds is 9; Google requires at least 10");
+  EXPECT_EQ(TakeResource(&refusal), core::MessageResource(kName));
 }
 
 TEST(StreamRequests, AClientIdHasALimit) {
@@ -67,7 +76,7 @@ TEST(StreamRequests, AClientIdHasALimit) {
 TEST(StreamRequests, AMissingSubscriptionPrecedesErrorsOfOtherFields) {
   Status lease = StartWith("");
   EXPECT_EQ(TakeResource(&lease), core::MessageResource(kName));
-  Status name = DecodeStreamStart(ReadRequest("subscription: 'x'")).status();
+  Status name = DecodeStreamStart(ReadRequest("subscription: 'x'"), {}).status();
   EXPECT_EQ(TakeResource(&name), std::nullopt);
 }
 
