@@ -128,7 +128,7 @@ sluice_test(core_test SLOW
     messages/machine_clients_test.cc
     messages/machine_delivery_test.cc messages/machine_push_test.cc messages/machine_receivers_test.cc
     messages/machine_retention_test.cc messages/machine_seek_test.cc messages/machine_subscriptions_test.cc
-    messages/machine_steps_test.cc
+    messages/machine_release_test.cc messages/machine_steps_test.cc
     messages/machine_topics_test.cc messages/push_window_test.cc messages/redrive_test.cc messages/schema_test.cc
     messages/push_pace_test.cc messages/sequence_set_test.cc messages/subscription_machine_test.cc messages/subscription_order_test.cc
     tasks/machine_activity_test.cc tasks/machine_batch_test.cc tasks/machine_cold_test.cc tasks/machine_create_test.cc
