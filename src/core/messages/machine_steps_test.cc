@@ -85,6 +85,37 @@ TEST_F(Steps, WithAVirtualClockOneCallServesAll) {
   EXPECT_FALSE(HasMore());
 }
 
+TEST_P(StepsWithAndWithoutFilters, SubscribersKeepUpAlthoughAPublishPrecedesEveryStep) {
+  const bool has_filters = GetParam();
+  const int count = has_filters ? kPerCall : 60;
+  const std::size_t each_gets = has_filters ? count / kCustomers : count;
+  const std::size_t publishes_behind_max = has_filters ? 3 : 6;
+  Begin(has_filters);
+  std::map<ReceiverId, std::size_t> received;
+  for (std::size_t publishes = 1; publishes <= 40; ++publishes) {
+    Publish("top", count);
+    for (const auto& [stream, delivered] : Step()) received[stream] += delivered;
+    for (const ReceiverId stream : streams_)
+      ASSERT_LE(publishes - received[stream] / each_gets, publishes_behind_max) << publishes;
+  }
+}
+
+TEST_F(Steps, APublishAddsWorkOnlyForTheSubscriptionsThatAreStillDue) {
+  Begin(/*has_filters=*/true);
+  ASSERT_TRUE(h_->machine().Pull(TestSubscription("0"), 1, absl::Seconds(1), h_->now()).ok());
+  Publish("top", kPerCall);
+  EXPECT_LT(Step().size(), kCustomers / 2);
+}
+
+TEST_F(Steps, AStepIsSmallAgainOnceAllSubscriptionsWereServed) {
+  Begin(/*has_filters=*/true);
+  for (int i = 0; i < 3; ++i) Publish("top", kPerCall);
+  EXPECT_GT(Step().size(), kCustomers / 2);
+  while (HasMore()) Step();
+  Publish("top", kPerCall);
+  EXPECT_LT(Step().size(), kCustomers / 2);
+}
+
 TEST_F(Steps, AnotherTopicIsServedInTheFirstStep) {
   Begin(/*has_filters=*/true);
   h_->MakeTopic("other");
@@ -95,6 +126,7 @@ TEST_F(Steps, AnotherTopicIsServedInTheFirstStep) {
     Publish("other", 1);
     EXPECT_EQ(Step()[stream], 1u);
     EXPECT_TRUE(HasMore());
+    while (round % 2 == 1 && HasMore()) Step();  // or else a step would grow to serve everybody
   }
 }
 
