@@ -179,6 +179,40 @@ async def fan_out(rig: Rig, subscriptions: int, messages: int = PER_CALL) -> Non
         await rig.deliver(publishes([{}] * messages), messages * subscriptions)
 
 
+async def wait_during_import(rig: Rig, calls: int, wait: Callable[[], Awaitable[object]]) -> None:
+    """One publisher sends full batches as fast as it can, while `wait` is repeated. The longest wait counts as the operation."""
+    batch = publishes([{"attributes": {"customer": "none"}}] * PER_CALL)
+
+    async def publish() -> None:
+        for _ in range(calls):
+            await rig.call(*batch)
+
+    longest_ms = 0.0
+    with rig.measure(1):
+        publisher = asyncio.create_task(publish())
+        while not publisher.done():
+            before = rig.lane_ms()
+            await wait()
+            longest_ms = max(longest_ms, rig.lane_ms() - before)
+            await asyncio.sleep(0.05)
+        await publisher
+    rig.operation_us = longest_ms * 1000
+
+
+async def filters_during_import(rig: Rig, customers: int) -> None:
+    await rig.call(topic())
+    await rig.call(*(subscription(name, filter=f'attributes.customer = "{name}"') for name in names(customers)))
+    await rig.subscribe(names(customers))
+    await wait_during_import(rig, 200, lambda: rig.deliver(publishes([{"attributes": {"customer": "name-0"}}]), 1))
+
+
+async def subscribers_during_import(rig: Rig, subscriptions: int) -> None:
+    await rig.call(topic())
+    await rig.call(*map(subscription, [*names(subscriptions), "pulled"]))
+    await rig.subscribe(names(subscriptions), acknowledges=False)
+    await wait_during_import(rig, 50, lambda: rig.call(("POST", f"{SUBSCRIPTIONS}/pulled:pull", {"maxMessages": 1})))
+
+
 async def absent_subscribers(rig: Rig, subscriptions: int) -> None:
     await rig.call(topic())
     await rig.call(*map(subscription, names(subscriptions)))
@@ -217,13 +251,31 @@ async def publish_singly(rig: Rig, to: str = "events") -> None:
             await rig.call(*publishes([{}], to))
 
 
-async def gaps(rig: Rig, count: int) -> None:
+async def make_gaps(rig: Rig, subscriptions: list[str], count: int) -> None:
+    """Leaves `count` messages waiting for each subscription. The subscriptions alternate between two regions, as do the messages."""
     await rig.call(topic())
-    await rig.call(subscription("offline", filter="attributes:wanted"))
-    await rig.call(*publishes([{"attributes": {"wanted": ""}}, {}] * count))
-    while backlog(rig.server, f"{SUBSCRIPTIONS}/offline") > count:  # the filter runs in the background
-        await asyncio.sleep(0.5)
+    await rig.call(*(subscription(name, filter=f'attributes.region = "{i % 2}"') for i, name in enumerate(subscriptions)))
+    await rig.call(*publishes([{"attributes": {"region": region}} for region in "01"] * count))
+    for name in subscriptions:
+        while backlog(rig.server, f"{SUBSCRIPTIONS}/{name}") > count:  # the filter runs in the background
+            await asyncio.sleep(0.5)
+
+
+async def gaps(rig: Rig, count: int) -> None:
+    await make_gaps(rig, ["offline"], count)
     await rig.call(*map(subscription, names(count // 10)))
+    await publish_singly(rig)
+
+
+async def offline_filters(rig: Rig, subscriptions: int) -> None:
+    await make_gaps(rig, names(subscriptions), 10_000)
+    await publish_singly(rig)
+
+
+async def snapshots_with_gaps(rig: Rig, count: int) -> None:
+    await make_gaps(rig, ["offline"], 10_000)
+    for name in names(count):
+        await rig.call(("PUT", f"{SNAPSHOTS}/{name}", {"subscription": f"{SUBSCRIPTIONS}/offline"}))
     await publish_singly(rig)
 
 
@@ -268,10 +320,14 @@ SHAPES = (
     Shape("{} filters x 1,000 messages in a call", 100, lambda rig, n: filters(rig, n, 5, PER_CALL), "message", 300),
     Shape("{} filters x single messages", 100, lambda rig, n: filters(rig, n, 200, 1), "message", 8000),
     Shape("{} subscribers x 1,000 messages in a call", 60, fan_out, "delivery", 3),
+    Shape("{} filters x an import", 100, filters_during_import, "wait", 500_000),
+    Shape("{} subscribers x an import", 10, subscribers_during_import, "wait", 700_000),
     Shape("{} absent subscribers x 64 publishers", 1000, absent_subscribers, "publish", 150),
     Shape("{} waiting keys x 10 streams", 1000, waiting_keys, "message", 3000),
     Shape("{} freed keys x 100 streams", 1000, freed_keys, "message", 20),
     Shape("{} gaps x a tenth as many subscriptions", 1000, gaps, "publish", 2000),
+    Shape("{} offline filters x 10,000 gaps", 20, offline_filters, "publish", 2000),
+    Shape("{} snapshots x 10,000 gaps", 50, snapshots_with_gaps, "publish", 2000),
     Shape("{} calls after a restart x a thirtieth as many backlogs", 3000, backlogs_after_restart, "publish", 2000),
     Shape("{} topics x as many snapshots", 500, snapshots, "publish", 2000),
     Shape("{} leases x a pause of the process", 100_000, leases_after_pause, "pause", 30_000),
