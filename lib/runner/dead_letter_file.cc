@@ -2,6 +2,7 @@
 #include "runner/dead_letter_file.h"
 
 #include <google/protobuf/util/json_util.h>
+#include <sys/stat.h>
 
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -24,6 +25,12 @@ void AddRecord(const Record& record, nlohmann::json* line) {
   if (record.has_metadata()) (*line)["message"] = MetadataToJson(record);
 }
 
+/// Returns 0 if the file is missing or simulated.
+ino_t InodeAt(const std::string& path) {
+  struct stat file{};
+  return ::stat(path.c_str(), &file) == 0 ? file.st_ino : 0;
+}
+
 class DeadLetterFile : public sink::DeadLetterQueue {
  public:
   DeadLetterFile(env::FileSystem& files, std::string path, OriginOf origin,
@@ -37,8 +44,6 @@ class DeadLetterFile : public sink::DeadLetterQueue {
   Status Open(const sink::HandlerContext& /*context*/) override { return Reopen(); }
 
   Status Offer(const sink::FailedTask& failed) override {
-    // Since the last flush, the file may have been moved, removed or emptied.
-    if (!std::exchange(has_unflushed_, true)) SLUICE_RETURN_IF_ERROR(Reopen());
     nlohmann::json line = {{"error", failed.message()},
                            {"place", origin_(failed).place},
                            {"queue", failed.destination_text()}};
@@ -54,15 +59,21 @@ class DeadLetterFile : public sink::DeadLetterQueue {
       }
     }
     const std::string text = SerializeJsonLossy(line) + "\n";
+    SLUICE_RETURN_IF_ERROR(FollowRotation());
     return Append(text);
   }
 
-  Status Flush() override {
-    has_unflushed_ = false;
-    return file_->SyncData();
-  }
+  Status Flush() override { return file_->SyncData(); }
 
  private:
+  /// Opens the file again if it was moved, removed, replaced or emptied.
+  Status FollowRotation() {
+    SLUICE_ASSIGN_OR_RETURN(const std::uint64_t size, file_->Size());
+    if (size == end_ && InodeAt(path_) == inode_) return {};
+    SLUICE_RETURN_IF_ERROR(Flush());  // later flushes do not reach the old file
+    return Reopen();
+  }
+
   Status Reopen() {
     lock_.reset();
     auto lock = files_->Lock(path_);
@@ -70,6 +81,7 @@ class DeadLetterFile : public sink::DeadLetterQueue {
       return FailedPrecondition("the dead-letter file {} is in use by another run", path_);
     }
     SLUICE_ASSIGN_OR_RETURN(lock_, std::move(lock));
+    inode_ = InodeAt(path_);  // before the Open, so that a rotation between the two is noticed
     SLUICE_ASSIGN_OR_RETURN(file_, files_->Open(path_, env::OpenMode::kCreate));
     SLUICE_RETURN_IF_ERROR(files_->SyncDirectory(env::ParentPath(path_)));
     SLUICE_ASSIGN_OR_RETURN(end_, file_->Size());
@@ -94,7 +106,7 @@ class DeadLetterFile : public sink::DeadLetterQueue {
   std::unique_ptr<env::FileLock> lock_;  // two runs must not append: each keeps its own end_
   std::unique_ptr<env::File> file_;
   std::uint64_t end_ = 0;
-  bool has_unflushed_ = false;
+  ino_t inode_ = 0;
 };
 
 }  // namespace

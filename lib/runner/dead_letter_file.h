@@ -5,8 +5,9 @@
 // in the source, the queue, and the task, or the record if there was no task (its text, in base64
 // if it is not UTF-8, and the other fields of a message). At least once: a record that fails again
 // after a restart has a second line. An incomplete last line after a crash is kept, and the next
-// record begins a new line. The first record after each flush opens the file again, so it can be
-// rotated during a run.
+// record begins a new line. The file can be rotated during a run: before each record, it is opened
+// again if its path has another inode or it has another size. A rotation between this check and the
+// write can lose that record, or leave NUL bytes before it if the file was truncated.
 //
 // Threading: the thread of the host. Ownership: `files` must outlive it. Failure: a file that
 // cannot be opened, written or synced fails the run.

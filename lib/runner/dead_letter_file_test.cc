@@ -3,8 +3,12 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "env/posix/file_system.h"
 #include "env/sim/file_system.h"
 
 namespace sluice::runner {
@@ -64,6 +68,62 @@ TEST_F(DeadLetterFileTest, KeepsAllFieldsOfAMessage) {
   EXPECT_EQ(line["record_base64"], "/wE=");
   EXPECT_EQ(line["message"]["id"], "7");
   EXPECT_EQ(line["message"]["attributes"]["region"], "eu");
+}
+
+/// A run that never flushes, as with a pipe. The files are real, since only those have inodes.
+class DeadLetterRotationTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    ASSERT_NE(::mkdtemp(folder_.data()), nullptr);
+    path_ = folder_ + "/dead";
+    letters_ = MakeDeadLetterFile(
+        files_, path_, [](const sink::FailedTask& /*failed*/) { return Origin(); },
+        [this]() -> const Record& { return record_; });
+    ASSERT_TRUE(letters_->Open({}).ok());
+    Offer("before");
+  }
+  void TearDown() override { std::filesystem::remove_all(folder_); }
+
+  void Offer(std::string_view text) {
+    record_.text = text;
+    ASSERT_TRUE(letters_->Offer({queue_, nullptr, "not JSON", std::nullopt}).ok());
+  }
+  /// The records in a file, each followed by a space.
+  static std::string RecordsIn(const std::string& path) {
+    std::string records;
+    std::ifstream in(path);
+    for (std::string line; std::getline(in, line);) {
+      records += nlohmann::json::parse(line)["record"].get<std::string>() + " ";
+    }
+    return records;
+  }
+
+  std::string folder_ = testing::TempDir() + "sluice-test-XXXXXX";
+  std::string path_;
+  env::PosixFileSystem files_;
+  sink::QueueDestination queue_ = *sink::QueueDestination::Of("p", "l", "q");
+  Record record_;
+  std::unique_ptr<sink::DeadLetterQueue> letters_;
+};
+
+TEST_F(DeadLetterRotationTest, ARenamedFileGetsNoMoreRecords) {
+  std::filesystem::rename(path_, path_ + ".1");
+  Offer("after");
+  EXPECT_EQ(RecordsIn(path_ + ".1"), "before ");
+  EXPECT_EQ(RecordsIn(path_), "after ");
+}
+
+TEST_F(DeadLetterRotationTest, AReplacementOfTheSameSizeIsNoticed) {
+  std::filesystem::copy_file(path_, path_ + ".new");
+  std::filesystem::rename(path_ + ".new", path_);
+  Offer("after");
+  EXPECT_EQ(RecordsIn(path_), "before after ");
+}
+
+TEST_F(DeadLetterRotationTest, ATruncatedFileIsWrittenFromItsStart) {
+  std::filesystem::resize_file(path_, 0);
+  Offer("after");
+  EXPECT_EQ(RecordsIn(path_), "after ");
 }
 
 }  // namespace
