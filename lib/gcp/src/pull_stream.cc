@@ -126,12 +126,17 @@ void PullStream::OnEnd(const Status& end) {
     owner_->OnEnd(Status(end.code(), fmt::format("{}: {}", settings_->subscription, Message(end))));
     return;
   }
-  const bool is_to_warn = schedule_.OnEnd(clock_.Now(), random_);
+  if (!schedule_.OnEnd(clock_.Now(), random_)) {
+    outage_.reset();
+  } else if (!outage_) {
+    outage_.emplace(settings_->warn);
+  }
   if (is_half_closed_) {
     schedule_.OpenNow(clock_.Now());
-  } else if (is_to_warn && !is_stopping_ && settings_->warn) {
-    settings_->warn(
-        fmt::format("{} cannot be read; retrying: {}", settings_->subscription, Message(end)));
+  } else if (outage_ && !is_stopping_) {
+    outage_->Add(
+        fmt::format("{} cannot be read; retrying: {}", settings_->subscription, Message(end)),
+        clock_.Now());
   }
   owner_->OnEnd(absl::OkStatus());
 }

@@ -14,6 +14,7 @@
 #include <string>
 #include <string_view>
 
+#include "env/warnings.h"
 #include "net/client/grpc_channel.h"
 #include "sluice/env/system.h"
 #include "sluice/gcp/channel_pool.h"
@@ -74,6 +75,7 @@ class PullStream {
 
   std::shared_ptr<net::GrpcClientCall> call_;  // null between two streams
   StreamSchedule schedule_;
+  std::optional<env::Warnings> outage_;  // set during an outage, whose causes it reports
   When half_closed_at_;
   When cancel_by_;  // the latest end of a half-closed stream
   bool is_paused_ = false;

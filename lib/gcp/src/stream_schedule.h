@@ -36,14 +36,14 @@ class StreamSchedule {
   }
   void OnRequest(When now) { heartbeat_at_ = env::After(now, heartbeat_); }
   void OnResponse() { has_response_ = true; }
-  /// Returns whether to warn: once for each series of streams that failed.
+  /// Returns whether this is an outage, which is when several streams in a row have failed.
   [[nodiscard]] bool OnEnd(When now, env::Random& random) {
     const bool has_worked = has_response_ || absl::FromChrono(now - opened_at_) >= kWorks;
     if (has_worked) {
       failures_ = 0;
       backoff_.Reset();
     } else {
-      failures_ = std::min(failures_ + 1, kFailuresToWarn + 1);
+      failures_ = std::min(failures_ + 1, kFailuresToWarn);
     }
     open_at_ = env::After(now, backoff_.Next(random));
     return failures_ == kFailuresToWarn;

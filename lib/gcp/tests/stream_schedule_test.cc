@@ -34,10 +34,9 @@ TEST_F(StreamScheduleTest, AStreamThatEndsForSilenceIsNotAFailure) {
   }
 }
 
-TEST_F(StreamScheduleTest, FailuresAreReportedOnceAndTheBackoffGrows) {
-  int warnings = 0;
-  for (int i = 0; i < 20; ++i) warnings += RunStream(1s) ? 1 : 0;
-  EXPECT_EQ(warnings, 1);
+TEST_F(StreamScheduleTest, TheSecondFailureBeginsAnOutageAndTheBackoffGrows) {
+  EXPECT_FALSE(RunStream(1s));
+  for (int i = 0; i < 20; ++i) EXPECT_TRUE(RunStream(1s));
   EXPECT_GT(backoff(), 5s);
   EXPECT_LE(backoff(), 12s);
   EXPECT_FALSE(RunStream(1s, true));

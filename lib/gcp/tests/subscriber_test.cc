@@ -245,19 +245,23 @@ TEST_F(SubscriberTest, AMissingSubscriptionIsAPermanentError) {
   EXPECT_THAT(std::string(Message(status)), testing::HasSubstr(kSubscription));
 }
 
-TEST_F(SubscriberTest, AnUnavailableServiceIsReportedOnceAndRetried) {
+TEST_F(SubscriberTest, AnUnavailableServiceIsRetriedAndEachCauseIsReportedOnce) {
   service.refusal = {grpc::StatusCode::UNAVAILABLE, "not now"};
   std::vector<std::string> warnings;
   Open({.subscription = {}, .warn = [&](std::string_view line) { warnings.emplace_back(line); }});
-  service.Await([this] { return service.requests.size() == 4; });
-  {
+  // Answers the streams that follow the first `count` with `next`.
+  const auto change_after = [this](std::size_t count, const grpc::Status& next) {
+    service.Await([&] { return service.requests.size() >= count; });
     const std::lock_guard lock(service.mutex);
-    service.refusal = grpc::Status::OK;
-  }
+    service.refusal = next;
+    return service.requests.size();
+  };
+  const std::size_t refused = change_after(3, {grpc::StatusCode::UNAVAILABLE, "overloaded"});
+  change_after(refused + 1, grpc::Status::OK);
   service.Deliver("1");
   EXPECT_EQ(Next().message.message_id(), "1");
-  ASSERT_EQ(warnings.size(), 1);
-  EXPECT_THAT(warnings[0], testing::HasSubstr("not now"));
+  EXPECT_THAT(warnings,
+              ElementsAre(testing::HasSubstr("not now"), testing::HasSubstr("overloaded")));
 }
 
 TEST_F(SubscriberTest, CloseIsBoundedAndCountsUnconfirmedAcknowledgements) {

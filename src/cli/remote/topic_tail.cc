@@ -2,6 +2,8 @@
 #include "cli/remote/topic_tail.h"
 
 #include <algorithm>
+#include <optional>
+#include <string_view>
 #include <utility>
 
 #include "cli/common/display.h"
@@ -11,6 +13,8 @@
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
 #include "env/sleep.h"
+#include "env/warnings.h"
+#include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
@@ -54,7 +58,7 @@ Status TopicTail::Print(const std::string& server, const std::string& topic, boo
   if (!after_.empty()) body.after = after_;
   if (!search_.empty()) body.filter = search_;
   bool has_begun = false;
-  bool is_reachable = true;
+  std::optional<env::Warnings> outage;
   for (std::uint64_t left = limit_; left > 0 && !signals.stop_requested();) {
     body.page_size =
         static_cast<std::int64_t>(std::min(left, body.after ? kPageMax : kTailFirstCount));
@@ -63,7 +67,7 @@ Status TopicTail::Print(const std::string& server, const std::string& topic, boo
       if (!std::exchange(has_begun, true) && !is_single_pass_) {
         PrintError("following {}; press Ctrl-C to stop", topic);
       }
-      is_reachable = true;
+      outage.reset();
       PrintTailPage(*page, is_json, &left);
       const std::string& next = page->next_after;
       const bool has_advanced = body.after != next;
@@ -72,8 +76,11 @@ Status TopicTail::Print(const std::string& server, const std::string& topic, boo
       if (is_single_pass_) break;
     } else if (!has_begun || is_single_pass_ || !absl::IsUnavailable(page.status())) {
       return page.status();
-    } else if (std::exchange(is_reachable, false)) {
-      PrintError("warning: {}; retrying", Message(page.status()));
+    } else {
+      if (!outage) {
+        outage.emplace([](std::string_view cause) { PrintError("warning: {}; retrying", cause); });
+      }
+      outage->Add(Message(page.status()), env::SteadyClock().Now());
     }
     server::CloseKeptConnection();
     env::SleepFor(kTailPollInterval, signals.stop_token());

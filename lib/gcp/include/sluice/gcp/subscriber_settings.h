@@ -36,8 +36,8 @@ struct SubscriberSettings {
   /// The interval at which the subscriber sends an empty request on its stream. Services end a
   /// stream whose client has been silent for a minute.
   Duration heartbeat = absl::Seconds(30);
-  /// Receives a warning when the stream cannot be opened. It is called once for each series of
-  /// consecutive failures.
+  /// Receives a warning when the stream cannot be opened. A single failure is not reported.
+  /// While the failures continue, it is called for each new cause, and repeated once a minute.
   std::function<void(std::string_view)> warn;
   /// Called when `Take` may have messages, and when `status` or `properties` has changed.
   std::function<void()> on_change;
