@@ -152,9 +152,8 @@ bool Connection::Write() {
     result = i < kWritesPerRound ? stream_->Write(&output_) : IoResult::kWantWrite;
   }
   if (result == IoResult::kEnd) {
-    const Status cause = stream_->error();
     ReadRemaining();
-    return End(cause);
+    return End(stream_->error());
   }
   Watch(IsReading(), result == IoResult::kWantWrite);
   return true;

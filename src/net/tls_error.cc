@@ -53,6 +53,11 @@ std::string CertificateProblem(const SSL* ssl) {
   }
 }
 
+int LastSslReason() {
+  const unsigned long error = ERR_peek_last_error();
+  return ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
+}
+
 }  // namespace
 
 std::string TakeTlsError() {
@@ -64,8 +69,7 @@ std::string TakeTlsError() {
 }
 
 Status TakeHandshakeError(const SSL* ssl) {
-  const unsigned long error = ERR_peek_last_error();
-  const int reason = ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
+  const int reason = LastSslReason();
   if (reason >= SSL_AD_REASON_OFFSET) {  // an alert from the peer
     ERR_clear_error();
     return Unavailable("the peer has refused the TLS handshake: {}",
@@ -82,6 +86,24 @@ Status TakeHandshakeError(const SSL* ssl) {
       return Unavailable("the peer does not speak TLS on this port");
     default:
       return Unavailable("the TLS handshake has failed: {}", TakeTlsError());
+  }
+}
+
+Status TakeCertificateRefusal(const SSL* ssl) {
+  if (SSL_is_server(ssl) == 1 || SSL_get_certificate(ssl) == nullptr) return {};
+  switch (const int alert = LastSslReason() - SSL_AD_REASON_OFFSET) {
+    case SSL_AD_BAD_CERTIFICATE:
+    case SSL_AD_CERTIFICATE_EXPIRED:
+    case SSL_AD_CERTIFICATE_REVOKED:
+    case SSL_AD_CERTIFICATE_UNKNOWN:
+    case SSL_AD_DECRYPT_ERROR:  // the server knows an issuer of that name, but with another key
+    case SSL_AD_UNKNOWN_CA:
+    case SSL_AD_UNSUPPORTED_CERTIFICATE:
+      ERR_clear_error();
+      return Unavailable("the server has refused the client certificate: {}",
+                         SSL_alert_desc_string_long(alert));
+    default:
+      return {};
   }
 }
 

@@ -19,4 +19,8 @@ namespace sluice::net {
 /// queue.
 [[nodiscard]] Status TakeHandshakeError(const SSL* ssl);
 
+/// UNAVAILABLE if the last error is a server's refusal of the certificate of `ssl`, a client. It
+/// then clears the queue. Otherwise OK.
+[[nodiscard]] Status TakeCertificateRefusal(const SSL* ssl);
+
 }  // namespace sluice::net

@@ -11,6 +11,7 @@
 #include <openssl/pem.h>
 #include <sys/socket.h>
 
+#include <array>
 #include <fstream>
 #include <memory>
 #include <string>
@@ -189,6 +190,34 @@ TEST_F(TlsStreamTest, AnAddressOrAnAbsoluteNameMayBeExpected) {
     Accept();
     EXPECT_TRUE(host_.WaitUntil([this] { return client_->act != nullptr; })) << host;
   }
+}
+
+TEST_F(TlsStreamTest, ARefusedClientCertificateReplacesTheErrorOfAWrite) {
+  const std::string roots = folder_.folder() + "/roots.pem";
+  std::ofstream(roots) << issuer_.certificate_pem();
+  const TestIdentity identity = issuer_.Issue();
+  const auto trusting =
+      TlsServerContext::Make(identity.certificate_pem, identity.key_pem, issuer_.certificate_pem());
+  const auto stranger =
+      TlsClientContext::Make(roots, {folder_.certificate_file(), folder_.key_file()});
+  ASSERT_TRUE(trusting.ok() && stranger.ok());
+  std::array<int, 2> ends{};
+  ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()), 0);
+  const auto client = *(*stranger)->Connect(UniqueFd(ends[0]), "localhost", "h2");
+  {
+    const auto server = (*trusting)->Accept(UniqueFd(ends[1]));
+    ASSERT_EQ(client->Handshake(), IoResult::kWantRead);
+    ASSERT_EQ(server->Handshake(), IoResult::kWantRead);
+    ASSERT_EQ(client->Handshake(), IoResult::kDone);
+    ASSERT_EQ(server->Handshake(), IoResult::kEnd);
+  }
+  Output output;
+  output.Add("hello");
+  ASSERT_EQ(client->Write(&output), IoResult::kEnd);
+  std::array<char, 16> buffer{};
+  std::size_t size = 0;
+  ASSERT_EQ(client->Read(buffer, &size), IoResult::kEnd);
+  EXPECT_EQ(Message(client->error()), "the server has refused the client certificate: unknown CA");
 }
 
 TEST_F(TlsStreamTest, AnEmptyHostIsRefused) {

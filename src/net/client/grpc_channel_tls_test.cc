@@ -31,24 +31,25 @@ using testing::TestIssuer;
 class GrpcChannelTlsTest : public ::testing::Test {
  protected:
   // Trusts the test's issuer.
-  GrpcChannelOptions Options() {
+  GrpcChannelOptions Options(const ClientCertificate& own = {}) {
     const std::string roots = folder_.folder() + "/roots.pem";
     std::ofstream(roots) << issuer_.certificate_pem();
-    const auto context = TlsClientContext::Make(roots);
+    const auto context = TlsClientContext::Make(roots, own);
     SLUICE_CHECK(context.ok(), Message(context.status()));
     GrpcChannelOptions options;
     options.secure = TlsClientContext::ConnectWith(*context, "h2");
     return options;
   }
 
-  // The outcome of a call to a server with this certificate.
-  Outcome CallServerWith(const TestIdentity& identity) {
-    const auto context = TlsServerContext::Make(identity.certificate_pem, identity.key_pem);
+  // The outcome of a call to a server with this certificate, which trusts the test's issuer.
+  Outcome CallServerWith(const TestIdentity& identity, const ClientCertificate& own = {}) {
+    const auto context = TlsServerContext::Make(identity.certificate_pem, identity.key_pem,
+                                                issuer_.certificate_pem());
     SLUICE_CHECK(context.ok(), Message(context.status()));
     testing::TestServer server;
     server.Start();
     const testing::Listening listening = testing::ListenOnLoopback();
-    ChannelClient client(listening.port, Options());
+    ChannelClient client(listening.port, Options(own));
     std::future<Outcome> call = client.Start({"/test/Echo"}, "secret");
     server.server().Serve({(*context)->Accept(testing::Accept(listening))});
     return call.get();
@@ -73,6 +74,19 @@ TEST_F(GrpcChannelTlsTest, ACertificateThatIsNotTheServersIsNamed) {
     EXPECT_THAT(outcome.status.message, HasSubstr("no connection to 127.0.0.1:"));
     EXPECT_THAT(outcome.status.message, HasSubstr("certificate"));
   }
+}
+
+TEST_F(GrpcChannelTlsTest, ARefusedClientCertificateIsNamed) {
+  const auto error_with = [this](const TestIdentity& identity) {
+    const ClientCertificate own{folder_.folder() + "/own.pem", folder_.folder() + "/own.key"};
+    std::ofstream(own.certificate_file) << identity.certificate_pem;
+    std::ofstream(own.key_file) << identity.key_pem;
+    return CallServerWith(issuer_.Issue(), own).status.message;
+  };
+  EXPECT_THAT(error_with(issuer_.Issue("DNS:worker", -60)),
+              HasSubstr("refused the client certificate: certificate expired"));
+  EXPECT_THAT(error_with(TestIssuer("Unknown issuer").Issue()),
+              HasSubstr("refused the client certificate: unknown CA"));
 }
 
 TEST_F(GrpcChannelTlsTest, AServerWithoutTlsIsNamed) {

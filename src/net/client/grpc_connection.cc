@@ -85,13 +85,16 @@ void GrpcConnection::OnEnd(Connection* connection) {
   if (!session_->closing_reason().empty()) {
     return End(fmt::format("{} closed the connection: {}", to_, session_->closing_reason()));
   }
+  const Status& error = connection->error();
   if (!session_->is_ready()) {
+    // With TLS 1.3, this is where a refused client certificate shows.
+    if (is_secure_ && !error.ok())
+      return End(fmt::format("no connection to {}: {}", to_, Message(error)));
     return End(
         fmt::format("{} does not speak HTTP/2: it expects TLS, or it is not a Sluice server or "
                     "another gRPC service",
                     to_));
   }
-  const Status& error = connection->error();
   End(fmt::format("the connection to {} was lost{}{}", to_, error.ok() ? "" : ": ",
                   Message(error)));
 }
