@@ -185,6 +185,22 @@ class LastBackup(MockBucketCase):
         self.start("second", RESTORE)
         self.assertEqual((self.bodies("q"), self.is_reported()), (["first", "late"], False))
 
+    def test_it_uses_new_keys_if_the_cached_keys_are_revoked(self):
+        file = self.folder / "credentials"
+        file.write_text("[default]\naws_access_key_id = old\naws_secret_access_key = made-up\n")
+        self.bucket.environment.update(AWS_SHARED_CREDENTIALS_FILE=str(file), AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="")
+        self.start("first", RESTORE)
+        wait_until(lambda: "backup_written" in self.server.output(), SOON, self.server.output)
+        self.paused_queue("q")
+        self.add_task("first")
+        file.write_text(file.read_text().replace("old", "new"))
+        revoked = 403, {}, b"<Error><Code>InvalidAccessKeyId</Code></Error>"
+        self.bucket.target.answer = lambda request: (
+            revoked if "Credential=old/" in request.header("Authorization") else self.bucket.respond(request))
+        self.server.stop()
+        self.start("second", RESTORE)
+        self.assertEqual(self.bodies("q"), ["first"])
+
     def test_a_refused_piece_ends_the_uploads_that_wait_beside_it(self):
         self.start_with_task("data", RESTORE)
         self.back_up()

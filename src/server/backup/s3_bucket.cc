@@ -49,6 +49,20 @@ std::string ReasonOfS3Error(const std::string& body) {
   return fmt::format("{} {}", XmlText(body, "Code"), XmlText(body, "Message"));
 }
 
+bool HaveKeysExpired(std::string_view code) {
+  return code == "ExpiredToken" || code == "TokenRefreshRequired";
+}
+
+bool AreKeysWrong(std::string_view code) {
+  return code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
+}
+
+bool RefusesKeys(const FetchResponse& response) {
+  if (response.http_status / 100 == 2) return false;
+  const std::string code = XmlText(response.body, "Code");
+  return HaveKeysExpired(code) || AreKeysWrong(code) || response.http_status == 401;
+}
+
 /// S3 can report an error after it has sent the status 200.
 Status CheckS3Change(const std::string& body) {
   if (body.find("<Error") == std::string::npos) return {};
@@ -158,9 +172,23 @@ class S3Bucket final : public Bucket {
     });
   }
 
-  StatusOr<FetchResponse> SendSigned(FetchRequest* request, AwsRequest to_sign,
+  /// If the cached keys are refused and their source has other keys by now, tries those once.
+  StatusOr<FetchResponse> SendSigned(FetchRequest* request, const AwsRequest& to_sign,
                                      const std::string& target, const std::string& signed_region) {
     SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
+    StatusOr<FetchResponse> response = SendWithKeys(keys, request, to_sign, target, signed_region);
+    if (!response.ok() || !RefusesKeys(*response)) return response;
+    credentials_.Forget();
+    SLUICE_ASSIGN_OR_RETURN(const AwsKeys fresh, credentials_.Get());
+    if (fresh.id == keys.id && fresh.secret == keys.secret &&
+        fresh.session_token == keys.session_token)
+      return response;
+    return SendWithKeys(fresh, request, to_sign, target, signed_region);
+  }
+
+  StatusOr<FetchResponse> SendWithKeys(const AwsKeys& keys, FetchRequest* request,
+                                       AwsRequest to_sign, const std::string& target,
+                                       const std::string& signed_region) {
     const StatusOr<S3Address> base = S3Address::Of(BaseUrl(signed_region));
     if (!base.ok()) return Unavailable("AWS_ENDPOINT_URL: {}", Message(base.status()));
     to_sign.host = base->host;
@@ -194,10 +222,7 @@ class S3Bucket final : public Bucket {
     if (code == "NoSuchBucket")
       return FailedPrecondition("the bucket {} does not exist", url_.bucket);
     if (CorrectRegion(response, signed_region)) return Unavailable("{}", Message(error));
-    const bool has_expired = code == "ExpiredToken" || code == "TokenRefreshRequired";
-    const bool are_keys_wrong = code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
-    if (has_expired || are_keys_wrong || response.http_status == 401) credentials_.Forget();
-    if (are_keys_wrong && response.http_status == 403)
+    if (AreKeysWrong(code) && response.http_status == 403)
       return Status(error.code(), fmt::format("the credentials were refused: {}", Message(error)));
     if (code == "InvalidObjectState") {
       return Status(error.code(),
@@ -206,7 +231,7 @@ class S3Bucket final : public Bucket {
                                 Message(error)));
     }
     const bool is_transient =
-        has_expired || code == "RequestTimeout" || code == "XAmzContentSHA256Mismatch";
+        HaveKeysExpired(code) || code == "RequestTimeout" || code == "XAmzContentSHA256Mismatch";
     return is_transient ? Unavailable("{}", Message(error)) : error;
   }
 
