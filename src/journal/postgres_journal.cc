@@ -141,7 +141,12 @@ class PostgresJournal final : public PolledJournal {
   void WakeWorker() const { ::eventfd_write(wake_fd_, 1); }
 
   Status TryOpen() {
-    SLUICE_RETURN_IF_ERROR(session_.Connect());
+    session_.Disconnect();
+    if (Status status = session_.Connect(); !status.ok()) {
+      const bool has_logged_in = session_.is_connected();
+      return options_.waits_for_login && !has_logged_in ? Unavailable("{}", Message(status))
+                                                        : status;
+    }
     SLUICE_ASSIGN_OR_RETURN(bounds_, session_.OpenTable(options_.cluster));
     trim_session_.UseTableOf(session_);
     return {};

@@ -30,6 +30,9 @@ struct PostgresJournalOptions {
   /// Skips the checks of fsync and full_page_writes, because the operator vouches that the storage
   /// needs neither.
   bool skips_storage_check = false;
+  /// Treats a refused login like an unreachable database, so that opening waits for a password file
+  /// that is updated later than the database.
+  bool waits_for_login = false;
   Duration open_deadline = absl::Seconds(30);
   /// An optional callback that receives warnings about the database. Any thread may call it.
   std::function<void(std::string_view)> warn;

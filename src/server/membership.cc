@@ -18,6 +18,7 @@
 #include "server/backup/archive.h"
 #include "server/cluster_mark.h"
 #include "server/node_tls.h"
+#include "server/restart.h"
 
 namespace sluice::server {
 namespace {
@@ -40,7 +41,8 @@ journal::PostgresJournalOptions PostgresOptionsOf(const config::ClusterOptions& 
 }
 
 StatusOr<std::unique_ptr<journal::PolledJournal>> OpenJournal(
-    const config::ClusterOptions& cluster, std::function<void(std::string_view)> warn) {
+    const config::ClusterOptions& cluster, std::function<void(std::string_view)> warn,
+    bool waits_for_login = false) {
   if (postgres::IsUrl(cluster.journal)) {
     journal::PostgresJournalOptions options = PostgresOptionsOf(cluster);
     if (warn)
@@ -48,6 +50,7 @@ StatusOr<std::unique_ptr<journal::PolledJournal>> OpenJournal(
         std::fwrite(sql.data(), 1, sql.size(), stderr);
       };
     options.warn = std::move(warn);
+    options.waits_for_login = waits_for_login;
     return journal::OpenPostgresJournal(options);
   }
   return journal::OpenKafkaJournal({.url = cluster.journal,
@@ -125,11 +128,13 @@ std::optional<Failure> Membership::Join(const engine::Options& engine,
   engine_options_ = engine;
   auto loop = net::LoopThread::Start();
   if (!loop.ok()) return SettingsFailure(loop.status());
-  auto journal = OpenJournal(options_.cluster, [parts = parts_](std::string_view text) {
+  const auto warn = [parts = parts_](std::string_view text) {
     parts.log_writer->Post([log = parts.log, warning = std::string(text)] {
       log->Warn("journal", {{"warning", warning}});
     });
-  });
+  };
+  // After a restart, the login has worked before, so its password is probably being rotated.
+  auto journal = OpenJournal(options_.cluster, warn, /*waits_for_login=*/HasRestarted());
   if (!journal.ok()) return SettingsFailure(journal.status());
   parts_.readiness->SetActive(false);
   retention_ = (*journal)->retention();

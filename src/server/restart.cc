@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -17,6 +18,8 @@
 
 namespace sluice::server {
 namespace {
+
+constexpr const char* kRestartMark = "SLUICE_HAS_RESTARTED";
 
 /// Resolves the link, since the process would otherwise be named "exe".
 std::string OwnPath(std::error_code& error) {
@@ -48,10 +51,15 @@ Status RestartProcess() {
   std::error_code error;
   const std::string path = OwnPath(error);
   std::vector<std::string> arguments = OwnArguments();
+  std::vector<std::string> variables = env::VariablesWith({std::string(kRestartMark) + "=1"});
   if (!error) CloseDescriptorsOnExec(error);
   if (error) return Internal("cannot restart without /proc/self: {}", error.message());
-  ::execv(path.c_str(), env::PointersTo(arguments).data());
+  ::execve(path.c_str(), env::PointersTo(arguments).data(), env::PointersTo(variables).data());
   return Internal("cannot restart {}: {}", path, std::generic_category().message(errno));
+}
+
+bool HasRestarted() {
+  return std::getenv(kRestartMark) != nullptr;  // NOLINT(concurrency-mt-unsafe): never set
 }
 
 }  // namespace sluice::server

@@ -2,12 +2,14 @@
 """A node refuses a database that cannot keep its promises, and says what to do. It connects with TLS and a password."""
 
 import pathlib
+import re
 import tempfile
 
 from calls import run_program
 from certificates import Authority
 from cluster_case import NodeClients, PostgresCase
 from postgres import PASSWORD_USER
+from server import READY_SECONDS, wait_until
 
 SETTINGS = 2  # the exit code
 PASSWORD, NEXT_PASSWORD = "first secret:/@?", "second secret"
@@ -81,6 +83,16 @@ class PostgresStartTest(PostgresCase):
         output += str(cluster.status())
         cluster.owner().stop()
         self.assertEqual(NodeClients(cluster.owner()).task_bodies(), [body])
+
+        # This time the file is late, and the node restarts itself before it arrives.
+        node = cluster.owner()
+        cluster.start()
+        self.database.query(f"ALTER USER {PASSWORD_USER} PASSWORD '{PASSWORD}'")
+        node.http("POST", "/admin/v1/cluster:hand-over", {})
+        wait_until(lambda: re.search("restarting.*password authentication failed", node.output(), re.DOTALL), READY_SECONDS, node.output)
+        file.write_text(PASSWORD)
+        wait_until(lambda: not node.is_running or node.status(), READY_SECONDS, node.output)
+        self.assertTrue(node.is_running, node.output())
         self.assertNotRegex(output + cluster.output(), "(first|second) secret")
 
     def test_settings_that_lose_commits(self):
