@@ -127,6 +127,12 @@ StatusOr<FetchResponse> FetchWith(CURL* curl, const FetchRequest& request) {
         "the server's certificate has expired, is for another host name, or has an issuer that is "
         "not trusted; to trust a private CA, set SSL_CERT_FILE to its certificate");
   }
+  // With TLS 1.3, a refusal arrives after the handshake, and libcurl has no error code for it.
+  if ((code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR) && !request.certificate_file.empty()) {
+    return absl::UnknownError(
+        "the connection was lost, perhaps because the server has refused the client certificate; "
+        "check its expiry and its issuer");
+  }
   if (code != CURLE_OK) return absl::UnknownError(::curl_easy_strerror(code));
   ::curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &state.response.http_status);
   if (curl_header* header = nullptr;

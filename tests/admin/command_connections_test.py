@@ -203,6 +203,27 @@ class Connections(ProxyCase):
         self.assertEqual(len(self.rows("topics", "list")), 4)
         self.assertEqual(self.proxy.requests[1].path, self.proxy.requests[2].path)
 
+    def test_a_tail_names_each_cause_of_an_outage_once(self):
+        self.start()
+        self.spawn("topics", "tail", "events")
+        self.wait_for("following")
+        for cause in "restarting", "overloaded":
+            error = json.dumps({"error": {"code": 503, "status": "UNAVAILABLE", "message": cause}}).encode()
+            self.proxy.answer = lambda _request, error=error: (503, {}, error)
+            self.wait_for(cause)
+            self.proxy.wait_for(self.proxy.count() + 2)
+            self.assertEqual(self.read("out").count(cause), 1)
+
+    def test_a_refused_client_certificate_is_named(self):
+        authority = Authority(self.folder, "authority")
+        certificate, key = authority.sign("server")
+        config = self.write("config.yaml", "access: {bindings: [{role: admin, members: [allAuthenticatedUsers]}]}")
+        self.serve("--config", config, "--tls-cert", certificate, "--tls-key", key, "--access-client-ca", authority.certificate)
+        certificate, key = Authority(self.folder, "stranger").sign("client")
+        self.environment.update(SLUICE_SERVER=f"https://{self.server.address}", SSL_CERT_FILE=str(authority.certificate),
+                                SLUICE_CLIENT_CERTIFICATE=str(certificate), SLUICE_CLIENT_KEY=str(key))
+        self.assertIn("refused the client certificate", self.sluice("queues", "list", code=1).stderr)
+
     def test_a_command_that_polls_connects_anew(self):
         self.start()
         self.spawn("topics", "tail", "events")
