@@ -244,9 +244,9 @@ void FuzzAccess(std::string_view input) {
   static_cast<void>(access::TokenTable::Parse(input));
   const StatusOr<access::KeySet> keys = access::KeySet::Parse(input);
   const access::TokenRules rules{{{"i", keys.value_or(access::KeySet())}}, {"a"}};
-  bool has_unknown_key = false;
+  std::optional<access::UnknownKey> unknown_key;
   const auto verified =
-      access::VerifyWebToken(input, rules, absl::FromUnixSeconds(2'000'000'000), &has_unknown_key);
+      access::VerifyWebToken(input, rules, absl::FromUnixSeconds(2'000'000'000), &unknown_key);
   SLUICE_CHECK(!verified.ok(), "nobody has signed this");
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "access/authenticator.h"
 
+#include <optional>
 #include <utility>
 
 #include "absl/hash/hash.h"
@@ -48,6 +49,7 @@ void Authenticator::SetTokens(TokenTable tokens) {
 }
 
 void Authenticator::SetKeys(const std::string& issuer, KeySet keys) {
+  unknown_keys_.SetKeys(issuer, keys);
   Update([&issuer, &keys](State& state) {
     const auto found = state.rules.issuers.find(issuer);
     SLUICE_CHECK(found != state.rules.issuers.end(), "the issuer must be configured");
@@ -124,9 +126,18 @@ Status Authenticator::Verify(const State& state, const Credentials& credentials,
     return absl::OkStatus();
   }
   if (!IsWebToken(token)) return absl::UnauthenticatedError("the token is unknown");
-  bool has_unknown_key = false;
-  StatusOr<Verified> verified = VerifyWebToken(token, state.rules, now, &has_unknown_key);
-  if (has_unknown_key) has_unknown_key_ = true;
+  std::optional<UnknownKey> unknown_key;
+  StatusOr<Verified> verified = VerifyWebToken(token, state.rules, now, &unknown_key);
+  if (unknown_key) {
+    const bool may_arrive = unknown_keys_.MayArrive(*unknown_key);
+    has_unknown_key_ = true;
+    if (may_arrive && absl::IsUnauthenticated(verified.status())) {
+      return Unavailable(
+          "the token's key is not yet known; try again, since the keys of {} are fetched within a "
+          "minute",
+          unknown_key->issuer);
+    }
+  }
   if (!verified.ok()) return verified.status();
   caller->identity = std::move(verified->identity);
   caller->expires = verified->expires;

@@ -6,8 +6,8 @@
 // keys or bindings change.
 //
 // Threading: thread-safe. No I/O: others read the files and call the setters.
-// Failure: UNAUTHENTICATED with the reason, for the log. The last valid tokens, keys and bindings
-// remain in use until others are set.
+// Failure: UNAUTHENTICATED with the reason, for the log, or UNAVAILABLE if the key of a token may
+// still arrive. The last valid tokens, keys and bindings remain in use until others are set.
 
 #include <array>
 #include <atomic>
@@ -22,6 +22,7 @@
 #include "access/key_set.h"
 #include "access/policy.h"
 #include "access/token_table.h"
+#include "access/unknown_keys.h"
 #include "access/web_token.h"
 #include "sluice/env/mutex.h"
 #include "sluice/status.h"
@@ -68,6 +69,9 @@ class Authenticator {
   void SetTokens(TokenTable tokens);
   /// Requires: `issuer` is one of those above.
   void SetKeys(const std::string& issuer, KeySet keys);
+  /// The caller reports each fetch of an issuer's keys from a URL, as described in UnknownKeys.
+  void BeginFetch(const std::string& issuer) { unknown_keys_.BeginFetch(issuer); }
+  void EndFetch(const std::string& issuer) { unknown_keys_.EndFetch(issuer); }
 
   /// The header wins over the certificate. A client without either is anonymous, and an error if
   /// anonymous clients may do nothing.
@@ -120,6 +124,7 @@ class Authenticator {
   std::atomic<std::uint64_t> version_ = 0;
   std::atomic<bool> has_unknown_key_ = false;
   std::array<Shard, kShards> shards_;
+  UnknownKeys unknown_keys_;
 };
 
 }  // namespace sluice::access

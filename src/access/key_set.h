@@ -39,6 +39,7 @@ class KeySet {
   [[nodiscard]] const Key* Find(std::string_view id, std::string_view algorithm) const;
   /// Whether it has the same public key under the same id.
   [[nodiscard]] bool Has(const Key& key) const;
+  [[nodiscard]] const std::vector<Key>& keys() const { return keys_; }
   [[nodiscard]] std::size_t size() const { return keys_.size(); }
   [[nodiscard]] bool is_revoked() const { return is_revoked_; }
 

@@ -138,7 +138,7 @@ StatusOr<Identity> IdentityIn(const Json& claims, const std::string& issuer,
 bool IsWebToken(std::string_view token) { return std::ranges::count(token, '.') == 2; }
 
 StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rules, Time now,
-                                  bool* has_unknown_key) {
+                                  std::optional<UnknownKey>* unknown_key) {
   SLUICE_ASSIGN_OR_RETURN(const Parts parts, Split(token));
   const std::string issuer = TextIn(parts.claims, "iss");
   const auto keys = rules.issuers.find(issuer);
@@ -146,20 +146,19 @@ StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rule
     return absl::UnauthenticatedError("the token is from an unknown issuer");
   if (parts.header.contains("crit"))
     return absl::UnauthenticatedError("the token requires an unknown extension");
+  const std::string id = TextIn(parts.header, "kid");
+  const std::string algorithm = TextIn(parts.header, "alg");
+  const KeySet::Key* const key = keys->second.Find(id, algorithm);
+  if (key == nullptr) *unknown_key = UnknownKey{issuer, id, algorithm};
   if (keys->second.is_revoked()) {
-    *has_unknown_key = true;
     return absl::UnauthenticatedError(fmt::format("{} has revoked its keys", issuer));
   }
   if (keys->second.size() == 0) {
     // Clients retry this, unlike after UNAUTHENTICATED.
-    *has_unknown_key = true;
     return Status(absl::StatusCode::kUnavailable,
                   fmt::format("the keys of {} could not be read", issuer));
   }
-  const KeySet::Key* const key =
-      keys->second.Find(TextIn(parts.header, "kid"), TextIn(parts.header, "alg"));
   if (key == nullptr) {
-    *has_unknown_key = true;
     return absl::UnauthenticatedError(
         fmt::format("{} has no key with this id and algorithm", issuer));
   }

@@ -10,6 +10,7 @@
 // Threading: pure functions. No claim of a token is used before its signature is verified.
 // Failure: UNAUTHENTICATED with a reason for the log, which reveals only the token's issuer.
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,6 +18,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "access/identity.h"
 #include "access/key_set.h"
+#include "access/unknown_keys.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -45,8 +47,8 @@ struct TokenRules {
 /// Whether the text has the form of a JSON Web Token.
 [[nodiscard]] bool IsWebToken(std::string_view token);
 
-/// `*has_unknown_key` is set if the issuer is known and its keys do not have the token's.
+/// `*unknown_key` is set if the issuer is known and its keys do not have the token's.
 StatusOr<Verified> VerifyWebToken(std::string_view token, const TokenRules& rules, Time now,
-                                  bool* has_unknown_key);
+                                  std::optional<UnknownKey>* unknown_key);
 
 }  // namespace sluice::access

@@ -50,8 +50,8 @@ class WebTokenTest : public ::testing::Test {
   }
 
   StatusOr<Verified> Verify(const std::string& token) {
-    has_unknown_key_ = false;
-    return VerifyWebToken(token, rules_, absl::FromUnixSeconds(kNow), &has_unknown_key_);
+    unknown_key_.reset();
+    return VerifyWebToken(token, rules_, absl::FromUnixSeconds(kNow), &unknown_key_);
   }
   std::string Refusal(const std::string& token) {
     const StatusOr<Verified> verified = Verify(token);
@@ -63,7 +63,7 @@ class WebTokenTest : public ::testing::Test {
   TokenRules rules_{
       {{kTokenIssuer, SetOf({rsa_->Jwk(), ec_->Jwk()})}, {kAccount, SetOf({rsa_->Jwk()})}},
       {kAudience, "https://www.googleapis.com/auth/cloud-platform"}};
-  bool has_unknown_key_ = false;
+  std::optional<UnknownKey> unknown_key_;
 };
 TokenSigner* WebTokenTest::rsa_ = nullptr;
 TokenSigner* WebTokenTest::ec_ = nullptr;
@@ -166,9 +166,9 @@ TEST_F(WebTokenTest, TokensOfGoogleServiceAccountsNeedNoSetting) {
 
 TEST_F(WebTokenTest, AnUnknownKeyOfAKnownIssuerIsReported) {
   EXPECT_THAT(Refusal(rsa_->Sign(Claims(), {{"kid", "new"}})), HasSubstr("no key"));
-  EXPECT_TRUE(has_unknown_key_);
+  EXPECT_TRUE(unknown_key_.has_value());
   EXPECT_THAT(Refusal(rsa_->Sign(Claims({{"iss", "https://other"}}))), HasSubstr("issuer"));
-  EXPECT_FALSE(has_unknown_key_);
+  EXPECT_FALSE(unknown_key_.has_value());
 }
 
 }  // namespace

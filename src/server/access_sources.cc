@@ -111,6 +111,7 @@ bool AccessSources::IsDue(const Source& source) const {
 
 void AccessSources::Reload(Source* source, bool is_forced) {
   source->is_key_wanted = false;
+  if (source->is_url) authenticator_.BeginFetch(source->issuer);
   const Status status = Read(source);
   if (reader_.is_stopping()) return;  // the download was aborted
   const bool was_missing = std::exchange(source->is_missing, absl::IsNotFound(status));
@@ -122,6 +123,8 @@ void AccessSources::Reload(Source* source, bool is_forced) {
   }
   source->last_error = std::move(error);
   if (source->is_missing) Revoke(source);
+  if (source->is_url && (status.ok() || source->is_missing))
+    authenticator_.EndFetch(source->issuer);
 }
 
 void AccessSources::Revoke(Source* source) {

@@ -666,10 +666,10 @@ class Revocation(OwnServer):
         self.url = f"http://127.0.0.1:{issuer.server_port}/keys"
         self.tokens["alice"] = self.signed(email_verified=True)
 
-    def signed(self, **claims):
+    def signed(self, key_id="k1", **claims):
         payload = {"iss": self.ISSUER, "sub": "17", "email": "alice@example.com",
                    "aud": "https://pubsub.googleapis.com/", "exp": int(time.time()) + 3600}
-        return jwt.encode(crypt.RSASigner.from_string(self.key, key_id="k1"), payload | claims).decode()
+        return jwt.encode(crypt.RSASigner.from_string(self.key, key_id=key_id), payload | claims).decode()
 
     def trust(self, keys, **access):
         self.start({"topics": [{"name": TOPIC}], "subscriptions": [{"name": SUBSCRIPTION, "topic": TOPIC}],
@@ -702,6 +702,19 @@ class Revocation(OwnServer):
             self.publish_keys(self.good)
             self.await_status(200)
         self.assertIn("access_source_revoked", self.log())
+
+    def test_an_unknown_key_is_unavailable_until_a_fetch_decides(self):
+        self.trust(self.url)
+        new, invented = (self.signed(key_id, email_verified=True) for key_id in ("k2", "k3"))
+        for token in new, invented:
+            self.expect(503, token, "GET", "/metrics")
+        self.publish_keys((500, b""))
+        wait_until(lambda: "HTTP 500" in self.log(), SOON, self.log)
+        self.expect(503, new, "GET", "/metrics")
+        self.publish_keys((200, self.good[1].replace(b'"k1"', b'"k2"')))
+        self.await_status(200, new)
+        self.expect(401, "alice", "GET", "/metrics")  # her key was removed
+        self.await_status(401, invented)
 
     def test_keys_outlast_an_outage_of_their_server(self):
         self.trust(self.url)
