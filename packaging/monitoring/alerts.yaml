@@ -130,7 +130,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 14 days; renew it and send SIGHUP"
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within 14 days; renew it"
 
       - alert: SluiceTasksGiveUp
         expr: increase(sluice_tasks_ended_total{end="exhausted"}[15m]) > 0

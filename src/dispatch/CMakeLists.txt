@@ -8,7 +8,7 @@ if(NOT SLUICE_CORE_ONLY)
   find_package(nlohmann_json REQUIRED GLOBAL)
 
   sluice_library(sluice_dispatch
-    SOURCES address_queue.cc client_certificate.cc local_failures.cc reuse_guard.cc
+    SOURCES address_queue.cc local_failures.cc reuse_guard.cc
             app_engine.cc connection_pool.cc idle_limit.cc curl_reactor.cc curl_trust.cc header_lines.cc host_pattern.cc
             http_client.cc http_connector.cc http_transfer.cc http_worker.cc ip_address.cc name_resolver.cc
             outbound_policy.cc proxy_table.cc push_sender.cc redirect.cc request_headers.cc retry_after.cc route_cache.cc

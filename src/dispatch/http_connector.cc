@@ -7,8 +7,8 @@
 #include <chrono>
 #include <utility>
 
-#include "dispatch/client_certificate.h"
 #include "dispatch/tls_handshake.h"
+#include "net/certificate_files.h"
 #include "net/tls_pem.h"
 #include "sluice/status.h"
 
@@ -266,7 +266,7 @@ Status HttpConnector::PrepareTls(SSL_CTX* context) {
       PrepareHandshake(context, trust_ ? &*trust_ : nullptr,
                        certificate_ == nullptr ? route_->tls_session : nullptr));
   if (certificate_ == nullptr) return {};
-  const ClientCertificate::Snapshot own = certificate_->Current();
+  const net::CertificateFiles::Snapshot own = certificate_->Current();
   if (own.pair == nullptr) return own.status;
   return net::UseCertificateAndKey(own.pair->chain_pem, own.pair->key_pem, context);
 }

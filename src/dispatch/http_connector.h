@@ -111,7 +111,7 @@ class HttpConnector {
   NameResolver* const resolver_;
   ConnectionPool* const pool_;
   /// The client certificate, or null if none is configured.
-  ClientCertificate* const certificate_;
+  net::CertificateFiles* const certificate_;
   /// The verifier of server certificates, or nullopt if verification is turned off.
   std::optional<CurlTrust> trust_;
   /// The proxy that `easy_` is currently set to use, or null for direct connections.

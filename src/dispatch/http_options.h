@@ -13,9 +13,11 @@
 #include "dispatch/proxy_table.h"
 #include "sluice/time.h"
 
-namespace sluice::dispatch {
+namespace sluice::net {
+class CertificateFiles;
+}  // namespace sluice::net
 
-class ClientCertificate;
+namespace sluice::dispatch {
 
 struct HttpTransferOptions {
   bool is_tls_verified = true;
@@ -23,7 +25,7 @@ struct HttpTransferOptions {
   /// used.
   std::string ca_file;
   /// The certificate to present to targets, or null for none. It must outlive the client.
-  ClientCertificate* client_certificate = nullptr;
+  net::CertificateFiles* client_certificate = nullptr;
   /// The tracker of the failures that are this server's own fault. A copy of these options points
   /// to the same tracker, so several clients can share it.
   std::shared_ptr<LocalFailures> local_failures = std::make_shared<LocalFailures>();

@@ -33,14 +33,6 @@ StatusOr<std::vector<BoundSocket>> Bind(const PortServerOptions& options,
   return BindSockets(entries, bind);
 }
 
-StatusOr<std::shared_ptr<const net::TlsServerContext>> LoadTls(const TlsFiles& files) {
-  SLUICE_ASSIGN_OR_RETURN(
-      const TlsMaterial material,
-      TlsMaterial::Load(files.certificate_file, files.key_file, files.client_authorities_file));
-  return net::TlsServerContext::Make(material.certificate_chain_pem, material.private_key_pem,
-                                     material.client_authorities_pem);
-}
-
 // One thread is enough for two cores, since the engine and the store need time too
 // (docs/adr/0003).
 int Threads() { return std::clamp(static_cast<int>(UsableCores()) / 2, 1, 8); }
@@ -67,7 +59,7 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
                                                         net::HttpHandler* handler) {
   std::unique_ptr<PortServer> server(new PortServer(options));
   if (options.tls) {
-    SLUICE_RETURN_IF_ERROR(server->ReloadTls());
+    SLUICE_ASSIGN_OR_RETURN(server->tls_, ServerTls::Start(*options.tls, options.on_tls_change));
   }
   SLUICE_ASSIGN_OR_RETURN(std::vector<BoundSocket> bound, Bind(options, net::BindAndListen));
   server->port_ = bound.front().address.Port();
@@ -89,28 +81,19 @@ StatusOr<std::unique_ptr<PortServer>> PortServer::Start(const PortServerOptions&
 }
 
 Status PortServer::Check(const PortServerOptions& options) {
-  if (options.tls) SLUICE_RETURN_IF_ERROR(LoadTls(*options.tls).status());
+  if (options.tls) SLUICE_RETURN_IF_ERROR(ServerTls::Start(*options.tls).status());
   return Bind(options, net::BindOnly).status();
 }
 
 PortServer::PortServer(const PortServerOptions& options)
-    : drain_deadline_(options.drain_deadline),
-      lingers_in_drain_(options.http.lingers_in_drain),
-      tls_files_(options.tls) {}
+    : drain_deadline_(options.drain_deadline), lingers_in_drain_(options.http.lingers_in_drain) {}
 
 PortServer::~PortServer() { Stop(); }
 
-Status PortServer::ReloadTls() {
-  if (!tls_files_) return absl::OkStatus();
-  SLUICE_ASSIGN_OR_RETURN(auto context, LoadTls(*tls_files_));
-  const env::MutexLock lock(tls_mutex_);
-  tls_ = std::move(context);
-  return absl::OkStatus();
-}
+Status PortServer::ReloadTls() { return tls_ == nullptr ? absl::OkStatus() : tls_->Reload(); }
 
 std::shared_ptr<const net::TlsServerContext> PortServer::tls_context() {
-  const env::MutexLock lock(tls_mutex_);
-  return tls_;
+  return tls_ == nullptr ? nullptr : tls_->context();
 }
 
 void PortServer::Take(AcceptedConnection connection) {

@@ -25,26 +25,19 @@
 #include "listener/grpc_health.h"
 #include "listener/listener.h"
 #include "listener/memory_limit.h"
+#include "listener/tls.h"
 #include "net/grpc_handler.h"
 #include "net/http.h"
 #include "net/http_options.h"
 #include "net/memory_budget.h"
 #include "net/server.h"
 #include "net/tls_server_context.h"
-#include "sluice/env/mutex.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
 namespace sluice::listener {
 
 inline constexpr const char* kDefaultListenAddress = "127.0.0.1:8085";
-
-struct TlsFiles {
-  std::string certificate_file;  ///< PEM, the server's certificate first, then its chain.
-  std::string key_file;          ///< PEM, without a password.
-  /// PEM, the issuers of client certificates. Empty: clients are not asked for one.
-  std::string client_authorities_file = {};
-};
 
 struct GrpcOptions {
   /// Far above the largest valid request, so that too large ones get an INVALID_ARGUMENT from the
@@ -66,7 +59,9 @@ struct GrpcOptions {
 struct PortServerOptions {
   /// With port 0 the kernel chooses a port; see Server::addresses().
   std::vector<std::string> listen = {kDefaultListenAddress};
+  /// The server follows changes of these files by itself.
   std::optional<TlsFiles> tls;
+  ServerTls::OnChange on_tls_change = nullptr;
   /// Whether addresses other than loopback serve plain text. Otherwise they serve TLS only and
   /// require a certificate. Loopback addresses always serve both.
   bool is_remote_plaintext_allowed = false;
@@ -109,9 +104,9 @@ class PortServer : private ConnectionSink {
   /// As net::Server::DismissClients.
   void DismissClients();
 
-  /// Reads the certificate and key files again, for new connections. Does nothing without TLS.
-  /// Errors: INVALID_ARGUMENT naming the file or the fault; the old certificate remains in use.
+  /// As ServerTls::Reload. Does nothing without TLS.
   Status ReloadTls();
+  [[nodiscard]] bool has_tls_failed() const { return tls_ != nullptr && tls_->has_failed(); }
   /// The context of new connections; null without TLS.
   std::shared_ptr<const net::TlsServerContext> tls_context();
 
@@ -129,11 +124,9 @@ class PortServer : private ConnectionSink {
 
   const Duration drain_deadline_;
   const bool lingers_in_drain_;
-  const std::optional<TlsFiles> tls_files_;
   std::vector<std::string> addresses_;
   std::uint16_t port_ = 0;
-  env::Mutex tls_mutex_;
-  std::shared_ptr<const net::TlsServerContext> tls_ ABSL_GUARDED_BY(tls_mutex_);
+  std::unique_ptr<ServerTls> tls_;  // null without TLS
   GrpcHealth health_;
   // The listener passes connections to the transport, so it must be destroyed first.
   std::unique_ptr<net::Server> transport_;

@@ -34,7 +34,7 @@ endif()
 
 sluice_library(sluice_net
   SOURCES
-    acceptor.cc byte_stream.cc certificate_name.cc connection.cc event_loop.cc grpc_call.cc grpc_framing.cc
+    acceptor.cc byte_stream.cc certificate_files.cc certificate_name.cc connection.cc event_loop.cc grpc_call.cc grpc_framing.cc
     grpc_unary_call.cc grpc_wire.cc gzip.cc http.cc http1_parser.cc http1_response.cc
     http1_session.cc http2_allocator.cc http2_endpoint.cc http2_request.cc http2_session.cc http2_stream.cc
     http_response_queue.cc http_date.cc http_exchange.cc http_header_rules.cc http_refusals.cc output.cc

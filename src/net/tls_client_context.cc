@@ -66,19 +66,25 @@ StatusOr<std::shared_ptr<const TlsClientContext>> TlsClientContext::Make(
   SLUICE_ASSIGN_OR_RETURN(const TrustSources sources, FindTrustSources(root_file));
   std::shared_ptr<TrustStore> trust = TrustStore::Shared(sources);
   SLUICE_RETURN_IF_ERROR(trust->Current(std::chrono::steady_clock::now()).status);
+  std::unique_ptr<CertificateFiles> files;
   if (!own.certificate_file.empty() || !own.key_file.empty()) {
-    SLUICE_RETURN_IF_ERROR(UseClientCertificate(own, context.get()));
+    files = std::make_unique<CertificateFiles>(own.certificate_file, own.key_file);
+    const Status status = files->Current().status;
+    if (!status.ok() && files->has_pipe()) return status;
+    // OpenSSL's own loader accepts more, since it asks on the terminal for a key's passphrase.
+    if (!status.ok()) SLUICE_RETURN_IF_ERROR(UseClientCertificate(own, context.get()));
   }
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   return std::shared_ptr<const TlsClientContext>(
-      new TlsClientContext(std::move(context), std::move(trust)));
+      new TlsClientContext(std::move(context), std::move(trust), std::move(files)));
 }
 
 StatusOr<std::unique_ptr<ByteStream>> TlsClientContext::Connect(UniqueFd socket,
                                                                 const std::string& host,
                                                                 std::string_view protocol) const {
-  SslPtr ssl = MakeSsl(context_.get());
+  const auto pair = own_ == nullptr ? nullptr : own_->Current().pair;
+  SslPtr ssl = MakeSsl(pair == nullptr ? context_.get() : pair->client_context.get());
   SSL_set_connect_state(ssl.get());
+  SSL_set_verify(ssl.get(), SSL_VERIFY_PEER, nullptr);
   // OpenSSL also completes the chain of a client certificate from the trusted certificates.
   const TrustStore::Snapshot trusted = trust_->Current(std::chrono::steady_clock::now());
   for (const int purpose : {SSL_CTRL_SET_VERIFY_CERT_STORE, SSL_CTRL_SET_CHAIN_CERT_STORE}) {

@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "net/byte_stream.h"
+#include "net/certificate_files.h"
 #include "net/tls_context.h"
 #include "net/trust_store.h"
 #include "net/unique_fd.h"
@@ -27,7 +28,8 @@ struct ClientCertificate {
 class TlsClientContext {
  public:
   /// `root_file`: the trusted certificates in PEM format; empty: those of the system, which
-  /// SSL_CERT_FILE and SSL_CERT_DIR replace. A change to these files applies to new connections.
+  /// SSL_CERT_FILE and SSL_CERT_DIR replace. A change to these files, or to those of `own`,
+  /// applies to new connections.
   /// Errors: NOT_FOUND if a file cannot be read; INVALID_ARGUMENT if it has no certificate, or the
   /// key of `own` does not match.
   static StatusOr<std::shared_ptr<const TlsClientContext>> Make(const std::string& root_file,
@@ -45,11 +47,13 @@ class TlsClientContext {
                                       std::string_view protocol);
 
  private:
-  TlsClientContext(SslContextPtr context, std::shared_ptr<TrustStore> trust)
-      : context_(std::move(context)), trust_(std::move(trust)) {}
+  TlsClientContext(SslContextPtr context, std::shared_ptr<TrustStore> trust,
+                   std::unique_ptr<CertificateFiles> own)
+      : context_(std::move(context)), trust_(std::move(trust)), own_(std::move(own)) {}
 
-  const SslContextPtr context_;
+  const SslContextPtr context_;  // for as long as `own_` has no pair
   const std::shared_ptr<TrustStore> trust_;
+  const std::unique_ptr<CertificateFiles> own_;  // null without a client certificate
 };
 
 }  // namespace sluice::net

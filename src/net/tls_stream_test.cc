@@ -56,10 +56,11 @@ class TlsStreamTest : public ::testing::Test {
   }
 
   // Begins to connect with our own client, which trusts the issuer.
-  void Connect(const std::string& host, const std::string& protocol) {
+  void Connect(const std::string& host, const std::string& protocol,
+               const ClientCertificate& own = {}) {
     const std::string roots = folder_.folder() + "/roots.pem";
     std::ofstream(roots) << issuer_.certificate_pem();
-    const auto context = TlsClientContext::Make(roots);
+    const auto context = TlsClientContext::Make(roots, own);
     ASSERT_TRUE(context.ok()) << context.status();
     auto stream = (*context)->Connect(ConnectedSocket(), host, protocol);
     ASSERT_TRUE(stream.ok()) << stream.status();
@@ -218,6 +219,12 @@ TEST_F(TlsStreamTest, ARefusedClientCertificateReplacesTheErrorOfAWrite) {
   std::size_t size = 0;
   ASSERT_EQ(client->Read(buffer, &size), IoResult::kEnd);
   EXPECT_EQ(Message(client->error()), "the server has refused the client certificate: unknown CA");
+}
+
+TEST_F(TlsStreamTest, AClientWithItsOwnCertificateStillVerifiesTheServer) {
+  Connect("localhost", "h2", {folder_.certificate_file(), folder_.key_file()});
+  Accept(ServerWith(testing::TestIssuer("a stranger").Issue()));
+  EXPECT_THAT(ClientError(), HasSubstr("unknown issuer"));
 }
 
 TEST_F(TlsStreamTest, AnEmptyHostIsRefused) {

@@ -24,12 +24,14 @@
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
 #include "listener/cpu_limit.h"
+#include "net/certificate_expiry.h"
 #include "server/applied_declarations.h"
 #include "server/backup/empty_start.h"
 #include "server/backup/held_engine.h"
 #include "server/backup/restore_at_start.h"
 #include "server/backup/schedule.h"
 #include "server/backup/takeover.h"
+#include "server/certificate_log.h"
 #include "server/cluster_mark.h"
 #include "server/declarations.h"
 #include "server/failure_log.h"
@@ -192,10 +194,13 @@ Status LoadClientCertificate(Context& context, PartObjects& objects) {
                 {{"reason", Message(status)}, {"effect", "the previous certificate stays in use"}});
     });
   };
-  context.client_certificate = objects.Make<dispatch::ClientCertificate>(
-      *context.host.files, options.client_cert, options.client_key, log_change);
-  const Status status = context.client_certificate->Current().status;
-  return status.ok() ? status : InvalidArgument("dispatch.client_cert: {}", Message(status));
+  context.client_certificate =
+      objects.Make<net::CertificateFiles>(options.client_cert, options.client_key, log_change);
+  const net::CertificateFiles::Snapshot own = context.client_certificate->Current();
+  if (!own.status.ok()) return InvalidArgument("dispatch.client_cert: {}", Message(own.status));
+  WarnIfExpired(options.client_cert, net::CertificateExpiry(own.pair->chain_pem),
+                context.host.clock->Now(), *context.host.log);
+  return {};
 }
 
 /// Logs the failures that are the server's own, once a minute for each cause.

@@ -25,6 +25,7 @@
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
 #include "pages/pages.h"
+#include "server/certificate_log.h"
 #include "server/memory_plan.h"
 #include "server/parts.h"
 #include "server/process_stats.h"
@@ -302,9 +303,16 @@ std::optional<Failure> OpenPort(Context& context, PartObjects& objects) {
                  "check that this client reads its responses, or give the server more memory"}});
     });
   };
+  options.on_tls_change = [log = context.host.log](const std::string& file, const Status& status) {
+    LogTlsReload(file, status, *log);
+  };
   auto port = listener::PortServer::Start(options, std::move(*context.methods), context.routes);
   if (!port.ok()) return SettingsFailure(port.status());
   context.port = objects.Own(*std::move(port));
+  if (const auto tls = context.port->tls_context(); tls != nullptr) {
+    WarnIfExpired(context.options.tls_cert, tls->expiry(), context.host.clock->Now(),
+                  *context.host.log);
+  }
   return std::nullopt;
 }
 

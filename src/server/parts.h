@@ -22,7 +22,6 @@
 #include "admin/overview/resource_history.h"
 #include "base/compatibility.h"
 #include "config/queue_apply.h"
-#include "dispatch/client_certificate.h"
 #include "dispatch/push_sender.h"
 #include "dispatch/task_dispatcher.h"
 #include "dispatch/tokens/token_issuer.h"
@@ -31,6 +30,7 @@
 #include "env/virtual_clock.h"
 #include "front/cluster/router.h"
 #include "listener/port_server.h"
+#include "net/certificate_files.h"
 #include "net/grpc_handler.h"
 #include "server/access_control.h"
 #include "server/damage_mark.h"
@@ -93,7 +93,6 @@ struct Context {
   config::ApplyReport applied;
   std::vector<std::string> declaration_failures;  // from the last start, takeover or reload
   std::atomic<bool> has_config_reload_failed = false;
-  std::atomic<bool> has_tls_reload_failed = false;
 
   DataDirectory* data = nullptr;  // null with in_memory
   /// Whether this process found the data directory empty, and filled it from the bucket. That is
@@ -124,7 +123,7 @@ struct Context {
   dispatch::KeyRing* keys = nullptr;
   dispatch::TokenIssuer* issuer = nullptr;
   env::ThreadPool* token_worker = nullptr;
-  dispatch::ClientCertificate* client_certificate = nullptr;  // null without dispatch.client_cert
+  net::CertificateFiles* client_certificate = nullptr;  // null without dispatch.client_cert
   dispatch::TaskDispatcher* dispatcher = nullptr;
   dispatch::PushSender* push_sender = nullptr;
 

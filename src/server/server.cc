@@ -16,6 +16,7 @@
 #include "server/applied_declarations.h"
 #include "server/backup/held_engine.h"
 #include "server/backup/schedule.h"
+#include "server/certificate_log.h"
 #include "server/declarations.h"
 #include "server/parts.h"
 #include "server/scrubber.h"
@@ -338,13 +339,7 @@ void Server::ReapplyDeclarations() {
 void Server::ReloadTls() {
   const std::string& certificate = context_.options.tls_cert;
   if (certificate.empty()) return;
-  const Status status = context_.port->ReloadTls();
-  context_.has_tls_reload_failed = !status.ok();
-  if (status.ok()) {
-    context_.host.log->Info("tls_reloaded", {{"certificate", certificate}});
-  } else {
-    context_.host.log->Error("tls_reload_refused", {{"reason", Message(status)}});
-  }
+  LogTlsReload(certificate, context_.port->ReloadTls(), *context_.host.log);
 }
 
 void Server::RefuseReload(const Status& error) {

@@ -9,14 +9,14 @@ namespace sluice::server {
 
 Status SigningFile::Load() {
   if (path_.empty()) return {};
-  FileWatch::Content content = env::ReadFile(files_, path_, dispatch::kSigningFileBytesMax);
+  env::FileWatch::Content content = env::ReadFile(files_, path_, dispatch::kSigningFileBytesMax);
   SLUICE_RETURN_IF_ERROR(Apply(content));
   watch_.emplace(files_, path_, dispatch::kSigningFileBytesMax, std::move(content),
                  std::bind_front(&SigningFile::Reload, this));
   return {};
 }
 
-void SigningFile::Reload(const FileWatch::Content& content) {
+void SigningFile::Reload(const env::FileWatch::Content& content) {
   const Status status = Apply(content);
   has_failed_ = !status.ok();
   if (status.ok()) return log_.Info("signing_secrets_reloaded", {{"file", path_}});
@@ -24,7 +24,7 @@ void SigningFile::Reload(const FileWatch::Content& content) {
              {{"reason", Message(status)}, {"effect", "the previous secrets stay in use"}});
 }
 
-Status SigningFile::Apply(const FileWatch::Content& content) {
+Status SigningFile::Apply(const env::FileWatch::Content& content) {
   StatusOr<dispatch::SecretTable> table =
       content.ok() ? dispatch::ParseSecretTable(*content) : content.status();
   if (!table.ok())

@@ -16,7 +16,7 @@
 
 #include "dispatch/signing_secrets.h"
 #include "env/file_system.h"
-#include "server/file_watch.h"
+#include "env/file_watch.h"
 #include "telemetry/logging.h"
 
 namespace sluice::server {
@@ -39,8 +39,8 @@ class SigningFile {
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
 
  private:
-  void Reload(const FileWatch::Content& content);
-  Status Apply(const FileWatch::Content& content);
+  void Reload(const env::FileWatch::Content& content);
+  Status Apply(const env::FileWatch::Content& content);
 
   const std::string path_;
   env::FileSystem& files_;
@@ -48,7 +48,7 @@ class SigningFile {
   dispatch::SigningSecrets secrets_;
   std::atomic<bool> has_failed_ = false;
   std::atomic<std::uint64_t> digest_ = 0;
-  std::optional<FileWatch> watch_;
+  std::optional<env::FileWatch> watch_;
 };
 
 }  // namespace sluice::server

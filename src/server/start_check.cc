@@ -17,9 +17,11 @@
 #include "env/executor.h"
 #include "listener/bound_sockets.h"
 #include "listener/tls.h"
-#include "net/tls_server_context.h"
+#include "net/certificate_expiry.h"
+#include "net/certificate_files.h"
 #include "server/access_control.h"
 #include "server/backup/schedule.h"
+#include "server/certificate_log.h"
 #include "server/data_directory.h"
 #include "server/declarations.h"
 #include "server/membership.h"
@@ -47,14 +49,20 @@ Status CheckListenAddresses(const config::ServerOptions& options) {
   return {};
 }
 
-Status CheckTlsFiles(const config::ServerOptions& options) {
+Status CheckTlsFiles(const config::ServerOptions& options, Time now, telemetry::Logger& log) {
   if (options.tls_cert.empty()) return {};
   SLUICE_ASSIGN_OR_RETURN(
-      const listener::TlsMaterial material,
-      listener::TlsMaterial::Load(options.tls_cert, options.tls_key, options.access.client_ca));
-  return net::TlsServerContext::Make(material.certificate_chain_pem, material.private_key_pem,
-                                     material.client_authorities_pem)
-      .status();
+      const std::unique_ptr<listener::ServerTls> tls,
+      listener::ServerTls::Start({options.tls_cert, options.tls_key, options.access.client_ca}));
+  WarnIfExpired(options.tls_cert, tls->context()->expiry(), now, log);
+  return {};
+}
+
+void WarnOfExpiredClientCertificate(const config::DeliveryOptions& options, Time now,
+                                    telemetry::Logger& log) {
+  if (options.client_cert.empty()) return;
+  const StatusOr<std::string> chain = net::PemFile(options.client_cert).Read();
+  if (chain.ok()) WarnIfExpired(options.client_cert, net::CertificateExpiry(*chain), now, log);
 }
 
 Status CheckClusterFiles(const config::ServerOptions& options) {
@@ -170,6 +178,7 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
   WarnOfUnlistedAccounts(settings.config, options, log);
   WarnOfBackupFolder(options.backup.to, files, log);
   WarnOfDefaultInterval(options.backup, log);
+  WarnOfExpiredClientCertificate(options.delivery, clock.Now(), log);
 
   std::vector<Failure> failures;
   if (!options.in_memory) {
@@ -186,8 +195,8 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
           ? AccessControl::Check(settings, {trial->get(), &clock, &files, &log, &at_once, &at_once})
           : Status();
   for (const Status& status :
-       {CheckClusterFiles(options), access, CheckTlsFiles(options), CheckListenAddresses(options),
-        CheckPortFile(options.port_file, files)}) {
+       {CheckClusterFiles(options), access, CheckTlsFiles(options, clock.Now(), log),
+        CheckListenAddresses(options), CheckPortFile(options.port_file, files)}) {
     if (!status.ok()) failures.push_back(SettingsFailure(status));
   }
   return failures;

@@ -71,7 +71,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
   telemetry::UpkeepStats stats;
   stats.reload_failed = {
       {"config", context.has_config_reload_failed},
-      {"tls", context.has_tls_reload_failed},
+      {"tls", context.port->has_tls_failed()},
       {"access", context.access != nullptr && context.access->has_failed_source()},
       {"signing_secrets", context.signing_file->has_failed()}};
   stats.log_lines_dropped = context.host.log->lines_dropped();
@@ -90,7 +90,7 @@ telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
   if (context.store != nullptr) stats.erasure_pending_since = PendingErasure(context);
   stats.last_backup = LastBackupTime(context).value_or(absl::UnixEpoch());
   if (context.client_certificate != nullptr) {
-    const dispatch::ClientCertificate::Snapshot own = context.client_certificate->Current();
+    const net::CertificateFiles::Snapshot own = context.client_certificate->Current();
     stats.reload_failed["client_cert"] = !own.status.ok();
     stats.certificate_expiry["dispatch"] =
         net::CertificateExpiry(own.pair->chain_pem).value_or(absl::UnixEpoch());

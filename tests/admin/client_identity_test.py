@@ -1,11 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sluice's own clients authenticate to a server with access control, with a token file or a client certificate."""
+"""Sluice's own clients authenticate to a server with access control, with a token file or a client certificate.
+Clients and servers follow their certificate files."""
 
+import base64
+import http.client
 import itertools
 import json
 import os
 import pathlib
+import shutil
+import signal
+import socket
+import ssl
 import subprocess
+import threading
+import time
 import unittest
 from unittest import mock
 
@@ -13,7 +22,9 @@ import examples
 import maven
 from calls import create_token, run_program
 from certificates import Authority
+from commands import CommandTest
 from options import BINARY, BUILD, DEPS, SOAK
+from pubsub import metric
 from server import Server, scratch, wait_until
 
 SOON = 20  # seconds; the limit for waiting
@@ -176,3 +187,147 @@ class ClientIdentity(unittest.TestCase):
         finally:
             consumer.terminate()
             self.assertEqual(consumer.wait(SOON), 0)
+
+
+class Renewal(CommandTest):
+    """The files change under running processes, which get no signal unless a test says so."""
+
+    def setUp(self):
+        super().setUp()
+        self.authority, self.other = Authority(self.folder, "authority"), Authority(self.folder, "other")
+        self.certificate, self.key = self.authority.sign("server")
+        self.client_ca = pathlib.Path(shutil.copy(self.authority.certificate, self.folder / "clients.pem"))
+        bindings = [{"role": "admin", "members": ["serviceAccount:worker"]},
+                    *({"role": role, "members": ["allUsers"]} for role in ("sender", "monitor"))]
+        config = self.write("config.json", json.dumps({"access": {"client_ca": str(self.client_ca), "bindings": bindings}}))
+        self.flags = ["--config", config, "--topics", "orders:billing", "--tls-cert", self.certificate, "--tls-key", self.key]
+
+    def context(self, identity=None):
+        context = ssl.create_default_context(cafile=self.authority.certificate)
+        if identity:
+            context.load_cert_chain(*identity)
+        return context
+
+    def served_name(self, port=None):
+        with socket.create_connection(("127.0.0.1", port or self.server.port), SOON) as plain:
+            with self.context().wrap_socket(plain, server_hostname="localhost") as secure:
+                return secure.getpeercert()["subject"][0][0][1]
+
+    def admits(self, context):
+        """Whether a client gets in. It offers to resume the last session of its context."""
+        try:
+            with socket.create_connection(("127.0.0.1", self.server.port), SOON) as plain:
+                with context.wrap_socket(plain, server_hostname="localhost", session=getattr(context, "last", None)) as secure:
+                    secure.sendall(b"GET /admin/v1/time HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                    is_admitted = secure.recv(100).startswith(b"HTTP/1.1 200")
+                    context.last = secure.session
+                    return is_admitted
+        except (ssl.SSLError, ConnectionError):
+            return False
+
+    def await_failure(self, value):
+        wait_until(lambda: metric(self.server, "sluice_reload_failed", "tls") == value, SOON, self.server.output)
+
+    def await_expiry(self, expiry):
+        wait_until(lambda: metric(self.server, "sluice_certificate_expiry_timestamp_seconds", "server") == expiry, SOON, self.server.output)
+
+    def test_the_server_uses_a_renewed_pair_once_it_is_complete(self):
+        self.serve(*self.flags)
+        kept = http.client.HTTPSConnection("localhost", self.server.port, timeout=SOON, context=self.context())
+        self.addCleanup(kept.close)
+        kept.connect()
+        kept.auto_open = False
+
+        def use_open_connection():
+            kept.request("GET", "/healthz")
+            with kept.getresponse() as response:
+                response.read()
+                self.assertEqual(response.status, 200)
+
+        use_open_connection()
+        certificate, key = self.authority.sign("renewed")
+        expiry = int(time.time()) + 3600
+        self.authority.set_expiry(certificate, expiry)
+        certificate.replace(self.certificate)
+        self.await_failure(1)
+        self.assertEqual(self.served_name(), "server")
+        use_open_connection()
+        key.replace(self.key)
+        self.await_failure(0)
+        self.assertEqual(self.served_name(), "renewed")
+        self.await_expiry(expiry)
+        use_open_connection()
+        self.assertRegex(self.server.output(), "(?s)tls_reload_refused.*does not belong.*tls_reloaded")
+        self.assertNotIn("queues_reloaded", self.server.output())
+
+    def test_the_client_ca_is_followed_even_if_the_key_was_deleted(self):
+        self.serve(*self.flags)
+        old, new = (self.context(each.sign("worker", "DNS:worker")) for each in (self.authority, self.other))
+        self.assertEqual([self.admits(old), self.admits(new)], [True, False])
+        self.key.unlink()
+        shutil.copy(self.other.certificate, self.client_ca)
+        wait_until(lambda: self.admits(new), SOON, self.server.output)
+        self.assertFalse(self.admits(old))
+        self.assertEqual(metric(self.server, "sluice_reload_failed", "tls"), 0)
+        self.assertNotIn("tls_reload_refused", self.server.output())
+
+        shutil.copy(self.authority.certificate, self.client_ca)
+        self.server.process.send_signal(signal.SIGHUP)
+        self.await_failure(1)  # because of the key
+        self.assertEqual([self.admits(old), self.admits(new)], [True, False])
+
+    def test_an_empty_client_ca_keeps_its_last_version_and_does_not_delay_the_pair(self):
+        self.serve(*self.flags)
+        old, new = (self.context(each.sign("worker", "DNS:worker")) for each in (self.authority, self.other))
+        self.client_ca.write_text("")
+        self.authority.sign("renewed")[0].replace(self.certificate)
+        (self.folder / "renewed.key").replace(self.key)
+        wait_until(lambda: self.served_name() == "renewed", SOON, self.server.output)
+        self.await_failure(1)
+        self.assertEqual([self.admits(old), self.admits(new)], [True, False])
+
+    def test_an_expired_certificate_is_a_warning_and_is_renewed_for_a_key_from_a_pipe(self):
+        self.authority.set_expiry(self.certificate, int(time.time()))
+        wait_until(lambda: "certificate_expired" in self.sluice("serve", "--check", "--in-memory", *self.flags).stderr, SOON, lambda: "no warning")
+        pipe = self.folder / "pipe"
+        os.mkfifo(pipe)
+        threading.Thread(target=pipe.write_bytes, args=[self.key.read_bytes()], daemon=True).start()
+        self.serve("--tls-cert", self.certificate, "--tls-key", pipe, "--dispatch-client-cert", self.certificate, "--dispatch-client-key", self.key)
+        self.assertEqual(self.server.output().count("certificate_expired"), 2)
+        expiry = int(time.time()) + 3600
+        self.authority.set_expiry(self.certificate, expiry)
+        self.await_expiry(expiry)
+        self.assertEqual(self.served_name(), "server")
+
+    def test_a_receiver_of_the_work_queue_uses_a_renewed_pair(self):
+        self.spawn("work", "receive", "--store", "queue", "--listen", "127.0.0.1:0", "--tls-cert", self.certificate, "--tls-key", self.key)
+        self.wait_for("listening on")
+        port = int(self.read("out").rpartition(":")[2])
+        self.assertEqual(self.served_name(port), "server")
+        for renewed, path in zip(self.authority.sign("renewed"), (self.certificate, self.key)):
+            renewed.replace(path)
+        wait_until(lambda: self.served_name(port) == "renewed", SOON, lambda: self.read("out"))
+
+    def test_a_consumer_reconnects_with_its_last_valid_certificate(self):
+        self.serve(*self.flags)
+        certificate, key = self.authority.sign("worker", "DNS:worker")
+        self.environment |= {"SSL_CERT_FILE": str(self.authority.certificate), "SLUICE_CLIENT_CERTIFICATE": str(certificate),
+                             "SLUICE_CLIENT_KEY": str(key)}
+        self.spawn("consume", "billing", "--server", f"https://localhost:{self.server.port}", "--", "cat")
+
+        def deliver(text):
+            self.call("POST", "/v1/projects/local/topics/orders:publish", {"messages": [{"data": base64.b64encode(text.encode()).decode()}]})
+            self.wait_for(text)
+
+        def restart():
+            self.server.stop()
+            self.server.start(self.server.port)
+
+        deliver("with the first pair")
+        self.other.sign("worker", "DNS:worker")
+        shutil.copy(self.other.certificate, self.client_ca)
+        restart()
+        deliver("with the renewed pair")
+        key.unlink()
+        restart()
+        deliver("without the key file")

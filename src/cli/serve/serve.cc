@@ -31,9 +31,9 @@
 #include "cli/version.h"
 #include "config/option_table.h"
 #include "engine/require.h"
+#include "env/file_watch.h"
 #include "env/posix/file_system.h"
 #include "server/descriptor_limit.h"
-#include "server/file_watch.h"
 #include "server/memory_plan.h"
 #include "server/restart.h"
 #include "server/server.h"
@@ -278,7 +278,7 @@ ExitCode Serve(const FlagValues& flags) {
   if (is_node) server.BeginMembership();
 
   using Event = Signals::Event;
-  std::optional<server::FileWatch> watch;
+  std::optional<env::FileWatch> watch;
   if (options.shard.watches_file) {
     // The first read counts as a change, since the file may have changed during the start.
     watch.emplace(files, options.config, config::kConfigBytesMax, "",

@@ -31,7 +31,8 @@ struct ClientIdentity {
   /// within a minute. The exception is a channel of the gRPC C++ library (see
   /// MakeChannelCredentials), which reads the file only once.
   std::string token_file = {};
-  /// The path of a PEM file with the client's certificate and its chain. It is read once.
+  /// The path of a PEM file with the client's certificate and its chain. Each new connection
+  /// uses the last valid certificate and key. A channel of gRPC C++ reads them only once.
   std::string certificate_file = {};
   std::string certificate_key_file = {};
 

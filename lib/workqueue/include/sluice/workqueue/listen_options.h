@@ -15,6 +15,7 @@ struct ListenOptions {
   /// address always accepts plaintext, even if TLS is configured.
   bool allow_plaintext_remote = false;
   /// The PEM files with the certificate and its private key. Set both to use TLS, or neither.
+  /// If the files change, new connections use the last valid pair within seconds.
   std::string tls_cert;
   std::string tls_key;
 };
