@@ -18,25 +18,31 @@ static void Fields(Codec& c, FieldRef<Codec, core::MessagePolicy> policy) {
   c.Varint(policy.revision);
 }
 
+// The structured bindings below stop compiling when a topic or a subscription gains a member, which
+// would otherwise be lost at a restart. Storing it needs a new format (base/cluster_format.h).
+
 // Topics.
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::SchemaSettings> settings) {
-  NameFields(c, settings.schema);
-  c.AnyEnum(settings.encoding);
-  c.Bytes(settings.first_revision);
-  c.Bytes(settings.last_revision);
-  c.Bool(settings.is_schema_deleted);
+  auto& [schema, encoding, first_revision, last_revision, is_schema_deleted] = settings;
+  NameFields(c, schema);
+  c.AnyEnum(encoding);
+  c.Bytes(first_revision);
+  c.Bytes(last_revision);
+  c.Bool(is_schema_deleted);
 }
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::Topic> topic) {
-  NameFields(c, topic.name);
-  c.Varint(topic.incarnation);
-  c.Optional(topic.config.retention);
-  c.Optional(topic.config.schema);
-  c.Bytes(topic.config.shown);
-  Fields(c, topic.policy);
+  auto& [name, incarnation, config, policy] = topic;
+  auto& [retention, schema, shown] = config;
+  NameFields(c, name);
+  c.Varint(incarnation);
+  c.Optional(retention);
+  c.Optional(schema);
+  c.Bytes(shown);
+  Fields(c, policy);
 }
 
 template <typename Codec>
@@ -50,48 +56,54 @@ static void Fields(Codec& c, FieldRef<Codec, core::TopicExtent> extent) {
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::DeadLetterPolicy> policy) {
-  NameFields(c, policy.topic);
-  c.Int(policy.delivery_attempts_max);
+  auto& [topic, delivery_attempts_max] = policy;
+  NameFields(c, topic);
+  c.Int(delivery_attempts_max);
 }
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::MessageRetryPolicy> policy) {
-  c.Duration(policy.minimum_backoff);
-  c.Duration(policy.maximum_backoff);
+  auto& [minimum_backoff, maximum_backoff] = policy;
+  c.Duration(minimum_backoff);
+  c.Duration(maximum_backoff);
 }
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::PushTarget> push) {
-  c.Bytes(push.endpoint);
-  c.Flags(push.is_unwrapped, push.writes_metadata, push.has_token);
-  c.Bytes(push.service_account_email);
-  c.Bytes(push.audience);
-  c.Bytes(push.version);
+  auto& [endpoint, is_unwrapped, writes_metadata, has_token, service_account_email, audience,
+         version] = push;
+  c.Bytes(endpoint);
+  c.Flags(is_unwrapped, writes_metadata, has_token);
+  c.Bytes(service_account_email);
+  c.Bytes(audience);
+  c.Bytes(version);
 }
 
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::Subscription> subscription) {
-  auto& config = subscription.config;
-  NameFields(c, subscription.name);
-  c.Varint(subscription.incarnation);
-  c.Varint(subscription.delivery);
-  NameFields(c, subscription.topic);
-  c.Varint(subscription.topic_incarnation);
-  c.Flags(subscription.is_topic_deleted, subscription.is_detached, config.retains_acked,
-          config.is_ordered, config.is_exactly_once);
-  c.Int(config.ack_deadline_seconds);
-  c.Duration(config.retention);
-  c.Optional(config.expiration);
-  c.Bytes(config.filter);
-  c.Optional(config.dead_letters);
-  c.Optional(config.retry);
-  c.Optional(config.push);
-  c.Bytes(config.shown);
-  Fields(c, subscription.policy);
-  c.Time(subscription.last_active);
-  c.Optional(subscription.topic_retention);
-  c.Varint(subscription.retained_from);
-  c.Time(subscription.sought_at);
+  auto& [name, incarnation, delivery, topic, topic_incarnation, is_topic_deleted, is_detached,
+         config, policy, last_active, retained_from, sought_at, topic_retention] = subscription;
+  auto& [ack_deadline_seconds, retains_acked, retention, expiration, is_ordered, is_exactly_once,
+         filter, dead_letters, retry, push, shown] = config;
+  NameFields(c, name);
+  c.Varint(incarnation);
+  c.Varint(delivery);
+  NameFields(c, topic);
+  c.Varint(topic_incarnation);
+  c.Flags(is_topic_deleted, is_detached, retains_acked, is_ordered, is_exactly_once);
+  c.Int(ack_deadline_seconds);
+  c.Duration(retention);
+  c.Optional(expiration);
+  c.Bytes(filter);
+  c.Optional(dead_letters);
+  c.Optional(retry);
+  c.Optional(push);
+  c.Bytes(shown);
+  Fields(c, policy);
+  c.Time(last_active);
+  c.Optional(topic_retention);
+  c.Varint(retained_from);
+  c.Time(sought_at);
 }
 
 // Deliveries.

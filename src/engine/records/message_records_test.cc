@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "engine/records/frame.h"
 
 namespace sluice::engine {
@@ -93,6 +94,26 @@ TEST(MessageRecords, ReadBackAsWritten) {
   EXPECT_EQ(*DecodeDoneThrough(EncodeDoneThrough(1234)), 1234u);
   const LogLocation location{3, kPublished, kPublished + absl::Seconds(1), 99, 17, 200, 0xABCDEF01};
   EXPECT_EQ(*DecodeLogLocation(EncodeLogLocation(location)), location);
+}
+
+// Older nodes of a cluster must read these bytes. They would ignore a new flag, and drop it when
+// they next write the record, so even a flag needs a new feature in base/cluster_format.h.
+TEST(MessageRecords, ASubscriptionHasOnlyTheFieldsAndFlagsThatOlderNodesKnow) {
+  core::Subscription full = SomeSubscription();
+  full.config.expiration = absl::Hours(48);
+  const auto hex_with = [](const std::string& flags, const std::string& push_flags) {
+    return "010170037375620a0b017105746f70696309" + flags +
+           "9a0180d0918e8601018080f6ba870a0c617474726962757465733a6101017004646561640e01a09c018092f"
+           "401010968747470733a2f2f65" +
+           push_flags +
+           "0361406203617564027631066c6162656c7306706f6c696379048089d389e5c5b2060180b0d7bb500c80f9b"
+           "5a0cac5b206";
+  };
+  EXPECT_EQ(absl::BytesToHexString(EncodeSubscription(full)), hex_with("1f", "07"));
+  // This finds a new flag even if SomeSubscription does not set it.
+  const auto with_all_bits = DecodeSubscription(absl::HexStringToBytes(hex_with("ff", "ff")));
+  ASSERT_TRUE(with_all_bits.ok()) << with_all_bits.status();
+  EXPECT_EQ(*with_all_bits, full);
 }
 
 TEST(MessageRecords, ATruncationIsRefused) {
