@@ -6,17 +6,21 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_split.h"
 #include "base/sluice_headers.h"
 #include "base/value_text.h"
 #include "config/config.h"
 #include "config/engine_call.h"
 #include "config/queue_apply.h"
+#include "core/tasks/flows/queue_options.h"
 #include "front/tasks/testing/machine_engine.h"
 
 namespace sluice::config::header_options_test {
@@ -51,6 +55,44 @@ StatusOr<Config> Entry(std::string_view keys) {
 }
 
 std::string ErrorOf(std::string_view keys) { return std::string(Message(Entry(keys).status())); }
+
+TEST(HeaderOptions, EachWordThatTheServerAcceptsHasASettingAndNeedsAClusterFormat) {
+  for (const std::string_view header : {kFlowControlHeader, kQueueOptionsHeader}) {
+    const auto with = [header](const std::string& word) {
+      return Overrides{{std::string(header), word}};
+    };
+    std::vector<std::string> words;
+    for (const HeaderOption& option : HeaderOptions()) {
+      if (option.header != header) continue;
+      if (option.kind == HeaderOption::Kind::kMode) {
+        words.insert(words.end(), {"on", "off"});
+      } else {
+        words.emplace_back(option.word);
+      }
+    }
+    const std::string refusal(Message(core::ParseQueueOptions(with("no-such-setting")).status()));
+    const std::vector<std::string> parts = absl::StrSplit(refusal, "the settings are ");
+    const std::vector<std::string> accepted = absl::StrSplit(parts.back(), ", ");
+    EXPECT_THAT(words, ::testing::UnorderedElementsAreArray(accepted));
+    for (const std::string& word : words)
+      EXPECT_TRUE(absl::IsFailedPrecondition(core::CheckFormatOfOptions(with(word), 1))) << word;
+  }
+}
+
+TEST(HeaderOptions, TheConsoleOffersEachOption) {
+  std::ostringstream console;
+  console << std::ifstream(SLUICE_SOURCE_DIR "/src/pages/web/queue_options.js").rdbuf();
+  for (const HeaderOption& option : HeaderOptions()) {
+    const std::string setting =
+        option.word.empty()
+            ? fmt::format("'{}'", option.header)
+            : fmt::format("...{}({}, '{}'",
+                          option.kind == HeaderOption::Kind::kSwitch ? "switched" : "valued",
+                          option.header == kFlowControlHeader ? "FLOW_CONTROL" : "QUEUE",
+                          option.word);
+    EXPECT_NE(console.view().find(setting), std::string_view::npos) << setting;
+  }
+}
 
 TEST(HeaderOptions, OneOptionChangesAndAllOtherWordsAndHeadersStay) {
   const Overrides stored = {{"sluice-queue", "later=1  deadline=20s\thistory=full"}, {"X-A", "b"}};

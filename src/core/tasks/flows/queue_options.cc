@@ -159,31 +159,44 @@ Status ApplyDeadline(const HeaderSetting& setting, QueueOptions* options) {
   return {};
 }
 
-/// An option of the header Sluice-Queue.
+/// A word of the header Sluice-Flow-Control or Sluice-Queue.
 struct QueueOptionRule {
+  std::string_view header;
   std::string_view name;
   Feature needs;
   Status (*apply)(const HeaderSetting&, QueueOptions*);
 };
 
 constexpr QueueOptionRule kQueueOptionRules[] = {
-    {"deadline", feature::kFlows, ApplyDeadline},
-    {"history", feature::kHistory, ApplyHistoryDetail},
-    {"events", feature::kQueueEvents, ApplyEventsTopic},
-    {"no-retry", feature::kNoRetry, ApplyFinalStatuses},
-    {"user-agent", feature::kUserAgent, ApplyUserAgent},
-    {"jitter", feature::kJitter, ApplyJitter},
+    {kFlowControlHeader, "on", feature::kFlows, ApplyFlowSetting},
+    {kFlowControlHeader, "off", feature::kFlows, ApplyFlowSetting},
+    {kFlowControlHeader, "rate", feature::kFlows, ApplyFlowSetting},
+    {kFlowControlHeader, "burst", feature::kFlows, ApplyFlowSetting},
+    {kFlowControlHeader, "concurrency", feature::kFlows, ApplyFlowSetting},
+    {kFlowControlHeader, "ordered", feature::kFlows, ApplyFlowSetting},
+    {kFlowControlHeader, "throttle", feature::kFlows, ApplyFlowSetting},
+    {kQueueOptionsHeader, "deadline", feature::kFlows, ApplyDeadline},
+    {kQueueOptionsHeader, "history", feature::kHistory, ApplyHistoryDetail},
+    {kQueueOptionsHeader, "events", feature::kQueueEvents, ApplyEventsTopic},
+    {kQueueOptionsHeader, "no-retry", feature::kNoRetry, ApplyFinalStatuses},
+    {kQueueOptionsHeader, "user-agent", feature::kUserAgent, ApplyUserAgent},
+    {kQueueOptionsHeader, "jitter", feature::kJitter, ApplyJitter},
 };
 
 Status ForEachQueueOption(
-    const std::vector<Header>& overrides,
+    const std::vector<Header>& overrides, std::string_view header_name,
     absl::FunctionRef<Status(const QueueOptionRule&, const HeaderSetting&)> visit) {
-  const Header* const header = FindHeader(overrides, kQueueOptionsHeader);
+  const Header* const header = FindHeader(overrides, header_name);
   if (header == nullptr) return {};
   std::vector<std::string_view> names;
-  for (const QueueOptionRule& rule : kQueueOptionRules) names.push_back(rule.name);
-  return ForEachSetting(kQueueOptionsHeader, header->value, names, [&](const HeaderSetting& each) {
-    return visit(*std::ranges::find(kQueueOptionRules, each.name(), &QueueOptionRule::name), each);
+  for (const QueueOptionRule& rule : kQueueOptionRules) {
+    if (rule.header == header_name) names.push_back(rule.name);
+  }
+  return ForEachSetting(header_name, header->value, names, [&](const HeaderSetting& each) {
+    const auto is_its_rule = [&each](const QueueOptionRule& rule) {
+      return rule.header == each.header && rule.name == each.name();
+    };
+    return visit(*std::ranges::find_if(kQueueOptionRules, is_its_rule), each);
   });
 }
 
@@ -199,27 +212,24 @@ const Header* FindHeader(const std::vector<Header>& headers, std::string_view na
 
 StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   QueueOptions options;
-  if (const Header* header = FindHeader(overrides, kFlowControlHeader)) {
-    SLUICE_RETURN_IF_ERROR(ForEachSetting(
-        kFlowControlHeader, header->value,
-        {"on", "off", "rate", "burst", "concurrency", "ordered", "throttle"},
-        [&](const HeaderSetting& setting) { return ApplyFlowSetting(setting, &options); }));
-  }
+  const auto apply = [&options](const QueueOptionRule& rule, const HeaderSetting& setting) {
+    return rule.apply(setting, &options);
+  };
+  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, kFlowControlHeader, apply));
   if (options.is_ordered && options.key_limits.concurrency > 1) {
     return InvalidArgument("{}: ordered cannot be combined with a concurrency above 1",
                            kFlowControlHeader);
   }
-  const auto apply = [&options](const QueueOptionRule& rule, const HeaderSetting& setting) {
-    return rule.apply(setting, &options);
-  };
-  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, apply));
+  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, kQueueOptionsHeader, apply));
   return options;
 }
 
 Status CheckFormatOfOptions(const std::vector<Header>& overrides, std::uint32_t format) {
-  return ForEachQueueOption(overrides, [format](const QueueOptionRule& rule, const HeaderSetting&) {
+  const auto check = [format](const QueueOptionRule& rule, const HeaderSetting&) {
     return RequireFeature(format, rule.needs, fmt::format("{} needs", rule.name));
-  });
+  };
+  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, kFlowControlHeader, check));
+  return ForEachQueueOption(overrides, kQueueOptionsHeader, check);
 }
 
 StatusOr<TopicName> EventsTopicName(const std::string& project, std::string_view topic) {
