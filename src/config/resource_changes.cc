@@ -48,11 +48,18 @@ std::vector<std::string> ChangedSettings(const google::protobuf::Message& before
   return changes;
 }
 
-void RedactEndpoint(google::pubsub::v1::Subscription* subscription, std::string_view remark) {
+/// The audience is hidden too, because it is often the endpoint's URL.
+void RedactPush(google::pubsub::v1::Subscription* subscription, bool has_moved,
+                bool has_new_audience) {
+  const auto remark = [](bool is_changed) { return is_changed ? " (changed)" : ""; };
+  if (!subscription->push_config().oidc_token().audience().empty()) {
+    subscription->mutable_push_config()->mutable_oidc_token()->set_audience(
+        fmt::format("(hidden){}", remark(has_new_audience)));
+  }
   const UrlParts url = SplitUrl(subscription->push_config().push_endpoint());
   if (url.authority.empty()) return;
   subscription->mutable_push_config()->set_push_endpoint(
-      fmt::format("{}{}/...{}", url.prefix, url.HostAndPort(), remark));
+      fmt::format("{}{}/...{}", url.prefix, url.HostAndPort(), remark(has_moved)));
 }
 
 }  // namespace
@@ -66,8 +73,10 @@ std::vector<std::string> DescribeChanges(google::pubsub::v1::Subscription before
                                          google::pubsub::v1::Subscription after) {
   const bool has_moved =
       before.push_config().push_endpoint() != after.push_config().push_endpoint();
-  RedactEndpoint(&before, "");
-  RedactEndpoint(&after, has_moved ? " (changed)" : "");
+  const bool has_new_audience =
+      before.push_config().oidc_token().audience() != after.push_config().oidc_token().audience();
+  RedactPush(&before, /*has_moved=*/false, /*has_new_audience=*/false);
+  RedactPush(&after, has_moved, has_new_audience);
   return ChangedSettings(before, after);
 }
 

@@ -454,11 +454,14 @@ core::SharedResponse HttpTransfer::KeepResponse(bool is_body_complete) const {
   response->content_type = HeaderStart(easy_, "Content-Type", kKeptContentTypeBytesMax);
   response->location = HeaderStart(easy_, "Location", kKeptLocationBytesMax);
   response->body = body_start_;
+  // All at once: if two credentials begin alike, hiding one would leave the rest of the other.
+  std::string credentials;
   for (std::size_t i = 0; i < headers_.count(); ++i) {
-    if (!IsCredentialHeader(headers_.Name(i))) continue;
-    RedactCredential(headers_.Value(i), &response->body);
-    RedactCredential(headers_.Value(i), &response->location);
+    if (IsCredentialHeader(headers_.Name(i))) credentials.append(headers_.Value(i)).append(" ");
   }
+  if (credentials.empty()) return response;
+  RedactCredential(credentials, &response->body);
+  RedactCredential(credentials, &response->location);
   return response;
 }
 

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the log and the metrics tell an operator, and what they keep secret."""
 
+import base64
 import json
+import os
 import pathlib
 import re
 import signal
@@ -126,6 +128,119 @@ class Secrets(CommandTest):
             self.assertIn("as Bearer [hidden]", explanation)
             self.assertNotIn("eyJ", explanation)
         self.assertEqual(metric(self.server, "sluice_queue_attempts_failed_total", HOOKS), 1)
+
+    def test_the_log_hides_an_echoed_url_wherever_that_url_was_set(self):
+        echo = self.enterContext(Target(lambda request: (500, {}, f"Cannot POST {request.path}".encode())))
+        moved = self.enterContext(Target(lambda request: (302, {"Location": f"/login?next={request.path}"})))
+        path = "/s3cret-in-path?key=s3cret-in-query"
+        override = {"uriOverride": {"pathOverride": {"path": "/s3cret-in-path"}, "queryOverride": {"queryParams": "key=s3cret-in-query"}}}
+        self.serve("--log-level", "debug", "--dispatch-response-bytes-max", "200")
+        for queue, url, target in ("task", echo.url + path, {}), ("moved", moved.url + path, {}), ("queue", echo.url, override), ("key", echo.url, {}):
+            self.call("POST", f"/v2/{QUEUES}", {"name": f"{QUEUES}/{queue}", "retryConfig": {"maxAttempts": 1}, "httpTarget": target})
+            if queue == "key":
+                self.sluice("keys", "update", queue, "acme", "--url", echo.url + path)
+            self.sluice("tasks", "create", queue, url, "--header", "Sluice-Key: acme")
+            for event in "attempt_failed", "task_gave_up":
+                with self.subTest(queue=queue, event=event):
+                    line = wait_until(lambda pattern=f"{event} queue={QUEUES}/{queue} .*": re.search(pattern, self.read("data.out")),
+                                      SOON, self.server.output)
+                    self.assertIn("/[hidden]?key=[hidden]", line[0])
+        self.sluice("jobs", "create", "report", "--schedule", "0 3 1 7 *", "--url", echo.url + path)
+        self.sluice("jobs", "run", "report")
+        self.wait_for("job_failed", "data.out")
+        self.assertNotIn("s3cret", self.read("data.out"))
+
+    def test_echoed_credentials_are_not_stored_even_if_they_begin_alike(self):
+        echo = self.enterContext(Target(lambda request: (302, {"Location": f"/?{request.header('X-Api-Key')}"},
+                                                         f"{request.header('Cookie')} {request.header('X-Trace')}".encode())))
+        self.serve("--dispatch-response-bytes-max", "200")
+        self.call("POST", f"/v2/{QUEUES}", {"name": HOOKS, "retryConfig": {"maxAttempts": 1}, "httpTarget": {
+            "headerOverrides": [{"header": {"key": "X-Api-Key", "value": "s3cret-of-queue"}}]}})
+        self.sluice("tasks", "create", "hooks", echo.url, "--id", "a", "--header", "Cookie: id=s3cret-of-task", "--header", "X-Trace: no-credential")
+        self.wait_for("task_gave_up", "data.out")
+        response = self.call("GET", f"/admin/v1/explain/{HOOKS}/tasks/a")["attempts"][0]["response"]
+        self.assertEqual((response["location"], response["text"]), ("/?[hidden]", "id=[hidden] no-credential"))
+
+    def test_the_log_names_changed_declarations_without_their_secrets(self):
+        def declare(secret):
+            url = f"https://me:{secret}@hooks.test/{secret}?key={secret}"
+            token = {"service_account_email": "a@example.com", "audience": url}
+            target = {"uri_override": {"path_override": {"path": f"/{secret}"}, "query_override": {"query_params": secret}},
+                      "header_overrides": [{"header": {"key": "X-Shop", "value": secret}}], "oidc_token": token}
+            return self.write("sluice.yaml", json.dumps({
+                "queues": [{"name": "hooks", "http_target": target}], "topics": [{"name": "orders"}],
+                "subscriptions": [{"name": "push", "topic": "orders", "push_config": {"push_endpoint": url, "oidc_token": token}}],
+                "jobs": [{"name": "report", "schedule": "0 3 1 7 *", "state": "PAUSED",
+                          "http_target": {"uri": url, "headers": {"X-Shop": secret}, "oidc_token": token}}]}))
+        self.serve("--log-level", "debug", "--config", declare("s3cret-1"))
+        declare("s3cret-2")
+        self.server.process.send_signal(signal.SIGHUP)
+        for change in "http_target.path", "http_target.query", "http_target.headers.X-Shop", "http_target.oidc_token.audience":
+            self.wait_for(f"{change} (hidden) -> (hidden)", "data.out")
+        self.wait_for("https://hooks.test/... (changed)", "data.out")
+        self.wait_for("(hidden) (changed)", "data.out")
+        wait_until(lambda: re.search("resource_updated .*jobs/report", self.read("data.out")), SOON, self.server.output)
+        self.server.stop()
+        self.assertNotIn("s3cret", self.read("data.out"))
+
+    def test_the_secrets_of_the_server_are_in_no_log_no_report_and_no_backup(self):
+        signing, proxy = self.sluice("secret", "create").stdout.strip(), self.environment["SLUICE_SERVER"]  # which refuses connections
+        token = self.sluice("token", "create", "root", "--file", "tokens").stdout.strip()
+        self.environment["SLUICE_TOKEN_FILE"] = str(self.write("token", token))
+        config = self.write("sluice.yaml", json.dumps({"access": {"bindings": [{"role": "admin", "members": "serviceAccount:root"}]}}))
+        self.serve("--config", config, "--access-tokens", self.folder / "tokens", "--log-level", "debug", "--queues", "hooks",
+                   "--dispatch-signing-secrets", self.write("secrets", f"hooks * {signing}"),
+                   "--dispatch-proxy", f"http://me:s3cret-of-proxy@{proxy}")
+        self.sluice("tasks", "create", "hooks", f"http://{proxy}/", "--id", "a", "--header", "Sluice-Sign: hooks")
+        self.wait_for("cannot_send", "data.out")
+        self.assertEqual(send_request(self.server.address, "GET", "/metrics", token=token + "x", status=None).status, 401)
+        shown = [send_request(self.server.address, "GET", path, token=token).body
+                 for path in ("/metrics", "/admin/v1/whoami", f"/admin/v1/explain/{HOOKS}", f"/admin/v1/explain/{HOOKS}/tasks/a")]
+        self.sluice("backup", self.folder / "backup")
+        self.server.stop()
+        stored = [file.read_bytes() for name in ("data", "backup") for file in (self.folder / name).rglob("*") if file.is_file()]
+        key = signing.removeprefix("whsec_")
+        for secret in token.encode(), b"s3cret-of-proxy", key.encode(), base64.b64decode(key):
+            self.assertFalse(any(secret in each for each in (self.read("data.out").encode(), *shown, *stored)), secret)
+
+    def test_a_refusal_does_not_quote_what_may_be_a_secret(self):
+        check = "serve", "--check"
+        shards = {"secret_file": str(self.write("short", "s3cret")), "version": 1, "list": [{"name": "a", "addresses": ["127.0.0.1:1"]}]}
+        for words, reason in (((*check, "--journal", "mysql://me:s3cret@db/a"), "neither postgres"),
+                              ((*check, "--dispatch-proxy", "socks5://me:s3cret@proxy:1"), "proxy"),
+                              ((*check, "--shard", "a", "--config", self.write("shards.yaml", json.dumps({"shards": shards}))), "at least 16"),
+                              ((*check, "--config", self.write("sign.yaml", "queues: [{name: q, sign: whsec_s3cret+/=}]")), "sign")):
+            with self.subTest(reason):
+                error = self.sluice(*words, code=2).stderr
+                self.assertIn(reason, error)
+                self.assertNotIn("s3cret", error)
+
+    def test_an_error_of_s3_does_not_repeat_the_credentials(self):
+        s3 = self.enterContext(Target(lambda request: (403, {}, (
+            f"<Error><Code>SignatureDoesNotMatch</Code><CanonicalRequest>{request.headers}</CanonicalRequest></Error>").encode())))
+        self.environment |= {"AWS_ENDPOINT_URL": s3.url, "AWS_REGION": "r", "AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "s3cret-key",
+                             "AWS_SESSION_TOKEN": "s3cret-token"}
+        error = self.sluice("restore", "s3://bucket/a", "data", code=None).stderr
+        self.assertIn("SignatureDoesNotMatch", error)
+        self.assertNotIn("s3cret", error)
+
+    def test_only_their_owner_can_read_data_backups_and_checkpoints(self):
+        self.addCleanup(os.umask, os.umask(0))
+        self.serve()
+        self.paused_queue("hooks")
+        self.sluice("sink", "--from", self.write("records.jsonl", "{}\n"), "--queue", "hooks", "--http.url", NOWHERE, "--checkpoint-dir", "checkpoints")
+        self.sluice("backup", self.folder / "backup")
+        self.sluice("restore", "backup", "restored")
+        self.server.stop()
+
+        def open_to_others(*folders):
+            paths = [path for name in folders for path in (self.folder / name, *(self.folder / name).rglob("*"))]
+            return [str(path) for path in paths if path.stat().st_mode & 0o077]
+        self.assertEqual(open_to_others("data", "backup", "restored", "checkpoints"), [])
+        for name in "log", "store":
+            (self.folder / "data" / name).chmod(0o755)
+        self.server.start()
+        self.assertEqual(open_to_others("data"), [])
 
 
 class Upkeep(CommandTest):

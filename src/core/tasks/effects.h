@@ -130,8 +130,8 @@ struct TaskGaveUp {
   SharedResponse response = nullptr;  // the response to that attempt
   TaskEnd end = TaskEnd::kExhausted;
   bool is_kept = false;  // whether the task was kept as a dead letter
-  /// The path and query of the queue's URI override, as `/PATH?QUERY`. The log must not show them,
-  /// even if the response quotes them.
+  /// The path and query of the queue's URI override, and those of the last attempt's URL. The log
+  /// must not show them, even if the response quotes them.
   std::string path_override = {};
 };
 

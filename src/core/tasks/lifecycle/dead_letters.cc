@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/tasks/lifecycle/dead_letters.h"
 
+#include "base/url.h"
 #include "core/tasks/flows/flow_turns.h"
 #include "core/tasks/flows/task_key.h"
 #include "core/tasks/lifecycle/history.h"
@@ -88,6 +89,9 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
   const bool is_kept = Store(state, queue.incarnation(), letter, end);
   RecordRemoval(state, queue, letter.task, end);
   const UriOverride& uri = queue.queue.config.targets.http().uri;
+  // The response may quote the URL of the task's key, or an override that has changed since.
+  const bool has_sent_url = !progress.past.empty() && progress.past.back().url != nullptr;
+  const std::string sent_url = has_sent_url ? *progress.past.back().url : "";
   state.effects.gave_up.push_back(
       {.queue = queue.queue.name,
        .body = task.body,
@@ -96,7 +100,8 @@ void MoveToDeadLetters(MachineState& state, QueueRuntime& queue, const Task& tas
        .response = progress.past.empty() ? nullptr : progress.past.back().response,
        .end = end,
        .is_kept = is_kept,
-       .path_override = fmt::format("/{}?{}", uri.path.value_or(""), uri.query.value_or(""))});
+       .path_override = fmt::format("/{}?{}#{}", uri.path.value_or(""), uri.query.value_or(""),
+                                    SplitUrl(sent_url).rest)});
   if (!queue.options.events_topic.empty() && (is_kept || end == TaskEnd::kExhausted)) {
     const PastAttempt last = LastKnownFailure(progress);
     state.effects.events.push_back(
