@@ -8,7 +8,7 @@ import unittest
 import sink
 from calls import run_program
 from cluster import Cluster
-from kafka_fake import DESCRIBE_CONFIGS, INVALID_REQUEST, NOT_ENOUGH_REPLICAS_AFTER_APPEND, TOPIC, FakeBrokers
+from kafka_fake import ALL_REPLICAS, DESCRIBE_CONFIGS, INVALID_REQUEST, NOT_ENOUGH_REPLICAS_AFTER_APPEND, TOPIC, FakeBrokers
 from options import BINARY
 from server import READY_SECONDS, Server, wait_until
 
@@ -73,6 +73,7 @@ class BrokersTest(unittest.TestCase):
         # A new owner reads the topic for one lease.
         owner = self.new_cluster(brokers.url(), "--cluster-lease", "1m").start().owner()
         self.assertEqual(owner.http("PUT", f"{TOPICS}/two-copies", {})[0], 200)
+        self.assertEqual(brokers.acks, {ALL_REPLICAS})
         with concurrent.futures.ThreadPoolExecutor() as threads:
             brokers.append_error = NOT_ENOUGH_REPLICAS_AFTER_APPEND
             stored = len(brokers.batches)

@@ -19,7 +19,7 @@ TOPIC = "journal"
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, API_VERSIONS, DESCRIBE_CONFIGS = 0, 1, 2, 3, 18, 32
 VERSIONS = {PRODUCE: 3, FETCH: 4, LIST_OFFSETS: 1, METADATA: 4, API_VERSIONS: 3, DESCRIBE_CONFIGS: 0}
 OFFSET_OUT_OF_RANGE, NOT_LEADER, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS_AFTER_APPEND, INVALID_REQUEST = 1, 6, 7, 20, 42
-LATEST = -1
+LATEST = ALL_REPLICAS = -1
 
 
 def _pack(fields: str, *values: int) -> bytes:
@@ -68,6 +68,7 @@ class FakeBrokers:
         self.versions = dict(VERSIONS)
         self.describe_configs_error = 0
         self.append_error = 0  # for records that are stored and readable nevertheless
+        self.acks: set[int] = set()  # the values in all produce requests
         self.batches: list[tuple[int, bytes]] = []  # with the offset after each; not compressed
         self._host = host
         self._changed = threading.Condition()
@@ -79,6 +80,7 @@ class FakeBrokers:
         for server in self._servers:
             server.shutdown()
             server.server_close()
+        assert self.acks <= {ALL_REPLICAS}, f"a record was sent with acks={self.acks}, so the loss of one broker could lose it"
 
     def address(self, broker: int) -> str:
         return f"127.0.0.1:{self._servers[broker].server_address[1]}"
@@ -161,7 +163,8 @@ class FakeBrokers:
 
     def _produce(self, broker: int, request: _Request) -> bytes:
         request.skip_string()
-        _, timeout_millis = request.take("hi")
+        acks, timeout_millis = request.take("hi")
+        self.acks.add(acks)
         request.skip_to_partition()
         batch = request.read(request.take("i")[0])
         is_connected = self._changed.wait_for(lambda: self._views[broker] is self._current, timeout_millis / 1000)
