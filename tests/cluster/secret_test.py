@@ -6,15 +6,17 @@ import hmac
 import json
 import pathlib
 import re
+import signal
 import unittest
 
 import grpc
 
 from calls import run_program
+from certificates import Authority
 from cluster import Cluster
 from kafka_fake import FakeBrokers
 from options import BINARY
-from server import READY_SECONDS, wait_until
+from server import READY_SECONDS, wait_for_value, wait_until
 
 REPORT, FORWARD = "/sluice.cluster.v1.Node/Report", "/sluice.cluster.v1.Node/Forward"
 COPY = "/sluice.cluster.v1.Node/Copy"
@@ -115,3 +117,25 @@ class SecretTest(unittest.TestCase):
         request = message(_1="POST", _2="/admin/v1/backup", _5=json.dumps({"dir": str(self.folder / "backup")}))
         self.assertIn(b"cannot be forwarded from another node", self.call_as_node(self.first_secret(), FORWARD, request)[1])
         self.assertFalse((self.folder / "backup").exists())
+
+    def test_a_standby_forwards_nothing_to_an_owner_with_a_wrong_certificate(self):
+        authority = Authority(self.folder, "authority")
+
+        def tls(certificate, key):
+            return "--tls-cert", certificate, "--tls-key", key, "--cluster-ca", authority.certificate, "--cluster-allow-plaintext"
+        owner, standby = self.cluster.add(), self.cluster.add(*tls(*authority.sign("standby")))
+        certificate, key = Authority(self.folder, "stranger").sign("owner")
+        owner.arguments += tls(certificate, key)
+        owner.start()
+        self.cluster.owner()
+        standby.start()
+
+        def await_readiness(is_expected):
+            wait_for_value(lambda: standby.http("GET", "/readyz"), is_expected, READY_SECONDS)
+        await_readiness(lambda response: response[0] == 503 and "unknown issuer" in response[1])
+        authority.sign("owner", "DNS:other.test")  # replaces both files
+        owner.process.send_signal(signal.SIGHUP)
+        await_readiness(lambda response: response[0] == 503 and "not valid for 127.0.0.1" in response[1])
+        authority.sign("owner")
+        owner.process.send_signal(signal.SIGHUP)
+        await_readiness(lambda response: response[0] == 200)

@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/gcp/credentials.h"
 
+#include <fmt/format.h>
+#include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
 #include <gtest/gtest.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rsa.h>
 
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
+
+#include "net/testing/test_issuer.h"
+#include "net/testing/test_server.h"
+#include "net/tls_server_context.h"
 
 namespace sluice::gcp {
 namespace {
@@ -75,6 +82,34 @@ TEST(Credentials, AMissingRootFileIsNamed) {
       {.kind = Credentials::Kind::kTls, .key_file = "", .tls_root_file = "/nonexistent/roots.pem"});
   EXPECT_TRUE(absl::IsNotFound(credentials.status()));
   EXPECT_NE(Message(credentials.status()).find("/nonexistent/roots.pem"), std::string_view::npos);
+}
+
+TEST(Credentials, AChannelOfGrpcNeedsTheRightNameAndATrustedIssuer) {
+  const net::testing::TestIssuer issuer;
+  const std::string roots = testing::TempDir() + "/grpc_channel_roots.pem";
+  std::ofstream(roots) << issuer.certificate_pem();
+  const auto credentials =
+      MakeChannelCredentials({.kind = Credentials::Kind::kTls, .tls_root_file = roots});
+  std::filesystem::remove(roots);
+  ASSERT_TRUE(credentials.ok()) << credentials.status();
+  const auto state_with = [&credentials](const net::testing::TestIdentity& identity) {
+    net::testing::TestServer server;
+    server.Encrypt(*net::TlsServerContext::Make(identity.certificate_pem, identity.key_pem));
+    server.Start();
+    const auto channel =
+        grpc::CreateChannel(fmt::format("127.0.0.1:{}", server.port()), *credentials);
+    const auto deadline = std::chrono::system_clock::now() + std::chrono::minutes(1);
+    grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
+    while (state != GRPC_CHANNEL_READY && state != GRPC_CHANNEL_TRANSIENT_FAILURE &&
+           channel->WaitForStateChange(state, deadline)) {
+      state = channel->GetState(/*try_to_connect=*/true);
+    }
+    return state;
+  };
+  EXPECT_EQ(state_with(issuer.Issue()), GRPC_CHANNEL_READY);
+  EXPECT_EQ(state_with(issuer.Issue("DNS:other.test")), GRPC_CHANNEL_TRANSIENT_FAILURE);
+  EXPECT_EQ(state_with(net::testing::TestIssuer("stranger").Issue()),
+            GRPC_CHANNEL_TRANSIENT_FAILURE);
 }
 
 }  // namespace
