@@ -18,6 +18,8 @@ endif()
 # sluice_binary_test(NAME COMMAND ... LABELS SUITE [soak] [TIMEOUT s] [SKIP code] [ENVIRONMENT ...] [PROGRAMS ...] [BOTH_MODES])
 # PROGRAMS are the targets that the test needs but does not name in its command.
 # BOTH_MODES adds NAME_strict to `make soak`: the same test, whose servers inherit the setting `strict`.
+# A test of the suite `server` also gets NAME_many_cores in `make soak`, whose servers see 16 cores. The tests that are named
+# *_rounds do not, because their servers always see that many.
 function(sluice_binary_test name)
   cmake_parse_arguments(ARG BOTH_MODES "TIMEOUT;SKIP" "COMMAND;LABELS;ENVIRONMENT;PROGRAMS" ${ARGN})
   if(NOT ARG_TIMEOUT)
@@ -44,6 +46,10 @@ function(sluice_binary_test name)
   if(ARG_BOTH_MODES)
     sluice_binary_test(${name}_strict COMMAND ${ARG_COMMAND} ENVIRONMENT ${ARG_ENVIRONMENT} SLUICE_STRICT=true
       LABELS soak-only TIMEOUT ${ARG_TIMEOUT} SKIP ${ARG_SKIP})
+  endif()
+  if("server" IN_LIST ARG_LABELS AND NOT name MATCHES "_rounds$")
+    sluice_binary_test(${name}_many_cores COMMAND ${ARG_COMMAND} ENVIRONMENT ${ARG_ENVIRONMENT} TEST_MANY_CORES=1
+      LABELS soak-only TIMEOUT ${ARG_TIMEOUT} SKIP ${ARG_SKIP} PROGRAMS ${ARG_PROGRAMS} other_machine)
   endif()
 endfunction()
 
@@ -153,7 +159,8 @@ sluice_pytest(conformance_google_sink_here conformance/google/google_sink_test.p
 
 foreach(suite access access_methods access_roles audit client_identity commands daily_commands dead_letters deliveries failure_commands
     connection_reuse failing_batch flow_control help history http_in_practice https jobs keys openapi operations parser_limits project_hints pubsub_explain pubsub_faults
-    pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures unique_ids wrong_server)
+    pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures tls_clients unique_ids
+    wrong_server)
   sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
 endforeach()
 sluice_pytest(blocked_log admin/blocked_log_test.py LABELS server)
@@ -195,11 +202,11 @@ endforeach()
 
 # SLUICE_SOAK_ROUNDS sets the number of kills or stops in these and all other tests that are named *_rounds, and in those
 # of the outbox. It is 3 to 10 by default. sink_kill_rounds reads SLUICE_SOAK_SINK_ROUNDS instead.
-sluice_pytest(kill_rounds crash/kill_test.py LABELS server soak TIMEOUT 1800)
-sluice_pytest(pubsub_kill_rounds crash/pubsub_kill_test.py LABELS server soak TIMEOUT 1800)
-sluice_pytest(sink_kill_rounds crash/sink_kill_test.py LABELS server soak TIMEOUT 1800)
+sluice_pytest(kill_rounds crash/kill_test.py LABELS server soak TIMEOUT 1800 PROGRAMS other_machine)
+sluice_pytest(pubsub_kill_rounds crash/pubsub_kill_test.py LABELS server soak TIMEOUT 1800 PROGRAMS other_machine)
+sluice_pytest(sink_kill_rounds crash/sink_kill_test.py LABELS server soak TIMEOUT 1800 PROGRAMS other_machine)
 sluice_pytest(dead_letter_safety admin/dead_letter_safety_test.py LABELS server)
-sluice_pytest(stop_rounds crash/stop_test.py LABELS server soak TIMEOUT 600)
+sluice_pytest(stop_rounds crash/stop_test.py LABELS server soak TIMEOUT 600 PROGRAMS other_machine)
 sluice_pytest(quickstart_kill crash/quickstart_test.py LABELS clients soak ENVIRONMENT METADATA_SERVER_DETECTION=none)
 
 sluice_pytest(sink_python sink/sink_test.py LABELS server)
@@ -278,14 +285,14 @@ sluice_executable(consumer_recording_consumer
   SOURCES consumer/recording_consumer.cc
   DEPS sluice_consumer)
 sluice_pytest(consumer_kill_rounds consumer/kill_test.py
-  LABELS libraries soak TIMEOUT 1800 PROGRAMS consumer_recording_consumer)
+  LABELS libraries soak TIMEOUT 1800 PROGRAMS consumer_recording_consumer other_machine)
 
 sluice_test_code(
   consumer_conformance consumer_recording_consumer send_orders_once sluice_interop_server workqueue_cloud_server
   workqueue_example_worker workqueue_recording_worker)
 
 # One process, so that the brokers start once. Alone, since nodes and brokers that get no CPU are taken for dead.
-sluice_pytest(cluster cluster LABELS cluster soak TIMEOUT 3600 PROGRAMS clock_shift journal_driver)
+sluice_pytest(cluster cluster LABELS cluster soak TIMEOUT 3600 PROGRAMS clock_shift journal_driver other_machine)
 set_tests_properties(cluster PROPERTIES RUN_SERIAL ON)
 
 foreach(name routing lists jobs identity)

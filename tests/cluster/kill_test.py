@@ -51,6 +51,12 @@ class TaskWriter:
 class Kills:
     """Needs `kill_journal_server()`, after which the journal must recover, and its share of the faults, `JOURNAL_WEIGHT`."""
 
+    def new_cluster(self, *arguments, **options):
+        cluster = super().new_cluster(*arguments, **options)
+        for node in cluster.nodes:
+            node.has_many_cores = True
+        return cluster
+
     def kill_owner(self):
         self.cluster.owner().kill()
 

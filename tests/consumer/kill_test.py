@@ -100,7 +100,7 @@ def test_killed_consumers_lose_no_message():
     seed = SEED or random.SystemRandom().randrange(1 << 32)
     print(f"seed {seed}", flush=True)
     with scratch() as data:
-        server = Server(BINARY, data).start()
+        server = Server(BINARY, data, has_many_cores=True).start()
         clients = Clients(server.address)
         clients.publisher.create_topic(name=TOPIC)
         for name, fields in SUBSCRIPTIONS.items():

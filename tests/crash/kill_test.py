@@ -165,7 +165,7 @@ def test_kills_lose_no_acknowledged_task():
     target = Target(answer)
     load = Load(target, seed)
     with scratch() as data:
-        server = Server(BINARY, data).start()
+        server = Server(BINARY, data, has_many_cores=True).start()
         client = client_of(server)
         backoff = {"min_backoff": duration_pb2.Duration(nanos=10_000_000),
                    "max_backoff": duration_pb2.Duration(nanos=200_000_000)}
@@ -191,7 +191,7 @@ def test_kills_lose_no_acknowledged_task():
                     thread.join()
             # After a kill, requests may still be running in this process.
             wait_until(lambda: narrow["open"] == 0, 30, lambda: "the target hangs")
-            server = Server(BINARY, data).start()
+            server = Server(BINARY, data, has_many_cores=True).start()
             client = client_of(server)
             check_held(client, load)
 

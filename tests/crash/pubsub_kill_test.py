@@ -20,14 +20,14 @@ def test_kills_lose_no_acknowledged_message():
     publisher = Publisher()
     subscribers = [Subscriber(kind, random.Random(seed + i)) for i, kind in enumerate(KINDS)]
     with scratch() as data:
-        server = Server(BINARY, data).start()
+        server = Server(BINARY, data, has_many_cores=True).start()
         clients = Clients(server.address)
         create_resources(clients)
         for _ in range(rounds):
             goal = len(publisher.acknowledged) + dice.randint(100, 1500)
             run_until(clients, [publisher, *subscribers], lambda: len(publisher.acknowledged) >= goal,
                       60, lambda: "no progress under load", server.kill)
-            server = Server(BINARY, data).start()
+            server = Server(BINARY, data, has_many_cores=True).start()
             clients = Clients(server.address)
         drain(clients, publisher, subscribers)
         check(publisher, subscribers)

@@ -170,7 +170,7 @@ def test_killed_sinks_keep_their_guarantees():
     dice = random.Random(seed)
     with scratch() as data_dir:
         server = Server(BINARY, data_dir, "--enable-fault-injection", "--virtual-time", "--fault-seed",
-                        str(seed)).start()
+                        str(seed), has_many_cores=True).start()
         api = sink.client(server)
         clients = pubsub.Clients(server.address)
         sink.add_fault(server, method="CreateTask", when="before_commit", action="delay", duration="8ms")

@@ -114,7 +114,7 @@ def test_stops_are_quick_and_clean():
     longest = 0.0
     with scratch() as data:
         for number in range(rounds):
-            server = Server(BINARY, data, "--shutdown-grace", f"{GRACE_SECONDS}s").start()
+            server = Server(BINARY, data, "--shutdown-grace", f"{GRACE_SECONDS}s", has_many_cores=True).start()
             clients = Clients(server.address, seed * 1_000 + number)
             try:
                 wait_until(lambda: clients.calls >= CALLS_A_ROUND, 60, lambda: "no progress under load")

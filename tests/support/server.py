@@ -18,21 +18,24 @@ import threading
 import time
 from collections.abc import Callable
 
+import many_cores
+
 READY_SECONDS = 60  # for busy machines; usually it takes milliseconds
 
 
 class Server:
     """A `sluice serve` process. The data directory outlives it. Listens on 127.0.0.1, or with `host` 0.0.0.0
-    on all addresses."""
+    on all addresses. With `has_many_cores`, it runs as many threads as on a large machine."""
 
     PROCESS_GROUP: int | None = None
 
-    def __init__(self, binary, data_dir, *arguments, host="127.0.0.1", environment=None):
+    def __init__(self, binary, data_dir, *arguments, host="127.0.0.1", environment=None, has_many_cores=False):
         self.binary = str(binary)
         self.data_dir = str(data_dir)
         self.arguments = list(arguments)
         self.host = host
         self.environment = environment
+        self.has_many_cores = has_many_cores
         self.process = None
         self.port = None
         self._output = None
@@ -42,14 +45,19 @@ class Server:
         port_file = pathlib.Path(self.data_dir + ".port")
         port_file.unlink(missing_ok=True)
         self._output = open(self.data_dir + ".out", "ab")
+        shows_many_cores = many_cores.CAN_BE_SHOWN and (self.has_many_cores or many_cores.IS_FOR_ALL_SERVERS)
+        environment = many_cores.added_to(self.environment) if shows_many_cores else self.environment
         self.process = subprocess.Popen(
             [self.binary, "serve", "--listen", f"{self.host}:{port}", "--data-dir", self.data_dir,
              "--port-file", str(port_file), *self.arguments],
-            stdout=self._output, stderr=subprocess.STDOUT, env=self.environment, process_group=self.PROCESS_GROUP)
+            stdout=self._output, stderr=subprocess.STDOUT, env=environment, process_group=self.PROCESS_GROUP)
         end_with_the_test(self.process)
         wait_until(lambda: self._is_started(port_file), READY_SECONDS,
                    lambda: "the server did not get ready:\n" + self.output())
         self.port = int(port_file.read_text())
+        if shows_many_cores and self.has_many_cores:
+            wait_until(lambda: many_cores.net_threads(self.process.pid) >= many_cores.net_threads_expected(), READY_SECONDS,
+                       lambda: f"the server has only {many_cores.net_threads(self.process.pid)} network threads:\n" + self.output())
         return self
 
     def _is_started(self, port_file):
