@@ -155,8 +155,10 @@ class FlowControlTest(CommandTest):
         self.assertNotIn("IN_FLIGHT", self.reasons("hooks"))
 
         self.sluice("queues", "purge", "hooks", "--cancel-attempts")
-        self.assertEqual([request.connection.recv(1) for request in hanging.requests
-                          if request.header("X-CloudTasks-QueueName") == "hooks"], [b""] * 5)
+        cancelled = [request.connection for request in hanging.requests if request.header("X-CloudTasks-QueueName") == "hooks"]
+        for connection in cancelled:
+            connection.settimeout(SOON)
+        self.assertEqual([connection.recv(1) for connection in cancelled], [b""] * 5)
         self.create("hooks", healthy)
         self.receives(healthy, 2)
         self.assertEqual((self.explain("neighbour")["in_flight"], hanging.count()), (1, 6))

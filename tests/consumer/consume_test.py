@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from calls import run_program, send_request
+from calls import read_line, run_program, send_request
 from options import BINARY
 from server import Server, wait_until
 from terminal import Terminal
@@ -144,17 +144,17 @@ class ConsumeTest(unittest.TestCase):
         self.subscribe()
         self.sluice("publish", self.name, "x")
         process = self.consume("exec sleep 60", "--timeout", "100ms", "--backoff", "50ms")
-        self.assertIn("sluice: consuming ", process.stderr.readline())
+        self.assertIn("sluice: consuming ", read_line(process.stderr))
         for delay in ("50ms", "100ms", "200ms"):
-            self.assertRegex(process.stderr.readline(), f": timed out after 100ms; retrying in {delay}$")
+            self.assertRegex(read_line(process.stderr), f": timed out after 100ms; retrying in {delay}$")
 
     def test_dead_letter_without_a_topic_gets_one_line_and_backs_off(self):
         self.subscribe()
         self.sluice("publish", self.name, "x")
         process = self.consume("exit 65", *FAST)
-        self.assertIn("sluice: consuming ", process.stderr.readline())
+        self.assertIn("sluice: consuming ", read_line(process.stderr))
         for delay in ("10ms", "20ms", "40ms"):
-            self.assertRegex(process.stderr.readline(),
+            self.assertRegex(read_line(process.stderr),
                              f": exit code 65, but the subscription has no dead letter topic; retrying in {delay}$")
 
     def test_restarts_cost_waiting_messages_no_attempts(self):

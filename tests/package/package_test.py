@@ -18,7 +18,7 @@ from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
 from buckets import BUCKET, FakeGcs
-from calls import run_program
+from calls import read_line, run_program
 from options import BUILD
 from server import Server, Target, scratch, wait_until
 
@@ -161,7 +161,7 @@ class Package(unittest.TestCase):
         consumer = subprocess.Popen([program, "worker"], stdout=subprocess.PIPE, text=True,
                                     env=os.environ | {"PUBSUB_EMULATOR_HOST": server.address, "SLUICE_PROJECT": "p"})
         self.addCleanup(consumer.stdout.close)
-        self.assertEqual(consumer.stdout.readline(), "chair\n")
+        self.assertEqual(read_line(consumer.stdout), "chair\n")
         consumer.terminate()
         self.assertEqual(consumer.wait(30), 0)
 

@@ -12,6 +12,7 @@ from google.cloud import tasks_v2
 
 import pubsub
 import sink
+from calls import read_line
 from server import Server, scratch, wait_until
 
 SOON = 30
@@ -274,8 +275,8 @@ class PubsubSinkTest(SinkFixture):
     def start_holding(self, *more):
         """Starts a run that drops invalid records, and waits until it holds a refused one."""
         process = self.start_sink("--on-failure", "drop", "--endpoint", f"http://{self.server.address}", *more)
-        self.assertIn("sending pubsub:", process.stdout.readline())
-        self.assertIn("holding refused records", process.stdout.readline())
+        self.assertIn("sending pubsub:", read_line(process.stdout))
+        self.assertIn("holding refused records", read_line(process.stdout))
         return process
 
     def test_a_wrong_option_loses_no_message(self):

@@ -10,6 +10,7 @@ import contextlib
 import dataclasses
 import http.client
 import json
+import signal
 import ssl
 import subprocess
 from collections.abc import Mapping
@@ -31,6 +32,21 @@ def run_program(*command: object, code: int | None = 0, timeout: float | None = 
         output = "\n".join(str(stream[-OUTPUT_SHOWN_MAX:]) for stream in (done.stdout, done.stderr) if stream)
         raise AssertionError(f"{words} exited with {done.returncode} instead of {code}:\n{output}")
     return done
+
+
+def read_line(pipe: Any, timeout: float = 60) -> Any:
+    """Like `pipe.readline()`, but fails instead of hanging if the program prints nothing. Only for the main thread."""
+
+    def give_up(*_: object) -> None:
+        raise AssertionError(f"the program printed no line within {timeout} s")
+
+    previous = signal.signal(signal.SIGALRM, give_up)
+    signal.setitimer(signal.ITIMER_REAL, timeout)
+    try:
+        return pipe.readline()
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, previous)
 
 
 def create_token(binary: object, name: str, file: object) -> str:

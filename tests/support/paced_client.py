@@ -38,7 +38,9 @@ class PacedClient:
             output += frame(HEADERS, 4, stream, block) + frame(DATA, 0, stream, struct.pack(">BI", 0, len(request)) + request)
         self._socket.sendall(output)
         # Even a frozen client must accept the settings, or the server would soon close its connection.
+        self._socket.settimeout(60)
         self._socket.recv(1, socket.MSG_PEEK)
+        self._socket.settimeout(None)
         self._socket.sendall(frame(SETTINGS, 1, 0))
         if rate:
             threading.Thread(target=self._read, args=(rate,), daemon=True).start()

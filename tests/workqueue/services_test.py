@@ -20,7 +20,7 @@ from google.protobuf import any_pb2
 from google.rpc import error_details_pb2, status_pb2
 from grpc_status import rpc_status
 
-from calls import run_program, send_request
+from calls import read_line, run_program, send_request
 from certificates import Authority
 from options import BINARY, BUILD
 from server import wait_until
@@ -230,7 +230,7 @@ class ServicesTest(unittest.TestCase):
         self.assertEqual(dispatcher.process.wait(SOON), 0)
         event, = map(json.loads, events.bodies)
         self.assertEqual((event["subject"], event["action"]), ("http://example.com", "dropped"))
-        self.assertEqual(worker.process.stdout.readline(), "checking https://example.com\n")
+        self.assertEqual(read_line(worker.process.stdout), "checking https://example.com\n")
         self.assertIn("attempt 1: only https is checked; dropped", self.deployment.errors.read_text())
         self.assertEqual(self.deployment.rows(), [])
         worker.process.send_signal(signal.SIGTERM)

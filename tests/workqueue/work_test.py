@@ -10,7 +10,7 @@ import tempfile
 import time
 import unittest
 
-from calls import run_program
+from calls import read_line, run_program
 from options import BINARY
 from server import wait_until
 from terminal import Terminal
@@ -58,7 +58,7 @@ class WorkTest(unittest.TestCase):
         self.addCleanup(process.stdout.close)
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
-        self.assertIn("sluice: working on ", process.stdout.readline())
+        self.assertIn("sluice: working on ", read_line(process.stdout))
         return process
 
     def on_terminal(self, *arguments, **options):
@@ -173,7 +173,7 @@ class WorkTest(unittest.TestCase):
         self.work("enqueue", *codes)
         process = self.start("--grace", "2s", "--concurrency", "4", "--max-attempts", "1", "--",
                              self.script('trap "exit $1" TERM; echo begun; sleep 60 & wait'))
-        self.assertEqual([process.stdout.readline() for _ in codes], ["begun\n"] * 4)
+        self.assertEqual([read_line(process.stdout) for _ in codes], ["begun\n"] * 4)
         process.send_signal(signal.SIGTERM)
         output, _ = process.communicate(timeout=30)
         self.assertEqual(process.returncode, 0, output)
@@ -187,10 +187,10 @@ class WorkTest(unittest.TestCase):
         self.work("enqueue", "0", "3", "65", "143")
         script = self.script(f'echo begun; until [ -e {self.folder}/go ]; do sleep 0.02; done; exit $1')
         process = self.start("--grace", "1m", "--concurrency", "4", "--", script)
-        self.assertEqual([process.stdout.readline() for _ in range(4)], ["begun\n"] * 4)
+        self.assertEqual([read_line(process.stdout) for _ in range(4)], ["begun\n"] * 4)
         self.work("enqueue", "late")  # all workers are busy
         process.send_signal(signal.SIGTERM)
-        self.assertIn("running commands have 1m to finish", process.stdout.readline())
+        self.assertIn("running commands have 1m to finish", read_line(process.stdout))
         (self.folder / "go").touch()
         self.assertEqual(process.wait(30), 0)
         rows = [json.loads(line) for line in self.work("ls", "--json").splitlines()]
@@ -210,7 +210,7 @@ class WorkTest(unittest.TestCase):
     def test_command_that_ignores_sigterm_is_killed_after_the_grace(self):
         self.work("enqueue", "k")
         process = self.start("--grace", "200ms", "--", self.script('trap "" TERM; echo $$; sleep 60'))
-        pid = int(process.stdout.readline())
+        pid = int(read_line(process.stdout))
         process.send_signal(signal.SIGTERM)
         output, _ = process.communicate(timeout=30)
         self.assertEqual(process.returncode, 0, output)
@@ -219,7 +219,7 @@ class WorkTest(unittest.TestCase):
     def test_key_of_a_killed_process_runs_again_after_its_lease(self):
         self.work("enqueue", "k")
         process = self.start("--lease", "5s", "--", self.script("echo $$; exec sleep 60"))
-        pid = int(process.stdout.readline())
+        pid = int(read_line(process.stdout))
         process.kill()
         wait_until(lambda: not is_alive(pid), 10, lambda: "the command keeps running without its process")
         self.work("requeue", "k", code=1)
@@ -232,25 +232,25 @@ class WorkTest(unittest.TestCase):
         self.work("enqueue", "k")
         process = self.start("--lease", "5s", "--grace", "10m", "--",
                              self.script('trap "exit 0" TERM; echo begun; sleep 600 & wait'))
-        self.assertEqual(process.stdout.readline(), "begun\n")
+        self.assertEqual(read_line(process.stdout), "begun\n")
         self.work("requeue", "--force", "k")
         self.assertEqual(self.listed(), [("queued", "k")])
-        self.assertIn("attempt 1: exit code 0 after SIGTERM; lease lost", process.stdout.readline())
-        self.assertEqual(process.stdout.readline(), "begun\n")
+        self.assertIn("attempt 1: exit code 0 after SIGTERM; lease lost", read_line(process.stdout))
+        self.assertEqual(read_line(process.stdout), "begun\n")
 
     def test_delete_removes_keys_in_any_state_but_leased_ones_only_by_force(self):
         self.work("enqueue", "3", "65")
         self.work("run", "--max", "2", "--backoff", "5m", "--", self.script("exit $1"))
         self.work("enqueue", "running")
         process = self.start("--lease", "3s", "--until-empty", "--", self.script("echo begun; exec sleep 600"))
-        self.assertEqual(process.stdout.readline(), "begun\n")
+        self.assertEqual(read_line(process.stdout), "begun\n")
         self.work("enqueue", "a", "b")
         self.assertEqual(self.work("delete", "3", "running", "missing", "65", code=1), "3: deleted\n65: deleted\n")
         self.assertRegex(self.errors, 'key running: in progress.*--force.*\n.*"missing" is not in the queue')
         self.assertEqual(self.work("delete", "--json", "-", text="\ufeffa \r\n\nb"),
                          '{"deleted":true,"key":"a"}\n{"deleted":true,"key":"b"}\n')
         self.work("delete", "--force", "running")
-        self.assertIn("signal 15; lease lost", process.stdout.readline())
+        self.assertIn("signal 15; lease lost", read_line(process.stdout))
         self.assertEqual(process.wait(30), 0)
         self.assertEqual(self.listed(), [])
 
@@ -267,11 +267,11 @@ class WorkTest(unittest.TestCase):
     def test_until_empty_takes_over_the_key_of_a_killed_process(self):
         self.work("enqueue", "k")
         other = self.start("--lease", "3s", "--", self.script("echo begun; exec sleep 60"))
-        self.assertEqual(other.stdout.readline(), "begun\n")
+        self.assertEqual(read_line(other.stdout), "begun\n")
         process = self.start("--lease", "3s", "--until-empty", "--", "echo")
-        self.assertIn("key k is leased by another process", process.stdout.readline())
+        self.assertIn("key k is leased by another process", read_line(process.stdout))
         other.kill()
-        self.assertEqual(process.stdout.readline(), "k\n")
+        self.assertEqual(read_line(process.stdout), "k\n")
         self.assertEqual(process.wait(30), 0)
 
     def test_new_store_is_announced_and_a_signal_gets_a_summary(self):
