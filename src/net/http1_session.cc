@@ -68,6 +68,12 @@ void Http1Session::BeginDrain() {
   CloseConnection();
 }
 
+bool Http1Session::ExpectsLastRequest(Duration idle_max) const {
+  if (!is_draining_ || phase_ != Phase::kIdle) return false;
+  const Duration left = absl::FromChrono(deadline_ - context_->loop->now());
+  return DeadlineOf(phase_) - left < idle_max;
+}
+
 void Http1Session::Cancel() {
   is_draining_ = true;
   if (phase_ == Phase::kResponse || !IsRequestOpen()) return BeginDrain();

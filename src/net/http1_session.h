@@ -49,6 +49,9 @@ class Http1Session final : public Session,
   [[nodiscard]] bool IsFinished() const override { return phase_ == Phase::kClosed; }
   [[nodiscard]] std::size_t held_bytes() const override;
 
+  /// Whether it lingers in a drain, and has been idle after a response for less than `idle_max`.
+  [[nodiscard]] bool ExpectsLastRequest(Duration idle_max) const;
+
  private:
   enum class Phase : std::uint8_t {
     kIdle,

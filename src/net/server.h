@@ -45,8 +45,9 @@ class Server {
   /// `after_drain` may extend the drain by blocking.
   ///
   /// The drain also lasts up to `ack_wait`, counted from its start, while an HTTP/2 peer has
-  /// neither acknowledged the GOAWAY nor closed. Such a peer may be about to start calls. This wait
-  /// comes before `after_drain`, and only if `within` is not zero.
+  /// neither acknowledged the GOAWAY nor closed, or an HTTP/1.1 connection has only just become
+  /// idle. Such a peer may be about to start calls. This wait comes before `after_drain`, and only
+  /// if `within` is not zero.
   void Stop(Duration within = absl::ZeroDuration(), const std::function<void()>& after_drain = {},
             Duration ack_wait = absl::ZeroDuration());
 

@@ -132,6 +132,25 @@ TEST(ServerEnd, AnIdleHttp1ConnectionOwesNoAcknowledgement) {
   EXPECT_EQ(server.server().connections(), 0U);
 }
 
+TEST(ServerEnd, ASlowProxyMayReuseAnHttp1ConnectionThatItHasJustUsed) {
+  TestServer server;
+  server.SpeakHttp1();
+  ServerOptions options;
+  options.http.lingers_in_drain = true;
+  server.Start(options);
+  testing::TestSocket proxy(static_cast<std::uint16_t>(server.port()));
+  const auto status_of_request = [&proxy] {
+    return proxy.Send("GET / HTTP/1.1\r\nHost: h\r\n\r\n") ? testing::ReceiveReply(proxy).status
+                                                           : 0;
+  };
+  ASSERT_EQ(status_of_request(), 415);  // there is no handler
+  std::thread stopper([&] { server.server().Stop(absl::Milliseconds(1), {}, absl::Hours(1)); });
+  EXPECT_FALSE(proxy.IsReadable(std::chrono::milliseconds(200)));
+  EXPECT_EQ(status_of_request(), 415);
+  proxy.FinishSending();
+  stopper.join();
+}
+
 // A stream that ends when the server drains.
 class UntilDrain final : public GrpcMethod {
  public:

@@ -16,6 +16,9 @@ namespace {
 
 // For clients to receive the drain notice, and for their earlier calls to arrive.
 constexpr Duration kDrainNoticeTimeout = absl::Seconds(1);
+// A proxy reuses an HTTP/1.1 connection only briefly, but a busy proxy notices late that this time
+// is over. A connection that has been idle for longer belongs to another kind of client.
+constexpr Duration kLateReuseMax = absl::Seconds(3);
 // For the errors of open calls and requests to reach their clients.
 constexpr Duration kStopFlushTimeout = absl::Milliseconds(500);
 
@@ -44,7 +47,9 @@ struct Worker::Entry final : Http2Session::Factory {
     return std::make_unique<Http2Request>(&worker->http_, &peer);
   }
 
+  /// HTTP/1.1 has no drain notice. Its client confirms the drain by closing or by one more request.
   [[nodiscard]] bool IsAwaitingDrainAck() const {
+    if (http1_session != nullptr) return http1_session->ExpectsLastRequest(kLateReuseMax);
     return http2_session != nullptr && http2_session->IsAwaitingDrainAck();
   }
 
@@ -54,6 +59,7 @@ struct Worker::Entry final : Http2Session::Factory {
   const bool is_http2;
   bool is_dismissed = false;
   std::unique_ptr<Connection> connection;
+  const Http1Session* http1_session = nullptr;  // owned by `connection`
   const Http2Session* http2_session = nullptr;  // owned by `connection`
 };
 
@@ -102,7 +108,11 @@ std::unique_ptr<Session> Worker::MakeSession(Connection* connection) {
     });
   }
   ++(is_http2 ? group_->http2_total : group_->http1_total);
-  if (!is_http2) return std::make_unique<Http1Session>(&http_, &entry.peer);
+  if (!is_http2) {
+    auto session = std::make_unique<Http1Session>(&http_, &entry.peer);
+    entry.http1_session = session.get();
+    return session;
+  }
   Http2Session::Factory* const factory = &entry;
   auto session = std::make_unique<Http2Session>(group_->options.http2, &group_->budget, factory);
   entry.http2_session = session.get();
@@ -206,8 +216,8 @@ bool Worker::IsAwaitingDrainAcks() {
   return result.get();
 }
 
-// From the second call on, sessions no longer wait for their clients, except for HTTP/2 peers that
-// still have time to acknowledge the notice.
+// From the second call on, sessions no longer wait for their clients, except for peers that still
+// have time to acknowledge the drain.
 void Worker::DrainSessions() {
   const bool awaits_acks = loop_->now() < drain_acks_until_;
   for (const auto& [connection, entry] : connections_) {

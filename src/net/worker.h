@@ -70,7 +70,7 @@ class Worker final : private Connection::Owner, private LoopTask, private Timer 
   /// are ended (GrpcMethod::BeginDrain), so that clients reopen them on other connections.
   /// Until `acks_until`, HTTP/2 peers that have not acknowledged the notice may still start calls.
   void BeginDrain(env::MonotonicTime acks_until);
-  /// Whether an HTTP/2 peer has neither acknowledged the notice nor closed. Waits for the worker's
+  /// Whether a peer may still start calls, as Server::Stop describes. Waits for the worker's
   /// thread. Requires: BeginStop was not called.
   [[nodiscard]] bool IsAwaitingDrainAcks();
   /// See Server::DismissClients.

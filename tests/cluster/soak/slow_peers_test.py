@@ -2,6 +2,8 @@
 """A cluster whose journal, owner or proxy is held up for some seconds."""
 
 import contextlib
+import http.client
+import json
 import pathlib
 import signal
 import subprocess
@@ -84,3 +86,27 @@ class SlowPeers(PostgresCase):
                 nginx.send_signal(signal.SIGCONT)
                 self.assertEqual([call.details() for call in calls if call.exception()], [], cluster.output())
                 self.assertEqual(node.process.wait(READY_SECONDS), 0)
+
+    def test_a_stop_fails_no_rest_call_on_a_connection_that_a_slow_proxy_has_just_opened_or_used(self):
+        cluster = self.start_cluster()
+        NodeClients(cluster.owner()).create_paused_queue().channel.close()
+
+        def create(connection):
+            connection.request("POST", f"/v2/{QUEUE}/tasks", json.dumps({"task": {"httpRequest": {"url": "http://127.0.0.1:9/"}}}),
+                               {"Content-Type": "application/json"})
+            with connection.getresponse() as response:
+                self.assertEqual(response.status, 200, response.read())
+
+        for role, was_used in ("standby", False), ("standby", True), ("owner", False), ("owner", True):
+            cluster.start()
+            node = cluster.owner() if role == "owner" else cluster.standbys()[0]
+            connection = http.client.HTTPConnection(node.address, timeout=READY_SECONDS)
+            with self.subTest(role, was_used=was_used), contextlib.closing(connection):
+                connection.connect()
+                if was_used:
+                    create(connection)
+                node.process.terminate()
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    node.process.wait(1.3)
+                create(connection)
+            self.assertEqual(node.process.wait(READY_SECONDS), 0)
