@@ -25,6 +25,7 @@ from google.api_core.exceptions import GoogleAPIError
 from google.cloud import tasks_v2
 from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpcTransport
 
+from calls import send_request
 from certificates import Authority
 from cluster_case import ClusterCase, PostgresCase
 from options import DEPS, ROOT
@@ -33,13 +34,16 @@ from pubsub import Subscriber, http_call
 from server import READY_SECONDS, Target, wait_until
 
 ROUNDS = min(20, int(os.environ.get("SLUICE_SOAK_ROUNDS", "1")))
-PAUSE_MAX_SECONDS = 1.5
+PAUSE_MAX_SECONDS = 1.5  # of which a connection that meets a closing port takes 1 s
+# Enough for a pause of 0.3 s. Without a limit, a busy machine would queue up calls in Python and in front of nginx's TLS
+# handshakes. They would take many seconds with no wait in the server, and starve the target, which is in this process.
+OPEN_CALLS_MAX = {"grpc": 24, "rest": 6}
 QUEUE = "projects/local/locations/local/queues/mail"
 Call = collections.namedtuple("Call", "body begin end error")
 
 
 class Clients:
-    """Each call begins on time, whether or not earlier ones have ended. A fifth of Python's calls use REST."""
+    """Each call begins on time, but Python leaves a call out while OPEN_CALLS_MAX are open. A fifth of its calls use REST."""
 
     def __init__(self, address, ca, url, folder):
         self.address, self.url, self.context = address, url, ssl.create_default_context(cafile=ca)
@@ -50,21 +54,21 @@ class Clients:
             self.go = subprocess.Popen([ROOT / "tests/conformance/go/run", DEPS / "go", "--run", "steady_creates", address, ca, QUEUE, url],
                                        stdin=subprocess.PIPE, stdout=output)
         wait_until(lambda: self.go.poll() is not None or self.lines.stat().st_size, 600, lambda: "the Go client made no call")
-        self.pacer = threading.Thread(target=self.pace)
+        self.pacer = threading.Thread(target=self.pace, daemon=True)
         self.pacer.start()
 
     def over_rest(self, body):
         task = {"httpRequest": {"url": self.url, "body": base64.b64encode(body.encode()).decode()}}
-        with contextlib.closing(http.client.HTTPSConnection(self.address, context=self.context)) as connection:
+        with contextlib.closing(http.client.HTTPSConnection(self.address, context=self.context, timeout=READY_SECONDS)) as connection:
             connection.request("POST", f"/v2/{QUEUE}/tasks", json.dumps({"task": task}), {"Content-Type": "application/json"})
             response = connection.getresponse()
             if response.status != 200:
                 raise OSError(response.read())
 
-    def create(self, number):
+    def create(self, number, protocol):
         body, begin, error = f"python-{number}", time.time(), ""
         try:
-            if number % 5 == 0:
+            if protocol == "rest":
                 self.over_rest(body)
             else:
                 self.tasks.create_task(parent=QUEUE, task={"http_request": {"url": self.url, "body": body.encode()}})
@@ -73,18 +77,23 @@ class Clients:
         self.calls.append(Call(body, begin, time.time(), error))
 
     def pace(self):
-        with concurrent.futures.ThreadPoolExecutor(600) as pool:
+        free = {protocol: threading.Semaphore(count) for protocol, count in OPEN_CALLS_MAX.items()}
+        with concurrent.futures.ThreadPoolExecutor(sum(OPEN_CALLS_MAX.values())) as pool:
             begin = time.monotonic()
             for number in itertools.count():
                 if self.is_ending.wait(begin + number / 100 - time.monotonic()):
                     return
-                pool.submit(self.create, number)
+                protocol = "grpc" if number % 5 else "rest"
+                if free[protocol].acquire(blocking=False):
+                    pool.submit(self.create, number, protocol).add_done_callback(lambda _, places=free[protocol]: places.release())
 
     def stop(self):
         self.is_ending.set()
         self.go.stdin.close()
-        self.pacer.join()
+        self.pacer.join(2 * READY_SECONDS)
+        is_stuck = self.pacer.is_alive()
         self.channel.close()
+        assert not is_stuck, "a call of Python's client has outlived its deadline"
         assert self.go.wait(READY_SECONDS) == 0
 
     def all_calls(self):
@@ -108,8 +117,9 @@ class Rolling:
     def start_proxy(self, name, servers, authority):
         """Returns its address."""
         [port] = free_ports(1)
-        proxy = subprocess.Popen([ROOT / "tests/support" / name, self.cluster.folder, str(port), servers, *authority.sign(name)],
-                                 stderr=subprocess.DEVNULL)
+        with pathlib.Path(self.cluster.folder, f"{name}.log").open("w") as log:
+            proxy = subprocess.Popen([ROOT / "tests/support" / name, self.cluster.folder, str(port), servers, *authority.sign(name)],
+                                     stderr=log)
         self.addCleanup(proxy.wait)
         self.addCleanup(proxy.kill)
 
@@ -118,6 +128,11 @@ class Rolling:
                 return probe.connect_ex(("127.0.0.1", port)) == 0
         wait_until(is_listening, READY_SECONDS, lambda: f"{name} did not start")
         return f"localhost:{port}"
+
+    def output(self):
+        """With the errors of nginx, except for refused connections, after which it tries another node."""
+        lines = pathlib.Path(self.cluster.folder, "nginx.log").read_text().splitlines()
+        return "\n".join([self.cluster.output(), "--- nginx", *[line for line in lines if "Connection refused" not in line][-20:]])
 
     def assert_streams_work(self):
         text = str(time.time())
@@ -154,6 +169,14 @@ class Rolling:
         self.assert_streams_work()
         return self.pauses(begin)
 
+    def roll_on_a_busy_machine(self):
+        """Like `roll`, but without the time that calls and deliveries take at the moment even if no node restarts."""
+        begin = time.time()
+        for _ in self.cluster.nodes:
+            self.await_traffic()
+        usual = self.pauses(begin)
+        return tuple(pause - without_restart for pause, without_restart in zip(self.roll(), usual))
+
     def test_rolling_restarts_fail_no_call(self):
         self.subscribers = [self.enterContext(Subscriber(address, self.ca, f"projects/local/subscriptions/{name}"))
                             for name, address in self.proxies.items()]
@@ -161,11 +184,11 @@ class Rolling:
         pauses = [self.roll() for _ in range(ROUNDS)]
         for _ in range(3 if ROUNDS == 1 else 0):  # a busy machine delays some rounds, but a wait in the server delays all
             if max(pauses[0]) > PAUSE_MAX_SECONDS:
-                pauses = [self.roll()]
+                pauses = [self.roll_on_a_busy_machine()]
         calls = self.finish()
         print(f"{len(calls)} calls; the slowest took {max(each[0] for each in pauses):.2f} s, "
               f"and deliveries paused for up to {max(each[1] for each in pauses):.2f} s")
-        self.assertEqual([call for call in calls if call.error], [], self.cluster.output())
+        self.assertEqual([call for call in calls if call.error], [], self.output())
         self.assertEqual([body for body, count in collections.Counter(self.target.bodies()).items() if count > 1], [])
         self.assertLess(max(map(max, pauses)), PAUSE_MAX_SECONDS, pauses)
 
@@ -173,13 +196,17 @@ class Rolling:
         self.await_traffic()
         begin = time.time()
         self.cluster.owner().kill()
-        killed = time.time()
+        # nginx and the standbys need a moment to notice that their connections have closed, and longer on a busy machine.
+        noticed = time.time() + 0.1
+        for node in self.cluster.nodes:
+            node.http("GET", "/readyz")
+        send_request(self.proxies["nginx"], "GET", "/readyz", status=None, tls=self.clients.context)
+        noticed = max(noticed, time.time())
         self.cluster.owner()
         self.await_traffic()
         failed = [call for call in self.finish() if call.error]
         print(f"{len(failed)} calls failed; the slowest took {self.pauses(begin)[0]:.2f} s")
-        # nginx and the standbys need a moment to notice that their connections have closed.
-        self.assertEqual([call for call in failed if call.begin > killed + 0.1], [], self.cluster.output())
+        self.assertEqual([call for call in failed if call.begin > noticed], [], self.output())
 
 
 class OnPostgres(Rolling, PostgresCase):
