@@ -251,7 +251,7 @@ foreach(target workqueue_cloud_test workqueue_cloud_server)
 endforeach()
 sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800 PROGRAMS other_machine)
 # These join two network namespaces by a link with a delay, which needs root.
-sluice_pytest(slow_link admin/slow_link_test.py LABELS soak-only TIMEOUT 900)
+sluice_pytest(slow_link admin/slow_link_test.py LABELS soak-only TIMEOUT 1200)
 sluice_binary_test(distance
   COMMAND "${PROJECT_SOURCE_DIR}/bench/run" --build "${PROJECT_BINARY_DIR}" --only distance
   LABELS soak-only TIMEOUT 1800)
