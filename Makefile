@@ -33,7 +33,7 @@ toolchain = source .deps/toolchain.sh
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest install-rest prepare
 .PHONY: build-unit build-simulation build-sanitized lint-and-build-sanitized
 .PHONY: test-all test-dist test-rest test-sanitizers soak-simulations soak-tests soak-systems soak-sanitizers
-.PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint clean
+.PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint coverage clean
 
 # Lists the targets that have a description after `##`, under the headings that follow `##@`.
 help:
@@ -86,7 +86,7 @@ manual: ## build the manual as a web site; leaves build/manual/index.html
 	@.deps/venv/bin/python -B -m mkdocs build
 
 clean: ## remove the build folders, but keep downloads
-	@rm -rf build build-{incremental,release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}
+	@rm -rf build build-{incremental,coverage,release,portable,arm64,arm64-tests,asan-ubsan,asan-ubsan-core,tsan}
 
 ##@ Run what CI runs
 
@@ -119,6 +119,16 @@ test-sanitizers: prepare ## the core under the address, undefined behaviour and 
 lint: build ## run clang-tidy and Error Prone; ARGS=--changed: only the changed C++ files
 	@tools/lint $(ARGS)
 	@flink/run lint
+
+# The preset `coverage` selects the files. The random model tests are left out: without optimisation they take too long.
+coverage: programs := access_test journal_test journal_rules_test core_test sink_test runner_test engine_test engine_real_test server_test
+coverage: ## list the lines that the unit tests miss in the modules that protect data and access
+	@tools/bootstrap coverage
+	@$(call quietly,cmake --preset coverage)
+	@cmake --build build-coverage --target $(programs)
+	@find build-coverage -name '*.gcda' -delete
+	@ctest --test-dir build-coverage --output-on-failure -j $(JOBS) -R "^($$(tr ' ' '|' <<<'$(programs)'))$$"
+	@gcovr --root . build-coverage | tee build-coverage/missed.txt
 
 # Each set of libraries has had faults of its own against the real MinIO, Kafka and PostgreSQL, so no case may be skipped there.
 test-dist: packaged := --binary build/packaged/usr/bin/sluice
