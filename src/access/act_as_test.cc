@@ -55,5 +55,27 @@ TEST(ActAs, OnlyTheseRolesHaveIt) {
                                                   "roles/owner"}));
 }
 
+TEST(ActAs, AnAddressThatOnlyResemblesThoseOfAProjectIsNotCovered) {
+  const Grants grants = GrantsOf("admin", "projects/shop");
+  for (const std::string_view other :
+       {"mail@shop.xam.gserviceaccount.com", "mail@shop.iam.gserviceaccount.com.org",
+        "mail@shop2.iam.gserviceaccount.com", "mail@shop/x.iam.gserviceaccount.com"}) {
+    EXPECT_FALSE(MayActAs(grants, other)) << other;
+  }
+  const Grants everywhere = GrantsOf(kUser, "projects/*/serviceAccounts/mail@*");
+  EXPECT_TRUE(MayActAs(everywhere, "mail@shop.iam.gserviceaccount.com"));
+  EXPECT_FALSE(MayActAsAllOf(everywhere, "shop"));
+}
+
+TEST(ActAs, AnotherRoleOnTheAccountIsNotEnough) {
+  const std::string account = "mail@shop.iam.gserviceaccount.com";
+  for (const char* resource : {"*", "projects/shop", "projects/-"}) {
+    EXPECT_FALSE(MayActAs(GrantsOf("sender", resource), account)) << resource;
+    EXPECT_FALSE(MayActAsAllOf(GrantsOf("sender", resource), "shop")) << resource;
+    EXPECT_TRUE(MayActAs(GrantsOf(kUser, resource), account)) << resource;
+    EXPECT_TRUE(MayActAsAllOf(GrantsOf(kUser, resource), "shop")) << resource;
+  }
+}
+
 }  // namespace
 }  // namespace sluice::access::act_as_test

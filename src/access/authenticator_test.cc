@@ -168,5 +168,80 @@ TEST_F(AuthenticatorTest, TheCacheIsBounded) {
   EXPECT_LE(authenticator_.cached(), Authenticator::kCallersMax);
 }
 
+TEST_F(AuthenticatorTest, TheCacheIsBoundedInBytes) {
+  const std::string padding(100'000, 'x');
+  for (int i = 0; i < 400; ++i) ASSERT_TRUE(Show("", padding + std::to_string(i)).ok());
+  EXPECT_LE(authenticator_.cached() * padding.size(), 16U << 20);
+}
+
+TEST_F(AuthenticatorTest, TheCacheConfusesNoCredentials) {
+  const std::string end(100, 'x');
+  for (const std::string& name : {"a" + end, "b" + end, end + "a", end + "b", end + "B"}) {
+    EXPECT_EQ((*Show("", name))->identity.member, "serviceAccount:" + name);
+  }
+  EXPECT_EQ(Refusal(""), "there are no credentials");
+
+  const std::string header = "Bearer " + Token('1').token;
+  authenticator_.SetTokens(*TokenTable::Parse(Token('1').line));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ((*Show(header, "guest"))->identity.member, "serviceAccount:shop");
+    EXPECT_EQ((*Show("", "guest"))->identity.member, "serviceAccount:guest");
+    EXPECT_EQ((*Show("", header))->identity.member, "serviceAccount:" + header);
+    EXPECT_NE(Refusal("Digest " + Token('1').token), "accepted");
+  }
+}
+
+TEST_F(AuthenticatorTest, WhatTheFileStoresIsNoToken) {
+  const NewToken token = Token('1');
+  authenticator_.SetTokens(*TokenTable::Parse(token.line));
+  for (const std::string& text :
+       {TokenHash(token.token), token.token + "x", token.token.substr(0, token.token.size() - 1)}) {
+    EXPECT_EQ(Refusal("Bearer " + text), "the token is unknown");
+  }
+}
+
+TEST_F(AuthenticatorTest, ACallerEndsWhenItsLineNamesAnotherMemberOrOtherGroups) {
+  const std::string hash = TokenHash(Token('1').token);
+  for (const std::string& line : {"guest " + hash + " admins", "shop " + hash}) {
+    authenticator_.SetTokens(*TokenTable::Parse("shop " + hash + " admins"));
+    const CallerPtr caller = *Show("Bearer " + Token('1').token);
+    EXPECT_EQ(authenticator_.Renewed(caller, now_), caller);
+    authenticator_.SetTokens(*TokenTable::Parse(line));
+    EXPECT_EQ(authenticator_.Renewed(caller, now_), nullptr) << line;
+  }
+}
+
+TEST_F(AuthenticatorTest, ARenewedCallerStillEndsWithItsTokenAndItsKey) {
+  const testing::TokenSigner signer("ES256");
+  authenticator_.SetKeys(kIssuer, *KeySet::Parse(Json{{"keys", {signer.Jwk()}}}.dump()));
+  const std::string token =
+      "Bearer " +
+      signer.Sign({{"iss", kIssuer}, {"sub", "shop"}, {"aud", "sluice"}, {"exp", kStart}});
+  const CallerPtr caller = *Show(token);
+  Bind("reader", "user:other");
+  const Time end = now_ + kClockSkew;
+  EXPECT_EQ(authenticator_.Renewed(caller, end), nullptr);
+  const CallerPtr renewed = authenticator_.Renewed(caller, end - absl::Microseconds(1));
+  ASSERT_NE(renewed, nullptr);
+  EXPECT_TRUE(renewed->grants.Allow(kPublish, "projects/p"));
+  EXPECT_EQ(renewed->version, authenticator_.version());
+  EXPECT_EQ(authenticator_.Renewed(renewed, end), nullptr);
+  authenticator_.SetKeys(kIssuer, KeySet::Revoked());
+  EXPECT_EQ(authenticator_.Renewed(renewed, now_), nullptr);
+}
+
+TEST_F(AuthenticatorTest, CallersWithoutATokenLoseTheirRolesAtOnceToo) {
+  Bind("sender", "allUsers");
+  const CallerPtr anonymous = *Show("");
+  const CallerPtr certified = *Show("", "shop");
+  authenticator_.SetBindings({});
+  EXPECT_EQ(Refusal(""), "there are no credentials");
+  EXPECT_TRUE((*Show("", "shop"))->grants.empty());
+  for (const CallerPtr& caller : {anonymous, certified}) {
+    EXPECT_TRUE(caller->grants.Allow(kPublish, "projects/p"));
+    EXPECT_TRUE(authenticator_.Renewed(caller, now_)->grants.empty());
+  }
+}
+
 }  // namespace
 }  // namespace sluice::access

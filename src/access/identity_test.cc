@@ -42,5 +42,28 @@ TEST(Identity, OtherMembersAreRefused) {
   }
 }
 
+TEST(Identity, ADomainIsAllThatFollowsTheLastAtSign) {
+  for (const char* name : {"a@example.com@other.org", "a@example.com.org", "a@sub.example.com",
+                           "example.com@other.org", "example.com"}) {
+    EXPECT_FALSE(Includes("domain:example.com", {MemberOf(name), {"example.com"}})) << name;
+  }
+  EXPECT_TRUE(Includes("domain:example.com", {"user:a@other.org@example.com", {}}));
+  EXPECT_TRUE(Includes("domain:*.example.com", {"user:a@sub.example.com", {}}));
+  EXPECT_FALSE(Includes("domain:*", {"serviceAccount:shop", {}}));
+}
+
+TEST(Identity, ANameCannotPassForAGroupOrAPattern) {
+  for (const char* name : {"group:admins", "domain:example.com", "allUsers", "*", "user:*"}) {
+    for (const char* member :
+         {"group:admins", "domain:example.com", "user:a", "serviceAccount:a"}) {
+      EXPECT_FALSE(Includes(member, {MemberOf(name), {"*", "admin", "admins2"}})) << name << member;
+    }
+  }
+  EXPECT_EQ(MemberOf("group:admins"), "serviceAccount:group:admins");
+  EXPECT_EQ(MemberOf("serviceAccount:a@b"), "serviceAccount:a@b");
+  EXPECT_EQ(MemberOf("a@p.gserviceaccount.com.org"), "user:a@p.gserviceaccount.com.org");
+  EXPECT_TRUE(Includes("group:admins", {"user:a", {"first", "admins"}}));
+}
+
 }  // namespace
 }  // namespace sluice::access

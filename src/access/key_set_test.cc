@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "access/testing/token_signer.h"
+#include "base/rs256.h"
 
 namespace sluice::access::key_set_test {
 namespace {
@@ -34,10 +35,58 @@ TEST(KeySet, KeysThatCannotVerifyTokensAreLeftOut) {
 }
 
 TEST(KeySet, OtherDocumentsAreRefused) {
-  for (const std::string_view text : {"", "[]", "{}", R"({"keys":{}})", R"({"keys":[]})", "{"}) {
-    EXPECT_FALSE(KeySet::Parse(text).ok()) << text;
+  for (const std::string_view text : {"", "[]", "{}", R"({"keys":{}})", R"({"keys":null})", "{"}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(KeySet::Parse(text).status())) << text;
   }
-  EXPECT_FALSE(KeySet::Parse(std::string(kKeySetBytesMax + 1, ' ')).ok());
+}
+
+// The server takes this for a revocation, whereas it keeps the old keys after other errors.
+TEST(KeySet, ASetWithoutAUsableKeyIsNotFound) {
+  for (const std::string_view text : {R"({"keys":[]})", R"({"keys":[{"kty":"oct"}]})"}) {
+    EXPECT_TRUE(absl::IsNotFound(KeySet::Parse(text).status())) << text;
+  }
+}
+
+TEST(KeySet, ItsSizeAndItsNumberOfKeysAreLimited) {
+  const Json key = TokenSigner("ES256").Jwk();
+  std::string text = Json{{"keys", {key}}}.dump();
+  text.resize(kKeySetBytesMax, ' ');
+  EXPECT_TRUE(KeySet::Parse(text).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(KeySet::Parse(text + " ").status()));
+  EXPECT_EQ(KeysIn(std::vector<Json>(kKeysMax + 1, key)), kKeysMax);
+}
+
+TEST(KeySet, AnRsaKeyHas2048To8192BitsAndAnExponentOfAtMost64) {
+  const auto ones = [](std::size_t bits) {
+    return Base64Url(static_cast<char>((1U << bits % 8) - 1) + std::string(bits / 8, '\xff'));
+  };
+  const auto keys = [&ones](std::size_t modulus_bits, std::size_t exponent_bits) {
+    return KeysIn({Json{{"kty", "RSA"}, {"n", ones(modulus_bits)}, {"e", ones(exponent_bits)}}});
+  };
+  EXPECT_EQ(keys(2047, 17), 0u);
+  EXPECT_EQ(keys(2048, 17), 1u);
+  EXPECT_EQ(keys(8192, 64), 1u);
+  EXPECT_EQ(keys(8193, 17), 0u);
+  EXPECT_EQ(keys(2048, 65), 0u);
+}
+
+TEST(KeySet, AKeyMayStateItsUseAndItsAlgorithm) {
+  Json key = TokenSigner("ES256").Jwk();
+  key.update({{"use", "sig"}, {"alg", "ES256"}});
+  EXPECT_EQ(KeysIn({key}), 1u);
+  key["alg"] = "RS256";
+  EXPECT_EQ(KeysIn({key}), 0u);
+}
+
+TEST(KeySet, AKeyCountsOnlyUnderItsOwnId) {
+  Json key = TokenSigner("ES256", "old").Jwk();
+  const KeySet before = *KeySet::Parse(Json{{"keys", {key}}}.dump());
+  key["kid"] = "new";
+  const KeySet after = *KeySet::Parse(Json{{"keys", {key}}}.dump());
+  EXPECT_EQ(after.Find("old", "ES256"), nullptr);
+  ASSERT_NE(before.Find("old", "ES256"), nullptr);
+  EXPECT_TRUE(before.Has(*before.Find("old", "ES256")));
+  EXPECT_FALSE(after.Has(*before.Find("old", "ES256")));
 }
 
 TEST(KeySet, ATokenWithoutAKeyIdFitsTheOnlyKeyOfItsAlgorithm) {

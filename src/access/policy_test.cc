@@ -51,5 +51,20 @@ TEST(Grants, NobodyMayDoAnythingWithoutABinding) {
   EXPECT_FALSE(grants.Allow(kMayPublish, "projects/p/topics/t"));
 }
 
+TEST(Grants, ABindingNeedsOneOfItsMembersAndOneOfItsResources) {
+  Binding binding = BindRole("sender", "user:a", "projects/p");
+  binding.members.emplace_back("user:b");
+  binding.resources.push_back(*ResourcePattern::Parse("projects/q"));
+  for (const char* member : {"user:a", "user:b"}) {
+    const Grants grants({binding}, {member, {}});
+    EXPECT_TRUE(grants.Allow(kMayPublish, "projects/p") && grants.Allow(kMayPublish, "projects/q"));
+    EXPECT_FALSE(grants.Allow(kMayPublish, "projects/r") || grants.Allow(kMayPublish, ""));
+  }
+  binding.resources.clear();
+  EXPECT_FALSE(Grants({binding}, {"user:a", {}}).Allow(kMayPublish, "projects/p"));
+  binding.members.clear();
+  EXPECT_TRUE(Grants({binding}, {"user:a", {}}).empty());
+}
+
 }  // namespace
 }  // namespace sluice::access

@@ -52,5 +52,22 @@ TEST(FitsWildcards, MatchesAsShellsDo) {
   EXPECT_TRUE(FitsWildcards("", ""));
 }
 
+TEST(ResourcePattern, AWildcardCoversNothingAboveIt) {
+  EXPECT_TRUE(Covers("projects/p/topics/*", "projects/p/topics/t"));
+  for (const char* above : {"projects/p/topics", "projects/p", "projects", ""}) {
+    EXPECT_FALSE(Covers("projects/p/topics/*", above)) << above;
+    EXPECT_FALSE(Covers("projects/*/*/*", above)) << above;
+  }
+  EXPECT_FALSE(Covers("projects/p/topics/*", "projects/p2/topics/t"));
+  EXPECT_FALSE(Covers("projects/*/topics/t", "projects/p/topics/t2"));
+}
+
+TEST(ResourcePattern, AStarInANameIsNoWildcard) {
+  EXPECT_FALSE(Covers("projects/shop", "projects/*"));
+  EXPECT_FALSE(Covers("projects/shop-*", "projects/*"));
+  EXPECT_FALSE(ResourcePattern::Of("projects/*").Covers("projects/shop"));
+  EXPECT_TRUE(ResourcePattern::Of("projects/*").Covers("projects/*/topics/t"));
+}
+
 }  // namespace
 }  // namespace sluice::access

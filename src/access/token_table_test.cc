@@ -58,10 +58,43 @@ TEST(TokenTable, AnInvalidLineIsNamedByItsNumberAlone) {
 }
 
 TEST(TokenTable, NamesAreSingleWords) {
-  for (const std::string_view name : {"", "a b", "a\nb"}) {
+  for (const std::string_view name : {"", "a b", "a\nb", "a\x7f"}) {
     EXPECT_FALSE(MakeToken(name, {}, {}).ok()) << name;
   }
   EXPECT_FALSE(MakeToken("a", {"b c"}, {}).ok());
+}
+
+TEST(TokenTable, ALineThatIsCommentedOutGrantsNothing) {
+  const std::string line = Make("shop").line;
+  for (const std::string& text : {"#" + line, " \t#" + line, "# " + line}) {
+    const StatusOr<TokenTable> table = TokenTable::Parse(text);
+    ASSERT_TRUE(table.ok()) << text;
+    EXPECT_EQ(table->size(), 0U) << text;
+  }
+}
+
+TEST(TokenTable, AHashHas64LowerCaseHexadecimalDigits) {
+  const std::string digits(63, 'f');
+  EXPECT_TRUE(TokenTable::Parse("shop 0" + digits).ok());
+  for (const std::string& hash : {digits, "00" + digits, "F" + digits, "g" + digits}) {
+    EXPECT_THAT(TableRefusal("shop " + hash), HasSubstr("line 1: expected")) << hash;
+  }
+  EXPECT_EQ(TokenHash("test"), "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08");
+}
+
+TEST(TokenTable, OneTokenCannotStandForTwoMembersButAMemberMayHaveTwo) {
+  const std::string line = "shop " + TokenHash("a") + "\n";
+  EXPECT_THAT(TableRefusal(line + "admin " + TokenHash("a")), HasSubstr("the same token"));
+  EXPECT_EQ(TokenTable::Parse(line + "shop " + TokenHash("b"))->size(), 2U);
+}
+
+TEST(TokenTable, EachRandomByteChangesTheTokenAndItsHash) {
+  const NewToken zeros = *MakeToken("shop", {}, {});
+  for (std::size_t i = 0; i < kTokenRandomBytes; ++i) {
+    std::array<char, kTokenRandomBytes> random{};
+    random[i] = 1;
+    EXPECT_NE(MakeToken("shop", {}, random)->line, zeros.line) << i;
+  }
 }
 
 }  // namespace
