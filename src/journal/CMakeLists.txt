@@ -7,7 +7,9 @@ sluice_library(sluice_journal
   DEPS sluice_base sluice_env)
 
 sluice_test(journal_test
-  SOURCES chain_test.cc member_test.cc record_test.cc
+  SOURCES
+    chain_test.cc inspection_test.cc member_test.cc outgoing_link_test.cc record_test.cc repair_state_test.cc
+    status_board_test.cc tail_scan_test.cc
   DEPS sluice_journal)
 
 if(NOT TARGET sluice_kafka OR NOT TARGET sluice_postgres)  # SLUICE_AREAS can omit them

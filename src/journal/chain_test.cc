@@ -5,6 +5,8 @@
 
 #include <string>
 
+#include "journal/status_record.h"
+
 namespace sluice::journal {
 namespace {
 
@@ -23,6 +25,15 @@ class ChainTest : public testing::Test {
   }
   Chain::Verdict Claim(std::uint64_t id, const std::string& owner) {
     return *Read({Kind::kClaim, kCluster, id, kEnd}, EncodeClusterConfig({.owner = owner}));
+  }
+
+  Chain::Verdict Report(ReplicaState state, std::uint64_t recoveries,
+                        std::uint64_t cluster = kCluster) {
+    return *Read({.cluster_id = cluster, .id = 30},
+                 EncodeStatusRecord({.replica_state = state, .data = {.recoveries = recoveries}}));
+  }
+  Chain::Verdict Recover(const Recovery& recovery, std::uint64_t cluster = kCluster) {
+    return *Read({Kind::kRecovery, cluster, 31}, EncodeRecovery(recovery));
   }
 
   Chain chain_{{kCluster, kEnd}};
@@ -65,6 +76,70 @@ TEST_F(ChainTest, RecordOfAnotherHistoryIsAHoldOrAnError) {
 TEST_F(ChainTest, StraysOfOtherClustersAreVoid) {
   EXPECT_EQ(*Read({Kind::kClaim, 2, 2, {}}), kVoid);          // a founder that came late
   EXPECT_EQ(*Read({Kind::kFrame, 3, 11, {99, 500}}), kVoid);  // from a deleted topic
+}
+
+TEST_F(ChainTest, PartsOfTwoLinksAreNotMixed) {
+  EXPECT_EQ(Part(0, "ab"), kPart);
+  EXPECT_EQ(*Read({Kind::kFrame, kCluster, 12, kEnd, 1, 3}, "XX"), kPart);
+  EXPECT_EQ(Part(2, "e"), kPart);
+  EXPECT_EQ(Part(1, "cd"), kAccepted);
+  EXPECT_EQ(chain_.body(), "abcde");
+}
+
+TEST_F(ChainTest, LinkMustNameBothTheIdAndTheOffsetOfTheEnd) {
+  EXPECT_EQ(*Read({Kind::kFrame, kCluster, 11, {kEnd.id, kEnd.offset - 1}}), kVoid);
+  EXPECT_FALSE(chain_.is_held());
+  EXPECT_EQ(*Read({Kind::kFrame, kCluster, 11, {kEnd.id, kEnd.offset + 1}}), kHold);
+}
+
+TEST_F(ChainTest, HoldOutlastsVoidRecordsAndEndsWithALink) {
+  for (const ReplicaState state :
+       {ReplicaState::kStandby, ReplicaState::kOwner, ReplicaState::kNeedsCopy}) {
+    EXPECT_EQ(Report(state, 0), kVoid);
+  }
+  EXPECT_EQ(Report(ReplicaState::kAhead, 0, /*cluster=*/2), kVoid);
+  EXPECT_FALSE(chain_.is_held());
+  EXPECT_EQ(Report(ReplicaState::kAhead, 0), kHold);
+  EXPECT_EQ(Report(ReplicaState::kStandby, 0), kVoid);
+  EXPECT_EQ(Part(0, "ab"), kPart);
+  EXPECT_TRUE(chain_.is_held());
+  EXPECT_EQ(Claim(20, "a"), kAccepted);
+  EXPECT_FALSE(chain_.is_held());
+}
+
+TEST_F(ChainTest, RecoveryEndsAHoldAndOverrulesOnlyOlderData) {
+  EXPECT_EQ(Report(ReplicaState::kAhead, 0), kHold);
+  EXPECT_EQ(Recover({.count = 1, .read_to = offset_, .base_id = 7}, /*cluster=*/2), kVoid);
+  EXPECT_TRUE(chain_.is_held());
+  EXPECT_EQ(Recover({.count = 1, .read_to = offset_}), kVoid);
+  EXPECT_FALSE(chain_.is_held());
+  EXPECT_EQ(chain_.end().recoveries, (Recoveries{.count = 1, .last = offset_}));
+  EXPECT_EQ(Report(ReplicaState::kAhead, 0), kVoid);
+  EXPECT_EQ(Report(ReplicaState::kAhead, 1), kHold);
+}
+
+TEST_F(ChainTest, RecoveryIsVoidUnlessItsWriterHadReadThePreviousOne) {
+  Recover({.count = 5, .read_to = offset_});
+  const Offset first = offset_;
+  EXPECT_EQ(Recover({.count = 6, .read_to = first, .base_id = 7}), kVoid);
+  EXPECT_EQ(chain_.end().recoveries, (Recoveries{5, first, -1}));
+  const Recovery informed{.count = 2, .read_to = first + 1, .base_id = 7};
+  EXPECT_EQ(Recover(informed), kReplaced);
+  const Offset second = offset_;
+  EXPECT_EQ(chain_.end().recoveries, (Recoveries{5, second, second}));
+  --offset_;
+  EXPECT_EQ(Recover(informed), kReplaced) << "the same record, read again";
+  Recover({.count = 6, .read_to = second + 1});
+  EXPECT_EQ(chain_.end().recoveries, (Recoveries{6, offset_, second}));
+}
+
+TEST_F(ChainTest, TruncatedBodyIsAnErrorAndChangesNothing) {
+  for (const Header& header :
+       {Header{Kind::kClaim, kCluster, 20, kEnd}, Header{Kind::kRecovery, kCluster, 20},
+        Header{.cluster_id = kCluster}}) {
+    EXPECT_TRUE(absl::IsDataLoss(Read(header, "\1").status())) << static_cast<int>(header.kind);
+    EXPECT_EQ(chain_.end(), (Position{kCluster, kEnd}));
+  }
 }
 
 }  // namespace

@@ -40,5 +40,20 @@ TEST(KafkaTopicRules, TheLargestBatchMustFit) {
   EXPECT_THAT(Refusal({{"max.message.bytes", "999999"}}), EndsWith("max.message.bytes=1000000"));
 }
 
+TEST(KafkaTopicRules, NoSettingMayDiscardRecords) {
+  EXPECT_EQ(Refusal({{"unclean.leader.election.enable", "false"}, {"cleanup.policy", "delete"}}),
+            "");
+  EXPECT_THAT(Refusal({{"unclean.leader.election.enable", "true"}}), EndsWith("enable=false"));
+  for (const char* policy : {"compact", "compact,delete", "delete,compact"}) {
+    EXPECT_THAT(Refusal({{"cleanup.policy", policy}}), EndsWith("cleanup.policy=delete")) << policy;
+  }
+}
+
+TEST(KafkaTopicRules, AJournalIsOnePartition) {
+  EXPECT_TRUE(CheckPartitions({"b:1", "t"}, {"id", 1, 1}).ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckPartitions({"b:1", "t"}, {"id", 2, 3})));
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckTopic({"b:1", "t"}, {"id", 2, 3}, {})));
+}
+
 }  // namespace
 }  // namespace sluice::journal

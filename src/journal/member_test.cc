@@ -5,13 +5,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
+#include <limits>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "env/virtual_clock.h"
+#include "journal/refusals.h"
 
 namespace sluice::journal {
 namespace {
@@ -30,10 +33,11 @@ struct Topic : env::Random {
 };
 
 struct Node final : Journal, MemberHost {
-  Node(Topic& its_topic, const MemberOptions& options, const LocalData& its_data)
+  Node(Topic& its_topic, const MemberOptions& options, const LocalData& its_data,
+       bool may_claim = true)
       : topic(its_topic), data(its_data), member(options, {*this, topic.clock, topic, *this}) {
     failure = Message(member.Start(data));
-    member.AllowClaims();
+    if (may_claim) member.AllowClaims();
   }
 
   void Step() {
@@ -47,7 +51,7 @@ struct Node final : Journal, MemberHost {
         member.OnAppended(tag, std::ssize(topic.records) - 1);
       }
     }
-    while (next && *next < std::ssize(topic.records)) {
+    while (next && *next < std::min(std::ssize(topic.records), reads_before)) {
       const Offset offset = (*next)++;
       member.OnRecord(offset, topic.records[offset]);
     }
@@ -62,6 +66,7 @@ struct Node final : Journal, MemberHost {
   void ReadFrom(Offset offset) override { next = offset; }
   void StopReading() override { next.reset(); }
   Status OnFrame(const Position& position, std::string_view frame) override {
+    SLUICE_RETURN_IF_ERROR(disk);
     frames.emplace_back(frame);
     data = {false, position};
     return absl::OkStatus();
@@ -76,6 +81,8 @@ struct Node final : Journal, MemberHost {
   LocalData data;
   Member member;
   bool is_cut_off = false;
+  Offset reads_before = std::numeric_limits<Offset>::max();
+  Status disk;
   std::vector<std::pair<std::uint64_t, std::string>> unsent;
   std::optional<Offset> next;
   std::vector<std::string> frames;
@@ -84,11 +91,21 @@ struct Node final : Journal, MemberHost {
 
 class MemberTest : public testing::Test {
  protected:
-  Node& Start(MemberOptions options = {}, const LocalData& data = {}) {
-    options.address = fmt::format("node{}", nodes_.size());
-    Node& node = nodes_.emplace_back(topic_, options, data);
+  Node& Start(const MemberOptions& options = {}, const LocalData& data = {}) {
+    Node& node = Add(options, data);
     Run(10);
     return node;
+  }
+  /// Adds a node without running it.
+  Node& Add(MemberOptions options, const LocalData& data, bool may_claim = true) {
+    options.address = fmt::format("node{}", nodes_.size());
+    return nodes_.emplace_back(topic_, options, data, may_claim);
+  }
+  /// A claim of the node "rival" that follows `end`.
+  static std::string ClaimAfter(Position end) {
+    end.config.owner = "rival";
+    const std::string body = EncodeClusterConfig(end.config);
+    return EncodeHeader({Kind::kClaim, end.cluster_id, 1000, end.link}, body) + body;
   }
   void Run(int milliseconds) {
     for (; milliseconds > 0; milliseconds -= 10) {
@@ -387,6 +404,229 @@ TEST_F(MemberTest, GrantIsGoodOnceAndOnlyWhileItsNodeWritesToTheJournal) {
   EXPECT_FALSE(Start({}, owner.data).member.TakeGrant("second"));
   Run(10'000);
   EXPECT_FALSE(owner.member.TakeGrant("second"));
+}
+
+TEST_F(MemberTest, NoNodeClaimsBeforeItIsAllowedToAndHasReadEverything) {
+  Node& owner = Start();
+  owner.member.Leave("");
+  Run(10);
+  topic_.records.emplace_back("foreign");
+  const std::size_t records = topic_.records.size();
+  Node& forbidden = Add({}, {}, /*may_claim=*/false);
+  Node& slow = Add({}, {});
+  slow.reads_before = std::ssize(topic_.records) - 1;
+  Run(10'000);
+  EXPECT_EQ(topic_.records.size(), records);
+  EXPECT_TRUE(absl::IsUnavailable(slow.member.Recover(kFromJournal).status()));
+  EXPECT_FALSE(owner.has_lease() || forbidden.has_lease() || slow.has_lease());
+  slow.reads_before = 1000;
+  Run(30);
+  EXPECT_TRUE(slow.has_lease());
+}
+
+TEST_F(MemberTest, FrameBehindAClaimIsNotAcknowledgedEvenWithinTheLease) {
+  Node& owner = Start();
+  Run(5000);
+  ASSERT_FALSE(owner.next.has_value());
+  topic_.records.push_back(ClaimAfter(owner.member.end()));
+  Write(owner, "void");
+  EXPECT_EQ(owner.failure, "the node rival has taken over");
+  EXPECT_TRUE(owner.data.is_empty);
+  EXPECT_FALSE(owner.has_lease());
+  const std::size_t records = topic_.records.size();
+  Run(10'000);
+  EXPECT_EQ(topic_.records.size(), records);
+}
+
+TEST_F(MemberTest, AfterItsLeaseAnOwnerTrustsNoOffsetWithoutReadingItsPredecessor) {
+  for (const std::string_view why : {"lost its tail", "another program"}) {
+    nodes_.clear();
+    topic_.records.clear();
+    Node& owner = Start();
+    Run(5000);
+    owner.is_cut_off = true;
+    Write(owner, "frame");
+    Run(2000);
+    topic_.records.back() = why == "lost its tail" ? ClaimAfter(owner.member.end()) : "foreign";
+    owner.is_cut_off = false;
+    Run(10);
+    EXPECT_THAT(owner.failure, HasSubstr(why));
+    EXPECT_TRUE(owner.data.is_empty);
+  }
+}
+
+TEST_F(MemberTest, ConfirmationAtTheOffsetOfThePredecessorIsALostTail) {
+  Node& owner = Start();
+  owner.member.AppendFrame("frame");
+  owner.member.Tick();
+  owner.member.OnAppended(owner.unsent.at(0).first, owner.member.end().link.offset);
+  EXPECT_THAT(owner.failure, HasSubstr("lost its tail"));
+}
+
+TEST_F(MemberTest, OnlyTheConfirmationOfItsOwnAppendAcknowledgesAFrame) {
+  Node& owner = Start();
+  owner.member.AppendFrame("frame");
+  owner.member.Tick();
+  const std::uint64_t tag = owner.unsent.at(0).first;
+  const Offset next = owner.member.end().link.offset + 1;
+  for (const std::uint64_t other : {tag - 1, tag + 1}) owner.member.OnAppended(other, next);
+  owner.member.OnAppended(tag, Unavailable("timed out"));
+  EXPECT_EQ(owner.failure, "");
+  owner.unsent.clear();
+  topic_.clock.Advance(OutgoingLink::kPauseAfterFailure);
+  owner.member.Tick();
+  owner.member.OnAppended(owner.unsent.at(0).first, FailedPrecondition("deleted"));
+  EXPECT_EQ(owner.failure, "deleted");
+  EXPECT_TRUE(owner.data.is_empty);
+}
+
+TEST_F(MemberTest, LastFrameIsKeptAfterTheNodesOwnClaimButNotAfterAnothers) {
+  Node& owner = Start();
+  Node& first = Start();
+  const Node& second = Add({}, {}, /*may_claim=*/false);
+  Write(owner, "last");
+  owner.is_cut_off = true;
+  while (!first.is_owner() && topic_.records.size() < 10) Run(10);
+  EXPECT_THAT(first.frames, ElementsAre("last"));
+  EXPECT_EQ(second.member.end().config.owner, "node1");
+  EXPECT_TRUE(second.frames.empty()) << "the claim does not prove that the frame is durable";
+  Run(600);
+  EXPECT_THAT(second.frames, ElementsAre("last"));
+  EXPECT_EQ(second.member.data().position, owner.member.data().position);
+}
+
+TEST_F(MemberTest, OwnerWritesItsLastFrameBeforeItLeavesAndThenOnlyWatches) {
+  Node& owner = Start();
+  Node& successor = Start();
+  owner.member.AppendFrame("last");
+  owner.member.Leave("node1");
+  Run(50);
+  EXPECT_THAT(successor.frames, ElementsAre("last"));
+  owner.member.Watch();
+  WriteAndConfirm(successor, "next");
+  EXPECT_EQ(owner.member.end(), successor.member.end());
+  EXPECT_TRUE(owner.frames.empty());
+  EXPECT_FALSE(owner.has_lease());
+}
+
+TEST_F(MemberTest, StandbyThatCannotStoreAFrameEndsAndNeverClaims) {
+  for (const bool is_confirmed_by_its_claim : {false, true}) {
+    nodes_.clear();
+    topic_.records.clear();
+    Node& owner = Start();
+    Node& standby = Start();
+    standby.disk = DataLoss("the disk has failed");
+    Write(owner, "frame");
+    if (!is_confirmed_by_its_claim) Run(500);
+    owner.is_cut_off = true;
+    Run(10'000);
+    EXPECT_EQ(standby.failure, "the disk has failed");
+    EXPECT_EQ(standby.member.role(), Member::Role::kEnded);
+  }
+}
+
+TEST_F(MemberTest, DamagedRecordIsNotSkipped) {
+  StoppedCluster();
+  topic_.records.back().back() ^= 1;
+  EXPECT_THAT(Refusal({}), HasSubstr("offset 1 of the journal: it is damaged"));
+}
+
+TEST_F(MemberTest, DataIsCheckedAgainstTheNodesOwnSettings) {
+  const LocalData data = StoppedCluster();
+  EXPECT_THAT(Refusal({.cluster = "test"}, data), HasSubstr("two clusters"));
+  EXPECT_THAT(Refusal({.format_max = kFormatNewest - 1}, data), HasSubstr("writes format"));
+}
+
+TEST_F(MemberTest, DataOfAClusterFoundsANewOneOnlyIfItMayBeAdopted) {
+  const LocalData data = StoppedCluster();
+  topic_.records.clear();
+  EXPECT_THAT(Refusal({}, data), HasSubstr("--cluster-adopt"));
+  EXPECT_THAT(Refusal({.may_adopt = true}, {.damage = DataLoss("bad")}), HasSubstr("bad"));
+  const Node& founder = Start({.may_adopt = true}, data);
+  EXPECT_TRUE(founder.has_lease());
+  EXPECT_TRUE(founder.member.end().config.is_adopted);
+}
+
+TEST_F(MemberTest, NodeWithDataDoesNotJoinAClusterThatWasFoundedFirst) {
+  const Node& founder = Add({}, {});
+  const Node& adopter = Add({.may_adopt = true}, {.is_empty = false});
+  const Node& empty = Add({}, {});
+  Run(100);
+  EXPECT_TRUE(founder.has_lease());
+  EXPECT_THAT(adopter.failure, HasSubstr("not from the cluster"));
+  EXPECT_EQ(empty.member.role(), Member::Role::kStandby);
+}
+
+TEST_F(MemberTest, NodeWithDamagedDataAsksForACopyOnlyInItsOwnCluster) {
+  const std::uint64_t id = StoppedCluster().position.cluster_id;
+  LocalData data{.is_empty = false, .position = {.cluster_id = id + 1}, .damage = DataLoss("bad")};
+  EXPECT_THAT(Refusal({}, data), HasSubstr("another cluster"));
+  data.position.cluster_id = id;
+  EXPECT_THAT(Refusal({.cluster = "test"}, data), HasSubstr("two clusters"));
+  const Node& node = Start({}, data);
+  Run(10'000);
+  EXPECT_EQ(node.member.role(), Member::Role::kOutOfSync);
+  EXPECT_EQ(node.member.replica_state(), ReplicaState::kNeedsCopy);
+  EXPECT_TRUE(node.frames.empty());
+}
+
+// A node that fails with such an error restarts, and compares its data with the journal.
+TEST(Refusals, OnlyALostTailAndAMissingOffsetAreMissingRecords) {
+  EXPECT_TRUE(refusal::IsMissingRecord(refusal::TailLost(1)));
+  EXPECT_TRUE(refusal::IsMissingRecord(refusal::OffsetMissing(1)));
+  EXPECT_FALSE(refusal::IsMissingRecord(refusal::NoCluster(refusal::TailLost(1))));
+  EXPECT_FALSE(refusal::IsMissingRecord(DataLoss("it is damaged")));
+}
+
+TEST_F(MemberTest, MissingOffsetMakesANodeAskForACopyOnlyWhileItCatchesUp) {
+  Node& owner = Start();
+  Run(3000);
+  Node& current = Start();
+  Node& late = Add({}, {});
+  Node& denied = Add({}, {});
+  for (Node* node : {&owner, &current, &late}) node->member.OnReadFailed(OutOfRange("gone"));
+  denied.member.OnReadFailed(FailedPrecondition("denied"));
+  Run(10);
+  EXPECT_THAT(owner.failure, HasSubstr("does not have offset"));
+  EXPECT_THAT(current.failure, HasSubstr("does not have offset"));
+  EXPECT_EQ(denied.failure, "denied");
+  EXPECT_EQ(late.failure, "");
+  EXPECT_EQ(late.member.replica_state(), ReplicaState::kNeedsCopy);
+}
+
+TEST_F(MemberTest, NodeThatIsAheadHoldsTheClusterUntilAnOperatorDecidesAgainstIt) {
+  const LocalData data = StoppedCluster();
+  topic_.records.pop_back();
+  const Node& ahead = Start({}, data);
+  Node& behind = Start();
+  Run(30'000);
+  EXPECT_FALSE(ahead.is_owner() || behind.is_owner());
+  EXPECT_TRUE(behind.member.repair_state().is_held);
+  ASSERT_TRUE(behind.member.Recover(kFromJournal).ok());
+  Run(10'000);
+  EXPECT_TRUE(behind.has_lease());
+  EXPECT_EQ(ahead.member.replica_state(), ReplicaState::kNeedsCopy);
+  EXPECT_TRUE(absl::IsFailedPrecondition(behind.member.Recover("node0").status()));
+}
+
+TEST_F(MemberTest, OnlyNodesWithTheChosenDataContinueAfterARecovery) {
+  Node& owner = Start();
+  Write(owner, "first");
+  const LocalData older = owner.data;
+  Write(owner, "second");
+  const LocalData newer = owner.data;
+  nodes_.clear();
+  topic_.records.resize(1);
+  Node& loser = Start({}, older);
+  const Node& chosen = Add({}, newer, /*may_claim=*/false);
+  const Node& twin = Add({}, newer, /*may_claim=*/false);
+  Run(5000);
+  ASSERT_TRUE(loser.member.Recover("node1").ok());
+  Run(10'000);
+  EXPECT_EQ(chosen.member.role(), Member::Role::kStandby);
+  EXPECT_EQ(twin.member.role(), Member::Role::kStandby);
+  EXPECT_EQ(loser.member.role(), Member::Role::kOutOfSync);
+  EXPECT_EQ(loser.member.replica_state(), ReplicaState::kNeedsCopy);
 }
 
 }  // namespace

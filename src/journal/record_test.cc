@@ -68,5 +68,32 @@ TEST(Record, StatusRecordAndRecoveryKeepTheirBytes) {
   EXPECT_EQ(*DecodeRecovery(EncodeRecovery(recovery)), recovery);
 }
 
+TEST(JournalRecord, ImpossibleHeaderIsDamageDespiteItsChecksum) {
+  const auto decode = [](const Header& header) {
+    return DecodeRecord(EncodeHeader(header, "")).status();
+  };
+  for (const Header& header :
+       {Header{.kind = static_cast<Kind>(0), .id = 1},
+        Header{.kind = static_cast<Kind>(7), .id = 1}, Header{.kind = Kind::kFrame, .id = 0},
+        Header{.kind = Kind::kFrame, .id = 1, .parts = 0},
+        Header{.kind = Kind::kFrame, .id = 1, .part = 2, .parts = 2},
+        Header{.kind = Kind::kClaim, .id = 1, .parts = 2}}) {
+    EXPECT_TRUE(absl::IsDataLoss(decode(header))) << static_cast<int>(header.kind);
+  }
+  for (const Header& header :
+       {Header{.kind = Kind::kClaim, .id = 1}, Header{.kind = Kind::kRecovery, .id = 1},
+        Header{.kind = Kind::kFrame, .id = 1, .part = 1, .parts = 2}}) {
+    EXPECT_TRUE(decode(header).ok()) << static_cast<int>(header.kind);
+  }
+}
+
+TEST(JournalRecord, PositionKeepsItsRecoveriesAndNoticesTheirTruncation) {
+  Position position = kPosition;
+  position.recoveries = {1, 20, 10};
+  const std::string bytes = EncodePosition(position);
+  EXPECT_EQ(*DecodePosition(bytes), position);
+  EXPECT_TRUE(absl::IsDataLoss(DecodePosition(bytes.substr(0, bytes.size() - 1)).status()));
+}
+
 }  // namespace
 }  // namespace sluice::journal
