@@ -9,6 +9,7 @@ import time
 
 from cluster_case import ClusterCase, PostgresCase
 from journal_driver import RECORD_BYTES_MAX, Driver
+from server import READY_SECONDS, wait_until
 
 
 class Contract:
@@ -35,6 +36,23 @@ class Contract:
         self.delete_records(199)
         self.assertEqual(self.records(), [b"hbb", b"h"])
         self.assertEqual(self.open().bounds, "199 201")
+
+    def test_a_reader_that_moves_gets_nothing_more_from_its_old_position(self):
+        journal = self.open()
+        self.assertEqual(journal.ask("append 200 3"), "200")
+        with self.subTest("within a batch of records"):
+            self.assertEqual(journal.ask("from 0", "jump 5 100", "until 200"), "200")
+            self.assertEqual(journal.ask("from 0", "jump 50 20", "until 200"), "200")
+            self.assertEqual(journal.ask("from 0", "jump 5 -1", "until 200"), "-1")
+            self.assertEqual(journal.ask("append 1 1"), "201")  # fails if a record arrives
+        with self.subTest("while fetched records wait for a poll"):
+            journal.ask("from 0")
+            self.assertEqual(len(self.records()), 201)
+            self.assertEqual(journal.ask("from 100", "until 201"), "201")
+        with self.subTest("within a confirmation that arrives together with records"):
+            journal.ask("from 0", "jump 201 100", "post")
+            wait_until(lambda: len(self.records()) == 202, READY_SECONDS, self.records)
+            self.assertEqual(journal.ask("until 202"), "202")
 
     def test_more_than_is_sent_or_read_ahead_at_once(self):
         journal = self.open()

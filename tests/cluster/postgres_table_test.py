@@ -69,6 +69,18 @@ class PostgresTableTest(PostgresCase):
         self.await_sql(locks + "granted", "2")
         self.assertRegex(journal.ask("append 1 1"), "UNAVAILABLE.*lock timeout")
 
+    def test_a_fetch_that_was_under_way_when_the_reader_moved_is_discarded(self):
+        journal, other = self.open(), self.raw_client()
+        journal.ask("append 20 3")
+        locks = "SELECT count(*) FROM pg_locks WHERE relation = '{t}'::regclass AND "
+        other.send(b"Q", f"BEGIN; LOCK {self.table}\0".encode())
+        self.await_sql(locks + "granted", "1")
+        journal.ask("from 0")
+        self.await_sql(locks + "NOT granted", "1")
+        journal.ask("from 10")
+        other.send(b"Q", b"COMMIT\0")
+        self.assertEqual(journal.ask("until 20"), "20")
+
     def test_a_node_that_may_not_replace_the_procedures_prints_the_sql(self):
         self.open()
         self.database.query(f"CREATE OR REPLACE PROCEDURE sluice.{self.table}_begin() LANGUAGE plpgsql AS 'BEGIN COMMIT; END';"
