@@ -22,6 +22,8 @@ namespace sluice::runner {
 
 /// A record that cannot become a task.
 inline constexpr std::string_view kBad = "bad";
+/// A record at which the sink fails as a whole.
+inline constexpr std::string_view kFatal = "fatal";
 
 /// The service: a set of task names. A second create of a name has no effect.
 class Service {
@@ -85,6 +87,7 @@ class StagingSink : public SinkPort {
   Status Write(Record record) override {
     has_refused_record_ = record.text == kBad && !refuses_late;
     if (has_refused_record_) return InvalidArgument("no task can be made of it");
+    if (record.text == kFatal) return Internal("the sink has failed");
     SLUICE_RETURN_IF_ERROR(Step());
     if (record.text == kBad) {
       late_.push_back(record.begin);
@@ -115,6 +118,7 @@ class StagingSink : public SinkPort {
     return std::make_unique<Lines>(std::string(bytes));
   }
   Status Commit(const Batch& lines) override {
+    if (refuses_batches) return InvalidArgument("the service refused each task");
     std::string batch;
     SLUICE_RETURN_IF_ERROR(lines.Encode(&batch));
     for (std::size_t begin = 0; begin < batch.size();) {
@@ -125,6 +129,7 @@ class StagingSink : public SinkPort {
     }
     return Step();
   }
+  [[nodiscard]] bool has_refused_batch() const override { return refuses_batches; }
   Status Close() override { return {}; }
   [[nodiscard]] BatchFill fill() const override {
     return {.tasks = tasks_, .bytes = 0, .tasks_max = tasks_max, .bytes_max = 1 << 30};
@@ -133,6 +138,7 @@ class StagingSink : public SinkPort {
   std::int64_t tasks_max = 8;
   std::int64_t most_staged = 0;
   bool refuses_late = false;  // the service refuses kBad after later records are written
+  bool refuses_batches = false;
 
  private:
   Status Step() {

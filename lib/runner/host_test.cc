@@ -48,6 +48,7 @@ class HostTest : public testing::Test {
     StagingSink sink(&service_, names, &calls);
     sink.tasks_max = tasks_max_;
     sink.refuses_late = refuses_late_;
+    sink.refuses_batches = refuses_batches_;
     auto store = CheckpointStore::Open(files_, "/checkpoints");
     SLUICE_RETURN_IF_ERROR(store.status());
     SteadyTime now;
@@ -115,6 +116,7 @@ class HostTest : public testing::Test {
   int names_ = 0;
   std::int64_t tasks_max_ = 8;
   bool refuses_late_ = false;
+  bool refuses_batches_ = false;
   std::chrono::milliseconds interval_{5};
   std::uint64_t checkpoints_ = 0;
   std::uint64_t early_ = 0;
@@ -312,6 +314,59 @@ TEST_F(HostTest, AFailedCommitEndsTheRun) {
   WriteInput(3);
   const Status status = RunProcess(5);  // three writes, flush, take; the commit dies
   EXPECT_TRUE(absl::IsAborted(status));
+}
+
+TEST_F(HostTest, ARefusedBatchIsWithdrawnAndItsRecordsAreReadAgain) {
+  WriteInput(3);
+  refuses_batches_ = true;
+  EXPECT_THAT(std::string(Message(RunProcess(-1, "mistyped"))),
+              testing::HasSubstr("reads the same records again"));
+  refuses_batches_ = false;
+  ASSERT_TRUE(RunProcess(-1).ok()) << "nothing was read, so the job may differ";
+  ExpectEachOnce(3);
+
+  WriteInput(6);
+  refuses_batches_ = true;
+  EXPECT_TRUE(absl::IsInvalidArgument(RunProcess(-1)));
+  EXPECT_EQ((*CheckpointStore::Open(files_, "/checkpoints")->Latest())->state, "");
+  refuses_batches_ = false;
+  ASSERT_TRUE(RunProcess(-1).ok());
+  ExpectEachOnce(6);
+}
+
+TEST_F(HostTest, ARestoredBatchIsNeverWithdrawnBecauseSomeOfItsTasksMayExist) {
+  WriteInput(3);
+  tasks_max_ = 64;                              // one batch
+  EXPECT_TRUE(absl::IsAborted(RunProcess(6)));  // the commit dies after one task
+  EXPECT_EQ(service_.creates(), 1);
+  EXPECT_TRUE(absl::IsFailedPrecondition(RunProcess(-1, "other job")));
+  refuses_batches_ = true;
+  EXPECT_TRUE(absl::IsInvalidArgument(RunProcess(-1)));
+  refuses_batches_ = false;
+  ASSERT_TRUE(RunProcess(-1).ok());
+  ExpectEachOnce(3);
+}
+
+TEST_F(HostTest, ADamagedCheckpointEndsTheRunBeforeAnyRecordIsRead) {
+  WriteInput(3);
+  ASSERT_TRUE(RunProcess(-1).ok());
+  ASSERT_TRUE(
+      env::WriteFileAtomically(files_, "/checkpoints/checkpoint-00000000000000000099", "x").ok());
+  EXPECT_TRUE(absl::IsDataLoss(RunProcess(-1)));
+  EXPECT_EQ(service_.creates(), 3);
+}
+
+TEST_F(HostTest, ARunThatFailsDropsItsCommittedBatchButSkipsNoLaterRecord) {
+  tasks_max_ = 64;  // the first batch has four tasks
+  interval_ = std::chrono::hours(1);
+  WriteInput(5);
+  std::ofstream(path_, std::ios::app) << kFatal << '\n';
+  EXPECT_TRUE(absl::IsInternal(RunProcess(-1)));
+  ExpectEachOnce(4);
+  EXPECT_EQ((*CheckpointStore::Open(files_, "/checkpoints")->Latest())->state, "");
+  WriteInput(6);
+  ASSERT_TRUE(RunProcess(-1).ok());
+  ExpectEachOnce(6);
 }
 
 }  // namespace

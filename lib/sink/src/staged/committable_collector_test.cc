@@ -6,6 +6,8 @@
 
 #include <set>
 
+#include "base/codec.h"
+#include "base/crc32c.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/staged_writer.h"
 #include "staged/testing.h"
@@ -139,6 +141,98 @@ TEST_F(StagedLifecycleTest, StateKeepsBytesAndDeadlinesAndRefusesDamage) {
               StatusCode::kDataLoss);
     EXPECT_EQ(collector.pending(), 0);
   }
+}
+
+TEST_F(StagedLifecycleTest, StateIsCheckedUnderAValidChecksum) {
+  Job first(world_, service_.calls);
+  first.Write("a");
+  const std::string state = first.Barrier(7);
+  const std::string content = state.substr(0, state.size() - 4);
+  const auto restore = [&](std::string bytes) {
+    const std::uint32_t checksum = Crc32c(bytes);
+    ByteWriter(&bytes).U32(checksum);
+    Job job(world_, service_.calls);
+    const Status restored = job.collector.Restore({state, bytes});
+    EXPECT_EQ(job.collector.pending(), restored.ok() ? 2 : 0) << "all or nothing";
+    EXPECT_EQ(DecodeBatch(bytes).status(), restored);
+    return restored.ToString();
+  };
+  const auto with = [&content](std::size_t at, char byte) {
+    return std::string(content).replace(at, 1, 1, byte);
+  };
+  EXPECT_EQ(restore(content), "OK");
+  EXPECT_THAT(restore(with(0, 'X')), HasSubstr("invalid header"));
+  EXPECT_THAT(restore(with(4, 0)), HasSubstr("committer state has format version 0"));
+  EXPECT_THAT(restore(with(4, 2)), HasSubstr("committer state has format version 2"));
+  EXPECT_THAT(restore(with(5, 2)), HasSubstr("envelope has format version 2"));
+  EXPECT_THAT(restore(with(content.size() - 9, '!')), HasSubstr("envelope: checksum"));
+  EXPECT_THAT(restore(content + "x"), HasSubstr("malformed"));
+  for (std::size_t size = 0; size < content.size(); ++size) {
+    EXPECT_THAT(restore(content.substr(0, size)), HasSubstr("DATA_LOSS")) << size;
+  }
+}
+
+TEST_F(StagedLifecycleTest, AStateWithNoBatchOrSeveralIsNotOneBatch) {
+  Job job(world_, service_.calls);
+  EXPECT_EQ(DecodeBatch(job.Snapshot()).status().code(), StatusCode::kDataLoss);
+  job.Write("a");
+  EXPECT_TRUE(DecodeBatch(job.Barrier(1)).ok());
+  job.Write("b");
+  EXPECT_EQ(DecodeBatch(job.Barrier(2)).status().code(), StatusCode::kDataLoss);
+}
+
+TEST_F(StagedLifecycleTest, AnEnvelopeThatCouldNotBeReadAgainIsNotSaved) {
+  Job job(world_, service_.calls);
+  const std::vector<Envelope> batch{AnEnvelope('a', 1000, 1001), AnEnvelope('b', 1000, 1000)};
+  std::string bytes;
+  EXPECT_TRUE(EncodeBatch({batch[0]}, &bytes).ok());
+  EXPECT_FALSE(EncodeBatch(batch, &bytes).ok());
+  job.collector.Add(1, batch);
+  EXPECT_FALSE(job.collector.Snapshot().ok());
+  Envelope empty = batch[0];
+  empty.task.clear();
+  EXPECT_FALSE(EncodeBatch({empty}, &bytes).ok());
+}
+
+TEST_F(StagedLifecycleTest, AFailedBatchIsKeptAndNotOvertakenByALaterOne) {
+  testing::Calls calls;
+  Job job(world_, calls);
+  for (int checkpoint = 1; checkpoint <= 3; ++checkpoint) {
+    job.Write("a");
+    job.Barrier(checkpoint);
+  }
+  calls.responses = {Ok(), Fails(StatusCode::kPermissionDenied), Ok(), Ok()};
+  EXPECT_EQ(job.Complete(3).code(), StatusCode::kPermissionDenied);
+  EXPECT_EQ(calls.size(), 2U);
+  EXPECT_EQ(job.collector.pending(), 2);
+  EXPECT_EQ(job.Metric("successfulCommittables"), 1);
+  ASSERT_TRUE(job.Complete(3).ok());
+  ASSERT_EQ(calls.size(), 4U);
+  EXPECT_EQ(calls.all[2].name, calls.all[1].name);
+}
+
+TEST_F(StagedLifecycleTest, ABatchThatIsAddedUnderTheSameIdDuringACommitIsKept) {
+  Job job(world_, service_.calls);
+  job.Write("a");
+  job.Barrier(1);
+  const auto responding = std::exchange(service_.calls.on_create, nullptr);
+  service_.calls.on_create = [&] {
+    if (service_.tasks.empty()) job.collector.Add(1, {AnEnvelope('b', 1000, 100'000)});
+    responding();
+  };
+  for (const std::size_t tasks : {1U, 2U}) {
+    ASSERT_TRUE(job.Complete(1).ok());
+    EXPECT_EQ(service_.tasks.size(), tasks);
+  }
+}
+
+TEST_F(StagedLifecycleTest, TheEndOfInputFollowsEveryKnownCheckpointAlsoAfterARestore) {
+  const std::string later = Job(world_, service_.calls).Barrier(9);
+  const std::string earlier = Job(world_, service_.calls).Barrier(4);
+  Job job(world_, service_.calls);
+  ASSERT_TRUE(job.Restore({later, earlier}).ok());
+  job.Barrier(5);
+  EXPECT_EQ(job.collector.AddEndOfInput({}), 10);
 }
 
 TEST_F(StagedLifecycleTest, TheEndOfInputHasItsOwnCheckpoint) {

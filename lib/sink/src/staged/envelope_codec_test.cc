@@ -148,6 +148,17 @@ TEST(EnvelopeTest, LengthsOutOfRangeAreNamed) {
   }
 }
 
+TEST(EnvelopeTest, ALengthMustFitItsFrameAndItsLimit) {
+  const auto n = static_cast<std::uint32_t>(kQueue.size());
+  EXPECT_TRUE(DecodeEnvelope(1, Frame(kQueue, "t", n, 1, 0x43545345, 1000, 1001)).ok());
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, "t", n + 2, 1)), HasSubstr("queue length"));
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, "t", n, 2)), HasSubstr("task length"));
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, "", n, 0)), HasSubstr("task length"));
+  const std::string large(100'001, 'x');
+  EXPECT_THAT(FrameRefusal(Frame(kQueue, large, n, 100'001)), HasSubstr("task length"));
+  EXPECT_THAT(FrameRefusal(Frame(large, "t", 100'001, 1)), HasSubstr("queue length"));
+}
+
 TEST(EnvelopeTest, FrameSizeHasBounds) {
   EXPECT_THAT(FrameRefusal(std::string(200'033, 'x')), HasSubstr("frame size"));
   EXPECT_THAT(FrameRefusal(std::string(31, 'x')), HasSubstr("frame size"));
@@ -206,6 +217,38 @@ TEST(EnvelopeTest, NamesThisSinkDidNotGiveAreRefusedWithoutEcho) {
                 AllOf(HasSubstr("name"), Not(HasSubstr("other")), Not(HasSubstr("gggg"))));
   }
   EXPECT_THAT(std::string(Message(CheckStagedTask(kQueue, "\xff\xff\xff"))), HasSubstr("encoding"));
+}
+
+TEST(EnvelopeTest, ANameIsTheEnvelopesOwnQueueAndAnIdOf32Or64Digits) {
+  const auto is_accepted = [](const std::string& name) {
+    pb::Task task = ATask();
+    task.set_name(name);
+    return CheckStagedTask(kQueue, task.SerializeAsString()).ok();
+  };
+  const std::string queue(kQueue);
+  for (std::size_t size = 0; size <= 65; ++size) {
+    EXPECT_EQ(is_accepted(queue + "/tasks/" + std::string(size, 'f')), size == 32 || size == 64);
+  }
+  EXPECT_FALSE(is_accepted(queue.substr(0, queue.size() - 1) + "z/tasks/" + kId));
+  EXPECT_FALSE(is_accepted(queue + "/other/" + kId));
+  pb::Task large = ATask();
+  large.mutable_http_request()->set_body(std::string(kStagedTaskBytesMax, 'b'));
+  EXPECT_TRUE(absl::IsDataLoss(CheckStagedTask(kQueue, large.SerializeAsString())));
+  EXPECT_TRUE(absl::IsDataLoss(CheckStagedTask(kQueue, "")));
+}
+
+TEST(EnvelopeTest, ATaskNeedsAMethodButNeitherABodyNorTls) {
+  pb::Task task = ATask();
+  task.mutable_http_request()->clear_body();
+  task.mutable_http_request()->set_url("http://plain/");
+  for (const pb::HttpMethod method : {pb::GET, pb::HTTP_METHOD_UNSPECIFIED}) {
+    pb::Task app = task;
+    task.mutable_http_request()->set_http_method(method);
+    app.mutable_app_engine_http_request()->set_http_method(method);
+    app.mutable_app_engine_http_request()->set_relative_uri("/");
+    EXPECT_EQ(CheckTaskTarget(task).ok(), method == pb::GET);
+    EXPECT_EQ(CheckTaskTarget(app).ok(), method == pb::GET);
+  }
 }
 
 TEST(EnvelopeTest, TargetConstraintsAreCheckedWithoutEcho) {

@@ -118,5 +118,13 @@ TEST_F(RetentionTest, ReadsTheRetentionOnceUnlessDisabled) {
   EXPECT_EQ(calls_.closed, 4);
 }
 
+TEST_F(RetentionTest, AQueueThatStatesNoRetentionKeepsNamesForOnlyAnHour) {
+  const StagedOptions staged =
+      *StagedOptions::Builder().set_name_retention(std::chrono::minutes(61)).Build();
+  EXPECT_EQ(Open(std::optional<Duration>(), staged).code(), StatusCode::kFailedPrecondition);
+  EXPECT_EQ(Open(absl::Hours(1), staged).code(), StatusCode::kFailedPrecondition);
+  EXPECT_EQ(Open(absl::Minutes(61), staged), Status());
+}
+
 }  // namespace
 }  // namespace sluice::sink

@@ -441,5 +441,58 @@ TEST_F(StagedCommitterTest, EachCommitHasNewRetryBudgets) {
   }
 }
 
+TEST_F(StagedCommitterTest, AnEnvelopeIsSentUntilTheMomentBeforeItsDeadline) {
+  Open();
+  Add('a', 1500, 1501);
+  calls_.responses = {Ok()};
+  EXPECT_EQ(Commit(), Status());
+  Add('b', 1501, 1501);
+  EXPECT_THAT(Refusal(), HasSubstr("unknown deadline"));
+  EXPECT_EQ(calls_.size(), 1U);
+}
+
+TEST_F(StagedCommitterTest, ACommitFailsWhenItsRetriesAreUsedUp) {
+  Open({}, WriterOptions::Builder().set_recovery_max_attempts(2));
+  RecordingRequest& request = Add('a', 1000, 3'000'000);
+  calls_.responses = {Fails(StatusCode::kUnavailable), Fails(StatusCode::kUnavailable), Ok()};
+  EXPECT_THAT(Refusal(), AllOf(HasSubstr("UNAVAILABLE"), HasSubstr("transientFailures=2")));
+  EXPECT_EQ(request.signals, 0);
+}
+
+TEST_F(StagedCommitterTest, ACreateThatCannotBeginIsAFailureToo) {
+  struct Refusing : testing::FakeCreator {
+    using FakeCreator::FakeCreator;
+    StatusOr<std::unique_ptr<PendingCreate>> Create(const testing::pb::CreateTaskRequest&,
+                                                    std::optional<env::MonotonicTime>,
+                                                    CreateDone) override {
+      return absl::UnauthenticatedError("secret");
+    }
+  };
+  committer_ = MakeStagedCommitter({.queue = testing::Queue(), .writer = {}, .staged = {}},
+                                   std::make_unique<Refusing>(calls_), Services(world_));
+  Add('a', 1000, 100'000);
+  EXPECT_THAT(Refusal(), HasSubstr("UNAUTHENTICATED"));
+}
+
+TEST_F(StagedCommitterTest, ASecondCommitIsRefusedWhileOneRuns) {
+  Open();
+  Add('a', 1000, 100'000);
+  world_.on_idle = [&] {
+    EXPECT_THAT(std::string(Message(committer_->Commit({}))), HasSubstr("another commit"));
+    calls_.Complete(0, Ok());
+  };
+  EXPECT_EQ(Commit(), Status());
+  ASSERT_TRUE(committer_->Close().ok());
+  EXPECT_FALSE(committer_->Commit({}).ok()) << "even if it has nothing to send";
+}
+
+TEST_F(StagedCommitterTest, TasksThatWaitForARetryCountTowardsTheLimit) {
+  Open({}, WriterOptions::Builder().set_max_in_flight_tasks(1));
+  for (const char id : {'a', 'b'}) Add(id, 1000, 100'000);
+  calls_.responses = {Fails(StatusCode::kUnavailable), Ok(), Ok()};
+  ASSERT_TRUE(Commit().ok());
+  EXPECT_EQ(calls_.all.at(1).name, calls_.all[0].name);
+}
+
 }  // namespace
 }  // namespace sluice::sink::staged_committer_test

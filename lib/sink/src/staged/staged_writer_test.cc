@@ -327,5 +327,44 @@ TEST_F(StagedWriterTest, AHandlerThatMayDropIsRefused) {
   EXPECT_FALSE(StagedOptions::Builder().set_max_staged_tasks(0).Build().ok());
 }
 
+TEST_F(StagedWriterTest, AWriterNeedsAValidQueueAndAMapperThatOpens) {
+  struct Misnamed : testing::FakeMapper {
+    [[nodiscard]] const QueueDestination* fixed_queue() const override { return &invalid; }
+    QueueDestination invalid = QueueDestination::Of("p", "l", "no_underscores").value();
+  };
+  const auto open = [this](std::unique_ptr<RecordMapper> mapper) {
+    return OpenStagedWriter(
+               {.mapper = std::move(mapper), .handler = FailJob(), .host = Services(world_)})
+        .status();
+  };
+  EXPECT_TRUE(absl::IsInvalidArgument(open(std::make_unique<Misnamed>())));
+  prototype_.opened = Internal("cannot open");
+  EXPECT_EQ(open(std::make_unique<testing::FakeMapper>(prototype_)), prototype_.opened);
+}
+
+TEST_F(StagedWriterTest, TheLargestTaskThatItStagesCanBeSavedAndTheNextIsRefused) {
+  Open();
+  ASSERT_TRUE(Write(std::string(90'000, 'x')).ok());
+  const std::string largest(90'000 + kStagedTaskBytesMax - HandOver().at(0).task.size(), 'x');
+  EXPECT_THAT(Refusal(largest + "x"), HasSubstr("100001 bytes"));
+  ASSERT_TRUE(Write(largest).ok());
+  std::string frame;
+  EXPECT_EQ(EncodeEnvelope(HandOver().at(0), &frame), Status());
+}
+
+TEST_F(StagedWriterTest, ARandomNameHasAll128Bits) {
+  struct Pattern : env::Random {
+    std::uint64_t Bits() override { return bits = ~bits; }
+    std::uint64_t bits = 0xfedcba9876543210;
+  } random;
+  HostServices host = Services(world_);
+  host.random = &random;
+  writer_ = *OpenStagedWriter(
+      {.mapper = std::make_unique<testing::FakeMapper>(), .handler = FailJob(), .host = host});
+  ASSERT_TRUE(Write("a").ok());
+  EXPECT_THAT(NameOf(HandOver().at(0)), EndsWith("/0123456789abcdeffedcba9876543210"));
+  writer_.reset();
+}
+
 }  // namespace
 }  // namespace sluice::sink::staged_writer_test
