@@ -136,6 +136,7 @@ sluice_test(core_test SLOW
     tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_keys_test.cc
     tasks/machine_lines_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
+    tasks/machine_key_status_test.cc tasks/machine_signing_test.cc
     tasks/attempts/retry_test.cc tasks/attempts/throttle_test.cc tasks/attempts/token_bucket_test.cc
     tasks/commands/target_config_test.cc tasks/names/task_id_test.cc tasks/state/minute_counter_test.cc
     tasks/state/verify_test.cc tasks/state/window_test.cc

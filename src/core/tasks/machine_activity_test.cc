@@ -197,5 +197,50 @@ TEST(MachineActivity, AQueueRemembersItsLastCompletedTasksAndItsLastFailure) {
   EXPECT_TRUE(h.machine().CompletedTasks(TestQueue("q"))->empty());
 }
 
+TEST(MachineActivity, TheHistoryKeepsARequestOnlyIfTheQueueAsksForIt) {
+  for (const std::string option : {"", "history=basic", "history=full"}) {
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q", testing::WithFlowControl(option, {}, kQueueOptionsHeader)).ok());
+    for (const char* id : {"done", "deleted"}) ASSERT_TRUE(h.CreateTask("q", {.task_id = id}).ok());
+    ASSERT_TRUE(h.DeleteTask("q", "deleted").ok());
+    h.Settle();
+    h.RespondFirst(200);
+    ASSERT_EQ(h.history().size(), 2U);
+    for (const HistoryEntry& entry : h.history())
+      EXPECT_EQ(entry.body != nullptr, option == "history=full") << option;
+  }
+}
+
+TEST(MachineActivity, EachOfItsLimitsTurnsTheHistoryOff) {
+  for (const TaskLimits& limits : {TaskLimits{.history_retention = absl::ZeroDuration()},
+                                   TaskLimits{.history_bytes_max = 0}}) {
+    MachineHarness h(limits);
+    ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 1}).ok());
+    for (int i = 0; i < 3; ++i) ASSERT_TRUE(h.CreateTask("q").ok());
+    h.Settle();
+    h.RespondFirst(200);
+    h.RespondFirst(500);
+    ASSERT_TRUE(h.PurgeQueue("q").ok());
+    EXPECT_TRUE(h.history().empty());
+  }
+}
+
+TEST(MachineActivity, AnEventReportsEachExhaustedTaskAndWhetherItWasKept) {
+  for (const std::size_t letters_max : {0U, 1U}) {
+    MachineHarness h({.dead_letters_max = letters_max});
+    ASSERT_TRUE(h.CreateQueue("q", testing::WithFlowControl("events=topic", {.max_attempts = 1},
+                                                            kQueueOptionsHeader))
+                    .ok());
+    const Sequence sequence = h.CreateTask("q", {.task_id = "t"})->body->sequence;
+    h.Settle();
+    h.RespondFirst(404);
+    ASSERT_EQ(h.events().size(), 1U);
+    EXPECT_EQ(h.events()[0].task_id, "t");
+    EXPECT_EQ(h.events()[0].http_status, 404);
+    EXPECT_EQ(h.events()[0].last.message, "") << "it may name a host";
+    EXPECT_EQ(h.events()[0].sequence, letters_max == 0 ? 0 : sequence);
+  }
+}
+
 }  // namespace
 }  // namespace sluice::core::activity_test

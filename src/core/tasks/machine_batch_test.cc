@@ -182,5 +182,30 @@ TEST_F(Batches, AnOperationExpires) {
   EXPECT_THAT(h.ledger().operations(), IsEmpty());
 }
 
+TEST_F(Batches, AReplayReportsEachTaskAndItsDryRunCreatesNone) {
+  ASSERT_TRUE(Create({"there"}).ok());
+  for (const bool is_dry_run : {true, false}) {
+    const std::vector<Status> results =
+        *h.machine().AddTasks(TestQueue("q"), Tasks({"a", "there", "a", "b"}), h.now(), is_dry_run);
+    h.Settle();
+    std::vector<bool> are_ok;
+    are_ok.reserve(results.size());
+    for (const Status& result : results) are_ok.push_back(result.ok());
+    EXPECT_THAT(are_ok, ElementsAre(true, false, false, true));
+    EXPECT_EQ(TaskCount(), is_dry_run ? 1u : 3u);
+  }
+}
+
+TEST_F(Batches, ACallWhoseNamesAreAllTakenUsesUpItsIdInStrictMode) {
+  MachineHarness strict({.compatibility = Compatibility(/*is_strict=*/true)});
+  ASSERT_TRUE(strict.CreateQueue("q").ok());
+  ASSERT_TRUE(strict.CreateTasks(Call(), Tasks({"a"})).ok());
+  EXPECT_THAT(strict.CreateTasks(Call("id"), Tasks({"a"})).value().operation.failures,
+              ElementsAre(Failure(0, kAlreadyExists)));
+  std::vector<BatchTask> tasks = Tasks({"b"});
+  tasks[0].refusal = FailedPrecondition("no secret");
+  EXPECT_EQ(strict.CreateTasks(Call("other"), tasks).status(), tasks[0].refusal);
+}
+
 }  // namespace
 }  // namespace sluice::core

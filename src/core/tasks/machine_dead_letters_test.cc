@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/tasks/lifecycle/copies.h"
 #include "core/tasks/testing/machine_harness.h"
 
 // Dead letters: how tasks get there; listing, redrive, eviction, expiry.
@@ -280,6 +281,148 @@ TEST_F(DeadLetters, APurgeKeepsThem) {
   ASSERT_TRUE(h.PurgeQueue("q").ok());
   h.Settle();
   EXPECT_THAT(Ids(), ElementsAre("a"));
+}
+
+TEST_F(DeadLetters, ADeletionTakesOnlyWhatMatchesEachFilter) {
+  KillWithKey("a1");
+  KillWithKey("b1");
+  KillWithKey("a2");
+  const DeadLetter second = List().letters.at(1);
+  const Sequence sequence = second.task.body->sequence;
+  EXPECT_THAT(Ids({.ended_from = second.end_time, .count_max = 9}), ElementsAre("b1", "a2"));
+  EXPECT_THAT(Ids({.ended_before = second.end_time, .count_max = 9}), ElementsAre("a1"));
+  EXPECT_THAT(Ids({.sequence_before = sequence, .count_max = 9}), ElementsAre("a1"));
+  EXPECT_THAT(Ids({.count_max = 9, .task_id = "b1"}), ElementsAre("b1"));
+  EXPECT_THAT(Ids({.count_max = 9, .key = "a1"}), IsEmpty());
+
+  ASSERT_TRUE(h.CreateQueue("other").ok());
+  EXPECT_THAT(h.DeleteDeadLetters("other", {.sequences = {sequence}})->not_found, SizeIs(1));
+  ASSERT_TRUE(
+      h.DeleteDeadLetters("q", {.ended_from = second.end_time, .count_max = 9, .key = "a"}).ok());
+  h.Restart();
+  EXPECT_THAT(Ids(), ElementsAre("a1", "b1"));
+  EXPECT_EQ(h.removed(RemovalCause::kDeadLetterDeleted), 1);
+}
+
+TEST_F(DeadLetters, AnEditFreesTheNameButKeepsTheLetter) {
+  Kill("t");
+  EXPECT_TRUE(absl::IsAlreadyExists(h.CreateTask("q", {.task_id = "t"}).status()));
+  EXPECT_THAT(h.RedriveDeadLetters("q", {.only_frees_names = true})->sent, IsEmpty());
+  EXPECT_THAT(Ids(), ElementsAre("t"));
+  EXPECT_TRUE(h.CreateTask("q", {.task_id = "t"}).ok());
+  EXPECT_THAT(h.RedriveDeadLetters("q", {.only_frees_names = true})->taken, SizeIs(1));
+  EXPECT_TRUE(h.GetTask("q", "t").ok());
+}
+
+TEST_F(DeadLetters, ARedrivenTaskKeepsItsRequestAndItsFirstIdentity) {
+  KillWithKey("t");
+  const TaskBody first = *List().letters.at(0).task.body;
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(h.RedriveDeadLetters("q", {}).ok());
+    h.Restart();
+    const TaskBody body = *h.GetTask("q", "t")->body;
+    EXPECT_EQ(body.request, first.request);
+    EXPECT_EQ(body.origin.value().create_time, first.create_time);
+    h.Settle();
+    Fail();
+  }
+}
+
+TEST_F(DeadLetters, ALetterIsSkippedOnlyWhileItsCopyIsDeliveredOrStillCanBe) {
+  Kill("t");
+  const Sequence original = List().letters.at(0).task.body->sequence;
+  const auto id = [original](std::string_view of, int number) {
+    return fmt::format("{}{}{}-{}", of, kReplayMark, number, original);
+  };
+  const auto is_skipped = [this] {
+    const std::vector<std::string> ids = Ids({.count_max = 9, .skips_copied = true});
+    return ids.empty() || ids.front() != "t";
+  };
+  Kill(id("another", 1), {200});
+  EXPECT_FALSE(is_skipped());
+
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = id("t", 2)}).ok());
+  EXPECT_TRUE(is_skipped());
+  EXPECT_THAT(Ids(), ElementsAre("t")) << "only on request";
+  ASSERT_TRUE(h.DeleteTask("q", id("t", 2)).ok());
+  EXPECT_FALSE(is_skipped());
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = id("t", 3)}).ok());
+  ASSERT_TRUE(h.PurgeQueue("q").ok());
+  EXPECT_FALSE(is_skipped());
+
+  Kill(id("t", 4));
+  EXPECT_TRUE(is_skipped()) << "the copy is a dead letter itself";
+  EXPECT_THAT(Ids({.count_max = 9, .task_id = "t"}), SizeIs(2));
+  ASSERT_TRUE(h.DeleteDeadLetters("q", {.task_id = id("t", 4)}).ok());
+  EXPECT_FALSE(is_skipped());
+
+  Kill(id("t", 5), {200});
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = id("t", 6)}).ok());
+  ASSERT_TRUE(h.DeleteTask("q", id("t", 6)).ok());
+  h.Restart();
+  EXPECT_TRUE(is_skipped());
+}
+
+TEST_F(DeadLetters, LettersThatFillTheLimitExactlyAreKept) {
+  Kill("a", {500, 503}, 0);
+  const std::size_t overhead = h.machine().Stats(TestQueue("q"), h.now())->dead_letter_bytes;
+  const std::size_t limit = Limits().dead_letter_bytes_max;
+  Kill("b", {500, 503}, limit - 2 * overhead);
+  EXPECT_THAT(Ids(), ElementsAre("a", "b"));
+  Kill("c", {500, 503}, limit - overhead);
+  EXPECT_THAT(Ids(), ElementsAre("c"));
+}
+
+TEST_F(DeadLetters, TimeThatIsInDoubtExpiresNone) {
+  Kill("a");
+  h.SkipTo(h.now() + absl::Hours(100));
+  h.machine().SetClockDoubt({.span = absl::Hours(100), .since = h.now()});
+  h.RunFor(absl::Hours(9));
+  EXPECT_THAT(Ids(), ElementsAre("a"));
+  h.RunFor(absl::Hours(1));
+  EXPECT_THAT(Ids(), IsEmpty());
+}
+
+TEST_F(DeadLetters, EachLossOfATaskOrALetterIsCountedUnderItsCause) {
+  using enum RemovalCause;
+  for (const char* id : {"a", "b", "c", "d"}) Kill(id);
+  Kill("too-large", {500, 500}, 5'001);
+  EXPECT_EQ(h.removed(kTaskExhausted), 5);
+  EXPECT_EQ(h.removed(kDeadLetterEvicted), 2);
+  ASSERT_TRUE(h.PauseQueue("q").ok());
+  const auto add = [this](int count) {
+    for (int i = 0; i < count; ++i) ASSERT_TRUE(h.CreateTask("q").ok());
+  };
+  add(2);
+  h.RunFor(kTaskTtlDefault);
+  EXPECT_EQ(h.removed(kDeadLetterExpired), 3);
+  EXPECT_EQ(h.removed(kTaskExpired), 2);
+  add(3);
+  ASSERT_TRUE(h.DeleteTask("q", h.CreateTask("q")->body->task_id).ok());
+  ASSERT_TRUE(h.PurgeQueue("q").ok());
+  EXPECT_EQ(h.removed(kTaskDeleted), 1);
+  EXPECT_EQ(h.removed(kTaskPurged), 3);
+  add(4);
+  ASSERT_TRUE(h.DeleteQueue("q").ok());
+  EXPECT_EQ(h.removed(kTaskQueueDeleted), 4);
+  EXPECT_EQ(h.removed(kDeadLetterQueueDeleted), 2);
+}
+
+TEST(DeadLetterSteps, TheyEndAtFourMebibytesAndMissNoLetterOfTheSameMoment) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", {.max_attempts = 1}).ok());
+  for (const std::size_t kib : {5000, 2000, 2000, 2000})
+    ASSERT_TRUE(h.CreateTask("q", {.request = {.body = std::string(kib << 10, 'b')}}).ok());
+  h.Settle();
+  while (!h.open().empty()) h.RespondFirst(500);
+  std::vector<std::size_t> sizes;
+  DeadLetterSelection selection{.count_max = 9};
+  do {
+    const DeadLetterStep step = *h.ListDeadLetters("q", selection);
+    sizes.push_back(step.letters.size());
+    selection.after = step.next;
+  } while (selection.after && sizes.size() < 9);
+  EXPECT_THAT(sizes, ElementsAre(1, 2, 1));
 }
 
 TEST(DeadLettersOff, NeitherLettersNorPastAttemptsAreStored) {

@@ -85,6 +85,18 @@ TEST_F(MachineExpiry, ATaskThatExpiresInFlightEndsAndItsOutcomeIsIgnored) {
   EXPECT_EQ(h.ended().size(), 1u);
 }
 
+TEST_F(MachineExpiry, AFailureAfterTheTtlLeavesADeadLetterUnlessTheTimeIsInDoubt) {
+  ASSERT_TRUE(h.ResumeQueue("q").ok());
+  for (int i = 0; i < 2; ++i) ASSERT_TRUE(h.CreateTask("q").ok());
+  h.Settle();
+  h.SkipTo(h.now() + kTtl);
+  h.RespondFirst(500);
+  h.machine().SetClockDoubt({.span = kTtl, .since = h.now()});
+  h.RespondFirst(500);
+  EXPECT_EQ(TaskCount(), 1u);
+  EXPECT_EQ(h.machine().CountDeadLetters(), 1u);
+}
+
 TEST_F(MachineExpiry, AChangedTtlAppliesToExistingTasks) {
   ASSERT_TRUE(h.UpdateQueue("q", {.task_ttl = 2 * kTtl}).ok());
   ASSERT_TRUE(h.CreateTask("q").ok());

@@ -455,5 +455,35 @@ TEST(Flows, TheDeadlineOfTheQueueIsOnlyADefault) {
   EXPECT_EQ(h.CreateTask("q")->body->dispatch_deadline, absl::Minutes(10));
 }
 
+TEST(Flows, AReceiverGetsSluicesHeadersOnlyWhereSluiceDoesNotActOnThem) {
+  for (const std::string mode : {"on", "off", "strict"}) {
+    MachineHarness h({.compatibility = Compatibility(/*is_strict=*/mode == "strict")});
+    ASSERT_TRUE(h.CreateQueue("q", WithFlowControl(mode == "off" ? "off" : "on")).ok());
+    EXPECT_EQ(h.CreateTask("q", TaskWithKey("a", "no limits")).ok(), mode != "on");
+    Add(h, "a");
+    h.Settle();
+    EXPECT_EQ(h.open().at(0).omits_key_headers, mode == "on") << mode;
+    EXPECT_EQ(h.open().at(0).omits_option_headers, mode != "strict") << mode;
+  }
+}
+
+TEST(Flows, AQueueCannotGiveAllItsTasksOneKey) {
+  MachineHarness h;
+  for (const std::string_view header : {kKeyHeader, kKeyLimitsHeader}) {
+    EXPECT_TRUE(absl::IsInvalidArgument(
+        h.CreateQueue("q", WithFlowControl("rate=1/s", {}, header)).status()));
+  }
+}
+
+TEST(Flows, AUserAgentIsShortAndPrintable) {
+  MachineHarness h;
+  const auto update = [&h](const std::string& name) {
+    return h.UpdateQueue("q", WithFlowControl("user-agent=" + name, {}, kQueueOptionsHeader)).ok();
+  };
+  EXPECT_TRUE(update(std::string(200, '~')));
+  for (const std::string& name : {std::string(201, 'a'), std::string(), std::string("\xc3\xbc")})
+    EXPECT_FALSE(update(name)) << name;
+}
+
 }  // namespace
 }  // namespace sluice::core::flows_test

@@ -4,12 +4,14 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <random>
 #include <string>
 #include <tuple>
 #include <vector>
 
+#include "base/cluster_format.h"
 #include "base/testing/rounds.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
@@ -165,7 +167,154 @@ TEST(KeySettings, TheirNumberIsLimitedButAKeyCanAlwaysBePaused) {
   ASSERT_TRUE(h.UpdateKey("q", "a", {.rate = 1}).ok());
   EXPECT_TRUE(absl::IsResourceExhausted(h.UpdateKey("q", "b", {.rate = 1}).status()));
   EXPECT_TRUE(h.UpdateKey("q", "a", {.burst = 2}).ok());
+  EXPECT_TRUE(h.UpdateKey("q", "c", {.is_paused = false}).ok()) << "it adds no settings";
   EXPECT_TRUE(h.UpdateKey("q", "b", {.is_paused = true}).ok());
+  EXPECT_TRUE(h.UpdateKey("q", "b", {.is_paused = false}).ok());
+  ASSERT_TRUE(h.UpdateKey("q", "a", {.rate = 0, .burst = 0}).ok());
+  EXPECT_TRUE(h.UpdateKey("q", "b", {.rate = 1}).ok());
+}
+
+TEST(KeySettings, AnUpdateChangesOnlyWhatItNamesAndSurvivesARestart) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  for (const char* key : {"first", "second"}) {
+    for (const KeyPatch& patch :
+         {KeyPatch{.is_paused = true}, KeyPatch{.url = "http://new/"}, KeyPatch{.rate = 1},
+          KeyPatch{.burst = 2}, KeyPatch{.concurrency = 3}, KeyPatch{.ends_throttle = true}}) {
+      ASSERT_TRUE(h.UpdateKey("q", key, patch).ok());
+    }
+    h.Restart();
+    EXPECT_EQ(h.UpdateKey("q", key, {})->key.settings,
+              (KeySettings{.url = "http://new/", .limits = {1, 2, 3}, .is_paused = true}));
+  }
+}
+
+TEST(KeySettings, AUrlIsRefusedForAHostWhoseOnlyTaskIsInFlightButOtherSettingsAreNot) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.CreateTask("q", {.request = {.url = "http://host/"}}).ok());
+  h.Settle();
+  EXPECT_TRUE(
+      absl::IsFailedPrecondition(h.UpdateKey("q", "host:80", {.url = "http://x/"}).status()));
+  EXPECT_TRUE(h.UpdateKey("q", "host:80", {.url = "", .rate = 1}).ok());
+}
+
+TEST(KeySettings, AUrlMovesNeitherAppEngineTasksNorTheStoredTask) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.UpdateKey("q", "a", {.url = "http://new/"}).ok());
+  NewTask task = TaskWithKey("a");
+  task.task_id = "http";
+  ASSERT_TRUE(h.CreateTask("q", task).ok());
+  task.task_id = "app";
+  task.request.url = "/work";
+  task.request.app_engine.emplace();
+  ASSERT_TRUE(h.CreateTask("q", task).ok());
+  h.Settle();
+  EXPECT_EQ(h.open().at(0).task.body->request.url, "http://new/");
+  EXPECT_EQ(h.open().at(1).task.body->request.url, "/work");
+  h.RespondFirst(500);
+  EXPECT_EQ(h.GetTask("q", "http")->body->request.url, "http://receiver/");
+}
+
+TEST(KeySettings, OnlyAnOrderedQueueRefusesAConcurrencyAboveOne) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("ordered concurrency=1")).ok());
+  EXPECT_TRUE(absl::IsInvalidArgument(h.UpdateKey("q", "a", {.concurrency = 2}).status()));
+  EXPECT_TRUE(h.UpdateKey("q", "a", {.concurrency = 1}).ok());
+  EXPECT_TRUE(h.CreateTask("q", TaskWithKey("a", "concurrency=1")).ok());
+  ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("on")).ok());
+  EXPECT_TRUE(h.UpdateKey("q", "a", {.concurrency = 2}).ok());
+  EXPECT_TRUE(h.CreateTask("q", TaskWithKey("a", "concurrency=2")).ok());
+}
+
+TEST(KeyActions, EachIsRefusedWhereItCouldNotKeepItsPromise) {
+  const auto expect = [](MachineHarness& h, const std::string& key, absl::StatusCode code) {
+    const KeyName name{testing::TestQueue("q"), key};
+    EXPECT_EQ(h.UpdateKey("q", key, {.is_paused = true}).status().code(), code);
+    EXPECT_EQ(h.machine().PlanKeyScan(name, false).status().code(), code);
+    EXPECT_EQ(h.machine().ChangeKeyTasks(name, {}, h.now()).status().code(), code);
+    EXPECT_EQ(h.ForgetKey("q", key).code(), code);
+  };
+  MachineHarness h;
+  h.machine().SetFormat(feature::kKeyRecords.first_format - 1);
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  expect(h, "a", absl::StatusCode::kFailedPrecondition);
+  h.machine().SetFormat(feature::kKeyRecords.first_format);
+  expect(h, std::string(kFlowKeyBytesMax, 'a'), absl::StatusCode::kOk);
+  for (const std::string& key : {std::string(), std::string(kFlowKeyBytesMax + 1, 'a'),
+                                 std::string("a\n"), std::string("a\x7f")}) {
+    expect(h, key, absl::StatusCode::kInvalidArgument);
+  }
+  ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("off")).ok());
+  expect(h, "a", absl::StatusCode::kFailedPrecondition);
+  MachineHarness strict({.compatibility = Compatibility(/*is_strict=*/true)});
+  ASSERT_TRUE(strict.CreateQueue("q").ok());
+  expect(strict, "a", absl::StatusCode::kFailedPrecondition);
+}
+
+TEST(KeyActions, AnErasureSkipsTheListedTasksOfOtherKeysAndLeavesNoHistory) {
+  for (const char* key : {"first", "second", "unknown"}) {
+    MachineHarness h;
+    ASSERT_TRUE(h.CreateQueue("q").ok());
+    KeyTaskChange change{.action = Action::kErase};
+    for (const char* each : {"first", "second", "third"}) {
+      NewTask task = TaskWithKey(each);
+      task.task_id = each;
+      change.sequences.push_back(h.CreateTask("q", task)->body->sequence);
+    }
+    ASSERT_TRUE(h.machine().ChangeKeyTasks({testing::TestQueue("q"), key}, change, h.now()).ok());
+    h.Settle();
+    for (const std::string each : {"first", "second", "third"})
+      EXPECT_EQ(h.GetTask("q", each).ok(), each != key) << key << " erased " << each;
+    EXPECT_EQ(h.removed(RemovalCause::kTaskDeleted), 3 - StatsOf(h).task_count);
+    EXPECT_TRUE(h.history().empty());
+  }
+}
+
+TEST(KeyActions, AnErasureHidesTheOperationsBeforeIt) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q").ok());
+  ASSERT_TRUE(h.RecordOperation({.queue = testing::TestQueue("q"), .operation_id = "old"}).ok());
+  ASSERT_TRUE(h.ForgetKey("q", "a").ok());
+  h.RunFor(absl::Seconds(1));
+  ASSERT_TRUE(h.RecordOperation({.queue = testing::TestQueue("q"), .operation_id = "new"}).ok());
+  EXPECT_TRUE(h.GetOperation("old")->precedes_erasure);
+  EXPECT_FALSE(h.GetOperation("new")->precedes_erasure);
+}
+
+TEST(KeyActions, ARetryEndsOnlyTheBackoffsFromBeforeItBegan) {
+  MachineHarness h;
+  ASSERT_TRUE(h.CreateQueue("q", kSlowRetries).ok());
+  const Time began = h.now();
+  Fail(h, "a");
+  Fail(h, "a");
+  NewTask scheduled = TaskWithKey("a");
+  scheduled.schedule_time = h.now() + absl::Hours(1);
+  const Sequence last = h.CreateTask("q", scheduled)->body->sequence;
+  const KeyTaskChange change{.sequences = {last - 2, last - 1, last}, .failed_by = began};
+  for (const unsigned changed : {1U, 0U}) {
+    EXPECT_EQ(h.machine().ChangeKeyTasks({testing::TestQueue("q"), "a"}, change, h.now())->changed,
+              changed);
+  }
+  h.Settle();
+  ASSERT_EQ(h.open().size(), 1U);
+  EXPECT_EQ(h.open().front().task.body->sequence, last - 2);
+  EXPECT_EQ(StatsOf(h).task_count, 3U);
+}
+
+TEST(KeyEvents, TheirTopicMustBeInTheQueuesProject) {
+  MachineHarness h;
+  const auto update = [&h](const std::string& topic) {
+    return h.UpdateQueue("q", WithFlowControl("events=" + topic, {}, kQueueOptionsHeader)).status();
+  };
+  for (const char* topic : {"projects/p2/topics/events", "../p2/topics/events", ""})
+    EXPECT_TRUE(absl::IsInvalidArgument(update(topic))) << topic;
+  for (const char* topic : {"projects/p/topics/events", "events"}) {
+    EXPECT_TRUE(update(topic).ok()) << topic;
+    const Queue queue = *h.machine().GetQueue(testing::TestQueue("q"));
+    EXPECT_EQ(EventsTopicIn("p", queue.config.targets.http().headers), "projects/p/topics/events");
+  }
 }
 
 TEST(KeyActions, TasksFromBeforeFlowControlAreAttributedOnlyByTheirHeader) {
@@ -383,6 +532,20 @@ class KeyModel {
     ASSERT_TRUE(update.ok()) << update.status();
     EXPECT_EQ(update->key.settings, settings_[key]);
     EXPECT_EQ(update->unattributed_tasks, 0U);
+    CheckFigures(update->key);
+  }
+
+  /// Compares what is reported about a key with the ledger and the open attempts.
+  void CheckFigures(const KeyStatus& key) {
+    EXPECT_EQ(key.task_count, LiveTasks()[key.key]);
+    EXPECT_EQ(key.in_flight, std::ranges::count(h_.open(), key.key, [](const StartAttempt& each) {
+                return CustomKey(each.task.body->request);
+              }));
+    const auto& letters = h_.ledger().queues().begin()->second.dead_letters;
+    EXPECT_EQ(key.dead_letter_count, std::ranges::count(letters, key.key, [](const auto& each) {
+                return each.second.second.key;
+              }));
+    EXPECT_LE(key.effective_rate, key.settings.is_paused ? 0 : key.limits.rate);
   }
 
   std::map<std::string, int> LiveTasks() {

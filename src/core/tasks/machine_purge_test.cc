@@ -67,6 +67,27 @@ TEST(MachineCompletePurge, FreesAllNamesAndKeepsTheQueue) {
   EXPECT_EQ(queue->config.retry.max_attempts, 7);
 }
 
+TEST(MachineCompletePurge, RemovesTheDeadLettersOfItsQueueAndKeepsThePolicy) {
+  for (const bool has_key_settings : {false, true}) {
+    MachineHarness h({.is_purge_complete = true});
+    for (const char* queue : {"q", "other"}) {
+      const Queue created = *h.CreateQueue(queue, {.max_attempts = 1});
+      ASSERT_TRUE(h.machine().SetAccessPolicy(created.name, "policy", PolicyEtag(created)).ok());
+      for (int i = 0; i < 2; ++i) ASSERT_TRUE(h.CreateTask(queue).ok());
+      h.Settle();
+      h.Respond(h.open().back().id, 500);
+    }
+    ASSERT_TRUE(h.UpdateKey("q", "a", {.is_paused = has_key_settings}).ok());
+    ASSERT_TRUE(h.PurgeQueue("q").ok());
+    h.Restart();
+    EXPECT_EQ(h.machine().CountTasks(), 1u);
+    EXPECT_EQ(h.machine().CountDeadLetters(), 1u);
+    EXPECT_EQ(h.removed(RemovalCause::kTaskPurged), 1u);
+    EXPECT_EQ(h.removed(RemovalCause::kDeadLetterPurged), 1u);
+    EXPECT_EQ(h.machine().GetQueue(TestQueue("q"))->policy.bytes, "policy");
+  }
+}
+
 TEST_F(MachinePurge, ATaskCreatedInTheSameMomentSurvives) {
   CreateTasks(10, "t");
   ASSERT_TRUE(h.PurgeQueue("q").ok());

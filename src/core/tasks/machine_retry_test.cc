@@ -309,5 +309,74 @@ TEST_F(MachineRetry, ARepeatedOutcomeIsIgnored) {
   EXPECT_EQ(Stored(), once);
 }
 
+TEST_F(MachineRetry, OnlyAStatusFrom200To299CompletesATask) {
+  CreateQueue({.min_backoff = absl::Hours(1)});
+  for (const int status : {0, 199, 200, 299, 300}) {
+    const std::string id = h.CreateTask("q")->body->task_id;
+    h.Settle();
+    h.RespondFirst(status);
+    EXPECT_EQ(h.GetTask("q", id).ok(), status != 200 && status != 299) << status;
+  }
+  CreateTask();
+  h.Settle();
+  h.Finish(h.open().front().id, {.kind = Kind::kTimedOut, .http_status = 200});
+  EXPECT_TRUE(h.GetTask("q", "t").ok()) << "the response did not arrive in time";
+}
+
+TEST_F(MachineRetry, OnlyAResponseWithAListedStatusIsFinal) {
+  const auto with = [](const std::string& statuses) {
+    return testing::WithFlowControl("no-retry=" + statuses, {.min_backoff = absl::Hours(1)},
+                                    kQueueOptionsHeader);
+  };
+  for (const char* statuses : {"299", "600", "410,", "4xx", ""})
+    EXPECT_TRUE(absl::IsInvalidArgument(h.CreateQueue("q", with(statuses)).status())) << statuses;
+  CreateQueue(with("300,503,504,599"));
+  const auto is_retried = [this](const AttemptOutcome& outcome) {
+    const std::string id = h.CreateTask("q")->body->task_id;
+    h.RunFor(absl::Seconds(1));
+    h.Finish(h.open().at(0).id, outcome);
+    return h.GetTask("q", id).ok();
+  };
+  EXPECT_TRUE(is_retried({.http_status = 500}));
+  EXPECT_TRUE(is_retried({.kind = Kind::kTimedOut}));
+  EXPECT_TRUE(is_retried({.kind = Kind::kConnectionFailed}));
+  EXPECT_FALSE(is_retried({.http_status = 300}));
+  EXPECT_FALSE(is_retried({.http_status = 504}));
+  EXPECT_EQ(h.machine().CountDeadLetters(), 2u);
+}
+
+TEST_F(MachineRetry, AHandOverLeavesTheLastAttemptToTheNextOwner) {
+  for (const int max_attempts : {1, 2}) {
+    MachineHarness node;
+    ASSERT_TRUE(node.CreateQueue("q", {.max_attempts = max_attempts}).ok());
+    ASSERT_TRUE(node.CreateTask("q").ok());
+    node.Settle();
+    EXPECT_EQ(node.open().at(0).may_be_last, max_attempts == 1);
+    node.RespondFirst(200);  // shows that the receiver is quick
+    node.machine().WindDown();
+    ASSERT_TRUE(node.CreateTask("q").ok());
+    node.Settle();
+    EXPECT_EQ(node.open().size(), max_attempts == 1 ? 0u : 1u);
+  }
+}
+
+TEST_F(MachineRetry, ExpeditingEndsABackoffButRespectsAPauseAndAnOpenAttempt) {
+  CreateQueue({.min_backoff = absl::Hours(1)});
+  CreateTask();
+  const auto expedite = [this] {
+    EXPECT_TRUE(h.machine().ExpediteTask(testing::TestTask("q", "t"), h.now()).ok());
+    h.RunFor(absl::Seconds(1));
+    return h.open().size();
+  };
+  h.Settle();
+  EXPECT_EQ(expedite(), 1u);
+  h.RespondFirst(500);
+  ASSERT_TRUE(h.PauseQueue("q").ok());
+  EXPECT_EQ(expedite(), 0u);
+  ASSERT_TRUE(h.ResumeQueue("q").ok());
+  h.Settle();
+  EXPECT_EQ(h.open().at(0).task.progress.dispatch_count, 2);
+}
+
 }  // namespace
 }  // namespace sluice::core

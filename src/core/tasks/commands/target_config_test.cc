@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/tasks/commands/google_rules.h"
+
 // Patches of a queue's target overrides, and their bounds.
 
 namespace sluice::core {
@@ -165,6 +167,33 @@ TEST(TargetConfig, AHostHasTheRegionsShortCode) {
 
 TEST(TargetConfig, AProjectOfADomainHasItsDomainBehindItsId) {
   EXPECT_EQ(AppEngineHost({"example.com:id", "l"}, {}), "id.example.com.l.r.appspot.com");
+}
+
+// Access control checks this account, and takes an empty one for a request without a token.
+TEST(Tokens, BothKindsNameTheirAccount) {
+  EXPECT_EQ(AccountOfToken(OAuthToken{"a@example.com", "scope"}), "a@example.com");
+  EXPECT_EQ(AccountOfToken(OidcToken{"a@example.com", "audience"}), "a@example.com");
+  EXPECT_EQ(AccountOfToken({}), "");
+}
+
+TEST(Tokens, StrictModeSendsThemOnlyWhereGoogleDoes) {
+  const auto is_accepted = [](const Token& token, const std::string& url) {
+    const HttpRequest request{.url = url, .token = token};
+    EXPECT_TRUE(CheckTokenAsGoogle(request, Compatibility(/*is_strict=*/false)).ok()) << url;
+    return CheckTokenAsGoogle(request, Compatibility(/*is_strict=*/true)).ok();
+  };
+  const OAuthToken oauth{"a@example.com", ""};
+  EXPECT_TRUE(is_accepted(oauth, "https://run.googleapis.com:443/a"));
+  for (const char* url : {"http://run.googleapis.com/", "https://notgoogleapis.com/",
+                          "https://run.googleapis.com.example/", "https://a.googleapis.com@b/"}) {
+    EXPECT_FALSE(is_accepted(oauth, url)) << url;
+  }
+  const OidcToken oidc{"a@example.com", ""};
+  for (const char* url : {"https://example.com/", "http://localhost:80/", "http://[::1]:80/"})
+    EXPECT_TRUE(is_accepted(oidc, url)) << url;
+  EXPECT_FALSE(is_accepted(oidc, "http://example.com/"));
+  EXPECT_FALSE(is_accepted(OidcToken{"no address", ""}, "https://example.com/"));
+  EXPECT_TRUE(is_accepted({}, "http://example.com/"));
 }
 
 }  // namespace

@@ -89,6 +89,8 @@ void MachineHarness::Collect() {
   events_.insert(events_.end(), effects_.events.begin(), effects_.events.end());
   if (checks_ledger_)
     history_.insert(history_.end(), effects_.history.begin(), effects_.history.end());
+  for (const Removal& removal : effects_.removals.Take())
+    removed_[static_cast<std::size_t>(removal.cause)] += removal.count;
   effects_.Clear();
 
   SLUICE_CHECK(machine_->next_incarnation() >= next_incarnation_, "incarnations go back");

@@ -133,6 +133,10 @@ class MachineHarness {
   /// Tasks that ended since the test cleared it last.
   std::vector<TaskEnded>& ended() { return ended_; }
   std::vector<QueueEvent>& events() { return events_; }
+  /// How much work the machine has reported as removed for this cause.
+  [[nodiscard]] std::uint64_t removed(RemovalCause cause) const {
+    return removed_[static_cast<std::size_t>(cause)];
+  }
   /// The entries of all finished tasks. They are not collected after DisableLedgerChecks.
   [[nodiscard]] const std::vector<HistoryEntry>& history() const { return history_; }
   /// The number of commands that ran again after a cold read.
@@ -161,6 +165,7 @@ class MachineHarness {
   std::vector<TaskEnded> ended_;
   std::vector<QueueEvent> events_;
   std::vector<HistoryEntry> history_;
+  RemovalCounts removed_{};
   std::size_t cold_commands_ = 0;
 };
 
