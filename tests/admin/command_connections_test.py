@@ -90,7 +90,14 @@ class Batches(ProxyCase):
 
 class PullWithoutAck(ProxyCase):
     def test_it_stops_when_messages_come_again_and_returns_them(self):
-        self.start("--virtual-time")
+        self.check_repeats("--virtual-time")
+
+    def test_googles_status_for_an_expired_lease_is_ignored_too(self):
+        self.check_repeats("--virtual-time", "--pubsub-ack-failure-status", "INVALID_ARGUMENT")
+
+    def check_repeats(self, *flags):
+        """One call returns only 1,000 messages, so the second call has the leases that are still valid."""
+        self.start(*flags)
 
         def forward_and_let_leases_expire(request):
             response = self.forward(request)
@@ -101,13 +108,13 @@ class PullWithoutAck(ProxyCase):
         for name, is_exactly_once in ("plain", False), ("exact", True):
             path = f"/v1/projects/local/subscriptions/{name}"
             self.call("PUT", path, {"topic": "projects/local/topics/events", "enableExactlyOnceDelivery": is_exactly_once})
-            ids = self.call("POST", "/v1/projects/local/topics/events:publish", {"messages": [{"data": "eA=="}] * 3})["messageIds"]
+            ids = self.call("POST", "/v1/projects/local/topics/events:publish", {"messages": [{"data": "eA=="}] * 1000})["messageIds"]
             self.proxy.requests.clear()
-            done = self.sluice("pull", name)
+            done = self.sluice("pull", name, "--limit", "2000")
             self.assertEqual([line.split()[0] for line in done.stdout.splitlines()], ids)
-            self.assertIn("stopped after 3 messages", done.stderr)
-            self.assertEqual([request.path.partition(":")[2] for request in self.proxy.requests], ["pull", "pull", "modifyAckDeadline"])
-            self.assertEqual(len(self.call("POST", f"{path}:pull", {"maxMessages": 10, "returnImmediately": True})["receivedMessages"]), 3)
+            self.assertRegex(done.stderr, "stopped after 1,?000 messages")
+            self.assertEqual([request.path.partition(":")[2] for request in self.proxy.requests], ["pull"] * 2 + ["modifyAckDeadline"] * 2)
+            self.assertEqual(len(self.call("POST", f"{path}:pull", {"maxMessages": 1000, "returnImmediately": True})["receivedMessages"]), 1000)
 
     def test_it_holds_back_up_to_64_mib_until_it_has_returned_the_messages(self):
         data = base64.b64encode(b"x" * ((1 << 20) - 21)).decode()  # with the id, a line has 1 MiB

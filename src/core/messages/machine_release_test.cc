@@ -178,6 +178,19 @@ TEST(ReleasePasses, ARetentionThatBeginsDuringAPassKeepsTheRest) {
   gaps.Acknowledge("sub", [](MessageSequence) { return true; });
 }
 
+TEST(ReleasePasses, AGapIsReleasedOnlyUpToTheFirstRetainedMessage) {
+  Gaps gaps;
+  gaps.Subscribe("late");
+  gaps.Retain("late");
+  gaps.Publish(10);
+  gaps.Acknowledge("late", [](MessageSequence) { return true; });
+  gaps.Acknowledge("sub", [](MessageSequence each) { return each % 2 == 0 || each > kMessages; });
+  for (int i = 0; i < kSnapshots; ++i) gaps.DeleteSnapshot("snap" + std::to_string(i));
+  gaps.Rounds(3);
+  EXPECT_TRUE(gaps.IsReleased(kMessages));
+  EXPECT_EQ(gaps.CountUnreleased(), 10u);
+}
+
 TEST(ReleasePasses, APassContinuesAfterItsTopicAndSubscriptionAreDeleted) {
   Gaps gaps;
   gaps.Round();
