@@ -2,6 +2,7 @@
 #include "net/certificate_files.h"
 
 #include <openssl/err.h>
+#include <openssl/x509.h>
 #include <sys/stat.h>
 
 #include <cstdint>
@@ -26,6 +27,12 @@ StatusOr<std::shared_ptr<const CertificateFiles::Pair>> ParsePair(
   if (!status.ok()) return status;
   return std::make_shared<const CertificateFiles::Pair>(
       CertificateFiles::Pair{*texts.chain, *texts.key, std::move(context)});
+}
+
+/// Looks only at the pair's own certificate, since peers may ignore an expired one in its chain.
+bool HasExpired(const CertificateFiles::Pair& pair) {
+  const X509* const certificate = SSL_CTX_get0_certificate(pair.client_context.get());
+  return X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0;
 }
 
 }  // namespace
@@ -58,6 +65,8 @@ CertificateFiles::Snapshot CertificateFiles::Use(Texts texts) {
 CertificateFiles::Snapshot CertificateFiles::Update(Texts texts) {
   if (texts == last_read_) return snapshot_;
   StatusOr<std::shared_ptr<const Pair>> pair = ParsePair(texts);
+  if (pair.ok() && snapshot_.pair != nullptr && HasExpired(**pair) && !HasExpired(*snapshot_.pair))
+    pair = InvalidArgument("the new certificate in {} has expired", chain_.path());
   last_read_ = std::move(texts);
   snapshot_.status = pair.status();
   if (snapshot_.pair != nullptr && on_change_) on_change_(snapshot_.status);

@@ -7,7 +7,8 @@
 //
 // Threading: any thread may call the methods.
 // Failure: the last valid pair stays in use while the files are unreadable or do not match each
-// other, as happens between the two writes of a renewal.
+// other, as happens between the two writes of a renewal. An expired pair is used only if the
+// previous one has expired too, or if there is none.
 
 #include <openssl/ssl.h>
 

@@ -299,6 +299,13 @@ class Renewal(CommandTest):
         self.await_expiry(expiry)
         self.assertEqual(self.served_name(), "server")
 
+    def test_an_expired_certificate_does_not_replace_a_valid_one(self):
+        self.serve(*self.flags)
+        self.authority.set_expiry(self.certificate, int(time.time()))
+        self.await_failure(1)
+        self.assertEqual(self.served_name(), "server")
+        self.assertRegex(self.server.output(), "tls_reload_refused.*has expired")
+
     def test_a_receiver_of_the_work_queue_uses_a_renewed_pair(self):
         self.spawn("work", "receive", "--store", "queue", "--listen", "127.0.0.1:0", "--tls-cert", self.certificate, "--tls-key", self.key)
         self.wait_for("listening on")
