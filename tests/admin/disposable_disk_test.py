@@ -193,13 +193,22 @@ class LastBackup(MockBucketCase):
         wait_until(lambda: "backup_written" in self.server.output(), SOON, self.server.output)
         self.paused_queue("q")
         self.add_task("first")
-        file.write_text(file.read_text().replace("old", "new"))
-        revoked = 403, {}, b"<Error><Code>InvalidAccessKeyId</Code></Error>"
-        self.bucket.target.answer = lambda request: (
-            revoked if "Credential=old/" in request.header("Authorization") else self.bucket.respond(request))
+        valid_id = "old"
+
+        def respond(request):
+            if f"Credential={valid_id}/" in request.header("Authorization"):
+                return self.bucket.respond(request)
+            return status, {}, f"<Error><Code>{code}</Code></Error>".encode()
+        self.bucket.target.answer = respond
+        for refusal in (400, "ExpiredToken"), (400, "InvalidToken"), (403, "AccessDenied"), (403, "InvalidAccessKeyId"):
+            self.back_up()  # with the keys of the previous round
+            status, code = refusal
+            self.add_task(code)
+            file.write_text(file.read_text().replace(valid_id, code))
+            valid_id = code
         self.server.stop()
         self.start("second", RESTORE)
-        self.assertEqual(self.bodies("q"), ["first"])
+        self.assertEqual(self.bodies("q"), ["AccessDenied", "ExpiredToken", "InvalidAccessKeyId", "InvalidToken", "first"])
 
     def test_a_refused_piece_ends_the_uploads_that_wait_beside_it(self):
         self.start_with_task("data", RESTORE)

@@ -57,10 +57,14 @@ bool AreKeysWrong(std::string_view code) {
   return code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch";
 }
 
-bool RefusesKeys(const FetchResponse& response) {
+/// A revoked session gets AccessDenied. So does each deletion in a bucket that protects its
+/// objects, and new keys would not help there.
+bool RefusesKeys(const FetchRequest& request, const FetchResponse& response) {
   if (response.http_status / 100 == 2) return false;
   const std::string code = XmlText(response.body, "Code");
-  return HaveKeysExpired(code) || AreKeysWrong(code) || response.http_status == 401;
+  if (code == "AccessDenied") return std::string_view(request.method) != "DELETE";
+  return HaveKeysExpired(code) || AreKeysWrong(code) || code == "InvalidToken" ||
+         response.http_status == 401;
 }
 
 /// S3 can report an error after it has sent the status 200.
@@ -177,7 +181,7 @@ class S3Bucket final : public Bucket {
                                      const std::string& target, const std::string& signed_region) {
     SLUICE_ASSIGN_OR_RETURN(const AwsKeys keys, credentials_.Get());
     StatusOr<FetchResponse> response = SendWithKeys(keys, request, to_sign, target, signed_region);
-    if (!response.ok() || !RefusesKeys(*response)) return response;
+    if (!response.ok() || !RefusesKeys(*request, *response)) return response;
     credentials_.Forget();
     SLUICE_ASSIGN_OR_RETURN(const AwsKeys fresh, credentials_.Get());
     if (fresh.id == keys.id && fresh.secret == keys.secret &&
