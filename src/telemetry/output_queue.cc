@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/output_queue.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -14,7 +15,11 @@ namespace {
 void WriteToDescriptor(int descriptor, std::string_view text) {
   while (!text.empty()) {
     const ssize_t count = ::write(descriptor, text.data(), text.size());
-    if (count < 0 && errno == EINTR) continue;
+    if (count < 0 && (errno == EINTR || errno == EAGAIN)) {
+      pollfd output{descriptor, POLLOUT, 0};  // the parent process may have made it non-blocking
+      ::poll(&output, 1, -1);
+      continue;
+    }
     if (count <= 0) return;
     text.remove_prefix(static_cast<std::size_t>(count));
   }

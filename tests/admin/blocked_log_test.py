@@ -4,6 +4,7 @@
 import base64
 import re
 import resource
+import sys
 
 import grpc
 from buckets import MockS3
@@ -87,6 +88,16 @@ class BlockedLog(CommandTest):
         self.assertEqual(self.server.process.wait(SOON), 0)
         events = re.findall(r"Z \w+ (audit|attempt|attempt_lines_dropped count=\d+)(?: |$)", self.server.whole_output(), re.MULTILINE)
         self.assertEqual(events, ["audit"] + ["attempt"] * 1000 + ["attempt_lines_dropped count=5"])
+
+    def test_a_pipe_that_does_not_block_its_writer_loses_no_line(self):
+        launcher = self.write("launcher", f"#!{sys.executable}\nimport os, sys\nos.set_blocking(2, False)\nos.execv({self.binary!r}, sys.argv)\n")
+        launcher.chmod(0o700)
+        self.serve_blocked(binary=launcher)
+        self.paused_queue("q")
+        self.call("POST", f"/v2/{QUEUES}/q:resume", {})
+        self.collector.resume()
+        self.await_log("ResumeQueue")
+        self.assertEqual(re.findall(r"action=(\w+)", self.server.whole_output()), ["CreateQueue", "PauseQueue", "ResumeQueue"])
 
     def test_a_failed_write_ends_the_process(self):
         launcher = self.write("launcher", f"#!/bin/sh\ntrap '' XFSZ\nexec {self.binary} \"$@\"\n")
