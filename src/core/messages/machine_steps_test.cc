@@ -116,6 +116,16 @@ TEST_F(Steps, AStepIsSmallAgainOnceAllSubscriptionsWereServed) {
   EXPECT_LT(Step().size(), kCustomers / 2);
 }
 
+TEST_F(Steps, ABurstOfPublishesIsSpreadOverSeveralSteps) {
+  Begin(/*has_filters=*/true);
+  constexpr std::size_t kCalls = 100;  // 20 million tests of a filter
+  for (std::size_t i = 0; i < kCalls; ++i) Publish("top", kPerCall);
+  const std::size_t served = Step().size();
+  EXPECT_GT(served, kCustomers / 4);
+  EXPECT_LT(served, kCustomers * 3 / 4);
+  EXPECT_EQ(served + Step().size() + Step().size(), kCustomers);
+}
+
 TEST_F(Steps, AnotherTopicIsServedInTheFirstStep) {
   Begin(/*has_filters=*/true);
   h_->MakeTopic("other");
