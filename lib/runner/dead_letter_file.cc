@@ -10,6 +10,7 @@
 #include "absl/strings/escaping.h"
 #include "base/json_codec.h"
 #include "base/text.h"
+#include "env/sleep.h"
 #include "runner/record_mapper.h"
 
 namespace sluice::runner {
@@ -24,6 +25,8 @@ void AddRecord(const Record& record, nlohmann::json* line) {
   }
   if (record.has_metadata()) (*line)["message"] = MetadataToJson(record);
 }
+
+constexpr Duration kRotationWaitMax = absl::Seconds(5);
 
 /// Returns 0 if the file is missing or simulated.
 ino_t InodeAt(const std::string& path) {
@@ -71,7 +74,14 @@ class DeadLetterFile : public sink::DeadLetterQueue {
     SLUICE_ASSIGN_OR_RETURN(const std::uint64_t size, file_->Size());
     if (size == end_ && InodeAt(path_) == inode_) return {};
     SLUICE_RETURN_IF_ERROR(Flush());  // later flushes do not reach the old file
-    return Reopen();
+    // In a folder where only root may create files, logrotate first renames the old file, and then
+    // creates the new one and hands it over.
+    Status status;
+    env::PollUntil(kRotationWaitMax, [&] {
+      status = Reopen();
+      return !absl::IsPermissionDenied(status);
+    });
+    return status;
   }
 
   Status Reopen() {

@@ -70,6 +70,18 @@ TEST_F(DeadLetterFileTest, KeepsAllFieldsOfAMessage) {
   EXPECT_EQ(line["message"]["attributes"]["region"], "eu");
 }
 
+/// Refuses to lock a file a number of times, as a folder of root does while the file is missing.
+class RefusingFiles : public env::PosixFileSystem {
+ public:
+  StatusOr<std::unique_ptr<env::FileLock>> Lock(const std::string& path) override {
+    if (refusals == 0) return PosixFileSystem::Lock(path);
+    --refusals;
+    return absl::PermissionDeniedError("open: Permission denied");
+  }
+
+  int refusals = 0;
+};
+
 /// A run that never flushes, as with a pipe. The files are real, since only those have inodes.
 class DeadLetterRotationTest : public testing::Test {
  protected:
@@ -100,7 +112,7 @@ class DeadLetterRotationTest : public testing::Test {
 
   std::string folder_ = testing::TempDir() + "sluice-test-XXXXXX";
   std::string path_;
-  env::PosixFileSystem files_;
+  RefusingFiles files_;
   sink::QueueDestination queue_ = *sink::QueueDestination::Of("p", "l", "q");
   Record record_;
   std::unique_ptr<sink::DeadLetterQueue> letters_;
@@ -110,6 +122,13 @@ TEST_F(DeadLetterRotationTest, ARenamedFileGetsNoMoreRecords) {
   std::filesystem::rename(path_, path_ + ".1");
   Offer("after");
   EXPECT_EQ(RecordsIn(path_ + ".1"), "before ");
+  EXPECT_EQ(RecordsIn(path_), "after ");
+}
+
+TEST_F(DeadLetterRotationTest, ARecordWaitsUntilTheNewFileCanBeOpened) {
+  std::filesystem::rename(path_, path_ + ".1");
+  files_.refusals = 3;
+  Offer("after");
   EXPECT_EQ(RecordsIn(path_), "after ");
 }
 
