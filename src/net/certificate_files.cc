@@ -17,6 +17,17 @@ namespace {
 /// Leaves room for a bundle of thousands of authorities.
 constexpr std::uint64_t kPemFileBytesMax = std::uint64_t{16} << 20;
 
+/// A terminal behaves like a pipe.
+bool IsPipe(const std::string& path) {
+  struct stat file{};
+  return ::stat(path.c_str(), &file) == 0 && (S_ISFIFO(file.st_mode) || S_ISCHR(file.st_mode));
+}
+
+StatusOr<std::string> ReadPemFile(const std::string& path) {
+  env::PosixFileSystem files;
+  return env::ReadFile(files, path, kPemFileBytesMax);
+}
+
 StatusOr<std::shared_ptr<const CertificateFiles::Pair>> ParsePair(
     const CertificateFiles::Texts& texts) {
   if (!texts.chain.ok()) return texts.chain.status();
@@ -38,17 +49,14 @@ bool HasExpired(const CertificateFiles::Pair& pair) {
 }  // namespace
 
 PemFile::PemFile(std::string path) : path_(std::move(path)) {
-  struct stat file{};
-  // A terminal behaves like a pipe.
-  if (::stat(path_.c_str(), &file) == 0 && (S_ISFIFO(file.st_mode) || S_ISCHR(file.st_mode))) {
-    piped_ = Read();
-  }
+  if (IsPipe(path_)) piped_ = ReadPemFile(path_);
 }
 
 StatusOr<std::string> PemFile::Read() const {
   if (piped_) return *piped_;
-  env::PosixFileSystem files;
-  return env::ReadFile(files, path_, kPemFileBytesMax);
+  // Reading it could block permanently.
+  if (IsPipe(path_)) return FailedPrecondition("{} has been replaced by a pipe", path_);
+  return ReadPemFile(path_);
 }
 
 CertificateFiles::Snapshot CertificateFiles::Current() {

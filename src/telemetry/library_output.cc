@@ -14,7 +14,7 @@ LibraryOutput::LibraryOutput(Logger& log) {
   std::FILE* const stream = ::fopencookie(&log, "w", functions);
   if (stream == nullptr) return;
   std::setvbuf(stream, nullptr, _IOLBF, BUFSIZ);  // so that no event lands inside a line
-  original_ = std::exchange(stderr, stream);  // glibc documents it as an ordinary variable
+  original_ = std::exchange(stderr, stream);      // glibc documents it as an ordinary variable
 }
 
 LibraryOutput::~LibraryOutput() {

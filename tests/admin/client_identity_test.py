@@ -306,6 +306,15 @@ class Renewal(CommandTest):
         self.assertEqual(self.served_name(), "server")
         self.assertRegex(self.server.output(), "tls_reload_refused.*has expired")
 
+    def test_a_pipe_in_place_of_the_key_blocks_neither_a_reload_nor_the_stop(self):
+        self.serve(*self.flags)
+        self.key.unlink()
+        os.mkfifo(self.key)
+        self.server.process.send_signal(signal.SIGHUP)
+        self.await_failure(1)
+        self.assertEqual(self.served_name(), "server")
+        self.server.stop()
+
     def test_a_receiver_of_the_work_queue_uses_a_renewed_pair(self):
         self.spawn("work", "receive", "--store", "queue", "--listen", "127.0.0.1:0", "--tls-cert", self.certificate, "--tls-key", self.key)
         self.wait_for("listening on")
