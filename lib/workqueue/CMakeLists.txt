@@ -52,6 +52,6 @@ sluice_test(workqueue_test OPTIMISED  # work_queue_conditions runs it, too
     src/killed_steps_test.cc src/lease_keeper_test.cc src/metrics_test.cc src/object_store_test.cc src/outage_test.cc
     src/queue_test.cc src/races_test.cc src/retrying_store_test.cc src/sharded_store_test.cc src/shortlist_test.cc
     src/system_defaults_test.cc src/transitions_test.cc src/testing/strict_cloud.cc
-  DEPS sluice_workqueue
+  DEPS sluice_workqueue sluice_env_sync_watch
   INCLUDES "${CMAKE_CURRENT_SOURCE_DIR}/src"
   ${more_tests})

@@ -13,8 +13,12 @@ sluice_test_library(sluice_env_sim
   SOURCES sim/file_system.cc sim/file_system_faults.cc
   DEPS sluice_env)
 
+# A library of its own, because it replaces fsync and fdatasync in the programs that link it.
+sluice_test_library(sluice_env_sync_watch SOURCES sim/sync_watch.cc DEPS sluice_env)
+
 sluice_test(env_test
-  SOURCES backoff_test.cc circuit_breaker_test.cc file_system_test.cc thread_pool_test.cc virtual_clock_test.cc warnings_test.cc
+  SOURCES backoff_test.cc circuit_breaker_test.cc durability_test.cc file_system_test.cc thread_pool_test.cc
+    virtual_clock_test.cc warnings_test.cc
     memory/sparse_bytes_test.cc posix/child_process_test.cc posix/cpu_times_test.cc posix/signal_handler_test.cc
     in_parallel_test.cc posix/gradual_removal_test.cc sim/file_system_test.cc
-  DEPS sluice_env sluice_env_sim)
+  DEPS sluice_env sluice_env_sim sluice_env_sync_watch)

@@ -54,6 +54,7 @@ std::string JoinPath(std::string_view dir, std::string_view name) {
 }
 
 std::string ParentPath(std::string_view path) {
+  while (path.size() > 1 && path.ends_with('/')) path.remove_suffix(1);  // as a shell completes it
   const std::size_t slash = path.rfind('/');
   if (slash == std::string_view::npos) return ".";
   if (slash == 0) return "/";

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <thread>
 
+#include "env/sim/sync_watch.h"
 #include "env/virtual_clock.h"
 #include "sqlite.h"
 #include "testing/temporary_folder.h"
@@ -51,6 +52,28 @@ TEST_F(FolderStoreTest, ObjectsAndGenerationsSurviveReopening) {
   EXPECT_EQ(store->Get("a")->version, first);
   EXPECT_EQ(store->Get("a")->metadata.at("k"), "v");
   EXPECT_GT(store->Create("b", {})->version.generation, first.generation);
+}
+
+TEST_F(FolderStoreTest, WhatIsReportedAsDurableSurvivesAPowerCut) {
+  const env::SyncWatch disk(folder_.path());
+  const auto after_cut = [&](const std::string& name) -> std::string {
+    const TemporaryFolder left;
+    disk.CopySynced(left.path());
+    const auto store = FolderStore::Open(left.path() + "/new", Missing::kFail, &clock_);
+    if (!store.ok()) return store.status().ToString();
+    const StatusOr<Object> object = (*store)->Get(name);
+    return object.ok() ? object->metadata.at("k") : "missing";
+  };
+  const auto store = MustOpen(folder_.path() + "/new/", &clock_);
+  const ObjectVersion created = store->Create("a", {{"k", "created"}})->version;
+  EXPECT_EQ(after_cut("a"), "created");
+  ASSERT_TRUE(store->Delete("a", created).ok() && store->MakeDurable().ok());
+  EXPECT_EQ(after_cut("a"), "missing");
+  const std::vector<NewObject> objects = {{"b", {{"k", "one of several"}}}};
+  const ObjectVersion version = store->CreateAll(objects).at(0)->version;
+  EXPECT_EQ(after_cut("b"), "one of several");
+  ASSERT_TRUE(store->Patch("b", version, {{"k", "patched"}}).ok());
+  EXPECT_EQ(after_cut("b"), "patched");
 }
 
 TEST_F(FolderStoreTest, StoresOfOneFolderExcludeEachOther) {

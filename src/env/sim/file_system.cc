@@ -175,23 +175,33 @@ Status SimFileSystem::CheckParent(const std::string& path) const {
   return absl::OkStatus();
 }
 
-void SimFileSystem::Apply(const NameChange& change, Names* names) {
-  if (!change.to.empty()) {
-    const auto it = names->find(change.path);
-    if (it == names->end()) return;
-    (*names)[change.to] = it->second;
-    names->erase(change.path);
-  } else if (change.inode != nullptr) {
-    (*names)[change.path] = change.inode;
-  } else {
-    names->erase(change.path);
+SimFileSystem::Entry SimFileSystem::EntryOf(const std::string& path) const {
+  const auto folder = names_.find(ParentPath(path));
+  if (folder == names_.end()) return {nullptr, path};
+  return {folder->second, path.substr(path.rfind('/') + 1)};
+}
+
+bool SimFileSystem::HasContent(const std::string& dir) const {
+  const auto child = names_.lower_bound(dir + "/");
+  return child != names_.end() && child->first.starts_with(dir + "/");
+}
+
+void SimFileSystem::MakeDurable(const NameChange& change) {
+  if (change.inode != nullptr) {
+    names_durable_[change.entry] = change.inode;
+  } else if (const auto old = names_durable_.extract(change.entry); old && change.to) {
+    names_durable_[*change.to] = old.mapped();
   }
 }
 
 void SimFileSystem::ChangeName(const std::string& path, std::shared_ptr<Inode> inode) {
-  name_changes_.push_back(
-      NameChange{.dir = ParentPath(path), .path = path, .inode = std::move(inode)});
-  Apply(name_changes_.back(), &names_);
+  const Entry entry = EntryOf(path);
+  name_changes_.push_back({.entry = entry, .inode = inode, .unsynced_folders = {entry.first}});
+  if (inode == nullptr) {
+    names_.erase(path);
+  } else {
+    names_[path] = std::move(inode);
+  }
 }
 
 StatusOr<std::unique_ptr<File>> SimFileSystem::Open(const std::string& path, OpenMode mode) {
@@ -259,12 +269,7 @@ Status SimFileSystem::Remove(const std::string& path) {
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
   const Inode* inode = Find(path);
   if (inode == nullptr) return NotFound("remove {}: no such file", path);
-  if (inode->is_directory) {
-    const auto child = names_.lower_bound(path + "/");
-    if (child != names_.end() && child->first.starts_with(path + "/")) {
-      return FailedPrecondition("remove {}: the folder is not empty", path);
-    }
-  }
+  if (HasContent(path)) return FailedPrecondition("remove {}: the folder is not empty", path);
   SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, Begin(SimOperation::kRemove));
   if (verdict == Verdict::kGo || verdict == Verdict::kStopAfter) ChangeName(path, nullptr);
   return End(verdict);
@@ -274,20 +279,23 @@ Status SimFileSystem::Rename(const std::string& from, const std::string& to) {
   RunHook(SimOperation::kRename, from);
   const MutexLock lock(mutex_);
   SLUICE_RETURN_IF_ERROR(CheckAlive(generation_));
-  const auto it = names_.find(from);
-  if (it == names_.end()) return NotFound("rename {}: no such file", from);
-  const std::shared_ptr<Inode> inode = it->second;
-  if (inode->is_directory) return Unimplemented("model disk: rename of the folder {}", from);
+  if (Find(from) == nullptr) return NotFound("rename {}: no such file", from);
+  if (HasContent(to)) return FailedPrecondition("rename {}: the folder {} is not empty", from, to);
   SLUICE_RETURN_IF_ERROR(CheckParent(to));
   SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, Begin(SimOperation::kRename));
   if (verdict == Verdict::kGo || verdict == Verdict::kStopAfter) {
-    if (ParentPath(from) == ParentPath(to)) {
-      name_changes_.push_back(NameChange{.dir = ParentPath(to), .path = from, .to = to});
-      Apply(name_changes_.back(), &names_);
-    } else {
-      ChangeName(to, inode);
-      ChangeName(from, nullptr);
-    }
+    const Entry source = EntryOf(from);
+    const Entry target = EntryOf(to);
+    name_changes_.push_back(
+        {.entry = source, .to = target, .unsynced_folders = {source.first, target.first}});
+    Names moved;
+    std::erase_if(names_, [&](const auto& each) {
+      if (each.first != from && !each.first.starts_with(from + "/")) return false;
+      moved[to + each.first.substr(from.size())] = each.second;
+      return true;
+    });
+    names_.erase(to);
+    names_.merge(moved);
   }
   return End(verdict);
 }
@@ -314,10 +322,12 @@ Status SimFileSystem::SyncDirectory(const std::string& dir) {
   SLUICE_RETURN_IF_ERROR(CheckParent(JoinPath(dir, "x")));
   SLUICE_ASSIGN_OR_RETURN(const Verdict verdict, Begin(SimOperation::kSyncDirectory));
   if (verdict == Verdict::kGo || verdict == Verdict::kStopAfter) {
+    const std::shared_ptr<Inode> folder = EntryOf(JoinPath(dir, "x")).first;
     std::vector<NameChange> others;
     for (NameChange& change : name_changes_) {
-      if (change.dir == dir) {
-        Apply(change, &names_durable_);
+      change.unsynced_folders.erase(folder);
+      if (change.unsynced_folders.empty()) {
+        MakeDurable(change);
       } else {
         others.push_back(std::move(change));
       }

@@ -9,9 +9,8 @@
 //   has
 //     any prefix of its unsynced writes.
 //   - An unsynced file size may be any size that the file had since its last sync.
-//   - Any subset of the unsynced changes of names survives; a rename inside one folder is one
-//   change.
-//     A file whose name is lost is lost, synced or not.
+//   - Any subset of the unsynced changes of names survives. A rename is one change, which is
+//     unsynced until both its folders are synced. A file whose name is lost is lost, synced or not.
 //   - After a failed sync, some sectors are on disk. The others will not be written unless the
 //   caller
 //     writes them again, although reads return them.
@@ -23,10 +22,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <random>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "env/file_system.h"
@@ -98,12 +99,15 @@ class SimFileSystem : public FileSystem {
   class Handle;
   class LockHandle;
 
-  /// An unsynced change of a name. `to` is set for a rename inside a folder.
+  /// A folder and a name in it, which stay the same when the folder is renamed. At the top, the
+  /// folder is null, and the name is the whole path.
+  using Entry = std::pair<std::shared_ptr<Inode>, std::string>;
+  /// An unsynced change of a name. `to` is set for a rename.
   struct NameChange {
-    std::string dir;
-    std::string path;
-    std::shared_ptr<Inode> inode;  // null: the name is removed
-    std::string to;
+    Entry entry;
+    std::shared_ptr<Inode> inode = {};  // null: the name is removed
+    std::optional<Entry> to = {};
+    std::set<std::shared_ptr<Inode>> unsynced_folders;
   };
   enum class Verdict : std::uint8_t { kGo, kFail, kStopBefore, kStopAfter };
   using Names = std::map<std::string, std::shared_ptr<Inode>>;
@@ -115,7 +119,11 @@ class SimFileSystem : public FileSystem {
   Inode* Find(const std::string& path) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void ChangeName(const std::string& path, std::shared_ptr<Inode> inode)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  static void Apply(const NameChange& change, Names* names);
+  Entry EntryOf(const std::string& path) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasContent(const std::string& dir) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void MakeDurable(const NameChange& change) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void RecoverNames(const std::shared_ptr<Inode>& folder, const std::string& prefix)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   static void Apply(const Change& change, std::string* content);
   Status Record(Inode& inode, Change change, Verdict verdict) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void SyncSome(Inode& inode) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -130,7 +138,7 @@ class SimFileSystem : public FileSystem {
   mutable Mutex mutex_;
   std::mt19937_64 random_ ABSL_GUARDED_BY(mutex_);
   Names names_ ABSL_GUARDED_BY(mutex_);
-  Names names_durable_ ABSL_GUARDED_BY(mutex_);
+  std::map<Entry, std::shared_ptr<Inode>> names_durable_ ABSL_GUARDED_BY(mutex_);
   std::vector<NameChange> name_changes_ ABSL_GUARDED_BY(mutex_);
   std::set<std::string> locks_ ABSL_GUARDED_BY(mutex_);
   std::uint64_t generation_ ABSL_GUARDED_BY(mutex_) = 1;  // the number of the current process

@@ -189,16 +189,21 @@ void SimFileSystem::SettleNames() {
   for (std::uint64_t i = 0; i < name_changes_.size(); ++i) {
     const bool is_kept = shape == kEverything || (shape == kPrefix && i < prefix) ||
                          (shape == kSubset && Random(2) == 0);
-    if (is_kept) Apply(name_changes_[i], &names_durable_);
+    if (is_kept) MakeDurable(name_changes_[i]);
   }
   name_changes_.clear();
-  // The content of a lost folder is lost, too. The map's order has a folder before its content.
-  for (auto it = names_durable_.begin(); it != names_durable_.end();) {
-    const std::string parent = ParentPath(it->first);
-    const bool is_lost = parent != "." && parent != "/" && !names_durable_.contains(parent);
-    it = is_lost ? names_durable_.erase(it) : std::next(it);
+  names_.clear();
+  RecoverNames(nullptr, "");
+}
+
+/// The content of a lost folder is not reached, so it is lost too.
+void SimFileSystem::RecoverNames(const std::shared_ptr<Inode>& folder, const std::string& prefix) {
+  for (auto it = names_durable_.lower_bound({folder, ""});
+       it != names_durable_.end() && it->first.first == folder; ++it) {
+    const std::string path = prefix + it->first.second;
+    names_[path] = it->second;
+    if (it->second->is_directory) RecoverNames(it->second, path + "/");
   }
-  names_ = names_durable_;
 }
 
 void SimFileSystem::Crash() {

@@ -82,6 +82,29 @@ TEST(SimFileSystem, UnsyncedNamesMayBeLostAndARenameIsOneChange) {
   EXPECT_EQ(seen, (std::set<std::string>{"f", "fh", "g", "gh"}));
 }
 
+TEST(SimFileSystem, AFolderMovesWithItsFilesAndStaysOnceBothParentsAreSynced) {
+  const auto places_after = [](const std::vector<std::string>& synced) {
+    std::set<std::string> seen;
+    for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
+      SimFileSystem fs(seed);
+      for (const char* const dir : {"a", "b", "a/d"}) EXPECT_TRUE(fs.CreateDirectory(dir).ok());
+      EXPECT_TRUE(fs.SyncDirectory(".").ok() && fs.SyncDirectory("a").ok());
+      EXPECT_TRUE(WriteFileAtomically(fs, "a/d/f", "text").ok());
+      EXPECT_TRUE(absl::IsFailedPrecondition(fs.Rename("b", "a/d")));
+      EXPECT_TRUE(fs.Rename("a/d", "b/d").ok());
+      EXPECT_EQ(Content(fs, "b/d/f"), "text");
+      for (const std::string& dir : synced) EXPECT_TRUE(fs.SyncDirectory(dir).ok());
+      fs.Crash();
+      seen.insert(std::string(fs.Stat("a/d/f").ok() ? "a" : "") +
+                  (fs.Stat("b/d/f").ok() ? "b" : ""));
+    }
+    return seen;
+  };
+  EXPECT_EQ(places_after({"a"}), (std::set<std::string>{"a", "b"}));
+  EXPECT_EQ(places_after({"b"}), (std::set<std::string>{"a", "b"}));
+  EXPECT_EQ(places_after({"b", "a"}), (std::set<std::string>{"b"}));
+}
+
 TEST(SimFileSystem, FilesInALostFolderAreLost) {
   std::set<std::string> seen;
   for (std::uint64_t seed = 0; seed < kSeeds; ++seed) {
