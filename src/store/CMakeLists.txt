@@ -25,7 +25,7 @@ if(NOT SLUICE_CORE_ONLY)
     SOURCES
       rocksdb_store_test.cc compaction_space_test.cc manifest_test.cc small_tables_test.cc
       space_reclaimer_test.cc
-    DEPS sluice_store_rocksdb)
+    DEPS sluice_store_rocksdb sluice_env_sync_watch)
 
   # SLUICE_SOAK_ROUNDS asks these two for more rounds than the few of a normal run.
   sluice_test(store_rocksdb_model_test

@@ -11,6 +11,7 @@
 #include <sstream>
 #include <thread>
 
+#include "env/sim/sync_watch.h"
 #include "env/sleep.h"
 #include "store/faulty_files_testing.h"
 #include "store/rocksdb_status.h"
@@ -178,6 +179,18 @@ TEST(RocksDbStore, MissingStoreIsNotFoundWithoutCreateIfMissing) {
   EXPECT_EQ(store.status().code(), absl::StatusCode::kNotFound);
   EXPECT_THAT(std::string(Message(store.status())), HasSubstr(options.path));
   EXPECT_FALSE(std::filesystem::exists(options.path));
+}
+
+TEST(RocksDbStore, ANewStoreAndItsFlushedRowsSurviveAPowerCut) {
+  const ScratchDir dir;
+  const ScratchDir after_cut;
+  const env::SyncWatch disk(dir.path());
+  const auto store = MustOpen({.path = dir.path() + "/store"});
+  ASSERT_TRUE(store->Apply(PutOne("a", "1")).ok() && store->Flush().ok());
+  disk.CopySynced(after_cut.path());
+  const auto left = OpenRocksDb({.path = after_cut.path() + "/store", .create_if_missing = false});
+  ASSERT_TRUE(left.ok()) << left.status();
+  EXPECT_EQ(AllRows(**left), (Rows{{"a", "1"}}));
 }
 
 TEST(RocksDbStore, SecondOpenOfTheSameFolderIsRefused) {
