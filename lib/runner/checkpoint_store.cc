@@ -120,7 +120,11 @@ StatusOr<CheckpointStore> CheckpointStore::Open(env::FileSystem& files, std::str
     return FailedPrecondition("the checkpoint directory {} is in use by another run", dir);
   }
   SLUICE_RETURN_IF_ERROR(lock.status());
-  SLUICE_RETURN_IF_ERROR(files.SyncDirectory(env::ParentPath(dir)));
+  // A folder that this user may enter, but not read, cannot be synced.
+  const Status named = files.SyncDirectory(env::ParentPath(dir));
+  if (!absl::IsPermissionDenied(named)) SLUICE_RETURN_IF_ERROR(named);
+  // A run that was killed within Publish leaves a checkpoint whose name is not durable yet.
+  SLUICE_RETURN_IF_ERROR(files.SyncDirectory(dir));
   return CheckpointStore(files, std::move(dir), *std::move(lock));
 }
 

@@ -11,6 +11,8 @@
 
 #include "env/posix/file_system.h"
 #include "env/sim/file_system.h"
+#include "env/sim/power_cuts.h"
+#include "runner/dead_letter_file.h"
 
 namespace sluice::runner {
 namespace {
@@ -64,6 +66,64 @@ TEST_F(CheckpointStoreTest, AWrittenCheckpointBecomesTheLatestWhenPublished) {
   ASSERT_TRUE(store->Write(OfSubscription(2)).ok()) << "as a run does that died in between";
   ASSERT_TRUE(store->Publish().ok());
   EXPECT_EQ(*store->Latest(), OfSubscription(2));
+}
+
+/// The id of the checkpoint from which a new run would continue, or zero.
+std::uint64_t IdAtNextStart(env::FileSystem& disk) {
+  const auto latest = CheckpointStore::Open(disk, "c")->Latest();
+  EXPECT_TRUE(latest.ok()) << latest.status();
+  if (!latest.ok() || !latest->has_value()) return 0;
+  EXPECT_EQ(**latest, Number((*latest)->id));
+  return (*latest)->id;
+}
+
+/// Opens a new directory and saves enough checkpoints to remove the first.
+Status SaveFourCheckpoints(env::FileSystem& disk, std::uint64_t* saved) {
+  SLUICE_ASSIGN_OR_RETURN(CheckpointStore store, CheckpointStore::Open(disk, "c"));
+  for (; *saved < 4; ++*saved) SLUICE_RETURN_IF_ERROR(store.Save(Number(*saved + 1)));
+  return {};
+}
+
+TEST_F(CheckpointStoreTest, APowerCutLeavesTheLastSavedCheckpointOrTheNextOne) {
+  env::ForEachPowerCut([](env::SimFileSystem& disk, env::PowerCut& cut) {
+    std::uint64_t saved = 0;
+    cut.During([&] { return SaveFourCheckpoints(disk, &saved); });
+    EXPECT_THAT(IdAtNextStart(disk), testing::AnyOf(saved, saved + 1));
+  });
+}
+
+// The run creates the tasks of that checkpoint. From an earlier one, it would create them again.
+TEST_F(CheckpointStoreTest, TheCheckpointThatARunFindsAfterAKillSurvivesAPowerCut) {
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    env::SimFileSystem disk(seed);
+    {
+      auto killed = CheckpointStore::Open(disk, "c");
+      ASSERT_TRUE(killed->Save(Number(1)).ok());
+      disk.FailAfter(env::SimOperation::kSyncDirectory, 1);
+      ASSERT_FALSE(killed->Save(Number(2)).ok());
+    }
+    ASSERT_EQ(IdAtNextStart(disk), 2U);
+    disk.Crash();
+    ASSERT_EQ(IdAtNextStart(disk), 2U) << "seed " << seed;
+  }
+}
+
+// A checkpoint passes over the records that have failed, so nothing else has them.
+TEST_F(CheckpointStoreTest, TheDeadLettersThatWereFlushedForACheckpointSurviveAPowerCut) {
+  env::ForEachPowerCut([](env::SimFileSystem& disk, env::PowerCut& cut) {
+    const Record record{.text = "a bad record", .place = "f:1"};
+    const auto queue = sink::QueueDestination::Of("p", "l", "q").value();
+    const auto letters = MakeDeadLetterFile(
+        disk, "dead", [](const sink::FailedTask&) { return Origin(); },
+        [&record]() -> const Record& { return record; });
+    const bool is_flushed = cut.During([&] {
+      SLUICE_RETURN_IF_ERROR(letters->Open({}));
+      SLUICE_RETURN_IF_ERROR(letters->Offer({queue, nullptr, "not JSON", std::nullopt}));
+      return letters->Flush();
+    });
+    if (!is_flushed) return;
+    EXPECT_THAT(env::ContentOf(disk, "dead"), testing::HasSubstr("a bad record"));
+  });
 }
 
 TEST_F(CheckpointStoreTest, Version3HasTheDocumentedBytes) {
