@@ -110,7 +110,11 @@ Status AppendTokenLine(env::FileSystem& files, const std::string& path, std::str
   if (size > 0) SLUICE_RETURN_IF_ERROR(file->ReadAt(size - 1, 1, &last).status());
   if (last != '\n') line.insert(0, 1, '\n');
   SLUICE_RETURN_IF_ERROR(file->WriteAt(size, line + "\n"));
-  return file->SyncData();
+  SLUICE_RETURN_IF_ERROR(file->SyncData());
+  if (size > 0) return {};
+  // The file may be new. A folder that this user may enter, but not read, cannot be synced.
+  const Status named = files.SyncDirectory(env::ParentPath(path));
+  return absl::IsPermissionDenied(named) ? Status() : named;
 }
 
 StatusOr<std::vector<TokenEntry>> ListTokens(env::FileSystem& files, const std::string& path) {

@@ -10,6 +10,7 @@
 
 #include "access/token_table.h"
 #include "env/sim/file_system.h"
+#include "env/sim/power_cuts.h"
 
 namespace sluice::cli::token_file_test {
 namespace {
@@ -47,6 +48,25 @@ TEST_F(TokenFileTest, RevokingKeepsTheOtherLinesAndIsDurable) {
   ASSERT_EQ(left.size(), 1U);
   EXPECT_EQ(left[0].member, "serviceAccount:shop2");
   EXPECT_THAT(left[0].groups, ElementsAre("ops", "x"));
+}
+
+TEST_F(TokenFileTest, TheFirstTokenOfANewFileSurvivesAPowerCut) {
+  env::ForEachPowerCut([](env::SimFileSystem& disk, env::PowerCut& cut) {
+    if (!cut.During([&] { return AppendTokenLine(disk, "tokens", Line("shop", "a", "")); })) return;
+    EXPECT_EQ(env::ContentOf(disk, "tokens"), Line("shop", "a"));
+  });
+}
+
+TEST_F(TokenFileTest, APowerCutDuringARevocationKeepsTheOtherTokens) {
+  env::ForEachPowerCut([](env::SimFileSystem& disk, env::PowerCut& cut) {
+    const std::string kept = Line("mail", "b");
+    ASSERT_TRUE(env::WriteFileAtomically(disk, "tokens", Line("shop", "a") + kept).ok());
+    const bool is_done =
+        cut.During([&] { return RevokeTokens(disk, "tokens", {"shop"}).status(); });
+    EXPECT_THAT(env::ContentOf(disk, "tokens"), HasSubstr(kept));
+    if (!is_done) return;
+    EXPECT_EQ(env::ContentOf(disk, "tokens"), kept);
+  });
 }
 
 TEST_F(TokenFileTest, AnIdOrTheTokenItselfSelectsOneOfAPrincipal) {
