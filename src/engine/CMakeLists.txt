@@ -29,7 +29,8 @@ sluice_test(engine_test SLOW
     ledger/message_cache_test.cc ledger/overlay_test.cc ledger/read_ahead_test.cc ledger/store_ledger_test.cc
     ledger/task_history_test.cc
     records/id_blocks_test.cc records/job_records_test.cc records/message_records_test.cc records/task_records_test.cc
-    recovery/backup_test.cc recovery/repair_test.cc
+    recovery/backup_content_test.cc recovery/backup_test.cc recovery/recovery_test.cc recovery/repair_rules_test.cc
+    recovery/repair_test.cc recovery/restart_test.cc recovery/verification_test.cc
     space/compactor_test.cc
     threads/frame_pacer_test.cc threads/inbox_test.cc threads/watchdog_test.cc
   DEPS sluice_engine sluice_env_sim)

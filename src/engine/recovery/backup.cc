@@ -115,6 +115,9 @@ Status WriteMarker(env::FileSystem& files, const std::string& path, std::string_
 /// Requires: `dir` exists and is empty.
 Status WriteCopy(const BackupSource& source, const std::string& dir) {
   env::FileSystem& files = source.files;
+  // A folder that the server may write to, but not read, cannot be synced.
+  const Status named = files.SyncDirectory(env::ParentPath(dir));
+  if (!absl::IsPermissionDenied(named)) SLUICE_RETURN_IF_ERROR(named);
   // Pinned first, so that the segments with everything that the checkpoint lacks are kept.
   const std::unique_ptr<log::Log::Pin> before = source.log.PinSegments();
   SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupStartedName), "1\n"));
@@ -134,11 +137,12 @@ Status WriteCopy(const BackupSource& source, const std::string& dir) {
   return files.SyncDirectory(dir);
 }
 
-/// The marker of an incomplete backup is removed last, in case the process ends on the way.
+/// The marker of an incomplete backup is removed last, in case of a crash on the way.
 void RemoveCopy(env::FileSystem& files, const std::string& dir) {
   for (const char* const name : {kBackupManifestName, kLogDirName, kStoreDirName}) {
     IgnoreError(env::RemoveTree(files, env::JoinPath(dir, name)), "it may not have come so far");
   }
+  IgnoreError(files.SyncDirectory(dir), "why there is no backup matters more");
   IgnoreError(env::RemoveTree(files, dir), "why there is no backup matters more");
 }
 

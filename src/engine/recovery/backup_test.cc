@@ -9,9 +9,9 @@
 #include <atomic>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
+#include "engine/testing/file_store.h"
 #include "env/sim/file_system.h"
 #include "log/log_testing.h"
 
@@ -26,38 +26,11 @@ constexpr std::uint64_t kReserveBytes = 5 * kChunkBytes;
 
 log::Options LogOptions() { return {.new_log_id = log::kLogId}; }
 
-/// A store with one file.
-class OneFileStore final : public store::Store {
- public:
-  explicit OneFileStore(env::FileSystem& files) {
-    EXPECT_TRUE(env::WriteFileAtomically(files, file.path, std::string(file.bytes, 'r')).ok());
-  }
-
-  Status Checkpoint(const store::CheckpointCopier& copy) override {
-    ++checkpoints;
-    return copy({&file, 1});
-  }
-  Status Apply(const store::Batch&) override { return Unimplemented("only copied"); }
-  StatusOr<store::Lookup> Get(std::string_view, store::ReadMode, std::string*) const override {
-    return store::Lookup::kAbsent;
-  }
-  StatusOr<bool> Scan(const store::ScanRange&, const store::RowVisitor&) const override {
-    return true;
-  }
-  std::uint64_t ApproximateBytes(const store::KeyRange&) const override { return 0; }
-  Status Flush() override { return absl::OkStatus(); }
-  StatusOr<std::optional<std::string>> GetFlushed(std::string_view) const override {
-    return std::optional<std::string>();
-  }
-  [[nodiscard]] store::StoreStats Stats() const override { return {}; }
-
-  store::CheckpointFile file{.name = "rows", .path = "rows", .bytes = 3 * kChunkBytes};
-  int checkpoints = 0;
-};
-
 class BackupTest : public testing::Test {
  protected:
   BackupTest() {
+    EXPECT_TRUE(env::WriteFileAtomically(*disk_, "rows", std::string(3 * kChunkBytes, 'r')).ok());
+    store_.files = {{.name = "rows", .path = "rows", .bytes = 3 * kChunkBytes}};
     // More than a chunk, in an incomplete segment, which cannot be linked.
     log::MustAppend(*log_, std::string(3 * kChunkBytes, 'x'));
   }
@@ -77,7 +50,7 @@ class BackupTest : public testing::Test {
 
   const std::unique_ptr<env::SimFileSystem> disk_ = log::MakeDisk(/*seed=*/1);
   const std::unique_ptr<log::Log> log_ = log::OpenLog(*disk_, log::kBeginning, LogOptions()).log;
-  OneFileStore store_{*disk_};
+  FileStore store_;
   std::function<void()> sync_log_ = [] {};
   std::atomic<bool> is_stopping_ = false;
 };
@@ -105,7 +78,7 @@ TEST_F(BackupTest, ABackupThatWouldUseTheReservedSpaceFailsBeforeItCopies) {
   EXPECT_LT(used_most, used + kChunkBytes);
   EXPECT_TRUE(IsGone());
   EXPECT_EQ(disk_->used_bytes(), used);
-  store_.file.is_complete = true;
+  store_.files[0].is_complete = true;
   EXPECT_TRUE(Backup().ok()) << "a link needs no space";
 }
 
