@@ -49,7 +49,10 @@ sluice_library(sluice_server
     sluice_gcp_rest sluice_hmac sluice_journal_postgres sluice_pages sluice_store_rocksdb)
 
 sluice_test(server_test
-  SOURCES backup/aws_credentials_test.cc backup/bucket_test.cc backup/choice_test.cc backup/s3_address_test.cc
+  SOURCES backup/archive_test.cc backup/aws_credentials_test.cc backup/bucket_pruner_test.cc backup/bucket_target_test.cc
+    backup/bucket_clients_test.cc backup/bucket_test.cc backup/choice_test.cc backup/folder_target_test.cc backup/generation_test.cc
+    backup/held_engine_test.cc backup/manifest_test.cc backup/restore_at_start_test.cc backup/restore_test.cc
+    backup/s3_address_test.cc backup/schedule_test.cc backup/takeover_test.cc
     data_directory_test.cc data_replacement_test.cc descriptor_limit_test.cc
     memory_engine_test.cc memory_plan_test.cc part_list_test.cc settings_test.cc
-  DEPS sluice_server sluice_env_sim)
+  DEPS sluice_server sluice_env_sim sluice_env_sync_watch sluice_http_target)

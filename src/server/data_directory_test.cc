@@ -4,8 +4,13 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "engine/records/cluster_records.h"
 #include "engine/recovery/backup.h"
 #include "env/sim/file_system.h"
+#include "env/sim/power_cuts.h"
+#include "server/cluster_mark.h"
+#include "server/shard_store.h"
+#include "store/model_store.h"
 
 namespace sluice::server {
 namespace {
@@ -72,10 +77,33 @@ TEST(DataDirectory, AStartThatEndsBeforeItHasDataLeavesABlankDirectory) {
 }
 
 TEST(DataDirectory, TheDirectoryIsDurableBeforeItIsUsed) {
-  env::SimFileSystem files(1);
-  ASSERT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "a/data")));
-  files.Crash();
-  EXPECT_TRUE(files.Stat("a/data/log").ok());
+  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+    env::SimFileSystem files(seed);
+    ASSERT_TRUE(std::holds_alternative<DataDirectory>(DataDirectory::Open(files, "a/data")));
+    files.Crash();
+    EXPECT_TRUE(files.Stat("a/data/log").ok());
+  }
+}
+
+TEST(DataDirectory, APowerCutDoesNotBringBackTheMarkOfAClusterThatWasLeft) {
+  env::ForEachPowerCut([](env::SimFileSystem& disk, env::PowerCut& cut) {
+    ASSERT_TRUE(disk.CreateDirectory("data").ok() && disk.SyncDirectory(".").ok());
+    ASSERT_TRUE(WriteClusterMark(disk, "data", {.cluster_id = 7}).ok());
+    if (!cut.During([&] { return WriteClusterMark(disk, "data", {}); })) return;
+    EXPECT_EQ(ReadClusterMark(disk, "data").cluster_id, 0U);
+  });
+}
+
+TEST(DataDirectory, APowerCutDoesNotBringBackTheStateOfAFormerShard) {
+  store::ModelStore store;
+  store::Batch batch;
+  batch.Put(engine::SharedValueKey(kSharedShardsName), "");
+  ASSERT_TRUE(store.Apply(batch).ok());
+  env::ForEachPowerCut([&store](env::SimFileSystem& disk, env::PowerCut& cut) {
+    ASSERT_TRUE(env::WriteFileAtomically(disk, "shards.json", "old").ok());
+    if (!cut.During([&] { return DetachShardState(store, disk, "shards.json"); })) return;
+    EXPECT_EQ(env::ContentOf(disk, "shards.json"), "missing");
+  });
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "env/posix/file_system.h"
+#include "env/sim/power_cuts.h"
 #include "store/scratch_dir.h"
 
 namespace sluice::server {
@@ -45,6 +46,47 @@ TEST(DataReplacement, IsCompletedFromEachStep) {
       EXPECT_EQ(*env::ReadFile(files, env::JoinPath(dir, name), 9), "new");
       EXPECT_EQ(*env::ReadFile(files, env::JoinPath(dir + "/old", name), 9), "old");
     }
+  }
+}
+
+/// Gives `dir` a durable log and store, each with one file.
+Status WriteData(env::FileSystem& disk, const std::string& dir, std::string_view content) {
+  for (const std::string_view name : kReplacedNames) {
+    const std::string folder = env::JoinPath(dir, name);
+    SLUICE_RETURN_IF_ERROR(disk.CreateDirectory(folder));
+    SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(disk, folder + "/file", content));
+  }
+  return disk.SyncDirectory(dir);
+}
+
+std::string DataIn(env::FileSystem& disk, const std::string& dir) {
+  return env::ContentOf(disk, dir + "/log/file") + " " + env::ContentOf(disk, dir + "/store/file");
+}
+
+TEST(DataReplacement, APowerCutLeavesTheOldDataOrTheCopyAndNeverAMixture) {
+  for (const std::string aside : {"aside", ""}) {
+    env::ForEachPowerCut([&](env::SimFileSystem& disk, env::PowerCut& cut) {
+      ASSERT_TRUE(disk.CreateDirectory("data").ok() && disk.SyncDirectory(".").ok());
+      ASSERT_TRUE(WriteData(disk, "data", "old").ok());
+      ASSERT_TRUE(WriteData(disk, *BeginReplacement(disk, "data"), "new").ok());
+      bool is_committed = false;
+      const bool is_finished = cut.During([&] {
+        SLUICE_RETURN_IF_ERROR(CommitReplacement(disk, "data", aside));
+        is_committed = true;
+        return FinishReplacement(disk, "data", kReplacedNames);
+      });
+      if (!is_finished) {
+        ASSERT_EQ(FinishReplacement(disk, "data", kReplacedNames), Status());  // the next start
+      }
+      if (!is_committed && DataIn(disk, "data") == "old old") return;
+      EXPECT_EQ(DataIn(disk, "data"), "new new");
+      std::vector<std::string> names = {"log", "store"};
+      if (!aside.empty()) {
+        names.insert(names.begin(), aside);
+        EXPECT_EQ(DataIn(disk, "data/aside"), "old old");
+      }
+      EXPECT_EQ(*disk.List("data"), names);
+    });
   }
 }
 

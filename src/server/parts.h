@@ -33,6 +33,7 @@
 #include "net/certificate_files.h"
 #include "net/grpc_handler.h"
 #include "server/access_control.h"
+#include "server/backup/bucket.h"
 #include "server/damage_mark.h"
 #include "server/data_directory.h"
 #include "server/failure.h"
@@ -71,6 +72,7 @@ struct Host {
   /// Interrupts the server's startup while it waits, for example for a bucket from which it
   /// restores a backup.
   std::stop_token stop = {};
+  BucketOpener open_bucket = {};  // lets a test replace the bucket of a single server's backups
 };
 
 /// The state that the parts of a server share. Each pointer is set when the part that owns the

@@ -246,7 +246,8 @@ Status CopyFiles(CopySource& source, env::FileSystem& files, const std::string& 
     });
   }
   pool.Stop();
-  return result;
+  SLUICE_RETURN_IF_ERROR(result);
+  return dir.empty() ? Status() : files.SyncDirectory(dir);  // for the new folders in it
 }
 
 }  // namespace sluice::server

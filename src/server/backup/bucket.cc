@@ -79,6 +79,7 @@ StatusOr<std::unique_ptr<Bucket>> OpenBucket(std::string_view url, BucketOptions
   }
   if (!options.is_cancelled) options.is_cancelled = [] { return false; };
   if (!options.keeps_trying) options.keeps_trying = [](Duration) { return false; };
+  if (options.open) return options.open(options);
   return (parsed.is_s3 ? OpenS3Bucket : OpenGcsBucket)(parsed, std::move(options));
 }
 

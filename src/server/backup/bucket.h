@@ -28,6 +28,10 @@ namespace sluice::server {
 /// Returns the value of an environment variable, or an empty string.
 using Variables = std::function<std::string(const char* name)>;
 
+class Bucket;
+struct BucketOptions;
+using BucketOpener = std::function<std::unique_ptr<Bucket>(const BucketOptions&)>;
+
 /// The functions are called on each thread that uses the bucket.
 struct BucketOptions {
   Variables variables = {};                 // if empty, the process's environment is used
@@ -37,6 +41,7 @@ struct BucketOptions {
   /// Decides whether to keep retrying a request after five attempts. It gets the time that the
   /// request has taken so far. If it is empty, five attempts are the limit.
   std::function<bool(Duration)> keeps_trying = {};
+  BucketOpener open = {};  // if set, it replaces the client of the service; for tests
 };
 
 class Bucket {

@@ -100,6 +100,26 @@ TEST_F(BackupChoice, AHeldCopyThatWasReleasedIsNoRehearsal) {
   EXPECT_THAT(Choose(), HasSubstr("overlap"));
 }
 
+TEST_F(BackupChoice, AHeldCopyIsARehearsalOnlyBesideTheSameServerThatIsNotHeld) {
+  Add("sluice-1d-20270104-a", 1000);
+  held_.insert(Add("sluice-1d-20270104-b", 2000));
+  const std::string newest = Add("sluice-1d-20270104-a", 3000);
+  held_.insert(newest);
+  EXPECT_TRUE(IgnoreRehearsals().empty());
+  held_.erase(newest);
+  Add("sluice-2e-20270104-a", 500);
+  EXPECT_TRUE(IgnoreRehearsals().empty());
+  backups_.pop_back();
+  EXPECT_EQ(IgnoreRehearsals(), std::set<std::string>{"sluice-1d-20270104-b"});
+}
+
+TEST_F(BackupChoice, AGenerationWhoseClockWasSetBackIntoAnotherOneNeedsAChoice) {
+  Add("sluice-1d-20270104-a", 5000);
+  Add("sluice-1d-20270104-b", 9000);
+  Add("sluice-1d-20270104-b", 10'000, /*ahead=*/-6000);
+  EXPECT_THAT(Choose(), HasSubstr("overlap"));
+}
+
 TEST_F(BackupChoice, SuccessiveGenerationsGiveTheLastBackupAndWrongClocksNeverAnOlderOne) {
   for (unsigned seed = 0; seed < 4000; ++seed) {
     std::mt19937 random(seed);

@@ -91,11 +91,13 @@ Status Restore(const BackupArchive& archive, const StoredBackup& backup, env::Fi
   Status status = WriteRestored(opened, has_digests, files, dir, report, accept);
   if (status.ok()) return status;
   IgnoreError(WriteClusterMark(files, dir, {}), "the failure itself matters more");
-  for (const char* const name :
-       {engine::kBackupManifestName, engine::kLogDirName, engine::kStoreDirName,
-        engine::kSigningKeysName, engine::kBackupStartedName}) {
+  for (const char* const name : {engine::kBackupManifestName, engine::kLogDirName,
+                                 engine::kStoreDirName, engine::kSigningKeysName}) {
     IgnoreError(env::RemoveTree(files, env::JoinPath(dir, name)), "it may not have come so far");
   }
+  // Otherwise a power cut could leave a part of the data without the marker.
+  IgnoreError(files.SyncDirectory(dir), "the failure itself matters more");
+  IgnoreError(files.Remove(started), "it may be gone already");
   if (!has_existed) IgnoreError(files.Remove(dir), "the failure itself matters more");
   return status;
 }

@@ -177,15 +177,17 @@ BucketOptions WaitForBucket(const Context& context) {
   };
   return {.is_cancelled = [&context] { return context.host.stop.stop_requested(); },
           .on_retry = log_wait,
-          .keeps_trying = [](Duration) { return true; }};
+          .keeps_trying = [](Duration) { return true; },
+          .open = context.host.open_bucket};
 }
 
 /// For a server that has its data, and must be able to start while the bucket is down.
 BucketOptions TryBucketBriefly(const Context& context) {
   const env::MonotonicTime end = env::After(std::chrono::steady_clock::now(), kBriefTryLimit);
-  return {.is_cancelled = [&context, end] {
+  const auto is_cancelled = [&context, end] {
     return context.host.stop.stop_requested() || std::chrono::steady_clock::now() >= end;
-  }};
+  };
+  return {.is_cancelled = is_cancelled, .open = context.host.open_bucket};
 }
 
 Failure StoppedBeforeReady() { return {Failure::Kind::kStopped, "stopped before it was ready"}; }

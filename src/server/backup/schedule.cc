@@ -283,7 +283,8 @@ Status BackupSchedule::CheckRunning() {
 BucketOptions BackupSchedule::RequestOptions() {
   return {.is_cancelled = [this] { return !CheckRunning().ok(); },
           .on_retry = [this](const Status& error) { WarnOfSlowLast(Message(error)); },
-          .keeps_trying = [this](Duration) { return last_began_.has_value(); }};
+          .keeps_trying = [this](Duration) { return last_began_.has_value(); },
+          .open = context_.host.open_bucket};
 }
 
 // Without a time limit, a service manager may kill the process before it can log a failure.
