@@ -124,7 +124,7 @@ void PortServer::DismissClients() { transport_->DismissClients(); }
 void PortServer::Stop(const std::function<void()>& after_drain, Duration ack_wait) {
   if (listener_ == nullptr) return;  // Start has failed
   health_.SetServing(false);         // open watches get this before they end
-  listener_->Stop(lingers_in_drain_ ? std::max(kFirstBytesWait, ack_wait) : absl::ZeroDuration());
+  listener_->Stop(lingers_in_drain_ ? kFirstBytesWait : absl::ZeroDuration());
   transport_->Stop(drain_deadline_, after_drain, ack_wait);
 }
 

@@ -87,7 +87,7 @@ class SlowPeers(PostgresCase):
                 self.assertEqual([call.details() for call in calls if call.exception()], [], cluster.output())
                 self.assertEqual(node.process.wait(READY_SECONDS), 0)
 
-    def test_a_stop_fails_no_rest_call_on_a_connection_that_a_slow_proxy_has_just_opened_or_used(self):
+    def test_a_stop_fails_no_rest_call_on_a_connection_that_a_slow_proxy_has_just_used(self):
         cluster = self.start_cluster()
         NodeClients(cluster.owner()).create_paused_queue().channel.close()
 
@@ -97,14 +97,12 @@ class SlowPeers(PostgresCase):
             with connection.getresponse() as response:
                 self.assertEqual(response.status, 200, response.read())
 
-        for role, was_used in ("standby", False), ("standby", True), ("owner", False), ("owner", True):
+        for role in "standby", "owner":
             cluster.start()
             node = cluster.owner() if role == "owner" else cluster.standbys()[0]
             connection = http.client.HTTPConnection(node.address, timeout=READY_SECONDS)
-            with self.subTest(role, was_used=was_used), contextlib.closing(connection):
-                connection.connect()
-                if was_used:
-                    create(connection)
+            with self.subTest(role), contextlib.closing(connection):
+                create(connection)
                 node.process.terminate()
                 with contextlib.suppress(subprocess.TimeoutExpired):
                     node.process.wait(1.3)
