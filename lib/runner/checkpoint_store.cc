@@ -7,6 +7,7 @@
 #include <array>
 
 #include "base/codec.h"
+#include "env/sync_name.h"
 
 namespace sluice::runner {
 namespace {
@@ -120,9 +121,7 @@ StatusOr<CheckpointStore> CheckpointStore::Open(env::FileSystem& files, std::str
     return FailedPrecondition("the checkpoint directory {} is in use by another run", dir);
   }
   SLUICE_RETURN_IF_ERROR(lock.status());
-  // A folder that this user may enter, but not read, cannot be synced.
-  const Status named = files.SyncDirectory(env::ParentPath(dir));
-  if (!absl::IsPermissionDenied(named)) SLUICE_RETURN_IF_ERROR(named);
+  SLUICE_RETURN_IF_ERROR(env::SyncNameIfPossible(files, dir));
   // A run that was killed within Publish leaves a checkpoint whose name is not durable yet.
   SLUICE_RETURN_IF_ERROR(files.SyncDirectory(dir));
   return CheckpointStore(files, std::move(dir), *std::move(lock));

@@ -13,6 +13,7 @@
 #include "env/posix/file_system.h"
 #include "env/sim/power_cuts.h"
 #include "env/sim/sync_watch.h"
+#include "env/sync_name.h"
 
 namespace sluice::env::durability_test {
 namespace {
@@ -116,6 +117,12 @@ TEST_F(RealDisk, ALargeFileDoesNotShrinkUnlessItsRemovalIsDurable) {
   IgnoreError(files_.Remove(path_), "without leases, it does not sync");
   EXPECT_EQ(files_.Stat(fmt::format("/proc/self/fd/{}", observer))->bytes, kBytes);
   ::close(observer);
+}
+
+TEST(SyncNameIfPossible, AcceptsAFolderThatCannotBeSyncedButNoOtherError) {
+  PosixFileSystem files;
+  EXPECT_TRUE(SyncNameIfPossible(files, "/proc/self").ok());  // procfs cannot sync folders
+  EXPECT_TRUE(absl::IsNotFound(SyncNameIfPossible(files, "/proc/missing/file")));
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "commit_queue.h"
 #include "context.h"
 #include "env/posix/file_system.h"
+#include "env/sync_name.h"
 #include "folder_database.h"
 #include "object_rules.h"
 #include "sluice/env/mutex.h"
@@ -216,7 +217,7 @@ StatusOr<std::unique_ptr<FolderStore>> FolderStore::Open(const std::string& dir,
   env::PosixFileSystem files;
   if (missing == Missing::kCreate && absl::IsNotFound(files.Stat(dir).status())) {
     SLUICE_RETURN_IF_ERROR(files.CreateDirectory(dir));
-    SLUICE_RETURN_IF_ERROR(files.SyncDirectory(env::ParentPath(dir)));
+    SLUICE_RETURN_IF_ERROR(env::SyncNameIfPossible(files, dir));
   }
   SLUICE_ASSIGN_OR_RETURN(std::unique_ptr<FolderDatabase> database, FolderDatabase::Open(dir));
   SLUICE_ASSIGN_OR_RETURN(SqliteConnection for_reads, SqliteConnection::Open(database->path()));

@@ -14,6 +14,7 @@
 #include "access/token_table.h"
 #include "base/text_encoding.h"
 #include "env/sleep.h"
+#include "env/sync_name.h"
 
 namespace sluice::cli {
 namespace {
@@ -111,10 +112,7 @@ Status AppendTokenLine(env::FileSystem& files, const std::string& path, std::str
   if (last != '\n') line.insert(0, 1, '\n');
   SLUICE_RETURN_IF_ERROR(file->WriteAt(size, line + "\n"));
   SLUICE_RETURN_IF_ERROR(file->SyncData());
-  if (size > 0) return {};
-  // The file may be new. A folder that this user may enter, but not read, cannot be synced.
-  const Status named = files.SyncDirectory(env::ParentPath(path));
-  return absl::IsPermissionDenied(named) ? Status() : named;
+  return size > 0 ? Status() : env::SyncNameIfPossible(files, path);  // an empty file may be new
 }
 
 StatusOr<std::vector<TokenEntry>> ListTokens(env::FileSystem& files, const std::string& path) {

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "env/file_system.h"
+#include "env/sync_name.h"
 
 namespace sluice::engine {
 namespace {
@@ -115,9 +116,7 @@ Status WriteMarker(env::FileSystem& files, const std::string& path, std::string_
 /// Requires: `dir` exists and is empty.
 Status WriteCopy(const BackupSource& source, const std::string& dir) {
   env::FileSystem& files = source.files;
-  // A folder that the server may write to, but not read, cannot be synced.
-  const Status named = files.SyncDirectory(env::ParentPath(dir));
-  if (!absl::IsPermissionDenied(named)) SLUICE_RETURN_IF_ERROR(named);
+  SLUICE_RETURN_IF_ERROR(env::SyncNameIfPossible(files, dir));
   // Pinned first, so that the segments with everything that the checkpoint lacks are kept.
   const std::unique_ptr<log::Log::Pin> before = source.log.PinSegments();
   SLUICE_RETURN_IF_ERROR(WriteMarker(files, env::JoinPath(dir, kBackupStartedName), "1\n"));
