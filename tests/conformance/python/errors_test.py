@@ -29,7 +29,7 @@ SETTINGS = ("--limits-queues-max", "2", "--limits-queue-name-reservation", "1h",
 ELSEWHERE = {
     "You called a gRPC method of `Operations` other than `GetOperation`.": "test_operations",
     "You called `BufferTask` on a queue whose `http_target` has no host.": "test_buffered_tasks",
-    "The server is overloaded, and too many calls are waiting.": "Inbox.RefusesBeyondItsCountAndTakesAgainWhenEmptied",
+    "The server is overloaded. Too many calls are waiting, or this call has [waited too long](#dropped-calls).": "Inbox.RefusesBeyondItsCountAndTakesAgainWhenEmptied",
     "The disk is nearly full.": "LaneTest.AFullDiskRefusesOnlyNewWork",
     "The request exceeds the server's size limit. Over REST, this is status 413 with `INVALID_ARGUMENT`.":
         "ServerTest.MessageAtTheLimitIsAcceptedAndALargerOneRefused",
