@@ -486,7 +486,7 @@ TEST_F(MemberTest, LastFrameIsKeptAfterTheNodesOwnClaimButNotAfterAnothers) {
   const Node& second = Add({}, {}, /*may_claim=*/false);
   Write(owner, "last");
   owner.is_cut_off = true;
-  while (!first.is_owner() && topic_.records.size() < 10) Run(10);
+  for (int i = 0; i < 10'000 && !first.is_owner() && topic_.records.size() < 10; ++i) Run(10);
   EXPECT_THAT(first.frames, ElementsAre("last"));
   EXPECT_EQ(second.member.end().config.owner, "node1");
   EXPECT_TRUE(second.frames.empty()) << "the claim does not prove that the frame is durable";
@@ -627,6 +627,30 @@ TEST_F(MemberTest, OnlyNodesWithTheChosenDataContinueAfterARecovery) {
   EXPECT_EQ(twin.member.role(), Member::Role::kStandby);
   EXPECT_EQ(loser.member.role(), Member::Role::kOutOfSync);
   EXPECT_EQ(loser.member.replica_state(), ReplicaState::kNeedsCopy);
+}
+
+TEST_F(MemberTest, RecoveryContinuesTheChosenDataWithoutAFrameThatWasOnlyRead) {
+  Node& owner = Start();
+  Write(owner, "kept");
+  const LocalData kept = owner.data;
+  Write(owner, "only read");
+  const Offset unread = std::ssize(topic_.records);
+  Run(3000);
+  nodes_.clear();
+  Node& chosen = Add({}, {});
+  chosen.reads_before = unread;
+  Run(10);
+  topic_.first = std::ssize(topic_.records) - 1;  // the retention overtakes the node
+  chosen.member.OnReadFailed(OutOfRange("gone"));
+  chosen.reads_before = std::numeric_limits<Offset>::max();
+  const Node& twin = Add({}, kept, /*may_claim=*/false);
+  Run(5000);
+  ASSERT_TRUE(chosen.member.Recover("node0").ok());
+  Run(10'000);
+  ASSERT_TRUE(chosen.has_lease());
+  EXPECT_EQ(twin.member.role(), Member::Role::kStandby);
+  EXPECT_THAT(chosen.frames, ElementsAre("kept"));
+  EXPECT_EQ(chosen.data.position, twin.data.position);
 }
 
 }  // namespace

@@ -244,6 +244,22 @@ TEST_F(DeadLetters, ALetterWhoseNameALiveTaskHasIsNotRedriven) {
   EXPECT_THAT(Ids(), ElementsAre("t"));
 }
 
+TEST_F(DeadLetters, ALetterThatIsRedrivenDuringATombstoneQueryKeepsItsName) {
+  Kill("t");
+  h.RunFor(kTombstoneTtlDefault - absl::Microseconds(1));
+  h.SkipTo(h.now() + absl::Seconds(5));
+  h.Advance();
+  ASSERT_THAT(h.pending(), SizeIs(1)) << "the tombstone query";
+  h.Read(h.pending().front());
+  ASSERT_THAT(h.RedriveDeadLetters("q", {.count_max = 10})->sent, SizeIs(1));
+  h.Settle();
+  EXPECT_TRUE(h.GetTask("q", "t").ok());
+  NewTask again;
+  again.task_id = "t";
+  again.request.url = "http://t/";
+  EXPECT_TRUE(absl::IsAlreadyExists(h.CreateTask("q", std::move(again)).status()));
+}
+
 TEST_F(DeadLetters, StepsContinueWhereTheLastOneStopped) {
   for (const char* id : {"a", "b", "c"}) Kill(id);
   const DeadLetterStep first = *h.RedriveDeadLetters("q", {.count_max = 2});
