@@ -2,7 +2,6 @@
 #include "server/membership.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <functional>
 #include <string_view>
 #include <utility>
@@ -47,7 +46,7 @@ StatusOr<std::unique_ptr<journal::PolledJournal>> OpenJournal(
     journal::PostgresJournalOptions options = PostgresOptionsOf(cluster);
     if (warn)
       options.show_script = [](std::string_view sql) {
-        std::fwrite(sql.data(), 1, sql.size(), stderr);
+        telemetry::StandardError().Print(std::string(sql));  // in one piece, for copying
       };
     options.warn = std::move(warn);
     options.waits_for_login = waits_for_login;
