@@ -33,7 +33,7 @@ StatusOr<std::shared_ptr<const CertificateFiles::Pair>> ParsePair(
   if (!texts.chain.ok()) return texts.chain.status();
   if (!texts.key.ok()) return texts.key.status();
   SslContextPtr context = MakeTlsContext(TLS_client_method());
-  const Status status = UseCertificateAndKey(*texts.chain, *texts.key, context.get());
+  Status status = UseCertificateAndKey(*texts.chain, *texts.key, context.get());
   ERR_clear_error();  // or another connection of this thread would take the error for its own
   if (!status.ok()) return status;
   return std::make_shared<const CertificateFiles::Pair>(

@@ -69,7 +69,7 @@ StatusOr<std::shared_ptr<const TlsClientContext>> TlsClientContext::Make(
   std::unique_ptr<CertificateFiles> files;
   if (!own.certificate_file.empty() || !own.key_file.empty()) {
     files = std::make_unique<CertificateFiles>(own.certificate_file, own.key_file);
-    const Status status = files->Current().status;
+    Status status = files->Current().status;
     if (!status.ok() && files->has_pipe()) return status;
     // OpenSSL's own loader accepts more, since it asks on the terminal for a key's passphrase.
     if (!status.ok()) SLUICE_RETURN_IF_ERROR(UseClientCertificate(own, context.get()));
