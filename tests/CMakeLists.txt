@@ -249,7 +249,11 @@ foreach(target workqueue_cloud_test workqueue_cloud_server)
   target_include_directories(${target}
     PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/lib/workqueue/src")
 endforeach()
-sluice_pytest(bucket_backups admin/bucket_backups_test.py LABELS libraries soak TIMEOUT 1800 PROGRAMS other_machine)
+# Only the soak has the longest cases about takeovers and old backups, because server_test checks the same rules on a fake bucket.
+sluice_pytest(bucket_backups admin/bucket_backups_test.py
+  -k "not (survives_30_moves or old_backups_thin_out or keeps_the_daily_backups or outlive_their_manifest)"
+  LABELS libraries TIMEOUT 1800 PROGRAMS other_machine)
+sluice_pytest(bucket_backups_soak admin/bucket_backups_test.py LABELS soak-only TIMEOUT 1800 PROGRAMS other_machine)
 # These join two network namespaces by a link with a delay, which needs root.
 sluice_pytest(slow_link admin/slow_link_test.py LABELS soak-only TIMEOUT 1200)
 sluice_binary_test(distance
