@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <set>
 #include <sstream>
 #include <string>
 #include <variant>
@@ -15,6 +16,7 @@
 namespace sluice::admin {
 namespace {
 
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
 std::string ReferencePage(const std::string& name) {
@@ -72,39 +74,38 @@ TEST(Routes, ThePathsThatClientsUseForTheClusterHaveRoutes) {
   EXPECT_EQ(FindRouteRule("POST", kRaiseFormatPath)->path, kRaiseFormatPath);
 }
 
-TEST(Routes, TheAccessReferenceHasExactlyTheTable) {
-  std::string table = "| Request | Permission | Roles |\n|---|---|---|\n";
-  for (const Route& route : Routes()) {
-    if (route.has(Route::kAlwaysDenied)) continue;
-    const access::RouteRule& rule = route.rule;
-    std::string cells =
-        rule.is_open_to_all() ? "open to all | " : "none, for any authenticated caller | ";
-    if (rule.permission) {
-      cells = fmt::format("`{}` | {}", rule.permission->name(), RolesWith(*rule.permission));
-    }
-    table += fmt::format("| `{} {}` | {} |\n", rule.verb, rule.path, cells);
-  }
-  EXPECT_TRUE((ReferencePage("access.md") + "\n").find(table + "\n") != std::string::npos)
-      << "docs/reference/access.md must have:\n"
-      << table;
-}
-
-TEST(Routes, TheApiReferenceAndTheTableHaveTheSameCalls) {
-  const std::string page = ReferencePage("admin-api.md");
-  for (const Route& route : Routes()) {
-    if (std::holds_alternative<std::monostate>(route.handler)) continue;
-    const std::string_view path = route.rule.path.substr(0, route.rule.path.find('*'));
-    EXPECT_THAT(page, HasSubstr(fmt::format("| `{} {}", route.rule.verb, path)));
-  }
-  std::istringstream lines(page);
+TEST(Routes, TheReferenceHasThePermissionOfEachRoute) {
+  std::set<const access::RouteRule*> listed;
+  // access.md has the requests that are not calls of the admin API.
+  std::istringstream lines(ReferencePage("admin-api.md") + ReferencePage("access.md"));
   for (std::string line; std::getline(lines, line);) {
-    // | `POST /admin/v1/backup` | writes a backup |
+    // | `POST /admin/v1/backup` | Writes a backup. | `sluice.backups.create` | admin |
     const std::size_t space = line.find(" /");
     if (!line.starts_with("| `") || space != line.find(' ', 3) || space == std::string::npos) {
       continue;
     }
     const std::string path = line.substr(space + 1, line.find('`', space) - space - 1);
-    EXPECT_NE(FindRouteRule(line.substr(3, space - 3), path), nullptr) << line;
+    const access::RouteRule* const rule = FindRouteRule(line.substr(3, space - 3), path);
+    ASSERT_NE(rule, nullptr) << line;
+    listed.insert(rule);
+    std::string cells = rule->is_open_to_all() ? "open to all | " : "any authenticated caller | ";
+    if (rule->permission) {
+      cells = fmt::format("`{}` | {}", rule->permission->name(), RolesWith(*rule->permission));
+    }
+    EXPECT_THAT(line, EndsWith(fmt::format("| {} |", cells)));
+  }
+  for (const Route& route : Routes()) {
+    EXPECT_EQ(listed.contains(&route.rule), !route.has(Route::kAlwaysDenied))
+        << route.rule.verb << " " << route.rule.path;
+  }
+}
+
+TEST(Routes, TheApiReferenceHasEachCall) {
+  const std::string page = ReferencePage("admin-api.md");
+  for (const Route& route : Routes()) {
+    if (std::holds_alternative<std::monostate>(route.handler)) continue;
+    const std::string_view path = route.rule.path.substr(0, route.rule.path.find('*'));
+    EXPECT_THAT(page, HasSubstr(fmt::format("| `{} {}", route.rule.verb, path)));
   }
 }
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each method of each API, over gRPC and REST, and each call of the admin API, with each role: the server allows
-what docs/reference/access.md says. The methods are those that the server itself describes, so that none is left out.
+what access.md and admin-api.md in docs/reference say. The methods are those that the server itself describes, so that none is left out.
 The roles of the last release must also allow the same calls as they did there.
 """
 
@@ -21,7 +21,7 @@ from server import Server, scratch
 
 SOON = 20  # seconds; the limit for waiting
 ROLES = ("reader", "sender", "receiver", "support", "keyAdmin", "operator", "admin")
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference/access.md"
+REFERENCE = pathlib.Path(__file__).resolve().parents[2] / "docs/reference"
 REFUSED = (grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED)
 BODY = {}
 QUEUE = "projects/local/locations/local/queues/q"
@@ -31,17 +31,18 @@ REST_PACKAGES = ("google.cloud.scheduler", "google.cloud.tasks", "google.pubsub"
 
 def roles_in(cells):
     """The roles that a row of the page allows, without admin; None if the call is open to all."""
-    if "open to all" in cells[1]:
+    if "open to all" in cells[-2]:
         return None
-    if cells[1].startswith("none"):
+    if cells[-2].startswith(("none", "any authenticated caller")):
         return set(ROLES)
-    return {role.strip() for role in cells[2].split(",")} | {"admin"}
+    return {role.strip() for role in cells[-1].split(",")} | {"admin"}
 
 
 def read_page():
-    """What the page says: {service: {method: roles}} and {(verb, path): roles}."""
+    """What the pages say: {service: {method: roles}} and {(verb, path): roles}."""
     methods, routes, services, in_table = {}, {}, [], False
-    for line in PAGE.read_text().splitlines():
+    text = (REFERENCE / "access.md").read_text() + (REFERENCE / "admin-api.md").read_text()
+    for line in text.splitlines():
         cells = [cell.strip() for cell in line.strip("|").split("|")] if line.startswith("| ") else []
         if not cells:
             if in_table:
@@ -51,8 +52,8 @@ def read_page():
             in_table = True
             for service in services:
                 methods.setdefault(service, {})[cells[0].strip("`")] = roles_in(cells)
-        elif len(cells) == 3 and re.match(r"`[A-Z ]+ /", cells[0]):
-            *verbs, path = cells[0].strip("`").split(" ")
+        elif re.match(r"`[A-Z ]+ /", cells[0]):
+            *verbs, path = re.sub(r"\{\w+\}", "*", cells[0].strip("`")).split(" ")
             routes.update({(verb, path): roles_in(cells) for verb in verbs})
     return methods, routes
 
