@@ -136,6 +136,35 @@ class FlowControlTest(CommandTest):
         self.sluice("queues", "resume", "hooks")
         self.receives(busy, 2)
 
+    def test_a_task_that_waits_for_the_request_of_a_deleted_task_says_so(self):
+        self.serve("--limits-in-flight-max", "1")
+        for queue, settings, limits, reason in (
+                ("ordered", "ordered", {}, "KEY_ORDER"), ("limited", "concurrency=1", {}, "KEY_CONCURRENCY"),
+                ("keyed", "on", {"max_concurrent_dispatches": 1}, "KEY_CONCURRENCY"),
+                ("plain", None, {"max_concurrent_dispatches": 1}, "CONCURRENCY"), ("unlimited", None, {}, "SERVER_CAPACITY")):
+            with self.subTest(queue):
+                released = threading.Event()
+                target = Target(lambda request, released=released: released.wait() and 200)
+                self.addCleanup(target.close)
+                self.addCleanup(released.set)
+                self.queue(queue, settings, **limits)
+                first, second = self.create(queue, target), self.create(queue, target)
+                self.receives(target, 1)
+                before = self.explain(second.name)["waits"]
+                self.assertEqual(before[0]["reason"], reason)
+                self.assertNotIn("deleted", json.dumps(before))
+
+                self.client.delete_task(name=first.name)
+                after = self.explain(second.name)["waits"]
+                self.assertEqual([wait["reason"] for wait in after], [wait["reason"] for wait in before])
+                for wait in after + self.explain(queue)["waits"]:
+                    for field in "text", "brief":
+                        self.assertIn("the request of a deleted or expired task is still in flight", wait[field])
+                        self.assertNotIn("oldest", wait[field])
+                self.assertEqual(target.count(), 1)
+                released.set()
+                self.receives(target, 2)
+
     def test_a_stall_is_reported_and_its_attempts_can_be_cancelled(self):
         self.serve("--virtual-time", "--limits-in-flight-max", "6")
         hanging, healthy = self.target(None), self.target()

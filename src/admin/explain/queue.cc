@@ -48,9 +48,11 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
     waits.push_back({is_throttled ? Reason::kThrottled : Reason::kRate, NextToken(stats, now)});
   }
   if (stats.in_flight >= config.rate.max_concurrent_dispatches) {
-    waits.push_back({Reason::kConcurrency, std::nullopt});
+    waits.push_back({Reason::kConcurrency, std::nullopt, stats.in_flight_of_ended_tasks});
   }
-  if (stats.lacks_server_capacity) waits.push_back({Reason::kServerCapacity, std::nullopt});
+  if (stats.lacks_server_capacity) {
+    waits.push_back({Reason::kServerCapacity, std::nullopt, stats.in_flight_of_ended_tasks});
+  }
   return waits;
 }
 

@@ -34,6 +34,20 @@ std::string DescribeBackoff(const core::Wait& wait, const std::string& failure, 
                      failure.empty() ? "" : " (" + failure + ")", TimeAndDelay(wait.until, now));
 }
 
+/// Explains slots that no listed task accounts for.
+void AddRequestsOfEndedTasks(std::int32_t count, responses::Reason* reason) {
+  if (count == 0) return;
+  const std::string requests =
+      count == 1
+          ? "the request of a deleted or expired task is still in flight"
+          : fmt::format("{} requests of deleted or expired tasks are still in flight", count);
+  reason->text += fmt::format(
+      "; {}, and a request keeps its slot until the receiver responds or the dispatch deadline "
+      "passes",
+      requests);
+  *reason->brief += "; " + requests;
+}
+
 void AddWaitsAndSummary(const TaskName& name, const core::Explanation& explanation, Time now,
                         ResponseAccess responses, responses::Task* task) {
   const std::string queue = name.queue.ToString();
@@ -72,6 +86,7 @@ responses::Reason ReasonOf(const core::Wait& wait, const std::string& queue, Tim
   responses::Reason reason =
       MakeReason(NameOf(wait.reason), DescribeWait(wait, queue, now, key), wait.until);
   reason.brief = BriefOf(wait, key);
+  AddRequestsOfEndedTasks(wait.attempts_of_ended_tasks, &reason);
   return reason;
 }
 
@@ -237,6 +252,10 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           "other keys",
           key.key, DescribeOpenAttempts(key.in_flight, key.in_flight_age));
     case Reason::kKeyOrder:
+      if (wait.attempts_of_ended_tasks > 0) {
+        return fmt::format("the key {} sends its tasks one at a time, and {}", key.key,
+                           DescribeOpenAttempts(key.in_flight, key.in_flight_age));
+      }
       if (key.block) {
         return fmt::format(
             "the key {} sends its tasks in order, and has been blocked for {} by its failing task "

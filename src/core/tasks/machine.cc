@@ -343,17 +343,16 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(impl_->state, name));
   const bool is_stopped = queue->throttle.paused_until() > now;
   const double configured = queue->queue.config.rate.max_dispatches_per_second;
-  QueueStats stats{
-      .task_count = queue->counters.task_count,
-      .in_flight = queue->attempts.open(),
-      .tokens = queue->bucket.TokensAt(now),
-      .executed_last_minute = queue->executed.Count(now),
-      .effective_rate = is_stopped ? 0 : queue->throttle.RateFor(configured),
-      .configured_rate = configured,
-      .incarnation = queue->incarnation(),
-      .activity = queue->activity.stats(),
-      .in_flight_of_ended_tasks = queue->attempts.open() - queue->attempts_of_live_tasks,
-      .in_flight_age = queue->attempts.MeanAge(now)};
+  QueueStats stats{.task_count = queue->counters.task_count,
+                   .in_flight = queue->attempts.open(),
+                   .tokens = queue->bucket.TokensAt(now),
+                   .executed_last_minute = queue->executed.Count(now),
+                   .effective_rate = is_stopped ? 0 : queue->throttle.RateFor(configured),
+                   .configured_rate = configured,
+                   .incarnation = queue->incarnation(),
+                   .activity = queue->activity.stats(),
+                   .in_flight_of_ended_tasks = queue->attempts_of_ended_tasks(),
+                   .in_flight_age = queue->attempts.MeanAge(now)};
   if (const DeadLetterIndex::Letters* letters =
           impl_->state.dead_letters.Find(queue->incarnation())) {
     stats.dead_letter_count = letters->heads.size();

@@ -99,6 +99,31 @@ TEST_F(KeyFigures, AnOrderedKeyIsBlockedOnlyByAFailingTaskWithOthersBehindIt) {
   EXPECT_EQ(Counts(), "2 keys, 2 limited, 0 throttled, 0 held, 0 stalled");
 }
 
+TEST_F(KeyFigures, AKeyCountsOnlyItsOwnAttemptsOfEndedTasks) {
+  Configure("concurrency=2");
+  const std::string deleted = Add(TaskWithKey("a"));
+  const std::string waiting = Add(TaskWithKey("a"), 2);
+  const std::string run_twice = Add(TaskWithKey("b"));
+  const std::string of_other_key = Add(TaskWithKey("b"), 2);
+  ASSERT_TRUE(h_.DeleteTask("q", deleted).ok());
+  EXPECT_EQ(KeyOf(waiting).wait.value().attempts_of_ended_tasks, 1);
+  EXPECT_EQ(KeyOf(of_other_key).wait.value().attempts_of_ended_tasks, 0);
+  ASSERT_TRUE(h_.RunTask("q", run_twice).ok());
+  EXPECT_EQ(KeyOf(of_other_key).in_flight, 3);
+  EXPECT_EQ(KeyOf(of_other_key).wait.value().attempts_of_ended_tasks, 0);
+}
+
+TEST_F(KeyFigures, AKeyThatIsHeldCountsTheAttemptsOfPurgedTasks) {
+  Configure("on", {.max_concurrent_dispatches = 20});
+  Add(TaskWithKey("a"), 30);
+  h_.RunFor(absl::Minutes(1));
+  ASSERT_TRUE(h_.PurgeQueue("q").ok());
+  const Wait wait = KeyOf(Add(TaskWithKey("a"))).wait.value();
+  EXPECT_EQ(wait.reason, Reason::kKeyUnresponsive);
+  EXPECT_GT(wait.attempts_of_ended_tasks, 0);
+  EXPECT_EQ(wait.attempts_of_ended_tasks, std::ssize(h_.open()));
+}
+
 TEST_F(KeyFigures, AKeyThatHangsIsHeldOutOfTheReserve) {
   Configure("on", {.max_concurrent_dispatches = 20});
   const std::string id = Add(TaskWithKey("a"), 30);

@@ -27,12 +27,12 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
     waits->push_back({is_throttled ? Reason::kThrottled : Reason::kRate, next_dispatch});
   }
   if (queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches) {
-    waits->push_back({Reason::kConcurrency, std::nullopt});
+    waits->push_back({Reason::kConcurrency, std::nullopt, queue.attempts_of_ended_tasks()});
   }
   if (queue.waits_for_next_owner) {
     waits->push_back({Reason::kHeld, std::nullopt});
   } else if (!HasCapacity(state, queue)) {
-    waits->push_back({Reason::kServerCapacity, std::nullopt});
+    waits->push_back({Reason::kServerCapacity, std::nullopt, queue.attempts_of_ended_tasks()});
   }
 
   const Window& window = flow.window;

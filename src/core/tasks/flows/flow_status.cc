@@ -44,6 +44,15 @@ bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& fl
   return priority && !IsClassOpen(CapacitiesOf(state, queue), *priority);
 }
 
+/// Counts the flow's open attempts whose tasks have ended. RunTask can give a live task a second
+/// attempt, and only the queue counts those, so the result is too low while another key has one.
+std::int32_t AttemptsOfEndedTasks(const QueueRuntime& queue, const Flow& flow) {
+  const std::int32_t repeated =
+      queue.attempts_of_live_tasks - static_cast<std::int32_t>(queue.in_flight_tasks.size());
+  const auto live = static_cast<std::int32_t>(flow.in_flight_entries.size());
+  return std::max(0, flow.attempts.open() - (live == 0 ? 0 : live + repeated));
+}
+
 bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {
   return flow.block && queue.flows.TaskCount(flow) > 1;
 }
@@ -112,9 +121,10 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
   if (IsAtConcurrencyLimit(queue, flow)) {
     waits->push_back(
         {flow.record.is_ordered ? Wait::Reason::kKeyOrder : Wait::Reason::kKeyConcurrency,
-         std::nullopt});
+         std::nullopt, AttemptsOfEndedTasks(queue, flow)});
   } else if (IsHeld(state, queue, flow)) {
-    waits->push_back({Wait::Reason::kKeyUnresponsive, std::nullopt});
+    waits->push_back(
+        {Wait::Reason::kKeyUnresponsive, std::nullopt, queue.attempts_of_ended_tasks()});
   }
 }
 
@@ -152,8 +162,9 @@ KeyStatus StatusOfFlow(const MachineState& state, const QueueRuntime& queue, con
     AddFlowWaits(state, queue, flow, now, &waits);
     const bool is_queue_full =
         queue.attempts.open() >= queue.queue.config.rate.max_concurrent_dispatches;
-    waits.push_back(
-        {is_queue_full ? Wait::Reason::kConcurrency : Wait::Reason::kTurn, std::nullopt});
+    waits.push_back(is_queue_full ? Wait{Wait::Reason::kConcurrency, std::nullopt,
+                                         queue.attempts_of_ended_tasks()}
+                                  : Wait{Wait::Reason::kTurn, std::nullopt});
   }
   if (!waits.empty()) status.wait = waits.front();
   return status;

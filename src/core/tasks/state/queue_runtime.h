@@ -116,6 +116,9 @@ struct QueueRuntime {
   Time next_expiry_warning = absl::InfinitePast();
 
   [[nodiscard]] Incarnation incarnation() const { return queue.incarnation; }
+  [[nodiscard]] std::int32_t attempts_of_ended_tasks() const {
+    return attempts.open() - attempts_of_live_tasks;
+  }
   [[nodiscard]] bool IsPurged(Sequence sequence) const { return sequence <= queue.purged_through; }
   [[nodiscard]] bool IsExpired(const TaskBody& body, Time now) const {
     return body.create_time + queue.config.task_ttl <= now;
