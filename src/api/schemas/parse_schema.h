@@ -12,6 +12,7 @@
 
 namespace sluice::api {
 
+/// Ignores a leading byte order mark, which some editors on Windows add.
 /// Errors: INVALID_ARGUMENT naming the limit that is exceeded or the part that does not parse.
 StatusOr<std::unique_ptr<const MessageSchema>> ParseSchema(core::SchemaType type,
                                                            std::string_view definition);

@@ -72,6 +72,20 @@ TEST(ProtobufSchema, IsProto2ByDefault) {
   EXPECT_THAT(ProtobufRefusal("message M {\n  int32 x = 1;\n}"), HasSubstr("line 2, column 3"));
 }
 
+TEST(ProtobufSchema, IgnoresAByteOrderMark) {
+  const std::string mark = "\xef\xbb\xbf";
+  for (const std::string& definition : {kProtobufOrder, "// A comment.\r\n" + kProtobufOrder,
+                                        std::string("message M { required int32 id = 1; }")}) {
+    const Schema schema = ParsedProtobuf(mark + definition);
+    ASSERT_NE(schema, nullptr);
+    EXPECT_TRUE(schema->Validate(R"({"id": 1})", SchemaEncoding::kJson).ok());
+    EXPECT_FALSE(schema->Validate(R"({"id": "x"})", SchemaEncoding::kJson).ok());
+  }
+  for (const std::string definition :
+       {"", "this is not a schema", "message M {\n  int32 x = 1;\n}"})
+    EXPECT_EQ(ProtobufRefusal(mark + definition), ProtobufRefusal(definition));
+}
+
 TEST(ProtobufSchema, LimitsSizeAndNesting) {
   const std::string text = "syntax = \"proto3\"; message M {}";
   EXPECT_NE(ParsedProtobuf(text + std::string(kSchemaBytesMax - text.size(), ' ')), nullptr);
