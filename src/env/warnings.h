@@ -23,8 +23,9 @@ class Warnings {
  public:
   using Receiver = std::function<void(std::string_view)>;
 
-  /// Within this time a warning is passed on once, and no more than so many different ones are.
+  /// The same warning is passed on only once in this time.
   static constexpr std::chrono::seconds kPeriod{60};
+  /// The most different warnings that are passed on in one period.
   static constexpr std::size_t kKindsMax = 16;
 
   /// `receiver` may be empty.

@@ -41,9 +41,9 @@ class TailScan {
  private:
   std::uint64_t cluster_id_;
   bool is_identified_ = false;
-  /// The offset from which the scan has seen no recovery that could be valid. A recovery is void
-  /// only if its writer had not read the previous valid recovery. So a new recovery is certain to
-  /// be valid if its writer had read up to this offset.
+  /// How far the writer of a recovery must have read the journal for the scan to trust that
+  /// recovery. A recovery is void only if its writer had not read the previous valid recovery, and
+  /// the scan has seen none from this offset on that could be valid.
   Offset read_to_min_;
   Recoveries recoveries_;
 };

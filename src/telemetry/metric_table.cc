@@ -69,7 +69,8 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_backup_removal_failed", kGauge, "0 or 1", "",
        "1 if old backups could not be removed; absent without backup.to."},
       {"sluice_started_empty", kGauge, "0 or 1", "",
-       "1 for a day after the server began without data beside other backups."},
+       "1 for a day after the server started without data, although backups of another data "
+       "directory exist."},
       {"sluice_work_missing_timestamp_seconds", kGauge, "seconds", "",
        "Time from which a previous server's work may be missing, for a day after that was found; "
        "otherwise 0."},
@@ -140,7 +141,7 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_events_published_total", kCounter, "events", "",
        "Events that queues with the option events have published."},
       {"sluice_events_dropped_total", kCounter, "events", "",
-       "Events of queues that were dropped, for example because the topic is missing."},
+       "Queue events that could not be published, for example because their topic is missing."},
       {"sluice_queues", kGauge, "queues", "", "Queues that exist."},
       {"sluice_queues_not_shown", kGauge, "queues", "",
        "Queues beyond the first 1000 in name order, which have no metrics of their own."},

@@ -63,7 +63,9 @@ Status CheckLimits(const HandlerSettings& settings) {
 
 Status CheckBatch(const HandlerSettings& settings, bool takes_batches) {
   if (takes_batches != (settings.batch > 0)) {
-    return takes_batches ? InvalidArgument("a handler of batches needs the setting batch")
+    return takes_batches ? InvalidArgument(
+                               "the handler takes batches, so it needs the setting batch, which is "
+                               "the most messages that a batch may have")
                          : InvalidArgument("batch is {}, but the handler takes single messages",
                                            settings.batch);
   }

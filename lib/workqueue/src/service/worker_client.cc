@@ -113,7 +113,8 @@ WorkerClient::~WorkerClient() = default;
 StatusOr<std::unique_ptr<WorkerClient>> WorkerClient::Make(const WorkerClientOptions& options) {
   SLUICE_ASSIGN_OR_RETURN(const net::HttpUrl url, net::HttpUrl::Parse(options.url));
   if (url.target != "/") {
-    return InvalidArgument("{}: the URL of a worker has no path", url.Address());
+    return InvalidArgument("{}: the URL of a worker must not have a path or a query",
+                           url.Address());
   }
   gcp::ServiceAddress address{.target = url.Address()};
   if (url.is_tls) {
