@@ -19,10 +19,10 @@ const {GoogleAuth, OAuth2Client, PassThroughClient} = require('google-auth-libra
 
 const IS_REST = process.env.SLUICE_TRANSPORT === 'rest';
 const PARENT = 'projects/p/locations/l';
-// Over REST, errors of the client have the HTTP status.
-const ALREADY_EXISTS = IS_REST ? 409 : 6;
-const INVALID_ARGUMENT = IS_REST ? 400 : 3;
-const NOT_FOUND = IS_REST ? 404 : 5;
+// The client reports gRPC's codes over REST too.
+const ALREADY_EXISTS = 6;
+const INVALID_ARGUMENT = 3;
+const NOT_FOUND = 5;
 
 const server = new Server();
 let client;
