@@ -93,6 +93,12 @@ sluice_binary_test(pubsub_node BOTH_MODES
     "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules"
   LABELS clients)
 
+sluice_binary_test(backlog_node
+  COMMAND "${SLUICE_NODE}" --test "${CMAKE_CURRENT_SOURCE_DIR}/conformance/node/backlog_test.mjs"
+  ENVIRONMENT "METADATA_SERVER_DETECTION=none;SLUICE_BINARY=$<TARGET_FILE:sluice>"
+    "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules"
+  LABELS soak-only TIMEOUT 900)
+
 # The web pages in a browser. pages/screenshots.mjs takes the pictures of the manual.
 sluice_binary_test(pages_browser
   COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/pages_test.mjs"

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Handles the messages of the subscription `billing`, until it is stopped. SECONDS is how long
+// the handler pretends to work on each message.
+//
+// Usage: PUBSUB_EMULATOR_HOST=127.0.0.1:8085 node subscribe.cjs [SECONDS]
+
+// Otherwise the library looks for Google's metadata server.
+process.env.METADATA_SERVER_DETECTION = 'none';
+
+const {setTimeout: sleep} = require('node:timers/promises');
+const {PubSub} = require('@google-cloud/pubsub');
+
+async function handle(message) {
+  await sleep(1000 * Number(process.argv[2] ?? 0));
+  console.log(`handled ${message.data}`);
+}
+
+const pubsub = new PubSub({projectId: 'local'});
+
+// With its default of five streams, the client asks for more messages than it reads, and lets
+// their leases expire.
+const subscription = pubsub.subscription('billing', {streamingOptions: {maxStreams: 1}});
+subscription.on('message', async (message) => {
+  await handle(message);
+  message.ack();
+});
