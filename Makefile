@@ -15,7 +15,7 @@ SLUICE_SOAK_NODE_SECONDS ?= 7200
 SLUICE_SOAK_JAVA_SECONDS ?= 600
 SLUICE_SOAK_BURN_IN_SECONDS ?= 600
 SLUICE_SOAK_FUZZ_SECONDS ?= 60
-# Arguments for `make run`, `make demo`, `make flink-example`, `make check`, `make lint` and `make bench`.
+# Arguments for `make run`, `make demo`, `make flink-example`, `make check`, `make lint`, `make test-newest-clients` and `make bench`.
 ARGS ?=
 
 PRESETS := dev asan-ubsan asan-ubsan-core tsan
@@ -32,7 +32,7 @@ toolchain = source .deps/toolchain.sh
 
 .PHONY: $(PRESETS:%=configure-%) $(PRESETS:%=run-%) $(SUITES:%=test-%) run-server run-rest install-rest prepare
 .PHONY: build-unit build-simulation build-sanitized lint-and-build-sanitized
-.PHONY: test-all test-dist test-rest test-sanitizers soak-simulations soak-tests soak-systems soak-sanitizers
+.PHONY: test-all test-dist test-newest-clients test-rest test-sanitizers soak-simulations soak-tests soak-systems soak-sanitizers
 .PHONY: help bootstrap build server release packages run demo flink-example check test test-dev test-asan-ubsan test-tsan benchmarks soak bench manual format lint coverage clean
 
 # Lists the targets that have a description after `##`, under the headings that follow `##@`.
@@ -140,6 +140,10 @@ test-dist: prepare ## the suites server, libraries and cluster against the packa
 	@$(timed) "tests of the server" tools/run-suites test server $(packaged)
 	@$(timed) "tests of libraries and cluster" tools/run-suites test libraries cluster $(packaged) --no-skips
 	@tools/test-report print
+
+test-newest-clients: server ## the conformance tests of Python, Node.js and Go with the newest clients, instead of the pinned ones
+	@tools/bootstrap go node
+	@tools/test-newest-clients build/sluice $(ARGS)
 
 test-asan-ubsan: ## all C++ tests and the real server under the address and undefined behaviour sanitizers
 test-asan-ubsan test-tsan: test-%:
