@@ -22,6 +22,11 @@ const pubsub = new PubSub({projectId: 'local'});
 // their leases expire.
 const subscription = pubsub.subscription('billing', {streamingOptions: {maxStreams: 1}});
 subscription.on('message', async (message) => {
-  await handle(message);
-  message.ack();
+  try {
+    await handle(message);
+    message.ack();
+  } catch (error) {
+    console.error(error);
+    message.nack();
+  }
 });
