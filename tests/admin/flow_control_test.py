@@ -159,11 +159,25 @@ class FlowControlTest(CommandTest):
                 self.assertEqual([wait["reason"] for wait in after], [wait["reason"] for wait in before])
                 for wait in after + self.explain(queue)["waits"]:
                     for field in "text", "brief":
-                        self.assertIn("the request of a deleted or expired task is still in flight", wait[field])
+                        self.assertIn("a request is still in flight although its task was deleted", wait[field])
                         self.assertNotIn("oldest", wait[field])
                 self.assertEqual(target.count(), 1)
                 released.set()
                 self.receives(target, 2)
+
+    def test_a_failing_task_is_named_beside_the_request_of_a_deleted_task(self):
+        self.serve("--virtual-time")
+        failing, hanging = self.target(500), self.target(None)
+        self.queue("hooks", "ordered")
+        blocker, deleted, waiting = (self.create("hooks", target, headers={"Sluice-Key": "acme"})
+                                     for target in (failing, hanging, hanging))
+        wait_until(lambda: self.explain(blocker.name)["state"] == "RETRYING", SOON, lambda: self.explain(blocker.name))
+        self.client.run_task(name=deleted.name)
+        self.receives(hanging, 1)
+        self.client.delete_task(name=deleted.name)
+        wait = self.explain(waiting.name)["waits"][0]
+        self.assertRegex(wait["text"], f"by its failing task {blocker.name.split('/')[-1]}; .* its task was deleted")
+        self.assertRegex(wait["brief"], "which is failing; .* its task was deleted")
 
     def test_a_stall_is_reported_and_its_attempts_can_be_cancelled(self):
         self.serve("--virtual-time", "--limits-in-flight-max", "6")
@@ -173,7 +187,7 @@ class FlowControlTest(CommandTest):
         self.create("hooks", hanging, 6)
         self.create("neighbour", hanging)
         self.receives(hanging, 6)
-        self.create("late", healthy)
+        late = self.create("late", healthy)
         self.call("POST", "/admin/v1/time:advance", {"by": "10s"})
         self.wait_for_status("hooks", "STALLED")
         self.assertIn("until the body of its response has ended", " ".join(self.sluice("explain", "queues/hooks").stdout.split()))
@@ -182,6 +196,8 @@ class FlowControlTest(CommandTest):
         self.create("hooks", hanging)
         self.assertIn("ORPHANED_ATTEMPTS", self.reasons("hooks"))
         self.assertNotIn("IN_FLIGHT", self.reasons("hooks"))
+        for name in "late", late.name:
+            self.assertIn("5 requests are still in flight although their tasks were deleted", self.explain(name)["waits"][0]["text"])
 
         self.sluice("queues", "purge", "hooks", "--cancel-attempts")
         cancelled = [request.connection for request in hanging.requests if request.header("X-CloudTasks-QueueName") == "hooks"]

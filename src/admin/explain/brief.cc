@@ -47,7 +47,8 @@ std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
     case kKeyUnresponsive:
       return of_key("must wait until its receiver responds or other requests end");
     case kKeyOrder:
-      if (wait.attempts_of_ended_tasks > 0) return of_key("sends its tasks one at a time");
+      if (wait.attempts_of_ended_tasks > 0 && !key.block)
+        return of_key("sends its tasks one at a time");
       return of_key(key.block
                         ? "sends its tasks in order, so they wait for the oldest, which is failing"
                         : "sends its tasks in order, so they wait for the oldest to finish");

@@ -51,7 +51,7 @@ std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
     waits.push_back({Reason::kConcurrency, std::nullopt, stats.in_flight_of_ended_tasks});
   }
   if (stats.lacks_server_capacity) {
-    waits.push_back({Reason::kServerCapacity, std::nullopt, stats.in_flight_of_ended_tasks});
+    waits.push_back({Reason::kServerCapacity, std::nullopt, stats.server_in_flight_of_ended_tasks});
   }
   return waits;
 }

@@ -39,11 +39,12 @@ void AddRequestsOfEndedTasks(std::int32_t count, responses::Reason* reason) {
   if (count == 0) return;
   const std::string requests =
       count == 1
-          ? "the request of a deleted or expired task is still in flight"
-          : fmt::format("{} requests of deleted or expired tasks are still in flight", count);
+          ? "a request is still in flight although its task was deleted or has ended"
+          : fmt::format(
+                "{} requests are still in flight although their tasks were deleted or have ended",
+                count);
   reason->text += fmt::format(
-      "; {}, and a request keeps its slot until the receiver responds or the dispatch deadline "
-      "passes",
+      "; {}; such a request keeps its slot until its response ends or its dispatch deadline passes",
       requests);
   *reason->brief += "; " + requests;
 }
@@ -252,10 +253,6 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
           "other keys",
           key.key, DescribeOpenAttempts(key.in_flight, key.in_flight_age));
     case Reason::kKeyOrder:
-      if (wait.attempts_of_ended_tasks > 0) {
-        return fmt::format("the key {} sends its tasks one at a time, and {}", key.key,
-                           DescribeOpenAttempts(key.in_flight, key.in_flight_age));
-      }
       if (key.block) {
         return fmt::format(
             "the key {} sends its tasks in order, and has been blocked for {} by its failing task "
@@ -263,6 +260,10 @@ std::string DescribeWait(const core::Wait& wait, const std::string& queue, Time 
             key.key, absl::FormatDuration(absl::Ceil(now - key.block->since, absl::Seconds(1))),
             key.block->task_id,
             wait.until ? ", which is retried at " + TimeAndDelay(wait.until, now) : "");
+      }
+      if (wait.attempts_of_ended_tasks > 0) {
+        return fmt::format("the key {} sends its tasks one at a time, and {}", key.key,
+                           DescribeOpenAttempts(key.in_flight, key.in_flight_age));
       }
       return fmt::format(
           "the key {} sends its tasks in order, and its oldest task {}", key.key,

@@ -358,6 +358,7 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
     stats.dead_letter_count = letters->heads.size();
     stats.dead_letter_bytes = letters->bytes;
   }
+  stats.server_in_flight_of_ended_tasks = impl_->state.attempts_of_ended_tasks();
   stats.user_agent = queue->options.user_agent;
   stats.keys.failing = queue->counters.failing_key_count;
   stats.keys.some_failing.assign(queue->failing_keys.begin(), queue->failing_keys.end());

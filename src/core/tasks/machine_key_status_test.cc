@@ -111,6 +111,16 @@ TEST_F(KeyFigures, AKeyCountsOnlyItsOwnAttemptsOfEndedTasks) {
   ASSERT_TRUE(h_.RunTask("q", run_twice).ok());
   EXPECT_EQ(KeyOf(of_other_key).in_flight, 3);
   EXPECT_EQ(KeyOf(of_other_key).wait.value().attempts_of_ended_tasks, 0);
+  EXPECT_EQ(KeyOf(waiting).wait.value().attempts_of_ended_tasks, 1);
+}
+
+TEST_F(KeyFigures, AKeyThatWaitsForItsQueueCountsTheAttemptsOfOtherKeys) {
+  Configure("on", {.max_concurrent_dispatches = 1});
+  const std::string deleted = Add(TaskWithKey("a"));
+  const std::string waiting = Add(TaskWithKey("b"));
+  ASSERT_TRUE(h_.DeleteTask("q", deleted).ok());
+  EXPECT_EQ(ReasonOf(waiting), Reason::kConcurrency);
+  EXPECT_EQ(KeyOf(waiting).wait.value().attempts_of_ended_tasks, 1);
 }
 
 TEST_F(KeyFigures, AKeyThatIsHeldCountsTheAttemptsOfPurgedTasks) {

@@ -201,6 +201,8 @@ struct QueueStats {
   std::int32_t in_flight_of_ended_tasks = 0;
   Duration in_flight_age = absl::ZeroDuration();  // the mean age of the attempts in flight
   bool lacks_server_capacity = false;
+  /// Like `in_flight_of_ended_tasks`, but for all queues of the server, including deleted queues.
+  std::int32_t server_in_flight_of_ended_tasks = 0;
   bool is_stalled = false;  // whether due tasks wait for slots that overdue attempts occupy
   KeyStats keys = {};
   /// Whether the queue holds back its attempts, as during a hand-over to another node

@@ -39,8 +39,8 @@ struct Wait {
   /// The time at which the wait ends. It is only set for a reason that ends at a known time, such
   /// as a schedule time, a backoff, a rate limit or a throttle.
   std::optional<Time> until;
-  /// If the task waits for a slot, the number of attempts that hold the slots of its key or queue
-  /// although their tasks have ended, for example because they were deleted.
+  /// If the task waits for a slot, the number of attempts that hold the slots of its key, queue or
+  /// server although their tasks have ended, for example because they were deleted.
   std::int32_t attempts_of_ended_tasks = 0;
 };
 

@@ -340,7 +340,7 @@ void AttemptFinished(MachineState& state, AttemptId id, const AttemptOutcome& ou
       it != queue->in_flight_tasks.end()) {
     InFlightTask& in_flight = it->second;
     --in_flight.open_attempts;
-    --queue->attempts_of_live_tasks;
+    state.CountLiveAttempts(*queue, -1);
     UpdateThrottle(state, *queue, *finished, outcome,
                    in_flight.task.body->request.app_engine.has_value(), now);
     if (IsSuccess(outcome)) {

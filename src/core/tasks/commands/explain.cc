@@ -32,7 +32,7 @@ void ExplainDue(const MachineState& state, const QueueRuntime& queue, const Flow
   if (queue.waits_for_next_owner) {
     waits->push_back({Reason::kHeld, std::nullopt});
   } else if (!HasCapacity(state, queue)) {
-    waits->push_back({Reason::kServerCapacity, std::nullopt, queue.attempts_of_ended_tasks()});
+    waits->push_back({Reason::kServerCapacity, std::nullopt, state.attempts_of_ended_tasks()});
   }
 
   const Window& window = flow.window;

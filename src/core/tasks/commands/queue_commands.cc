@@ -55,6 +55,7 @@ void RemoveQueue(MachineState& state, const QueueRuntime& queue, RemovalCause of
   }
   state.dead_letters.EraseQueue(queue.incarnation());
   state.scheduler.Remove(queue.incarnation(), queue.scheduler_entry);
+  state.attempts_of_live_tasks -= queue.attempts_of_live_tasks;
   queue.flows.Drop(state);
   state.catalogue.Remove(queue);
 }

@@ -44,13 +44,12 @@ bool IsHeld(const MachineState& state, const QueueRuntime& queue, const Flow& fl
   return priority && !IsClassOpen(CapacitiesOf(state, queue), *priority);
 }
 
-/// Counts the flow's open attempts whose tasks have ended. RunTask can give a live task a second
-/// attempt, and only the queue counts those, so the result is too low while another key has one.
 std::int32_t AttemptsOfEndedTasks(const QueueRuntime& queue, const Flow& flow) {
-  const std::int32_t repeated =
-      queue.attempts_of_live_tasks - static_cast<std::int32_t>(queue.in_flight_tasks.size());
-  const auto live = static_cast<std::int32_t>(flow.in_flight_entries.size());
-  return std::max(0, flow.attempts.open() - (live == 0 ? 0 : live + repeated));
+  if (queue.attempts_of_ended_tasks() == 0) return 0;  // usually spares the loop
+  std::int32_t count = flow.attempts.open();
+  for (const ScheduleKey& entry : flow.in_flight_entries)
+    count -= queue.in_flight_tasks.at(entry.sequence).open_attempts;
+  return count;
 }
 
 bool IsBlocked(const QueueRuntime& queue, const Flow& flow) {

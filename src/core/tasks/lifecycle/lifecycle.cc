@@ -16,10 +16,10 @@ namespace sluice::core {
 
 namespace {
 
-void RemoveInFlight(QueueRuntime& queue, Flow& flow, ScheduleKey key) {
+void RemoveInFlight(MachineState& state, QueueRuntime& queue, Flow& flow, ScheduleKey key) {
   const auto in_flight = queue.in_flight_tasks.find(key.sequence);
   if (in_flight == queue.in_flight_tasks.end()) return;
-  queue.attempts_of_live_tasks -= in_flight->second.open_attempts;
+  state.CountLiveAttempts(queue, -in_flight->second.open_attempts);
   queue.in_flight_tasks.erase(in_flight);
   flow.in_flight_entries.erase(key);
 }
@@ -115,7 +115,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
                                       .flow = &flow,
                                       .redirections = flow.redirections,
                                       .resets = flow.resets});
-  ++queue.attempts_of_live_tasks;
+  state.CountLiveAttempts(queue, 1);
   const std::int32_t attempts_max = RetryConfigOf(*task.body, queue.queue.config).max_attempts;
   state.effects.attempts.push_back(StartAttempt{
       .id = in_flight.latest,
@@ -143,7 +143,7 @@ void ScheduleRetry(MachineState& state, QueueRuntime& queue, const Task& before,
     NoteBlock(flow, {before.body, progress});
     flow.earliest_waiting = std::min(flow.earliest_waiting, progress.schedule_time);
   }
-  RemoveInFlight(queue, flow, key_before);  // `before` may be part of what this removes
+  RemoveInFlight(state, queue, flow, key_before);  // `before` may be part of what this removes
   // The window does not have the old entry, but an open load may return it.
   if (key != key_before) flow.window.Erase(key_before);
   flow.window.Insert(key);
@@ -177,7 +177,7 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
     state.tombstones.Added(until);
   }
   Flow& flow = queue.flows.Of(*ended.body);
-  RemoveInFlight(queue, flow, KeyOf(ended));
+  RemoveInFlight(state, queue, flow, KeyOf(ended));
   flow.window.Erase(KeyOf(ended));
   if (flow.block && flow.block->task_id == ended.body->task_id) flow.block.reset();
   flow.oldest_due.reset();        // the next turn finds it again

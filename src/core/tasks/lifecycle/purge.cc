@@ -57,7 +57,7 @@ void Purge(MachineState& state, QueueRuntime& queue, Time now) {
                              queue.counters.task_count);
   RecordPurge(state, queue);
   queue.in_flight_tasks.clear();
-  queue.attempts_of_live_tasks = 0;
+  state.CountLiveAttempts(queue, -queue.attempts_of_live_tasks);
   PurgeFlows(state, queue);
   queue.loading_front.reset();
   queue.expiry.RaiseBounds(state.next_sequence, now);

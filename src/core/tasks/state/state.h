@@ -71,6 +71,16 @@ struct MachineState {
   /// TaskMachine::WindDown).
   bool is_winding_down = false;
 
+  /// The sum of QueueRuntime::attempts_of_live_tasks. Only explanations use it.
+  std::int32_t attempts_of_live_tasks = 0;
+  [[nodiscard]] std::int32_t attempts_of_ended_tasks() const {
+    return attempts.count() - attempts_of_live_tasks;
+  }
+  void CountLiveAttempts(QueueRuntime& queue, std::int32_t change) {
+    queue.attempts_of_live_tasks += change;
+    attempts_of_live_tasks += change;
+  }
+
   FlowCache flow_cache;
   Destinations destinations;
   /// The queues in which keys may be waiting because the server's only free slots are reserved for

@@ -105,14 +105,18 @@ void VerifyQueue(const MachineState& state, const QueueRuntime& queue, Invariant
 Status Verify(const MachineState& state) {
   Invariants all;
   std::int32_t attempts = 0;
+  std::int32_t attempts_of_live_tasks = 0;
   std::size_t flows = 0;
   for (const auto& [name, queue] : state.catalogue.by_name()) {
     VerifyQueue(state, *queue, all);
     if (!all.ok()) return all.Result(name.ToString());
     attempts += queue->attempts.open();
+    attempts_of_live_tasks += queue->attempts_of_live_tasks;
     flows += queue->flows.cached_count();
   }
   all.Require(attempts <= state.attempts.count(), "the server counts the attempts of all queues");
+  all.Require(attempts_of_live_tasks == state.attempts_of_live_tasks,
+              "the server counts the attempts of live tasks");
   all.Require(flows == state.flow_cache.size(), "each cached flow belongs to a queue");
   state.flow_cache.Verify(all);
   return all.Result("the task machine");
