@@ -129,10 +129,11 @@ class RecoveryTest(sink.SinkTestCase):
 
     def test_a_server_that_is_down_is_reported_as_unavailable(self):
         sink.write_records(self.input, 1)
+        # The sink retries until the timeout, and reports its last attempt, which must have time to be refused.
         code, output = sink.run_sink(
             sink.BINARY, "--from", self.input, "--endpoint", "127.0.0.1:1", "--queue", self.queue, "--http.url",
             "http://127.0.0.1:9/", "--checkpoint-dir", f"{self.folder}/c", "--sink.delivery-guarantee",
-            "exactly-once", "--sink.staged.request-timeout", "300ms")
+            "exactly-once", "--sink.staged.request-timeout", "3s")
         self.assertEqual(code, 1, output)
         self.assertIn("UNAVAILABLE", output)
         self.assertIn("127.0.0.1:1", output)
