@@ -112,7 +112,13 @@ class Keys(KeysCase):
             self.server.start(self.server.port)
             self.advance(1)  # a queue starts without tokens
 
-        run_story(self, lambda *words: self.sluice(*words).stdout, self.advance, crash, HOOKS, "projects/local/topics/events")
+        def run(*words):
+            output = self.sluice(*words).stdout
+            if words[:2] == ("keys", "erase"):  # The response does not wait for the log, and a crash comes next.
+                wait_until(lambda: "action=keys:erase" in self.server.whole_output(), SOON, self.server.output)
+            return output
+
+        run_story(self, run, self.advance, crash, HOOKS, "projects/local/topics/events")
         self.assertRegex(self.server.whole_output(), "action=keys:erase .*removed=1 .*key=acme")
 
     def test_an_invalid_setting_is_refused_by_name_and_changes_nothing(self):
