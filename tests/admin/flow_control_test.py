@@ -21,11 +21,12 @@ class FlowControlTest(CommandTest):
         self.client = tasks_v2.CloudTasksClient(transport=CloudTasksGrpcTransport(channel=channel))
 
     def target(self, response=200):
-        """A target that hangs if `response` is None."""
+        """A target that hangs if `response` is None, until its `release` is called."""
         released = threading.Event()
         target = Target(lambda request: response or (released.wait() and 200))
+        target.release = released.set
         self.addCleanup(target.close)
-        self.addCleanup(released.set)
+        self.addCleanup(target.release)
         return target
 
     def queue(self, name, settings=None, **limits):
@@ -143,10 +144,7 @@ class FlowControlTest(CommandTest):
                 ("keyed", "on", {"max_concurrent_dispatches": 1}, "KEY_CONCURRENCY"),
                 ("plain", None, {"max_concurrent_dispatches": 1}, "CONCURRENCY"), ("unlimited", None, {}, "SERVER_CAPACITY")):
             with self.subTest(queue):
-                released = threading.Event()
-                target = Target(lambda request, released=released: released.wait() and 200)
-                self.addCleanup(target.close)
-                self.addCleanup(released.set)
+                target = self.target(None)
                 self.queue(queue, settings, **limits)
                 first, second = self.create(queue, target), self.create(queue, target)
                 self.receives(target, 1)
@@ -162,7 +160,7 @@ class FlowControlTest(CommandTest):
                         self.assertIn("a request is still in flight although its task was deleted", wait[field])
                         self.assertNotIn("oldest", wait[field])
                 self.assertEqual(target.count(), 1)
-                released.set()
+                target.release()
                 self.receives(target, 2)
 
     def test_a_failing_task_is_named_beside_the_request_of_a_deleted_task(self):
