@@ -104,7 +104,7 @@ export class Target {
         const received = {path: request.url, method: request.method, headers: request.headers, bytes, body: bytes.toString()};
         this.requests.push(received);
         const {status, body, headers = {'Content-Type': 'application/json'}, delayMs = 0} = this.respond(received);
-        setTimeout(() => response.writeHead(status, headers).end(body), delayMs);
+        setTimeout(() => response.writeHead(status, headers).end(body), delayMs).unref();
       });
     });
     this.#server.listen(0, '127.0.0.1');

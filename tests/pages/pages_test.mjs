@@ -15,6 +15,7 @@ import './queues_suite.mjs';
 import './pubsub_suite.mjs';
 import './jobs_suite.mjs';
 import './pointer_suite.mjs';
+import './forms_suite.mjs';
 import './updates_suite.mjs';
 import './shards_suite.mjs';
 import './frame_suite.mjs';

@@ -65,6 +65,9 @@ export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
   throw new Problem(text || `The server responded with status ${response.status}.`, response.status);
 }
 
+/** Whether a call that failed may still have taken effect. A proxy reports a lost response with a status of 5xx. @param {unknown} error */
+export const mayHaveArrived = (error) => !(error instanceof Problem && error.status >= 400 && error.status < 500);
+
 /** A resource name as a path: its ids may have characters with a meaning in URLs. @param {string} name */
 export function pathOf(name) {
   const parts = name.split('/');

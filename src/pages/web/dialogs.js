@@ -107,6 +107,7 @@ export function ask(prompt) {
     fields.map((field) => [fieldView(field), field.name === preview?.after && h('div', {class: 'preview', 'aria-live': 'polite'})]),
   );
   let isBusy = false;
+  let isEdited = false;
   let previews = 0;
   const showPreview = async () => {
     const number = ++previews;
@@ -150,12 +151,7 @@ export function ask(prompt) {
           h(
             'div',
             {class: 'actions'},
-            // What cannot be undone is not chosen by pressing Enter twice.
-            h(
-              'button',
-              {type: 'button', autofocus: isDangerous && !fields.length, onclick: () => dialog.close()},
-              isBusy ? 'Close' : 'Cancel',
-            ),
+            h('button', {type: 'button', onclick: () => dialog.close()}, isBusy ? 'Close' : 'Cancel'),
             h('button', {class: isDangerous ? 'destroy' : 'primary', 'aria-disabled': isBusy && 'true'}, prompt.action),
           ),
         ),
@@ -170,8 +166,15 @@ export function ask(prompt) {
     draw('');
     document.body.append(dialog);
     dialog.showModal();
-    if (!preview) return;
-    dialog.oninput = showPreview;
-    showPreview();
+    // The Enter that opened the dialog may come twice. It then cancels, or meets a field that ignores it until the form is edited.
+    /** @type {HTMLElement} */ (dialog.querySelector('input:not([type=checkbox]), textarea, select, .actions button')).focus();
+    dialog.onkeydown = (event) => {
+      if (event.key === 'Enter' && !isEdited && /** @type {Element} */ (event.target).matches('input, select')) event.preventDefault();
+    };
+    dialog.oninput = () => {
+      isEdited = true;
+      if (preview) showPreview();
+    };
+    if (preview) showPreview();
   });
 }

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of subscriptions: the backlog of a subscription of their dead letter topic.
 
-import {command, explainSubscription, get, post, pubsubPath, query, rows} from './api.js';
+import {command, explainSubscription, get, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
 import {act, address, go} from './live.js';
 import {preview} from './payload.js';
+import {publishMessage} from './pubsub_actions.js';
 import {capitalised, count, counted, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
 import {ago, button, link} from './widgets.js';
-
-/** @typedef {import('./api.js').Json} Json */
 
 const PAGE_SIZE = 50;
 /** The start of the attributes that the server adds to a dead letter. */
@@ -53,7 +52,7 @@ async function edit(subscription, id, then) {
   const text = fromBase64(message.data)?.replace(/\r\n?/g, '\n');
   if (text === undefined || !sourceOf(message)) throw new Problem('The console cannot edit this message, because its data is binary or it is not a dead letter.');
   const {topic} = await get(pubsubPath(sourceOf(message)));
-  /** Kept, so that submitting again after a failed deletion publishes no second message. @type {Json | undefined} */
+  /** Kept, so that submitting again after a failed deletion publishes no second message. @type {string | undefined} */
   let published;
   return ask({
     title: `Edit and republish message ${id}`,
@@ -63,18 +62,14 @@ async function edit(subscription, id, then) {
       `This publishes a new message to ${idOf(topic)} and deletes the dead letter. ` +
       'Unlike a redrive, it reaches every subscription of that topic.',
     async submit({data}) {
-      published ??= await post(`${pubsubPath(topic)}:publish`, {
-        messages: [
-          {
-            data: data === text ? message.data : toBase64(data),
-            orderingKey: message.ordering_key,
-            attributes: ownAttributes(message),
-          },
-        ],
+      published ??= await publishMessage(topic, {
+        data: data === text ? message.data : toBase64(data),
+        orderingKey: message.ordering_key,
+        attributes: ownAttributes(message),
       });
       await command('messages:delete', {subscription, ids: [id]});
       then?.();
-      return `Republished message ${id} as message ${published.messageIds[0]} of ${idOf(topic)}.`;
+      return `Republished message ${id} as message ${published} of ${idOf(topic)}.`;
     },
   });
 }

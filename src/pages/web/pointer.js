@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps a mouse or a finger from doing more than its user meant: a double click is one action, and a row stays in place while
+// Keeps a gesture from doing more than its user meant: a double click or a held key is one action, and a row stays in place while
 // the user aims at its buttons.
 
 /** Where a click can change something on the server, or answers a question. Other buttons, such as Next, count every click. */
@@ -27,7 +27,13 @@ function dropRepeatedClick(event) {
   }
 }
 
+/** @param {KeyboardEvent} event */
+function dropHeldEnter(event) {
+  if (event.repeat && event.key === 'Enter' && isWithin(event, ACTIONS) && !isWithin(event, 'textarea')) event.preventDefault();
+}
+
 export function watchPointer() {
+  addEventListener('keydown', dropHeldEnter, {capture: true});
   addEventListener('click', dropRepeatedClick, {capture: true});
   addEventListener('pointerover', (event) => {
     aimingUntil = isWithin(event, ROW_BUTTONS) ? performance.now() + AIMING_MS : 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with topics and subscriptions. Each action returns the notice of its result.
 
-import {call, explainSubscription, explainTopic, get, getAgain, optional, post, pubsubPath, query, rows} from './api.js';
+import {call, explainSubscription, explainTopic, get, getAgain, mayHaveArrived, optional, post, pubsubPath, query, rows} from './api.js';
 import {ask} from './dialogs.js';
 import {go, messageOf, warn} from './live.js';
 import {defaultProject} from './session.js';
@@ -161,6 +161,16 @@ export async function deleteTopic(name) {
   );
 }
 
+/** Returns the id of the message. @param {string} topic @param {Json} message @returns {Promise<string>} */
+export async function publishMessage(topic, message) {
+  try {
+    return (await post(`${pubsubPath(topic)}:publish`, {messages: [message]})).messageIds[0];
+  } catch (error) {
+    if (!mayHaveArrived(error)) throw error;
+    throw new Problem(`${messageOf(error)} The message may have arrived, so submitting again may publish it twice.`);
+  }
+}
+
 /** @param {string} topic */
 export const publish = (topic) =>
   ask({
@@ -172,32 +182,50 @@ export const publish = (topic) =>
       {name: 'key', label: 'Ordering key'},
     ],
     async submit(values) {
-      const done = await post(`${pubsubPath(topic)}:publish`, {
-        messages: [{data: toBase64(values.data), attributes: parsePairs(values.attributes), orderingKey: values.key}],
-      });
-      return `Published message ${done.messageIds[0]}.`;
+      const id = await publishMessage(topic, {data: toBase64(values.data), attributes: parsePairs(values.attributes), orderingKey: values.key});
+      return `Published message ${id}.`;
     },
   });
 
-/** Returns whether the topic is new. @param {string} name */
-async function ensureTopic(name) {
-  if (!(await optional(get(pubsubPath(name)))).isMissing) return false;
-  await call('PUT', pubsubPath(name), {});
-  return true;
+/** Creates the topics that a subscription lacks, and saves it. If the server refuses a step, the earlier ones are undone.
+ * @template T @param {Json} subscription @param {() => Promise<T>} save */
+async function withMissingTopics({name, topic, deadLetterPolicy}, save) {
+  /** @type {string[]} */
+  const created = [];
+  /** @param {string} resource @param {Json} body */
+  const create = async (resource, body) => {
+    await call('PUT', pubsubPath(resource), body);
+    created.unshift(resource);
+  };
+  /** @param {string} resource */
+  const isMissing = async (resource) => (await optional(get(pubsubPath(resource)))).isMissing;
+  try {
+    const letters = deadLetterPolicy?.deadLetterTopic;
+    if (letters && (await isMissing(letters))) {
+      const holder = fullName(projectOf(letters), 'subscriptions', idOf(letters));
+      if (holder === name) throw new Problem('Dead letter topic: A new one needs another name than this subscription.', 400);
+      await create(letters, {});
+      await create(holder, {topic: letters, expirationPolicy: {}});
+    }
+    if (topic && (await isMissing(topic))) await create(topic, {});
+    return await save();
+  } catch (error) {
+    for (const each of mayHaveArrived(error) ? [] : created) {
+      await call('DELETE', pubsubPath(each)).catch((cause) => warn(`The form created ${each}, and could not delete it: ${messageOf(cause)}`));
+    }
+    throw error;
+  }
 }
 
-/** The subscription that a form describes. Creates its dead letter topic if the form asks for that.
+/** The subscription that a form describes.
  * @param {string} project @param {import('./dialogs.js').Values} values @param {Json} [before] @param {Json} [current] */
-async function subscriptionOf(project, values, before, current) {
+function subscriptionOf(project, values, before, current) {
   const {resource, paths} = applyChanges(SUBSCRIPTION_SETTINGS, values, before, current);
   if (!resource.pushConfig?.pushEndpoint) delete resource.pushConfig;
   if (!Object.keys(resource.retryPolicy ?? {}).length) delete resource.retryPolicy;
   const policy = resource.deadLetterPolicy;
   if (policy?.deadLetterTopic) {
-    const topic = (policy.deadLetterTopic = fullName(project, 'topics', policy.deadLetterTopic));
-    if (values.createsTopics && (await ensureTopic(topic))) {
-      await call('PUT', pubsubPath(fullName(projectOf(topic), 'subscriptions', idOf(topic))), {topic, expirationPolicy: {}});
-    }
+    policy.deadLetterTopic = fullName(project, 'topics', policy.deadLetterTopic);
   } else if (policy?.maxDeliveryAttempts && paths.includes('deadLetterPolicy.maxDeliveryAttempts')) {
     throw new Problem('Maximum attempts: this needs a dead letter topic.');
   } else {
@@ -221,10 +249,11 @@ export async function createSubscription(topic) {
       ...fieldsOf(SUBSCRIPTION_SETTINGS),
     ],
     async submit(values) {
-      const {resource} = await subscriptionOf(values.project, values);
+      const {resource} = subscriptionOf(values.project, values);
       resource.topic = fullName(values.project, 'topics', values.topic);
-      if (values.createsTopics) await ensureTopic(resource.topic);
-      const {name} = await call('PUT', pubsubPath(fullName(values.project, 'subscriptions', values.id)), resource);
+      const name = fullName(values.project, 'subscriptions', values.id);
+      const save = () => call('PUT', pubsubPath(name), resource);
+      await (values.createsTopics ? withMissingTopics({...resource, name}, save) : save());
       go('subscription', {name});
       return `Created the subscription ${idOf(name)}.`;
     },
@@ -267,8 +296,9 @@ export async function editSubscription(name) {
     fields: [...fieldsOf(SUBSCRIPTION_SETTINGS, before), CREATE_TOPICS],
     async submit(values) {
       const current = await getAgain(pubsubPath(name), before);
-      const {resource, paths} = await subscriptionOf(projectOf(name), values, before, current);
-      const result = await update('subscription', resource, paths);
+      const {resource, paths} = subscriptionOf(projectOf(name), values, before, current);
+      const save = () => update('subscription', resource, paths);
+      const result = await (values.createsTopics ? withMissingTopics({name, deadLetterPolicy: resource.deadLetterPolicy}, save) : save());
       warnOfLostSettings(current, resource, paths);
       return result;
     },

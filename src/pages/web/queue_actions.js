@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
-import {call, command, explainQueue, get, getAgain, post, tasksPath} from './api.js';
+import {call, command, explainQueue, explainTask, get, getAgain, mayHaveArrived, optional, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
 import {go, warn} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
@@ -155,9 +155,44 @@ export function requestOf({method, url, headers, body}) {
   return {httpMethod: method, url, headers: parsePairs(headers), body: toBase64(body)};
 }
 
+/** Creates the task of one form, which the user may submit again after a lost response. */
+export class TaskCreation {
+  /** The last request without a response, and when it was sent. @type {{name: string, time: string} | undefined} */
+  lost;
+
+  /** @param {string} queue */
+  constructor(queue) {
+    this.queue = queue;
+  }
+
+  /** The task that an earlier submission has created, if any. @returns {Promise<{name: string} | undefined>} */
+  async earlier() {
+    if (!this.lost) return undefined;
+    const task = await optional(explainTask(this.lost.name));
+    if (task.refusal || Date.parse(task.create_time) < Date.parse(this.lost.time)) return undefined;
+    warn(`The first submission had already created ${idOf(task.name)}, so later changes to the form were not applied.`);
+    return task;
+  }
+
+  /** @param {{name: string} & import('./api.js').Json} task @param {number} [delay] in seconds @returns {Promise<{name: string}>} */
+  async create(task, delay) {
+    const {now} = await explainQueue(this.queue);
+    try {
+      await post(`${tasksPath(this.queue)}/tasks`, {task: {...task, scheduleTime: delay ? later(now, delay) : undefined}});
+      return task;
+    } catch (error) {
+      if (mayHaveArrived(error)) this.lost = {name: task.name, time: now};
+      throw error;
+    }
+  }
+}
+
 /** @param {string} queue */
-export const createTask = (queue) =>
-  ask({
+export function createTask(queue) {
+  const creation = new TaskCreation(queue);
+  // An id that the server generated would be lost with its response.
+  const generatedId = `console-${crypto.getRandomValues(new BigUint64Array(1))[0].toString(36)}`;
+  return ask({
     title: `Create a task in ${idOf(queue)}`,
     action: 'Create task',
     fields: [
@@ -166,32 +201,39 @@ export const createTask = (queue) =>
       {name: 'delay', label: 'Delay', placeholder: 'None', hint: 'Such as 30s, 5m or 2d.', isHalf: true},
     ],
     async submit(values) {
-      const delay = parseDuration(values.delay);
-      const task = await post(`${tasksPath(queue)}/tasks`, {
-        task: {
-          httpRequest: requestOf(values),
-          name: values.id ? `${queue}/tasks/${values.id}` : undefined,
-          scheduleTime: delay ? later((await explainQueue(queue)).now, delay) : undefined,
-        },
-      });
-      return `Created the task ${idOf(task.name)}.`;
+      const task = {name: `${queue}/tasks/${values.id || generatedId}`, httpRequest: requestOf(values)};
+      const {name} = (await creation.earlier()) ?? (await creation.create(task, parseDuration(values.delay)));
+      return `Created the task ${idOf(name)}.`;
     },
   });
+}
 
-/** Asks first if the task is scheduled for later, because it loses that time even if the attempt fails.
- * @param {Admin.Task} task */
-export function runTask(task) {
+/** The names of the tasks for which runTask is at work. @type {Set<string>} */
+const starting = new Set();
+
+/** Why the user may not want to run a task now, if there is a reason. @param {Admin.Task} task */
+function doubtOf({state, dispatch_count: attempts}) {
+  if (state === 'IN_FLIGHT') return 'An attempt of this task is still in flight. If you run it now, the receiver gets it a second time.';
+  if (state !== 'SCHEDULED' || attempts) return '';
+  return 'This task is scheduled for later. If you run it now, it will not be sent at that time, and a failed attempt is retried as usual.';
+}
+
+/** @param {Admin.Task} shown */
+export async function runTask(shown) {
+  const {name} = shown;
   const submit = async () => {
-    await post(`${tasksPath(task.name)}:run`);
-    return `Started an attempt of ${idOf(task.name)}.`;
+    await post(`${tasksPath(name)}:run`);
+    return `Started an attempt of ${idOf(name)}.`;
   };
-  if (task.state !== 'SCHEDULED' || task.dispatch_count) return submit();
-  return ask({
-    title: `Run ${titleOf(task)} now?`,
-    action: 'Run task',
-    text: 'This task is scheduled for later. If you run it now, it will not be sent at that time, and a failed attempt is retried as usual.',
-    submit,
-  });
+  if (starting.has(name)) return;
+  starting.add(name);
+  try {
+    const current = await optional(explainTask(name)); // the page may be seconds old
+    const text = doubtOf(current.refusal ? shown : current);
+    return await (text ? ask({title: `Run ${titleOf(shown)} now?`, action: 'Run task', text, submit}) : submit());
+  } finally {
+    starting.delete(name);
+  }
 }
 
 /** Replays one finished task, and opens the search, which shows it with its copies.

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of a queue (docs/reference/admin-api.md).
 
-import {command, explainQueue, post, query, rows, tasksPath} from './api.js';
+import {command, explainQueue, query, rows} from './api.js';
 import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask} from './dialogs.js';
 import {address} from './live.js';
-import {requestFields, requestOf} from './queue_actions.js';
+import {requestFields, requestOf, TaskCreation} from './queue_actions.js';
 import {count, counted, fromBase64, idOf, later, Problem, titleOf} from './text.js';
 import {ago} from './widgets.js';
 
@@ -15,10 +15,11 @@ const ORIGINAL_ID_MAX = 400;
 
 /** Creates the task that replaces a dead letter, under the same name. A generated id cannot be used again, so that task gets an
  * id which the server links to the original.
- * @param {string} queue @param {Admin.DeadLetter} letter @param {import('./api.js').Json} httpRequest */
-async function createSuccessor(queue, letter, httpRequest) {
+ * @param {TaskCreation} creation @param {Admin.DeadLetter} letter @param {import('./api.js').Json} httpRequest */
+async function createSuccessor(creation, letter, httpRequest) {
+  const {queue} = creation;
   /** @param {string} name */
-  const create = (name) => post(`${tasksPath(queue)}/tasks`, {task: {name, httpRequest, dispatchDeadline: letter.dispatch_deadline}});
+  const create = (name) => creation.create({name, httpRequest, dispatchDeadline: letter.dispatch_deadline});
   await command('dead-letters:unlock', {queue, id: letter.id});
   try {
     return await create(letter.name);
@@ -38,6 +39,7 @@ async function edit(queue, id, then) {
   }
   /** Kept, so that submitting again after a failed deletion creates no second task. @type {import('./api.js').Json | undefined} */
   let created;
+  const creation = new TaskCreation(queue);
   return ask({
     title: `Edit and redrive ${titleOf(letter)}`,
     action: 'Redrive',
@@ -47,7 +49,7 @@ async function edit(queue, id, then) {
       // A form changes line breaks, so a body that was not edited keeps its bytes.
       const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
       // In this order, a failure in between leaves a duplicate rather than nothing.
-      created ??= await createSuccessor(queue, letter, httpRequest);
+      created ??= (await creation.earlier()) ?? (await createSuccessor(creation, letter, httpRequest));
       await command('dead-letters:delete', {queue, ids: [id]});
       then?.(created.name);
       return `Redrove ${idOf(letter.name)}${created.name === letter.name ? '' : ` as the task ${idOf(created.name)}`}.`;
