@@ -149,3 +149,81 @@ test('a refused subscription leaves no topics behind', async () => {
   await tab.submit('Save', {'Dead letter topic': 'billing', 'Maximum attempts': '5'}, 'needs another name');
   assert.deepEqual(await names(), before);
 });
+
+// Runs in the page. Saves each text in each empty or numeric field, and lists what is neither refused nor shown again as typed.
+async function findAlteredValues(texts) {
+  const until = async (condition) => {
+    while (!condition()) await new Promise((done) => setTimeout(done, 2));
+  };
+  const find = (selector) => document.querySelector(selector);
+  const input = (name) => find('dialog form').elements.namedItem(name);
+  // Returns the refusal, or else opens the form again.
+  const save = async (name, text) => {
+    input(name).value = text;
+    find('dialog form').requestSubmit();
+    await until(() => !find('dialog [aria-disabled]'));
+    if (find('dialog')) return find('dialog [role=alert]')?.textContent ?? input(name).validationMessage;
+    [...document.querySelectorAll('main [data-action]')].find((each) => each.textContent === 'Edit').click();
+    await until(() => find('dialog'));
+    return '';
+  };
+  const faults = [];
+  for (const {name, value: initial, placeholder} of document.querySelectorAll('dialog input[type=text][placeholder]:not([list])')) {
+    for (const [text, forms] of Object.entries(texts)) {
+      const refusal = await save(name, text);
+      const shown = input(name).value;
+      const isNone = text === '0' && !shown && /^(None|0|Not set)$/.test(placeholder);
+      if (refusal ? /TYPE_|google\.|JSON|not a method|Internal/.test(refusal) : !isNone && ![text, ...forms].includes(shown)) {
+        faults.push(`${name}: ${text} gives ${refusal || shown}`);
+      }
+      if (refusal) input(name).value = initial;
+      else await save(name, initial);
+    }
+  }
+  return faults;
+}
+
+test('each setting is stored as it was typed, or refused in plain words', async () => {
+  const {tab, pages} = await startShop();
+  const faults = [];
+  for (const hash of Object.values(pages)) {
+    await tab.go(hash);
+    if (!await tab.button('Edit').count()) continue;
+    await tab.press('Edit');
+    await tab.page.locator('dialog').waitFor();
+    faults.push(...await tab.page.evaluate(findAlteredValues, {'0': ['0s'], '1.5': ['1s500ms', '1.5/s'], '1 5s': [], 'a/b': []}));
+    await tab.press('Cancel');
+  }
+  assert.deepEqual(faults, []);
+});
+
+test('each form refuses a wrong header, and a name with a slash, beside the field', async () => {
+  const {tab, pages} = await startShop();
+  let count = 0;
+  await walkDialogs(tab, pages, async (title, writes) => {
+    for (const [label, text] of [['Headers', 'X Y: 1'], ['Topic', 'a/b'], ['Name', 'a/b']]) {
+      const field = tab.page.locator('dialog').getByLabel(label, {exact: true});
+      if (!await field.count()) continue;
+      count += 1;
+      await field.fill(text);
+      await field.evaluate(({form}) => Object.assign(form, {noValidate: true}).requestSubmit());
+      await tab.page.locator('dialog [role=alert]').waitFor();
+      assert.deepEqual([await field.getAttribute('aria-invalid'), writes], ['true', []], `${title}: ${label}`);
+      await field.fill('');
+    }
+  });
+  assert.ok(count > 8);
+});
+
+test('a form refuses a URL that the key replaces and the own topic for dead letters, and names the default backoff', async () => {
+  const {tab, pages, data, queue, key} = await startShop();
+  await data.call('POST', '/admin/v1/keys:update', {queue, key, url: `${target.url}/of-key`});
+  await tab.go(pages.taskLetters);
+  await tab.press('Edit dead');
+  await tab.submit('Redrive', {URL: `${target.url}/edited`}, 'has a URL');
+  await tab.press('Cancel');
+  await tab.go(pages.subscription);
+  await tab.press('Edit');
+  await tab.submit('Save', {'Dead letter topic': 'orders'}, 'own topic');
+  assert.match(await tab.page.getByLabel('Minimum backoff').getAttribute('placeholder'), /10s/);
+});

@@ -26,24 +26,21 @@ function denyReading(tab, path) {
   return tab.page.route(`**${path}`, (route) => route.fulfill({status: 403, json: {error: {message: 'denied'}}}), {times: 1});
 }
 
-test('a new rate names the burst size that it replaces, unless that was derived', async () => {
+test('a new rate keeps the burst size, unless that was derived', async () => {
   const server = await startServer();
   const data = new Data(server);
   const queue = await data.addQueue('hooks');
   const setBurst = (maxBurstSize) => data.call('PATCH', `/v2beta3/${queue}?updateMask=rateLimits.maxBurstSize`, {rateLimits: {maxBurstSize}});
-  const changed = (from, to) => [
-    `The new rate also changed the burst size of hooks from ${from} to ${to}. To restore it, run "sluice queues update" with --max-burst-size ${from}.`,
-  ];
   const tab = await open(pageOf('queue', queue), server.address);
-  for (const rate of ['77', '2']) assert.deepEqual(await save(tab, {'Attempts per second': rate}), []);
-  await setBurst(1);
-  assert.deepEqual(await save(tab, {'Concurrent attempts': '5'}), []);
-  assert.deepEqual(await save(tab, {'Attempts per second': '1'}), changed(1, 10));
-  assert.deepEqual(await save(tab, {'Attempts per second': '3'}, () => setBurst(2)), changed(2, 10));
-  await setBurst(20);
-  assert.deepEqual(await save(tab, {'Attempts per second': '100'}), []);
-  await setBurst(3);
-  assert.deepEqual(await save(tab, {'Attempts per second': '4'}, () => denyReading(tab, `/v2/${queue}`)), changed(3, 10));
+  const burstAt = async (rate, meanwhile) => {
+    assert.deepEqual(await save(tab, {'Attempts per second': rate}, meanwhile), []);
+    return (await data.call('GET', `/v2/${queue}`)).rateLimits.maxBurstSize;
+  };
+  assert.deepEqual([await burstAt('77'), await burstAt('2')], [15, 10]);
+  await setBurst(33);
+  assert.equal(await burstAt('1'), 33);
+  assert.equal(await burstAt('3', () => setBurst(2)), 2);
+  assert.equal(await burstAt('4', () => denyReading(tab, `/v2/${queue}`)), 2);
   assert.equal((await data.call('GET', `/v2/${queue}`)).rateLimits.maxDispatchesPerSecond, 4);
 });
 

@@ -4,13 +4,14 @@
 import {h, render} from './dom.js';
 import {icon} from './icons.js';
 import {messageOf, notice} from './live.js';
+import {inField, Problem} from './text.js';
 
 /**
  * A checkbox has the value `on` or none. `group` starts a section; `isHalf` takes half of a line. `fills` has, for some of
- * the `choices`, the values that choosing it puts into other fields.
+ * the `choices`, the values that choosing it puts into other fields. `check` throws a Problem for a value that it refuses.
  * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean, hint?: string,
  *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean,
- *   fills?: Record<string, Values>}} Field
+ *   fills?: Record<string, Values>, check?: (value: string) => unknown}} Field
  * @typedef {Record<string, string>} Values
  * @typedef {(progress: string) => void} Report
  * `submit` returns the notice of its success. `preview` shows the effect of the input while it is typed.
@@ -60,6 +61,7 @@ export function fieldView(field) {
         spellcheck: 'false',
         'aria-describedby': hint && `hint-${name}`,
       }),
+      h('div', {class: 'refusal'}),
       hint && h('small', {id: `hint-${name}`}, hint),
     ),
   ];
@@ -87,6 +89,22 @@ function fill(choice, fields) {
     if (input.type === 'checkbox') input.checked = Boolean(value);
     else input.value = value;
   }
+}
+
+/** Shows a problem beside its field, in place of any earlier one. Returns whether the form has that field.
+ * @param {HTMLFormElement} form @param {Field[]} fields @param {unknown} [error] */
+function showRefusal(form, fields, error) {
+  const wrong = error instanceof Problem && fields.find(({name}) => name === error.field);
+  for (const field of fields) {
+    const input = /** @type {HTMLElement} */ (form.elements.namedItem(field.name));
+    const place = /** @type {HTMLElement} */ (input.parentElement?.querySelector('.refusal'));
+    input.ariaInvalid = field === wrong ? 'true' : null;
+    render(place, field === wrong && h('p', {role: 'alert'}, `${field.label}: ${messageOf(error)}`));
+    if (field !== wrong) continue;
+    input.focus();
+    place.scrollIntoView({block: 'nearest'});
+  }
+  return Boolean(wrong);
 }
 
 /** @param {string} text */
@@ -125,14 +143,17 @@ export function ask(prompt) {
       if (isBusy) return;
       isBusy = true;
       draw('');
+      const form = /** @type {HTMLFormElement} */ (event.target);
+      showRefusal(form, fields);
       try {
-        const values = valuesOf(/** @type {HTMLFormElement} */ (event.target), fields);
+        const values = valuesOf(form, fields);
+        for (const {name, check} of fields) inField(name, () => check?.(values[name]));
         resolve(await prompt.submit(values, (progress) => draw('', progress)));
         dialog.close();
         dialog.remove(); // before the close event, because another dialog may follow at once
       } catch (error) {
         isBusy = false;
-        if (dialog.open) return draw(messageOf(error));
+        if (dialog.open) return draw(showRefusal(form, fields, error) ? '' : messageOf(error));
         notice(messageOf(error), true);
         resolve();
       }

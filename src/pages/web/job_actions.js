@@ -7,7 +7,7 @@ import {h} from './dom.js';
 import {icon} from './icons.js';
 import {go} from './live.js';
 import {defaultProject} from './session.js';
-import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, NUMBER, PAIRS, projectField, TEXT} from './settings.js';
+import {applyChanges, checkName, DURATION, fieldsOf, HEADERS, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
 import {capitalised, fromBase64, idOf, placeOf, Problem, projectOf, toBase64} from './text.js';
 
 /** @typedef {import('./settings.js').Setting} Setting */
@@ -26,8 +26,8 @@ const SCHEDULE = [
 /** @param {string} target @returns {Setting[]} */
 const requestSettings = (target) => [
   {name: `${target}.httpMethod`, label: 'Method', kind: TEXT, choices: METHODS},
-  {name: 'attemptDeadline', label: 'Attempt deadline', kind: DURATION, placeholder: 'Default'},
-  {name: `${target}.headers`, label: 'Headers', kind: PAIRS, hint: 'One name: value per line.'},
+  {name: 'attemptDeadline', label: 'Attempt deadline', kind: notZero(DURATION), placeholder: target === 'httpTarget' ? '3m' : 'Default'},
+  {name: `${target}.headers`, label: 'Headers', kind: HEADERS, hint: 'One name: value per line.'},
   {name: `${target}.body`, label: 'Body', kind: BYTES},
 ];
 
@@ -43,7 +43,7 @@ const TARGETS = {
     ...requestSettings('appEngineHttpTarget'),
   ],
   pubsubTarget: [
-    {name: 'pubsubTarget.topicName', label: 'Topic', kind: TEXT, required: true, isHalf: false, group: 'Message'},
+    {name: 'pubsubTarget.topicName', label: 'Topic', kind: TEXT, required: true, isHalf: false, group: 'Message', check: checkName},
     {name: 'pubsubTarget.data', label: 'Data', kind: BYTES},
     {name: 'pubsubTarget.attributes', label: 'Attributes', kind: PAIRS, hint: 'One name: value per line.'},
   ],
@@ -51,11 +51,11 @@ const TARGETS = {
 
 /** @type {Setting[]} */
 const RETRIES = [
-  {name: 'retryConfig.retryCount', label: 'Retries of a run', kind: NUMBER, placeholder: '0', hint: 'At most 5.', group: 'Retries'},
+  {name: 'retryConfig.retryCount', label: 'Retries of a run', kind: WHOLE, placeholder: '0', hint: 'At most 5.', group: 'Retries'},
   {name: 'retryConfig.maxRetryDuration', label: 'Retry duration', kind: DURATION, placeholder: 'None'},
-  {name: 'retryConfig.minBackoffDuration', label: 'Minimum backoff', kind: DURATION, placeholder: '5s'},
-  {name: 'retryConfig.maxBackoffDuration', label: 'Maximum backoff', kind: DURATION, placeholder: '1h'},
-  {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: NOT_ZERO, placeholder: '5'},
+  {name: 'retryConfig.minBackoffDuration', label: 'Minimum backoff', kind: notZero(DURATION), placeholder: '5s'},
+  {name: 'retryConfig.maxBackoffDuration', label: 'Maximum backoff', kind: notZero(DURATION), placeholder: '1h'},
+  {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: notZero(WHOLE), placeholder: '5'},
 ];
 
 /** @param {string} target */
@@ -92,7 +92,7 @@ export const createJob = (target) =>
     fields: [
       idField('nightly-report'),
       projectField(defaultProject()),
-      {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true},
+      LOCATION_FIELD,
       ...fieldsOf(settingsOf(target)).map((field) => (field.choices ? {...field, value: 'POST'} : field)),
     ],
     preview: PREVIEW,

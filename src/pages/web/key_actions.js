@@ -34,7 +34,7 @@ const SETTINGS = [
 ];
 
 /** @param {string} queue @param {string} key @returns {Promise<Admin.Key | undefined>} */
-const readKey = async (queue, key) => (await query('keys:list', {queue, idle: true, key})).keys[0];
+export const readKey = async (queue, key) => (await query('keys:list', {queue, idle: true, key})).keys[0];
 
 /** What an action has left out, and what else the server notes. @param {Admin.KeyChanged} change */
 const remarksOf = ({notes, already_replayed: replayed, name_taken: taken, unattributed}) =>

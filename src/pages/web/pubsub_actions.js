@@ -5,8 +5,8 @@ import {call, explainSubscription, explainTopic, get, getAgain, mayHaveArrived, 
 import {ask} from './dialogs.js';
 import {go, messageOf, warn} from './live.js';
 import {defaultProject} from './session.js';
-import {applyChanges, DURATION, fieldsOf, FLAG, idField, NOT_ZERO, PAIRS, projectField, TEXT} from './settings.js';
-import {counted, durationText, idOf, later, parseDuration, parsePairs, Problem, projectOf, toBase64} from './text.js';
+import {applyChanges, checkName, DURATION, fieldsOf, FLAG, idField, notZero, PAIRS, projectField, SECONDS, TEXT, WHOLE} from './settings.js';
+import {counted, fieldProblem, idOf, later, parseDuration, parsePairs, Problem, projectOf, toBase64} from './text.js';
 
 /**
  * @typedef {import('./api.js').Json} Json
@@ -14,6 +14,7 @@ import {counted, durationText, idOf, later, parseDuration, parsePairs, Problem, 
  */
 
 const DEFAULT_ATTEMPTS = 5;
+const LETTER_TOPIC = 'deadLetterPolicy.deadLetterTopic';
 /** @type {Setting} */
 const LABELS = {name: 'labels', label: 'Labels', kind: PAIRS, hint: 'One name: value per line.'};
 /** @type {import('./settings.js').Kind} */
@@ -47,7 +48,7 @@ export const SUBSCRIPTION_SETTINGS = [
   {
     name: 'ackDeadlineSeconds',
     label: 'Acknowledgement deadline',
-    kind: {show: durationText, parse: parseDuration},
+    kind: notZero(SECONDS),
     placeholder: '10s',
   },
   {
@@ -60,13 +61,13 @@ export const SUBSCRIPTION_SETTINGS = [
   },
   {name: 'enableMessageOrdering', label: 'Order by key', kind: FLAG, isFixed: true},
   {name: 'enableExactlyOnceDelivery', label: 'Exactly-once delivery', kind: FLAG},
-  {name: 'retryPolicy.minimumBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: 'None', group: 'Retries'},
-  {name: 'retryPolicy.maximumBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: 'None'},
-  {name: 'deadLetterPolicy.deadLetterTopic', label: 'Dead letter topic', kind: TEXT, placeholder: 'None'},
+  {name: 'retryPolicy.minimumBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: 'None, or 10s with a maximum', group: 'Retries'},
+  {name: 'retryPolicy.maximumBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: 'None, or 10m with a minimum'},
+  {name: LETTER_TOPIC, label: 'Dead letter topic', kind: TEXT, placeholder: 'None', check: checkName},
   {
     name: 'deadLetterPolicy.maxDeliveryAttempts',
     label: 'Maximum attempts',
-    kind: NOT_ZERO,
+    kind: notZero(WHOLE),
     placeholder: `${DEFAULT_ATTEMPTS} with a dead letter topic`,
   },
   {name: 'messageRetentionDuration', label: 'Retention', kind: DURATION, placeholder: '7d', group: 'Lifetime'},
@@ -178,7 +179,7 @@ export const publish = (topic) =>
     action: 'Publish',
     fields: [
       {name: 'data', label: 'Data', rows: 6},
-      {name: 'attributes', label: 'Attributes', rows: 3, hint: 'One name: value per line.'},
+      {name: 'attributes', label: 'Attributes', rows: 3, hint: 'One name: value per line.', check: parsePairs},
       {name: 'key', label: 'Ordering key'},
     ],
     async submit(values) {
@@ -203,7 +204,7 @@ async function withMissingTopics({name, topic, deadLetterPolicy}, save) {
     const letters = deadLetterPolicy?.deadLetterTopic;
     if (letters && (await isMissing(letters))) {
       const holder = fullName(projectOf(letters), 'subscriptions', idOf(letters));
-      if (holder === name) throw new Problem('Dead letter topic: A new one needs another name than this subscription.', 400);
+      if (holder === name) throw fieldProblem(LETTER_TOPIC, 'A new one needs another name than this subscription.');
       await create(letters, {});
       await create(holder, {topic: letters, expirationPolicy: {}});
     }
@@ -221,13 +222,17 @@ async function withMissingTopics({name, topic, deadLetterPolicy}, save) {
  * @param {string} project @param {import('./dialogs.js').Values} values @param {Json} [before] @param {Json} [current] */
 function subscriptionOf(project, values, before, current) {
   const {resource, paths} = applyChanges(SUBSCRIPTION_SETTINGS, values, before, current);
+  resource.topic ??= fullName(project, 'topics', values.topic);
   if (!resource.pushConfig?.pushEndpoint) delete resource.pushConfig;
   if (!Object.keys(resource.retryPolicy ?? {}).length) delete resource.retryPolicy;
   const policy = resource.deadLetterPolicy;
   if (policy?.deadLetterTopic) {
     policy.deadLetterTopic = fullName(project, 'topics', policy.deadLetterTopic);
+    if (paths.includes(LETTER_TOPIC) && policy.deadLetterTopic === resource.topic) {
+      throw fieldProblem(LETTER_TOPIC, "This is the subscription's own topic, so its dead letters would come back to it.");
+    }
   } else if (policy?.maxDeliveryAttempts && paths.includes('deadLetterPolicy.maxDeliveryAttempts')) {
-    throw new Problem('Maximum attempts: this needs a dead letter topic.');
+    throw fieldProblem('deadLetterPolicy.maxDeliveryAttempts', 'This needs a dead letter topic.');
   } else {
     delete resource.deadLetterPolicy;
   }
@@ -243,14 +248,13 @@ export async function createSubscription(topic) {
     action: 'Create subscription',
     fields: [
       idField('billing'),
-      {name: 'topic', label: 'Topic', required: true, value: topic && idOf(topic), suggestions: topics, isHalf: true},
+      {name: 'topic', label: 'Topic', required: true, value: topic && idOf(topic), suggestions: topics, isHalf: true, check: checkName},
       projectField(project),
       {...CREATE_TOPICS, value: topics.length ? '' : 'on'},
       ...fieldsOf(SUBSCRIPTION_SETTINGS),
     ],
     async submit(values) {
       const {resource} = subscriptionOf(values.project, values);
-      resource.topic = fullName(values.project, 'topics', values.topic);
       const name = fullName(values.project, 'subscriptions', values.id);
       const save = () => call('PUT', pubsubPath(name), resource);
       await (values.createsTopics ? withMissingTopics({...resource, name}, save) : save());
@@ -349,9 +353,9 @@ export async function seek(name) {
       `${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. Messages from before the point that you choose are acknowledged without being delivered. ` +
       'Later messages are delivered again, if the subscription or its topic has retained them.',
     fields: [
-      {name: 'ago', label: 'Go back by', placeholder: '10m', isHalf: true},
+      {name: 'ago', label: 'Go back by', placeholder: '10m', isHalf: true, check: parseDuration},
       {name: 'time', label: 'Or to a local time', type: 'datetime-local', isHalf: true},
-      {name: 'snapshot', label: 'Or to a snapshot', suggestions: snapshots},
+      {name: 'snapshot', label: 'Or to a snapshot', suggestions: snapshots, check: checkName},
     ],
     async submit({ago, time, snapshot}) {
       if ([ago, time, snapshot].filter(Boolean).length !== 1) throw new Problem('Fill in exactly one of the three fields.');

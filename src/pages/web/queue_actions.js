@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
-import {call, command, explainQueue, explainTask, get, getAgain, mayHaveArrived, optional, post, tasksPath} from './api.js';
+import {call, command, explainQueue, explainTask, get, getAgain, mayHaveArrived, optional, pathOf, post, tasksPath} from './api.js';
 import {ask} from './dialogs.js';
 import {go, warn} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
 import {presetField} from './queue_presets.js';
 import {defaultProject} from './session.js';
-import {applyChanges, DURATION, fieldsOf, idField, NOT_ZERO, projectField} from './settings.js';
-import {counted, idOf, later, originalId, pairsText, parentOf, parseDuration, parsePairs, placeOf, Problem, titleOf, toBase64} from './text.js';
+import {applyChanges, checkId, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, NUMBER, projectField, SECONDS, WHOLE} from './settings.js';
+import {counted, fieldProblem, idOf, later, originalId, pairsText, parentOf, parseDuration, parseHeaders, placeOf, Problem, titleOf, toBase64} from './text.js';
 
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_SETTINGS = [
-  {name: 'rateLimits.maxDispatchesPerSecond', label: 'Attempts per second', kind: NOT_ZERO, placeholder: '500', group: 'Limits'},
-  {name: 'rateLimits.maxConcurrentDispatches', label: 'Concurrent attempts', kind: NOT_ZERO, placeholder: '1000'},
+  {name: 'rateLimits.maxDispatchesPerSecond', label: 'Attempts per second', kind: notZero(NUMBER), placeholder: '500', group: 'Limits'},
+  {name: 'rateLimits.maxConcurrentDispatches', label: 'Concurrent attempts', kind: notZero(WHOLE), placeholder: '1000'},
   {
     name: 'retryConfig.maxAttempts',
     label: 'Maximum attempts',
-    kind: NOT_ZERO,
+    kind: notZero(WHOLE),
     placeholder: '100',
     group: 'Retries',
     hint: 'After this many attempts, a task becomes a dead letter. Enter -1 for no limit.',
@@ -25,13 +25,13 @@ export const QUEUE_SETTINGS = [
   {
     name: 'retryConfig.maxRetryDuration',
     label: 'Retry duration',
-    kind: DURATION,
+    kind: {...DURATION, parse: (text) => `${SECONDS.parse(text)}s`}, // the API would cut off a fraction
     placeholder: 'None',
     hint: 'If set, a task is retried for at least this long, even beyond the maximum attempts.',
   },
-  {name: 'retryConfig.minBackoff', label: 'Minimum backoff', kind: DURATION, placeholder: '100ms'},
-  {name: 'retryConfig.maxBackoff', label: 'Maximum backoff', kind: DURATION, placeholder: '1h'},
-  {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: NOT_ZERO, placeholder: '16'},
+  {name: 'retryConfig.minBackoff', label: 'Minimum backoff', kind: notZero(DURATION), placeholder: '100ms'},
+  {name: 'retryConfig.maxBackoff', label: 'Maximum backoff', kind: notZero(DURATION), placeholder: '1h'},
+  {name: 'retryConfig.maxDoublings', label: 'Doublings of the backoff', kind: notZero(WHOLE), placeholder: '16'},
   ...QUEUE_OPTIONS,
 ];
 const METHODS = ['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'];
@@ -43,7 +43,7 @@ export const createQueue = async () =>
     fields: [
       idField('webhooks'),
       projectField(defaultProject()),
-      {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true},
+      LOCATION_FIELD,
       await presetField(QUEUE_SETTINGS),
       ...fieldsOf(QUEUE_SETTINGS),
     ],
@@ -63,17 +63,6 @@ export const createQueue = async () =>
  * @param {import('./api.js').Json} queue */
 const hasDerivedBurst = ({rateLimits: {maxBurstSize, maxDispatchesPerSecond: rate}}) => maxBurstSize === Math.max(10, Math.floor(rate * 0.2 + 1e-9));
 
-/** As in Google's API, a new rate replaces the burst size, which the form does not have.
- * @param {import('./api.js').Json} before @param {import('./api.js').Json} after */
-function warnOfLostBurst(before, after) {
-  const [old, size] = [before, after].map((queue) => queue.rateLimits.maxBurstSize);
-  if (old === size || (hasDerivedBurst(before) && hasDerivedBurst(after))) return;
-  warn(
-    `The new rate also changed the burst size of ${idOf(after.name)} from ${old} to ${size}. ` +
-      `To restore it, run "sluice queues update" with --max-burst-size ${old}.`,
-  );
-}
-
 /** @param {string} name */
 export async function editQueue(name) {
   const before = await get(tasksPath(name));
@@ -88,8 +77,9 @@ export async function editQueue(name) {
         paths,
       } = applyChanges(QUEUE_SETTINGS, values, before, current);
       if (!paths.length) return 'Nothing was changed.';
-      const saved = await call('PATCH', `${tasksPath(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig, httpTarget});
-      if (paths.includes('rateLimits.maxDispatchesPerSecond')) warnOfLostBurst(current, saved);
+      // A new rate replaces the burst size, unless the update names that too, which only v2beta3 can.
+      if (paths.includes('rateLimits.maxDispatchesPerSecond') && !hasDerivedBurst(current)) paths.push('rateLimits.maxBurstSize');
+      await call('PATCH', `/v2beta3/${pathOf(name)}?updateMask=${paths.join()}`, {name, rateLimits, retryConfig, httpTarget});
       return `Saved the settings of ${idOf(name)}.`;
     },
   });
@@ -145,14 +135,14 @@ export const requestFields = (request) => [
     value: request.method ?? 'POST',
     choices: Object.fromEntries(METHODS.map((each) => [each, each])),
   },
-  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'Write one header per line, as Name: value.'},
+  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'Write one header per line, as Name: value.', check: parseHeaders},
   {name: 'body', label: 'Body', rows: 6, value: request.text},
 ];
 
 /** @param {import('./dialogs.js').Values} values of requestFields */
 export function requestOf({method, url, headers, body}) {
-  if (body && !['POST', 'PUT', 'PATCH'].includes(method)) throw new Problem(`A ${method} request cannot have a body.`);
-  return {httpMethod: method, url, headers: parsePairs(headers), body: toBase64(body)};
+  if (body && !['POST', 'PUT', 'PATCH'].includes(method)) throw fieldProblem('body', `A ${method} request cannot have a body.`);
+  return {httpMethod: method, url, headers: parseHeaders(headers), body: toBase64(body)};
 }
 
 /** Creates the task of one form, which the user may submit again after a lost response. */
@@ -197,8 +187,8 @@ export function createTask(queue) {
     action: 'Create task',
     fields: [
       ...requestFields({headers: {'Content-Type': 'application/json'}}),
-      {name: 'id', label: 'Name', placeholder: 'Generated', isHalf: true},
-      {name: 'delay', label: 'Delay', placeholder: 'None', hint: 'Such as 30s, 5m or 2d.', isHalf: true},
+      {name: 'id', label: 'Name', placeholder: 'Generated', isHalf: true, check: checkId},
+      {name: 'delay', label: 'Delay', placeholder: 'None', hint: 'Such as 30s, 5m or 2d.', isHalf: true, check: parseDuration},
     ],
     async submit(values) {
       const task = {name: `${queue}/tasks/${values.id || generatedId}`, httpRequest: requestOf(values)};

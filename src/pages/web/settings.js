@@ -5,7 +5,7 @@ import {get, optional} from './api.js';
 import {h, lines} from './dom.js';
 import {jsonView} from './payload.js';
 import {secretsButton, shownResource} from './secrets.js';
-import {durationText, pairsText, parseDuration, parsePairs, Problem} from './text.js';
+import {durationText, inField, pairsText, parseDuration, parseHeaders, parsePairs, Problem} from './text.js';
 import {card, facts, refused} from './widgets.js';
 
 /**
@@ -26,23 +26,36 @@ export const FLAG = {show: (value) => (value ? 'on' : ''), parse: Boolean, type:
 /** @type {Kind} */
 export const PAIRS = {show: pairsText, parse: parsePairs, rows: 2};
 /** @type {Kind} */
+export const HEADERS = {...PAIRS, parse: parseHeaders};
+/** @type {Kind} */
 export const DURATION = {show: (value) => durationText(parseFloat(value)), parse: (text) => `${parseDuration(text).toFixed(6)}s`};
 /** @type {Kind} */
 export const NUMBER = {
   show: String,
   parse(text) {
-    if (!/^-?\d*\.?\d+(e-?\d+)?$/.test(text)) throw new Problem(`"${text}" is not a number.`);
+    if (!/^-?\d*\.?\d+(e-?\d+)?$/.test(text) || !Number.isFinite(Number(text))) throw new Problem(`"${text}" is not a number.`);
     return Number(text);
   },
 };
-/** The APIs would take 0 for their default. @type {Kind} */
-export const NOT_ZERO = {
-  show: String,
+/** @param {number} n @param {string} problem if it is not whole */
+function int32(n, problem) {
+  if (!Number.isInteger(n)) throw new Problem(problem);
+  if (Math.abs(n) >= 2 ** 31) throw new Problem('This is too large.');
+  return n;
+}
+/** @type {Kind} */
+export const WHOLE = {show: String, parse: (text) => int32(NUMBER.parse(text), `"${text}" is not a whole number.`)};
+/** @type {Kind} */
+export const SECONDS = {show: durationText, parse: (text) => int32(parseDuration(text), `"${text}" is not a whole number of seconds.`)};
+/** For a setting whose API would take 0 for its default. @param {Kind} kind @returns {Kind} */
+export const notZero = (kind) => ({
+  ...kind,
   parse(text) {
-    if (NUMBER.parse(text) === 0) throw new Problem('0 is not allowed. Leave the field empty for the default.');
-    return Number(text);
+    const value = kind.parse(text);
+    if (parseFloat(value) === 0) throw new Problem('0 is not allowed. Leave the field empty for the default.');
+    return value;
   },
-};
+});
 
 /** @param {Setting} setting @param {Json} resource */
 function textOf(setting, resource) {
@@ -68,17 +81,15 @@ export const fieldsOf = (settings, resource) =>
 export function applyChanges(settings, values, before = {}, current = before) {
   const resource = structuredClone(current);
   const changed = settings.filter((each) => each.name in values && values[each.name] !== textOf(each, before));
-  for (const {name, path: fullPath = name, label, kind} of changed) {
+  for (const {name, path: fullPath = name, kind} of changed) {
     const path = fullPath.split('.');
     const last = /** @type {string} */ (path.pop());
     const parent = path.reduce((outer, key) => (outer[key] ??= {}), resource);
-    try {
+    inField(name, () => {
       if (kind.edit) parent[last] = kind.edit(parent[last], values[name]);
       else if (values[name]) parent[last] = kind.parse(values[name]);
       else delete parent[last];
-    } catch (error) {
-      throw error instanceof Problem ? new Problem(`${label}: ${error.message}`) : error;
-    }
+    });
   }
   return {resource, paths: [...new Set(changed.map((each) => each.path ?? each.name))]};
 }
@@ -120,7 +131,16 @@ export function settingsTab(settings, path) {
   };
 }
 
+/** A slash would make a call's path name something else. @param {string} id */
+export function checkId(id) {
+  if (id.includes('/')) throw new Problem('This cannot contain a slash.');
+}
+/** An id, or the full name of a resource in a project. @param {string} text */
+export const checkName = (text) => checkId(text.replace(/^projects\/[^/]+\/(topics|snapshots)\//, ''));
+
 /** The field for the id of a new resource. @param {string} example @returns {import('./dialogs.js').Field} */
-export const idField = (example) => ({name: 'id', label: 'Name', required: true, placeholder: example});
+export const idField = (example) => ({name: 'id', label: 'Name', required: true, placeholder: example, check: checkId});
 /** @param {string} value @returns {import('./dialogs.js').Field} */
-export const projectField = (value) => ({name: 'project', label: 'Project', required: true, value, isHalf: true});
+export const projectField = (value) => ({name: 'project', label: 'Project', required: true, value, isHalf: true, check: checkId});
+/** @type {import('./dialogs.js').Field} */
+export const LOCATION_FIELD = {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true, check: checkId};

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of a queue (docs/reference/admin-api.md).
 
-import {command, explainQueue, query, rows} from './api.js';
+import {command, explainQueue, optional, query, rows} from './api.js';
 import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask} from './dialogs.js';
+import {readKey} from './key_actions.js';
 import {address} from './live.js';
 import {requestFields, requestOf, TaskCreation} from './queue_actions.js';
-import {count, counted, fromBase64, idOf, later, Problem, titleOf} from './text.js';
+import {count, counted, fieldProblem, fromBase64, idOf, later, Problem, titleOf} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -46,6 +47,9 @@ async function edit(queue, id, then) {
     text: 'This replaces the dead letter with a new task. It keeps a name that its sender chose, and otherwise gets a new one.',
     fields: requestFields({...letter, text}),
     async submit(values) {
+      if (!created && letter.key && values.url !== letter.url && (await optional(readKey(queue, letter.key)))?.settings?.url) {
+        throw fieldProblem('url', `The key ${letter.key} has a URL, which replaces this one. Change it on the key's page.`);
+      }
       // A form changes line breaks, so a body that was not edited keeps its bytes.
       const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
       // In this order, a failure in between leaves a duplicate rather than nothing.

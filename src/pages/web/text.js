@@ -8,10 +8,25 @@ const SHORT = {'\n': '\\n', '\r': '\\r', '\t': '\\t'};
 
 /** An error whose message is written for the user. */
 export class Problem extends Error {
+  /** The name of the form's field that it is about, if any. */
+  field = '';
+
   /** @param {string} message @param {number} [status] of the server's response; 0: none */
   constructor(message, status = 0) {
     super(message);
     this.status = status;
+  }
+}
+
+/** A problem that a form shows beside a field. @param {string} field its name @param {string} message */
+export const fieldProblem = (field, message) => Object.assign(new Problem(message, 400), {field});
+
+/** Returns the result of `read`, and blames its problems on a field. @template T @param {string} field @param {() => T} read */
+export function inField(field, read) {
+  try {
+    return read();
+  } catch (error) {
+    throw error instanceof Problem ? fieldProblem(field, error.message) : error;
   }
 }
 
@@ -71,13 +86,17 @@ export const latency = (seconds) => (seconds >= 1 && seconds < 10 ? `${seconds.t
 
 /** @type {Record<string, number>} */
 const UNIT_SECONDS = {d: 86400, h: 3600, m: 60, s: 1, ms: 0.001, us: 0.000001};
+const DURATION_MAX_SECONDS = 200 * 366 * UNIT_SECONDS.d;
 
 /** The seconds of `90s` or `1d12h`. A plain number is seconds. @param {string} text */
 export function parseDuration(text) {
-  const term = /(\d*\.?\d+)(us|ms|s|m|h|d)/g;
-  const plain = text.replace(/\s/g, '').replace(/^[\d.]+$/, '$&s');
+  const term = /(\d*\.?\d+)\s*(us|ms|s|m|h|d)\s*/g;
+  const plain = text.trim().replace(/^[\d.]+$/, '$&s');
   if (plain.replace(term, '')) throw new Problem(`"${text}" is not a duration such as 30s, 5m or 2d.`);
-  return [...plain.matchAll(term)].reduce((sum, [, number, unit]) => sum + Number(number) * UNIT_SECONDS[unit], 0);
+  const seconds = [...plain.matchAll(term)].reduce((sum, [, number, unit]) => sum + Number(number) * UNIT_SECONDS[unit], 0);
+  if (seconds > DURATION_MAX_SECONDS) throw new Problem(`"${text}" is too long.`);
+  if (seconds > 0 && seconds < UNIT_SECONDS.us) throw new Problem(`"${text}" is shorter than a microsecond.`);
+  return seconds;
 }
 
 /** The reverse of parseDuration. @param {number} seconds */
@@ -107,6 +126,14 @@ export function parsePairs(text) {
     pairs.set(name, line.slice(colon + 1).trim());
   }
   return Object.fromEntries(pairs);
+}
+
+/** The same for HTTP headers, whose names allow fewer characters. @param {string} text */
+export function parseHeaders(text) {
+  const headers = parsePairs(text);
+  const wrong = Object.keys(headers).find((name) => !/^[\w!#$%&'*+.^`|~-]+$/.test(name));
+  if (wrong) throw new Problem(`"${wrong}" is not a header name such as X-Customer.`);
+  return headers;
 }
 
 /** The reverse of parsePairs. @param {Record<string, string>} [pairs] */
