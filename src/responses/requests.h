@@ -353,7 +353,9 @@ struct ChangeMessages {
   MessageText filter;
   /// Selects the whole backlog.
   std::optional<bool> all;
-  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, all);
+  /// Leaves out the messages that were published at this time or later.
+  std::optional<std::string> published_before;
+  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, all, published_before);
 };
 
 /// `messages:erase`

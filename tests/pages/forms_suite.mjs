@@ -119,6 +119,15 @@ test('running a task whose attempt is in flight asks first', async () => {
   });
 });
 
+test('a redrive of messages leaves those that arrived after they were counted', async () => {
+  const {tab, pages, data} = await startShop();
+  await tab.go(pages.messageLetters);
+  await tab.press('Redrive 3');
+  await addLetters(data, 2);
+  await tab.submit('Redrive 3 messages');
+  assert.equal((await data.explain(data.subscription('kept'))).backlog, 2);
+});
+
 test('submitting again after a lost response creates no second task, and warns of a second message', async () => {
   const {tab, pages, data, queue} = await startShop();
   for (const [hash, opener, action, path] of [[pages.queue, 'Create task', 'Create task', '/once'], [pages.taskLetters, 'Edit dead', 'Redrive', '/edited-once']]) {

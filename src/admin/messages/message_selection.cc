@@ -43,6 +43,8 @@ StatusOr<MessageSelection> MessageSelection::Parse(std::string_view body) {
   if (fields.ids.is_set()) {
     SLUICE_ASSIGN_OR_RETURN(selection.ids_, ParseMessageIds(fields.ids.json));
   }
+  SLUICE_ASSIGN_OR_RETURN(selection.published_before_,
+                          OptionalTime("published_before", fields.published_before));
   const bool is_filtered = selection.source_ || !filter.empty();
   if (int{is_all} + int{is_filtered} + int{selection.ids_.has_value()} != 1) {
     return InvalidArgument("select messages in one way: by ids, by source or filter, or with all");
@@ -64,6 +66,7 @@ std::optional<engine::PeekMessages> MessageSelection::NextRead() const {
 
 bool MessageSelection::Selects(const core::BatchedMessage& message) const {
   if (message.id > *end_) return false;
+  if (published_before_ && message.batch.publish_time >= *published_before_) return false;
   if (ids_) return ids_->contains(message.id);
   return (!source_ || SourceOfLetter(message.view()) == source_) &&
          MessageMatches(filter_, message);

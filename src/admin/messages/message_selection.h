@@ -43,6 +43,7 @@ class MessageSelection {
   std::optional<std::set<core::MessageId>> ids_;  // The requested ids that are still to be read.
   std::optional<SubscriptionName> source_;
   TextFilter filter_;
+  std::optional<Time> published_before_;
 
   core::MessageId after_ = 0;
   std::optional<core::MessageId> end_;  // The end of the topic when the first page was read.

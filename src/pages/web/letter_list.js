@@ -17,7 +17,7 @@ import {action, ago, button, card, empty, refused, table, tooltipOf} from './wid
  * @typedef {{which: Json, count: number, names?: string[], cause?: string}} Selection
  * @typedef {{id: string, name: string, href: string, detail?: Child, cells: Child[]}} Letter  `detail` is shown below the name
  * A queue or subscription with dead letters. `groups` returns `{count, groups: [{key, text, count, time}]}`.
- * `select` returns the `which` of some of these groups, or null if the API cannot express it.
+ * `select` returns the `which` of some of these groups, or null if the API cannot express it. It leaves out what arrives later.
  * @typedef {{name: string, noun: string, hint: string, consequence: string, columns: import('./widgets.js').Column[],
  *   state: () => Promise<{total: number, now: string}>, groups: (filter: string) => Promise<Json>,
  *   list: (filter: string, cause: string, token: string, now: string) => Promise<{letters: Letter[], next?: string}>,
@@ -53,10 +53,9 @@ export function redriveLetters(source, selection, then) {
 /** @param {Source} source @param {Selection} selection @param {() => void} [then] */
 export function deleteLetters(source, selection, then) {
   const what = counted(selection.count, 'dead letter');
-  const isExact = selection.which.ids || selection.which.ended_before;
   return ask({
     title: `Delete ${what} of ${idOf(source.name)}?`,
-    text: `Deleted dead letters cannot be restored.${isExact ? '' : ' This also deletes matching dead letters that arrive before you confirm.'}`,
+    text: 'Deleted dead letters cannot be restored.',
     quote: quoteOf(selection),
     action: `Delete ${what}`,
     isDangerous: true,

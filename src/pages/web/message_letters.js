@@ -6,7 +6,7 @@ import {ask} from './dialogs.js';
 import {act, address, go} from './live.js';
 import {preview} from './payload.js';
 import {publishMessage} from './pubsub_actions.js';
-import {capitalised, count, counted, fromBase64, idOf, placeOf, Problem, toBase64} from './text.js';
+import {capitalised, count, counted, fromBase64, idOf, justAfter, placeOf, Problem, toBase64} from './text.js';
 import {ago, button, link} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -127,9 +127,9 @@ export const messageLetters = (subscription, then) => ({
         })),
     };
   },
-  select(filter, _groups, source) {
-    if (source === undefined) return filter ? {filter} : {all: true};
-    return source ? {source, filter} : null;
+  select(filter, groups, source) {
+    if (source === '') return null;
+    return {source, filter, all: !source && !filter, published_before: justAfter(groups.map(({time}) => time))};
   },
   async redrive(which) {
     const done = await command('messages:redrive', {subscription, ...which});

@@ -7,7 +7,7 @@ import {ask} from './dialogs.js';
 import {readKey} from './key_actions.js';
 import {address} from './live.js';
 import {requestFields, requestOf, TaskCreation} from './queue_actions.js';
-import {count, counted, fieldProblem, fromBase64, idOf, later, Problem, titleOf} from './text.js';
+import {count, counted, fieldProblem, fromBase64, idOf, justAfter, Problem, titleOf} from './text.js';
 import {ago} from './widgets.js';
 
 const PAGE_SIZE = 50;
@@ -102,15 +102,7 @@ export const taskLetters = (queue, then, key = '') => ({
       })),
     };
   },
-  // The time excludes tasks that fail after the user has seen the count.
-  select: (filter, groups, cause) => ({
-    filter,
-    cause,
-    ended_before: later(
-      groups.reduce((last, {time}) => (Date.parse(time) > Date.parse(last) ? time : last), groups[0].time),
-      0.001,
-    ),
-  }),
+  select: (filter, groups, cause) => ({filter, cause, ended_before: justAfter(groups.map(({time}) => time))}),
   async redrive(which) {
     const done = await command('dead-letters:redrive', {queue, ...which});
     const left = done.name_taken.length;

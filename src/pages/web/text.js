@@ -146,6 +146,8 @@ export const pairsText = (pairs = {}) =>
 export const between = (from, to) => (Date.parse(to) - Date.parse(from)) / 1000;
 /** @param {string} time @param {number} seconds */
 export const later = (time, seconds) => new Date(Date.parse(time) + Math.round(seconds * 1000)).toISOString();
+/** The millisecond after the last of some times. @param {string[]} times */
+export const justAfter = (times) => new Date(Math.max(...times.map(Date.parse)) + 1).toISOString();
 /** The local time of day. @param {string} time */
 export const clock = (time) => CLOCK.format(Date.parse(time));
 /** The local date and time. @param {string} time */
