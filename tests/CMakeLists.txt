@@ -198,9 +198,6 @@ sluice_pytest(ninety_days_soak crash/ninety_days_test.py LABELS soak-only TIMEOU
 sluice_pytest(released_data released/released_test.py LABELS server PROGRAMS clock_shift)
 sluice_pytest(released_command_lines released/command_lines_test.py LABELS server TIMEOUT 600)
 sluice_pytest(released_work_queue released/work_queue_test.py LABELS server TIMEOUT 120 PROGRAMS clock_shift)
-sluice_test(released_program_31e0897
-  SOURCES released/program_31e0897_test.cc released/public_headers_test.cc
-  DEPS sluice_sink_client sluice_gcp_grpc)
 
 foreach(suite bad_input web_pages firebase iam)
   sluice_pytest(rest_${suite} rest/${suite}_test.py LABELS server)

@@ -78,7 +78,6 @@ RULES = [
     Rule("engine(_real)?_test", f"{STORAGE} src/journal"),
     Rule("front(_pubsub)?_test", "src/api src/core src/shards"),
     Rule("workqueue_cloud_test|work_queue_conditions", "lib/workqueue"),
-    Rule("released_program_.*", "lib/gcp lib/sink src/sluice"),
     Rule("consumer_pause_test", "lib/consumer lib/gcp"),
     Rule(".*_test"),
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sim/repair/lossy_journal.h"
 
-#include "base/status.h"
 #include "journal/refusals.h"
+#include "sluice/status.h"
 
 namespace sluice::sim {
 

@@ -12,9 +12,9 @@
 #include <deque>
 #include <map>
 
-#include "base/status.h"
 #include "sim/repair/node.h"
 #include "sim/seed_runner.h"
+#include "sluice/status.h"
 
 namespace sluice::sim {
 namespace {

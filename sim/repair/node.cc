@@ -3,8 +3,8 @@
 
 #include <utility>
 
-#include "base/status.h"
 #include "journal/refusals.h"
+#include "sluice/status.h"
 
 namespace sluice::sim {
 

@@ -19,11 +19,11 @@
 
 #include "access/route_rule.h"
 #include "base/names.h"
-#include "base/time.h"
 #include "net/http.h"
 #include "responses/json.h"
 #include "responses/requests.h"
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::admin {
 

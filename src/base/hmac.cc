@@ -5,7 +5,7 @@
 
 #include <array>
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice {
 

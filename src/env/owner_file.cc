@@ -7,7 +7,7 @@
 #include <memory>
 #include <utility>
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::env {
 namespace {

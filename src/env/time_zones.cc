@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::env {
 namespace {

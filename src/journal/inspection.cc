@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::journal {
 namespace {

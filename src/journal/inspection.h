@@ -7,9 +7,9 @@
 // Threading: one thread at a time for each journal.
 // Failure: UNAVAILABLE if the journal does not respond within 10 seconds.
 
-#include "env/clock.h"
-#include "env/random.h"
 #include "journal/member.h"
+#include "sluice/env/clock.h"
+#include "sluice/env/random.h"
 
 namespace sluice::journal {
 

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/status.h"
 #include "journal/member.h"
 #include "journal/refusals.h"
+#include "sluice/status.h"
 
 namespace sluice::journal {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/printable.h"
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::journal {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 
 #include "base/codec.h"
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::journal {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <vector>
 
-#include "base/status.h"
 #include "base/text.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

@@ -6,13 +6,13 @@
 
 #include "base/codec.h"
 #include "base/hmac.h"
-#include "base/status.h"
 #include "engine/records/cluster_records.h"
 #include "engine/recovery/backup.h"
 #include "engine/recovery/recovery.h"
 #include "engine/recovery/verification.h"
 #include "journal/inspection.h"
 #include "server/data_replacement.h"
+#include "sluice/status.h"
 #include "store/rocksdb_store.h"
 
 namespace sluice::server {

@@ -19,10 +19,10 @@
 #include "config/server_options.h"
 #include "engine/cluster/cluster_node.h"
 #include "env/backoff.h"
-#include "env/monotonic_clock.h"
 #include "env/thread_pool.h"
 #include "front/cluster/copy_source.h"
 #include "server/backup/archive.h"
+#include "sluice/env/monotonic_clock.h"
 #include "sluice/env/system.h"
 #include "telemetry/logging.h"
 

@@ -11,8 +11,8 @@
 
 #include <string>
 
-#include "base/status.h"
 #include "env/file_system.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 

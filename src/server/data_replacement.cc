@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/data_replacement.h"
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <limits>
 
-#include "base/status.h"
 #include "engine/recovery/verification.h"
 #include "env/sleep.h"
 #include "env/thread_name.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

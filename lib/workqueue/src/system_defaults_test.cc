@@ -14,7 +14,7 @@
 #include "sluice/workqueue/key_metadata.h"
 #include "sluice/workqueue/memory_store.h"
 #include "sluice/workqueue/queue.h"
-#include "sluice/workqueue/repeating_store.h"
+#include "sluice/workqueue/retrying_store.h"
 #include "testing/scripted_store.h"
 #include "testing/seeded_random.h"
 #include "testing/strict_cloud.h"
@@ -58,11 +58,11 @@ TEST(SystemDefaults, QueueNeedsOnlyAStoreAndMetrics) {
   EXPECT_EQ(claim_ids.size(), 2U);
 }
 
-TEST(SystemDefaults, RetryingStoreBacksOffInRealTimeAlsoUnderItsOldName) {
+TEST(SystemDefaults, RetryingStoreBacksOffInRealTime) {
   MemoryStore memory;
   auto below = std::make_unique<ScriptedStore>(&memory);
   below->Fail(StoreCall::kCreate, Unavailable("503"));
-  RepeatingStore store(std::move(below));
+  RetryingStore store(std::move(below));
   const auto begin = std::chrono::steady_clock::now();
   EXPECT_TRUE(store.Create("a", {}).ok());
   EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(500));

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "admin/json_response.h"
-#include "base/status.h"
 #include "core/tasks/lifecycle/history_entry.h"
+#include "sluice/status.h"
 
 namespace sluice::admin {
 

@@ -6,9 +6,9 @@
 #include "admin/json_response.h"
 #include "admin/shards/shard_api.h"
 #include "admin/submit_all.h"
-#include "base/status.h"
 #include "responses/server.h"
 #include "shards/shard_state.h"
+#include "sluice/status.h"
 
 namespace sluice::admin {
 namespace {

@@ -8,8 +8,8 @@
 #include "api/http_rules.h"
 #include "base/http_headers.h"
 #include "base/message_names.h"
-#include "base/status.h"
 #include "base/text.h"
+#include "sluice/status.h"
 
 namespace sluice::api {
 namespace {

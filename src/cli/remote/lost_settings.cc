@@ -12,11 +12,11 @@
 #include "base/http_headers.h"
 #include "base/json_codec.h"
 #include "base/printable.h"
-#include "base/status.h"
 #include "base/url.h"
 #include "cli/common/output.h"
 #include "cli/common/terminal.h"
 #include "core/tasks/commands/queue_config.h"
+#include "sluice/status.h"
 
 namespace sluice::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "absl/strings/ascii.h"
 #include "base/names.h"
-#include "base/status.h"
 #include "cli/common/flags.h"
+#include "sluice/status.h"
 
 namespace sluice::cli {
 

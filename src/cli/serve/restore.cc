@@ -18,7 +18,6 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
-#include "base/status.h"
 #include "base/value_text.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
@@ -31,6 +30,7 @@
 #include "server/backup/restore.h"
 #include "server/data_directory.h"
 #include "sluice/env/system.h"
+#include "sluice/status.h"
 
 namespace sluice::cli {
 namespace {

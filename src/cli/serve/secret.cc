@@ -7,12 +7,12 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
-#include "base/status.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/input_data.h"
 #include "cli/common/terminal.h"
 #include "cli/serve/commands.h"
 #include "dispatch/signing_secrets.h"
+#include "sluice/status.h"
 
 namespace sluice::cli {
 namespace {

@@ -15,12 +15,12 @@
 #include <vector>
 
 #include "access/token_table.h"
-#include "base/status.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/terminal.h"
 #include "cli/serve/commands.h"
 #include "cli/serve/token_file.h"
 #include "env/posix/file_system.h"
+#include "sluice/status.h"
 
 namespace sluice::cli {
 namespace {

@@ -3,9 +3,9 @@
 
 #include <vector>
 
-#include "base/status.h"
 #include "base/text.h"
 #include "core/jobs/schedule_parsers.h"
+#include "sluice/status.h"
 
 namespace sluice::core {
 namespace {

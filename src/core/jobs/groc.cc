@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "base/status.h"
 #include "base/text.h"
 #include "core/jobs/schedule_parsers.h"
+#include "sluice/status.h"
 
 namespace sluice::core {
 namespace {

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "base/status.h"
 #include "core/invariants.h"
 #include "core/jobs/timetable.h"
 #include "core/tasks/attempts/outcome.h"
 #include "core/tasks/attempts/retry.h"
+#include "sluice/status.h"
 
 namespace sluice::core {
 namespace {

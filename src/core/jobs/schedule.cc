@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::core {
 namespace {

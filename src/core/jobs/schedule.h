@@ -16,8 +16,8 @@
 #include <string_view>
 #include <variant>
 
-#include "base/time.h"
 #include "sluice/status.h"
+#include "sluice/time.h"
 
 namespace sluice::core {
 

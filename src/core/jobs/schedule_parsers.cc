@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/status.h"
+#include "sluice/status.h"
 
 namespace sluice::core {
 namespace {

@@ -6,7 +6,6 @@
 #include <memory>
 #include <utility>
 
-#include "base/status.h"
 #include "base/value_text.h"
 #include "engine/ledger/scan_family.h"
 #include "engine/records/frame.h"
@@ -16,6 +15,7 @@
 #include "engine/recovery/restore_messages.h"
 #include "engine/space/compactor.h"
 #include "log/format.h"
+#include "sluice/status.h"
 
 namespace sluice::engine {
 namespace {

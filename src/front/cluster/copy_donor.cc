@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "base/crc32c.h"
-#include "base/status.h"
 #include "front/errors_grpc.h"
 #include "net/grpc_function.h"
+#include "sluice/status.h"
 
 namespace sluice::front::cluster {
 

@@ -9,13 +9,13 @@
 
 #include "base/crc32c.h"
 #include "base/hmac.h"
-#include "base/status.h"
 #include "engine/recovery/backup.h"
 #include "env/sleep.h"
 #include "front/cluster/protocol.h"
 #include "net/client/grpc_channel.h"
 #include "net/grpc_function.h"
 #include "net/grpc_message.h"
+#include "sluice/status.h"
 
 namespace sluice::front::cluster {
 namespace {

@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "base/sha256.h"
-#include "base/status.h"
 #include "engine/records/cluster_records.h"
 #include "env/thread_pool.h"
 #include "server/backup/generation.h"
 #include "server/backup/verify.h"
 #include "server/data_directory.h"
 #include "sluice/env/mutex.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

@@ -9,11 +9,11 @@
 #include <cstdlib>
 #include <utility>
 
-#include "base/status.h"
 #include "base/value_text.h"
 #include "env/backoff.h"
 #include "env/sleep.h"
 #include "sluice/env/system.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

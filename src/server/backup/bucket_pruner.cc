@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/status.h"
 #include "server/backup/archive.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

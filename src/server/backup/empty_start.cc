@@ -5,8 +5,8 @@
 
 #include <utility>
 
-#include "base/status.h"
 #include "base/value_text.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

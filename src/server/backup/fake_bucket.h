@@ -18,11 +18,11 @@
 #include <vector>
 
 #include "base/sha256.h"
-#include "base/status.h"
 #include "base/value_text.h"
 #include "server/backup/bucket.h"
 #include "sluice/env/clock.h"
 #include "sluice/env/mutex.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 

@@ -10,10 +10,10 @@
 
 #include "base/crc32c.h"
 #include "base/json_codec.h"
-#include "base/status.h"
 #include "base/text.h"
 #include "server/backup/bucket.h"
 #include "sluice/gcp/rest_client.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

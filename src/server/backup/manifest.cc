@@ -9,11 +9,11 @@
 
 #include "base/json_codec.h"
 #include "base/sha256.h"
-#include "base/status.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "engine/recovery/backup.h"
 #include "server/backup/bucket.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

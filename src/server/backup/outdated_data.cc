@@ -7,10 +7,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/status.h"
 #include "base/value_text.h"
 #include "server/backup/generation.h"
 #include "server/backup/takeover.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

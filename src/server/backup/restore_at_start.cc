@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "base/status.h"
 #include "base/value_text.h"
 #include "engine/recovery/backup.h"
 #include "env/sleep.h"
@@ -18,6 +17,7 @@
 #include "server/backup/restore.h"
 #include "server/backup/takeover.h"
 #include "server/data_replacement.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

@@ -8,10 +8,10 @@
 #include <optional>
 #include <vector>
 
-#include "base/status.h"
 #include "base/text.h"
 #include "base/url.h"
 #include "dispatch/url.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

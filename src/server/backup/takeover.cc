@@ -6,12 +6,12 @@
 #include <algorithm>
 
 #include "base/sha256.h"
-#include "base/status.h"
 #include "base/text.h"
 #include "base/value_text.h"
 #include "server/backup/generation.h"
 #include "server/parts.h"
 #include "sluice/env/system.h"
+#include "sluice/status.h"
 
 namespace sluice::server {
 namespace {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/backup/verify.h"
 
-#include "base/status.h"
 #include "dispatch/tokens/key_ring.h"
 #include "engine/recovery/backup.h"
 #include "log/format.h"
+#include "sluice/status.h"
 #include "store/rocksdb_store.h"
 
 namespace sluice::server {

@@ -28,8 +28,6 @@ struct QueueInfo {
   std::optional<Duration> tombstone_ttl;
   std::vector<std::pair<std::string, std::string>> header_overrides = {};
 };
-/// Another name for QueueInfo, kept so that existing programs still compile.
-using QueueFacts = QueueInfo;
 
 /// Reads the queue with the full name `queue` (projects/P/locations/L/queues/Q), without retries.
 /// Requires: the caller has the permission cloudtasks.queues.get.

@@ -43,8 +43,6 @@ struct ServiceOptions {
   /// ClientIdentity::FromEnvironment supplies it.
   std::optional<ClientIdentity> identity = std::nullopt;
 };
-/// Another name for ServiceOptions, kept so that existing programs still compile.
-using ServicePlace = ServiceOptions;
 
 /// Parses `HOST:PORT`, `http://HOST[:PORT]` or `https://HOST[:PORT]` into `host_port` and `is_tls`.
 /// A trailing slash is allowed, but a path is not. `setting` is the name of the option or variable

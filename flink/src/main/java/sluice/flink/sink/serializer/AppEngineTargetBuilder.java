@@ -13,7 +13,7 @@ import org.apache.flink.util.Preconditions;
  * functions of records can only be set afterwards.
  */
 @PublicEvolving
-public final class AppEngineTargetBuilder<T> implements SchemaBuilder<T> {
+public final class AppEngineTargetBuilder<T> {
   /** A named type for the argument of {@link #withRelativeUri}. */
   @PublicEvolving
   @FunctionalInterface
@@ -111,7 +111,6 @@ public final class AppEngineTargetBuilder<T> implements SchemaBuilder<T> {
   }
 
   /** Later changes of the builder have no effect on the schema. */
-  @Override
   public AppEngineTargetSerializationSchema<T> build() {
     checkBody();
     return new AppEngineTargetSerializationSchema<>(settings.clone());
