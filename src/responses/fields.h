@@ -9,10 +9,6 @@
 
 namespace sluice::responses {
 
-/// A field that this release always sends, but an earlier one did not.
-template <typename T>
-using Added = std::optional<T>;
-
 /// Returns the value of an optional list, map or object, or an empty one.
 template <typename T>
 const T& OrEmpty(const std::optional<T>& field) {

@@ -40,7 +40,7 @@ TEST(ResponseJson, AKeywordCanBeAFieldName) {
   EXPECT_EQ(ToJson(ServerTime{"noon", true}), Json::parse(R"({"now": "noon", "virtual": true})"));
 }
 
-// An older server would refuse a field that it does not know, even if its value were empty.
+// The last release would refuse a field that it does not know, even if its value were empty.
 TEST(RequestJson, OnlyUnsetFieldsAreLeftOut) {
   EXPECT_EQ(ToJson(requests::WaitUntilIdle{}), Json::object());
   EXPECT_EQ(ToJson(requests::ListKeys{.queue = "q"}), Json::parse(R"({"queue": "q"})"));

@@ -30,9 +30,9 @@ struct Receiver {
 struct FailedPush {
   std::string time;
   std::string outcome;
-  Added<std::string> message_id;
-  Added<double> latency_seconds;
-  Added<std::string> text;
+  std::string message_id;
+  double latency_seconds = 0;
+  std::string text;
   std::optional<std::int64_t> http_status;
   std::optional<std::string> message;
   std::optional<TargetResponse> response;
@@ -71,7 +71,7 @@ struct Topic {
   std::uint64_t subscriptions = 0;
   std::uint64_t snapshots = 0;
   std::uint64_t messages_published = 0;
-  Added<std::vector<Reason>> warnings;
+  std::vector<Reason> warnings;
   std::optional<std::string> last_publish_time;
   std::optional<std::string> last_message_id;
   std::optional<std::string> first_message_kept;
@@ -126,8 +126,8 @@ struct Subscription {
   std::uint64_t waiting = 0;
   Retention retention;
   std::uint64_t receiver_count = 0;
-  Added<std::string> status;
-  Added<DeliveryCounts> since_start;
+  std::string status;
+  DeliveryCounts since_start;
   std::optional<std::vector<Receiver>> receivers;
   std::optional<std::string> oldest_unacked_time;
   std::optional<PushState> push;

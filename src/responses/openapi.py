@@ -26,7 +26,7 @@ SCALARS: dict[str, Schema] = {
 
 def schema_of(cpp_type: str) -> Schema:
     template, _, rest = cpp_type.partition("<")
-    if template in ("optional", "Added", "Unchecked", "Required"):
+    if template in ("optional", "Unchecked", "Required"):
         return schema_of(rest[:-1])
     if template == "vector":
         return {"type": "array", "items": schema_of(rest[:-1])}
@@ -83,8 +83,7 @@ def object_of(fields: dict[str, Field]) -> Schema:
     # OpenAPI 3.0 lets a tool ignore a description beside a $ref. The usual remedy, allOf, would change the types of generated clients.
     properties = {name: {**schema_of(field.cpp_type), "description": field.description, **json.loads(f"{{{field.constraints}}}")}
                   for name, field in fields.items()}
-    # An added field is not required, because a node of an earlier release may omit it.
-    required = [name for name, field in fields.items() if not field.cpp_type.startswith(("optional<", "Added<", "Unchecked<"))]
+    required = [name for name, field in fields.items() if not field.cpp_type.startswith(("optional<", "Unchecked<"))]
     return {"type": "object", "properties": properties, **({"required": required} if required else {})}
 
 

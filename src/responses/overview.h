@@ -46,8 +46,8 @@ struct QueueOverview {
   std::uint64_t executed_last_minute = 0;
   std::uint64_t dead_letters = 0;
   std::vector<Queue> queues;
-  Added<std::vector<Loss>> losses;
-  Added<std::vector<SpaceHolder>> space;
+  std::vector<Loss> losses;
+  std::vector<SpaceHolder> space;
   std::optional<std::string> next_page_token;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
   SLUICE_RESPONSE_FIELDS(now, count, projects, tasks, in_flight, executed_last_minute, dead_letters,
@@ -62,8 +62,8 @@ struct SubscriptionOverview {
   std::uint64_t backlog = 0;
   std::uint64_t leased = 0;
   std::vector<Subscription> subscriptions;
-  Added<std::vector<Loss>> losses;
-  Added<std::vector<SpaceHolder>> space;
+  std::vector<Loss> losses;
+  std::vector<SpaceHolder> space;
   std::optional<std::string> next_page_token;
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
   SLUICE_RESPONSE_FIELDS(now, count, projects, backlog, leased, subscriptions, losses, space,

@@ -78,13 +78,13 @@ struct DeadLetter {
   /// The most recent failed attempts, oldest first.
   std::vector<FailedAttempt> attempts;
   /// Identifies the group of dead letters that failed in the same way, as in dead-letters:groups.
-  Added<std::string> cause;
+  std::string cause;
   /// The last failure in words, with the start of the response if the caller may read it.
-  Added<std::string> text;
+  std::string text;
   /// The status message of the last attempt, or the reason why there is none.
-  Added<std::string> last_message;
+  std::string last_message;
   /// The Sluice-Key of the task, or HOST:PORT of its destination if it has none.
-  Added<std::string> key;
+  std::string key;
   /// The headers of the task, by name. Only the view FULL has them.
   std::optional<std::map<std::string, std::string>> headers;
   /// Whether the task is sent with an OIDC or OAuth token. Only the view FULL has it.
@@ -177,13 +177,13 @@ struct Key {
   /// - BLOCKED: it is ordered, and other tasks wait behind its oldest one, which has failed.
   /// - ERRORS: its last attempt has failed.
   /// - HEALTHY: none of the above.
-  Added<std::string> status;
+  std::string status;
   /// The number of dead letters.
-  Added<std::uint64_t> dead_letters;
+  std::uint64_t dead_letters = 0;
   /// What has been set with keys:update and keys:pause.
-  Added<KeySettings> settings;
+  KeySettings settings;
   /// The recent successes and failures.
-  Added<KeyHealth> health;
+  KeyHealth health;
   SLUICE_RESPONSE_FIELDS(key, tasks, in_flight, in_flight_seconds, configured_rate, effective_rate,
                          burst, concurrency, ordered, waits, status, dead_letters, settings,
                          health);
@@ -200,10 +200,10 @@ struct KeyPage {
   /// The page_token of the next page. It is missing from the last page.
   std::optional<std::string> next_page_token;
   /// The number of failing keys in the whole queue.
-  Added<std::uint64_t> failing_count;
+  std::uint64_t failing_count = 0;
   /// The number of tasks in the queue that the server has not assigned to a key. The settings of
   /// keys do not apply to them.
-  Added<std::uint64_t> unattributed;
+  std::uint64_t unattributed = 0;
   /// Whether the server keeps a history. It is only set if the request has recent.
   std::optional<bool> history_enabled;
   /// The time from which deliveries are known. It is only set if the request has recent, and the
@@ -320,16 +320,16 @@ struct Task {
   /// - DEAD_LETTER: it has failed permanently, and is known only from its dead letter. If the
   /// history
   ///   also has the task, the state is EXHAUSTED or EXPIRED, and dead_letter is set.
-  Added<std::string> state;
+  std::string state;
   /// The HTTP method, such as POST. It is empty if the history has not kept the request.
-  Added<std::string> method;
+  std::string method;
   /// The URL of the task. It is empty if the history has not kept the request.
-  Added<std::string> url;
+  std::string url;
   /// When the task was created.
-  Added<std::string> create_time;
+  std::string create_time;
   /// The most recent failed attempts, oldest first. A history entry has the first one and the last
   /// seven, without their responses.
-  Added<std::vector<FailedAttempt>> attempts;
+  std::vector<FailedAttempt> attempts;
   /// The server's time, to which the other times refer.
   std::optional<std::string> now;
   /// When the next attempt is due, or when the current or last one was.
@@ -455,7 +455,7 @@ struct FoundTasks {
   /// The shards that could not be searched.
   std::optional<std::vector<UnavailableShard>> unavailable_shards;
   /// The tasks that a replay or a redrive has created from them under another id, oldest first.
-  Added<std::vector<Task>> copies;
+  std::vector<Task> copies;
   /// Whether the server keeps a history, in which finished tasks can be found.
   std::optional<bool> history_enabled;
   /// When the history begins. Tasks that ended earlier are found only if they are dead letters.
@@ -526,15 +526,15 @@ struct Queue {
   double effective_rate = 0;
   std::uint64_t executed_last_minute = 0;
   std::uint64_t dead_letters = 0;
-  Added<std::string> status;
-  Added<std::vector<Reason>> warnings;
-  Added<double> configured_rate;
+  std::string status;
+  std::vector<Reason> warnings;
+  double configured_rate = 0;
   std::optional<std::string> next_schedule_time;
   std::optional<QueueFailure> last_failure;
   /// The number of recent attempts on which the status is based, which is at most 20.
-  Added<std::int64_t> recent_attempts;
+  std::int64_t recent_attempts = 0;
   /// How many of the recent attempts failed.
-  Added<std::int64_t> recent_failures;
+  std::int64_t recent_failures = 0;
   /// The User-Agent with which the queue sends HTTP tasks, if its option user-agent sets one.
   std::optional<std::string> user_agent;
   std::optional<std::uint64_t> key_count;
@@ -626,7 +626,7 @@ struct DeadLettersDeleted {
   /// The number of dead letters that were deleted.
   std::uint64_t deleted = 0;
   /// The full task names of the first 1,000 of them.
-  Added<std::vector<std::string>> deleted_tasks;
+  std::vector<std::string> deleted_tasks;
   /// The values of the request's ids or tasks for which there is no dead letter.
   std::optional<std::vector<std::string>> not_found;
   SLUICE_RESPONSE_FIELDS(deleted, deleted_tasks, not_found);

@@ -141,7 +141,6 @@ responses::Task CompletedTaskResponse(const QueueName& queue, const core::Comple
   result.latency_seconds = absl::ToDoubleSeconds(task.latency);
   result.http_status = task.http_status;
   result.dispatch_count = task.dispatch_count;
-  result.attempts.emplace();
   result.summary = DescribeEnd({.end_time = task.end_time,
                                 .dispatch_count = task.dispatch_count,
                                 .http_status = task.http_status});
@@ -155,7 +154,7 @@ responses::Task FinishedTaskResponse(const engine::HistoryRow& row, bool is_full
   result.state = ChoiceNames(kTaskOutcomes)[static_cast<std::size_t>(entry.end)];
   result.summary = DescribeEnd(entry);
   result.end_time = TimeText(entry.end_time);
-  result.create_time = result.end_time;
+  result.create_time = *result.end_time;
   result.method = entry.body == nullptr ? "" : core::MethodName(entry.body->request.method);
   result.url = entry.body == nullptr ? "" : entry.body->request.url;
   result.replayable = entry.body != nullptr;

@@ -136,7 +136,7 @@ void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess
 
 void AddUnsubscribed(const core::UnsubscribedMessages& messages, responses::Topic* explanation) {
   explanation->published_without_subscription = messages.count;
-  explanation->warnings->push_back(
+  explanation->warnings.push_back(
       {"NO_SUBSCRIPTION",
        fmt::format("it received {} while it had no subscription, most recently message {} at {}; "
                    "such messages are dropped unless the topic retains messages",

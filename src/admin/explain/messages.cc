@@ -113,11 +113,10 @@ responses::Topic TopicResponse(const core::TopicExplanation& e, Time now) {
   result.subscriptions = e.subscriptions;
   result.snapshots = e.snapshots;
   result.messages_published = e.end;
-  result.warnings.emplace();
   if (api::HasIngestion(e.resource.config)) {
-    result.warnings->push_back({"INGESTION_INACTIVE",
-                                "its ingestion is inactive, because Sluice does not import from "
-                                "other services; it receives only published messages"});
+    result.warnings.push_back({"INGESTION_INACTIVE",
+                               "its ingestion is inactive, because Sluice does not import from "
+                               "other services; it receives only published messages"});
   }
   if (e.unsubscribed.count > 0) AddUnsubscribed(e.unsubscribed, &result);
   if (e.end > 0) result.last_publish_time = TimeText(e.end_time);

@@ -141,22 +141,22 @@ responses::QueueFailure QueueFailureOf(const core::QueueFailure& failure,
 
 void AddSlotWarnings(const core::QueueStats& stats, responses::Queue* queue) {
   if (stats.in_flight_of_ended_tasks > 0) {
-    queue->warnings->push_back(
+    queue->warnings.push_back(
         MakeReason("ORPHANED_ATTEMPTS",
                    fmt::format("requests of purged or deleted tasks are still in flight and hold "
                                "{} of the concurrency limit; `sluice queues purge "
                                "--cancel-attempts` aborts them, and also deletes all waiting tasks",
                                Counted(stats.in_flight_of_ended_tasks, "slot"))));
-    queue->warnings->back().brief =
+    queue->warnings.back().brief =
         "requests of deleted tasks are still in flight, and count toward the concurrency limit";
   }
   if (stats.is_stalled) {
-    queue->warnings->push_back(MakeReason(
+    queue->warnings.push_back(MakeReason(
         "STALLED", fmt::format("tasks are waiting for slow attempts to finish ({}); an attempt "
                                "stays open until the body of its response has ended, so speed up "
                                "the receiver or set a shorter dispatch deadline",
                                DescribeOpenAttempts(stats.in_flight, stats.in_flight_age))));
-    queue->warnings->back().brief =
+    queue->warnings.back().brief =
         "due tasks are waiting, because earlier requests have not returned";
   }
 }
@@ -174,7 +174,7 @@ void AddLimitedKeys(const core::KeyStats& keys, Time now, responses::Queue* queu
   responses::Reason reason = limited.front().waits.front();
   if (keys.limited > 1)
     reason.text += fmt::format("; at least {} keys are held back", keys.limited);
-  (queue->waits.empty() ? queue->waits : *queue->warnings).push_back(std::move(reason));
+  (queue->waits.empty() ? queue->waits : queue->warnings).push_back(std::move(reason));
 }
 
 void AddFailingKeys(const core::KeyStats& keys, responses::Queue* queue) {
@@ -182,9 +182,9 @@ void AddFailingKeys(const core::KeyStats& keys, responses::Queue* queue) {
   queue->failing_key_count = keys.failing;
   queue->failing_keys.emplace();
   for (const auto& [key, health] : keys.some_failing) queue->failing_keys->push_back(key);
-  queue->warnings->insert(queue->warnings->begin(),
-                          WithBrief(MakeReason("KEYS_FAILING", DescribeFailingKeys(keys)),
-                                    "every attempt has failed for ten minutes or more"));
+  queue->warnings.insert(queue->warnings.begin(),
+                         WithBrief(MakeReason("KEYS_FAILING", DescribeFailingKeys(keys)),
+                                   "every attempt has failed for ten minutes or more"));
 }
 
 responses::Reason FullDiskWarning(const core::QueueStats& stats, std::string_view holders) {
@@ -214,8 +214,8 @@ std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
                                       activity.recent_failures, activity.recent_attempts, failure));
   }
   if (!queue.waits.empty()) parts.push_back(queue.waits.front().text);
-  if (status != QueueStatus::kPaused && !queue.warnings->empty()) {
-    parts.push_back(queue.warnings->front().text);
+  if (status != QueueStatus::kPaused && !queue.warnings.empty()) {
+    parts.push_back(queue.warnings.front().text);
   }
   if (status == QueueStatus::kThrottled && !failure.empty()) {
     parts.push_back("last failure: " + failure);
@@ -250,7 +250,6 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   result.state = config::StateName(queue.state);
   result.status = NameOf(status);
   result.now = TimeText(now);
-  result.warnings.emplace();
   result.waits = WaitsOfQueue(queue, stats, now);
   result.tasks = stats.task_count;
   result.in_flight = stats.in_flight;
@@ -273,10 +272,10 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   AddLimitedKeys(stats.keys, now, &result);
   if (IsThrottled(stats) &&
       std::none_of(result.waits.begin(), result.waits.end(), IsThrottleWait)) {
-    result.warnings->push_back(ThrottleReason(queue, stats, std::nullopt));
+    result.warnings.push_back(ThrottleReason(queue, stats, std::nullopt));
   }
   if (!missing_events_topic.empty()) {
-    result.warnings->push_back(MakeReason(
+    result.warnings.push_back(MakeReason(
         "EVENTS_TOPIC_MISSING",
         fmt::format("its events topic {} does not exist, so events are dropped until you create it",
                     missing_events_topic)));
@@ -284,7 +283,7 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   result.summary = SummaryOfQueue(result, status, stats);
   AddFailingKeys(stats.keys, &result);
   if (const std::uint64_t dropped = stats.activity.dead_letters_dropped; dropped > 0) {
-    result.warnings->push_back(
+    result.warnings.push_back(
         WithBrief(MakeReason("DEAD_LETTERS_DROPPED", DescribeDroppedDeadLetters(dropped)),
                   fmt::format("a limit has dropped {}", Counted(dropped, "dead letter"))));
   }
@@ -314,7 +313,7 @@ void ExplainQueue(const QueueName& name, engine::Engine& engine, env::Executor& 
                              responses::Queue result =
                                  QueueResponse(queue, own, now, responses, missing);
                              if (disk != DiskState::kHasRoom)
-                               result.warnings->push_back(FullDiskWarning(own, holders));
+                               result.warnings.push_back(FullDiskWarning(own, holders));
                              respond(OkResponse(result));
                            });
   };

@@ -178,8 +178,7 @@ void SetHead(const OverviewRequest& request, Selection<Row>& selection,
   page->space = SpaceOf(request, engine.Metrics().space);
   page->count = selection.count;
   page->projects = std::move(selection.projects);
-  page->losses =
-      removals == nullptr ? std::vector<responses::Loss>() : LossesOf(request, *removals);
+  if (removals != nullptr) page->losses = LossesOf(request, *removals);
   const std::size_t end = request.offset + selection.page.size();
   if (end < selection.count) page->next_page_token = std::to_string(end);
 }
@@ -313,7 +312,7 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
         return true;
       });
   SetHead(request, selection, engine_, removals_, &page);
-  if (page.losses) AddRedrives(rows, &*page.losses);
+  AddRedrives(rows, &page.losses);
   std::vector<engine::Command> commands;
   std::vector<core::QueueStats> stats;
   for (const NamedStats* row : selection.page) {

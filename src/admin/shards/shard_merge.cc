@@ -58,14 +58,12 @@ Page MergePages(const ByShard<Page>& pages, std::vector<Row> Page::* rows, std::
                 ShardOffsets offsets) {
   Page merged;
   merged.projects = AllProjects(pages);
-  auto& losses = merged.losses.emplace();
-  auto& space = merged.space.emplace();
   std::multimap<std::pair<std::uint64_t, std::string>, Row> sorted;
   for (const auto& [shard, page] : pages) {
     merged.now = page.now;
     merged.count += page.count;
-    if (page.space) space.insert(space.end(), page.space->begin(), page.space->end());
-    if (page.losses) losses.insert(losses.end(), page.losses->begin(), page.losses->end());
+    merged.space.insert(merged.space.end(), page.space.begin(), page.space.end());
+    merged.losses.insert(merged.losses.end(), page.losses.begin(), page.losses.end());
     for (const Row& row : page.*rows) sorted.emplace(SortKeyOf(row), row)->second.shard = shard;
   }
   for (auto& [key, row] : sorted) {
@@ -196,10 +194,9 @@ responses::Nodes MergeNodes(const ByShard<responses::Nodes>& nodes) {
 
 responses::FoundTasks MergeFoundTasks(const ByShard<responses::FoundTasks>& found) {
   responses::FoundTasks merged{.now = found.begin()->second.now};
-  auto& copies = merged.copies.emplace();
   for (const auto& [shard, each] : found) {
     merged.tasks.insert(merged.tasks.end(), each.tasks.begin(), each.tasks.end());
-    std::ranges::copy(OrEmpty(each.copies), std::back_inserter(copies));
+    merged.copies.insert(merged.copies.end(), each.copies.begin(), each.copies.end());
     // The search is complete only as far back as the shortest history.
     merged.kept_since = std::max(merged.kept_since, each.kept_since);
     if (each.history_enabled)

@@ -161,8 +161,7 @@ class IdSearch : public std::enable_shared_from_this<IdSearch> {
         copies.emplace(latest.sequence, std::move(latest.task));
       }
     }
-    result_.copies.emplace();
-    for (auto& [sequence, copy] : copies) result_.copies->push_back(std::move(copy));
+    for (auto& [sequence, copy] : copies) result_.copies.push_back(std::move(copy));
     result_.now = TimeText(now());
     respond_(OkResponse(result_));
   }

@@ -94,7 +94,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     if (!completed_ && !finished_) return respond_(ErrorResponse(NotInHistory()));
     responses::Task task = finished_ ? FinishedTaskResponse(*finished_, shows_request_)
                                      : CompletedTaskResponse(name_.queue, *completed_);
-    if (completed_ && task.url == "") {
+    if (completed_ && task.url.empty()) {
       task.method = core::MethodName(completed_->method);
       task.url = completed_->url;
       task.sent_url = CompletedTaskResponse(name_.queue, *completed_).sent_url;

@@ -55,7 +55,7 @@ void PrintCauseRow(const responses::DeadLetterGroup& group) {
 void PrintLetter(const responses::DeadLetter& letter) {
   PrintLine("{}", letter.name);
   PrintLine("  id {}, created {}, ended {}", letter.id, letter.create_time, letter.end_time);
-  PrintLine("  a dead letter of group {}", letter.cause.value_or("-"));
+  PrintLine("  a dead letter of group {}", letter.cause);
   PrintLine("  request as created, without the settings of its key and queue:");
   PrintLine("  {} {}", letter.method, letter.url);
   for (const auto& [name, value] : responses::OrEmpty(letter.headers)) {
@@ -67,7 +67,7 @@ void PrintLetter(const responses::DeadLetter& letter) {
   const auto& attempts = letter.attempts;
   for (const std::string& line : FailureLines(attempts, attempts.size(), letter.url))
     PrintLine("  {}", line);
-  const std::string detail = ErrorDetail(letter.last_message.value_or(""));
+  const std::string detail = ErrorDetail(letter.last_message);
   if (!detail.empty()) PrintLine("  last error: {}", detail);
 }
 
@@ -117,7 +117,7 @@ StatusOr<LetterChanges> DeleteLetters(const std::string& server,
   if (is_json) {
     PrintJson(response);
   } else {
-    PrintChangedLetters(responses::OrEmpty(response.deleted_tasks), response.deleted, "deleted");
+    PrintChangedLetters(response.deleted_tasks, response.deleted, "deleted");
   }
   return LetterChanges{response.deleted, responses::OrEmpty(response.not_found), {}};
 }

@@ -46,7 +46,7 @@ void PrintLatestFailures(std::string_view what, std::size_t count,
 
 /// Prints all failed attempts that the history has kept of a finished task.
 void PrintKeptFailures(const responses::Task& task) {
-  const std::vector<responses::FailedAttempt>& failures = OrEmpty(task.attempts);
+  const std::vector<responses::FailedAttempt>& failures = task.attempts;
   const std::int64_t missing =
       task.dispatch_count - std::ssize(failures) - (task.state == "COMPLETED" ? 1 : 0);
   PrintFailureLines(
@@ -58,8 +58,8 @@ void PrintKeptFailures(const responses::Task& task) {
 /// Prints where a task that has ended was sent. Its own URL is labelled, because its key or its
 /// queue may have replaced it.
 void PrintUrlsOfEndedTask(const responses::Task& task) {
-  const std::string& url = responses::OrEmpty(task.url);
-  const std::string& method = responses::OrEmpty(task.method);
+  const std::string& url = task.url;
+  const std::string& method = task.method;
   // Otherwise `url` is from the server's list of recent successes, with the key's URL applied.
   const bool is_as_created = task.replayable.value_or(false) || task.dead_letter;
   const std::string sent_url = task.sent_url.value_or(is_as_created ? "" : url);
@@ -76,23 +76,20 @@ void PrintFailedPushes(std::vector<responses::FailedPush> failures) {
   PrintLatestFailures("pushes", failures.size(), FailureLines(failures, kFailuresExplainedMax));
 }
 
-/// The name, and the status or state if the server reports one.
-void PrintExplainedName(const std::string& name, const char* label,
-                        const std::optional<std::string>& state) {
+void PrintExplainedName(const std::string& name, const char* label, const std::string& state) {
   PrintLine("{}", name);
-  if (state) PrintLine("  {} {}", label, *state);
+  PrintLine("  {} {}", label, state);
 }
 
 void PrintTask(const responses::Task& response) {
   PrintExplainedName(response.name, "state", response.state);
   PrintWaits(response.waits, response.summary);
   PrintReasons(OrEmpty(response.warnings));
-  if (!response.end_time && !responses::OrEmpty(response.url).empty()) {
-    PrintLine("  {} {}", response.method.value_or(""), response.url.value_or(""));
+  if (!response.end_time && !response.url.empty()) {
+    PrintLine("  {} {}", response.method, response.url);
   }
   if (response.key) PrintLine("  key {}", *response.key);
   PrintSentRequest(response);
-  const std::string state = response.state.value_or("");
   if (response.dead_letter) {
     PrintLine("  dead letter {}, ended {}", response.dead_letter->id,
               response.dead_letter->end_time);
@@ -101,18 +98,17 @@ void PrintTask(const responses::Task& response) {
               Counted(response.dispatch_count, "attempt"));
   }
   if (!response.history_id) {
-    const std::vector<responses::FailedAttempt>& failures = OrEmpty(response.attempts);
-    const std::string& url_above = response.end_time ? responses::OrEmpty(response.sent_url)
-                                                     : responses::OrEmpty(response.url);
+    const std::vector<responses::FailedAttempt>& failures = response.attempts;
+    const std::string& url_above =
+        response.end_time ? responses::OrEmpty(response.sent_url) : response.url;
     PrintLatestFailures("attempts", failures.size(),
                         FailureLines(failures, kFailuresExplainedMax, url_above));
   }
   // Says why there was no response, or why a redirect was not followed.
   const auto& status = OrEmpty(response.last_attempt).response_status;
-  const std::string error =
-      status ? status->message : OrEmpty(response.dead_letter).last_message.value_or("");
+  const std::string error = status ? status->message : OrEmpty(response.dead_letter).last_message;
   const std::string detail = ErrorDetail(error);
-  const bool is_in_summary = state == "DEAD_LETTER" && response.summary.ends_with(detail);
+  const bool is_in_summary = response.state == "DEAD_LETTER" && response.summary.ends_with(detail);
   if (!detail.empty() && !is_in_summary) PrintLine("  last error: {}", detail);
 }
 
@@ -178,7 +174,7 @@ void PrintSubscription(const responses::Subscription& response) {
 void PrintQueue(const responses::Queue& response) {
   PrintExplainedName(response.name, "status", response.status);
   PrintWaits(response.waits, response.summary);
-  PrintReasons(OrEmpty(response.warnings));
+  PrintReasons(response.warnings);
   PrintLine("  {}, {} in flight; {} in the last minute; {}", Counted(response.tasks, "task"),
             response.in_flight, Counted(response.executed_last_minute, "attempt"),
             Counted(response.dead_letters, "dead letter"));
@@ -202,7 +198,7 @@ void PrintQueue(const responses::Queue& response) {
 void PrintTopic(const responses::Topic& response) {
   PrintLine("{}", response.name);
   PrintLine("  {}", response.summary);
-  PrintReasons(OrEmpty(response.warnings));
+  PrintReasons(response.warnings);
   PrintLine("  {} published; retention {}", Counted(response.messages_published, "message"),
             Retention(response.retention));
 }

@@ -101,8 +101,8 @@ std::vector<std::string> FailureLines(const std::vector<responses::FailedPush>& 
                                       std::size_t count_max) {
   FailureList list;
   for (const auto& push : std::span(pushes).last(std::min(count_max, pushes.size()))) {
-    list.Add(push.time, push.latency_seconds.value_or(0),
-             fmt::format("message {}  {}", push.message_id.value_or("-"), StatusOfFailure(push)),
+    list.Add(push.time, push.latency_seconds,
+             fmt::format("message {}  {}", push.message_id, StatusOfFailure(push)),
              ResponseOfFailure(push));
   }
   return std::move(list.lines);

@@ -30,7 +30,7 @@ namespace {
 constexpr std::string_view kKeyHealthRow = "{:<24}  {:<8} {:>9} {:>12}  {:<27}  {}";
 
 std::vector<std::string> SettingsOfKey(const responses::Key& key) {
-  const responses::KeySettings& settings = OrEmpty(key.settings);
+  const responses::KeySettings& settings = key.settings;
   std::vector<std::string> parts;
   if (settings.url) parts.push_back("url=" + *settings.url);
   if (settings.sign) parts.push_back("sign=" + *settings.sign);
@@ -42,15 +42,15 @@ std::vector<std::string> SettingsOfKey(const responses::Key& key) {
 
 void PrintKeyHealthRow(const responses::Key& key) {
   const std::vector<std::string> settings = SettingsOfKey(key);
-  PrintLine(kKeyHealthRow, key.key, key.status.value_or("-"), key.tasks,
-            key.dead_letters.value_or(0), OrEmpty(key.health).last_success.value_or("-"),
+  PrintLine(kKeyHealthRow, key.key, key.status, key.tasks, key.dead_letters,
+            key.health.last_success.value_or("-"),
             settings.empty() ? "-" : fmt::format("{}", fmt::join(settings, " ")));
 }
 
 void PrintKeyDetails(const responses::Key& key) {
-  const responses::KeyHealth& health = OrEmpty(key.health);
+  const responses::KeyHealth& health = key.health;
   PrintLine("{}", key.key);
-  PrintLine("  status {}", key.status.value_or("-"));
+  PrintLine("  status {}", key.status);
   if (health.failing_since) PrintLine("  every attempt has failed since {}", *health.failing_since);
   if (health.blocked_since) PrintLine("  blocked since {}", *health.blocked_since);
   for (const responses::Reason& wait : key.waits) PrintLine("  {}", WaitText(wait.text));
@@ -58,7 +58,7 @@ void PrintKeyDetails(const responses::Key& key) {
   if (health.last_error)
     PrintLine("  last error at {}: {}", health.last_error->time, health.last_error->text);
   PrintLine("  {}, {} in flight; {}", Counted(key.tasks, "task"), key.in_flight,
-            Counted(key.dead_letters.value_or(0), "dead letter"));
+            Counted(key.dead_letters, "dead letter"));
   if (key.burst > 0) {
     PrintLine("  rate {} per second, burst {}, concurrency {}",
               RateText(key.effective_rate, key.configured_rate), key.burst, key.concurrency);
@@ -110,10 +110,9 @@ void PrintKeyOmissions(const responses::KeyChanged& change, const char* why_unat
 
 /// Otherwise a queue that ignores keys would look as if none of them were failing.
 void WarnOfUnattributedTasks(const responses::KeyPage& page) {
-  const std::uint64_t count = page.unattributed.value_or(0);
-  if (count == 0) return;
+  if (page.unattributed == 0) return;
   PrintError("this does not cover {} that the queue accepted while it did not use keys{}",
-             Counted(count, "task"),
+             Counted(page.unattributed, "task"),
              page.flow_control
                  ? ""
                  : "; to track the health of keys, use `sluice queues update --flow-control on`");
@@ -122,9 +121,9 @@ void WarnOfUnattributedTasks(const responses::KeyPage& page) {
 /// Says how far back the server has looked for a delivery of a key that it does not know.
 std::string DescribeMissingDelivery(const responses::KeyPage& page) {
   if (page.kept_since) return fmt::format("no delivery is recorded since {}", *page.kept_since);
-  if (!page.history_enabled) return "this server is too old to tell whether it had a delivery";
-  return *page.history_enabled ? "no delivery is recorded, because the history is empty"
-                               : "no delivery is recorded, because the server keeps no history";
+  return page.history_enabled.value_or(false)
+             ? "no delivery is recorded, because the history is empty"
+             : "no delivery is recorded, because the server keeps no history";
 }
 
 class KeyCommands {
@@ -284,8 +283,7 @@ Status KeyCommands::PrintKeys(const std::string& queue) const {
   if (only_failing_) return listing.End({});
   SLUICE_RETURN_IF_ERROR(listing.End(ListAdmin(server_, kListKeys, {.queue = queue, .idle = true},
                                                &left, [&](const responses::Key& key) {
-                                                 if (!OrEmpty(key.health).failing)
-                                                   return listing.Add(key);
+                                                 if (!key.health.failing) return listing.Add(key);
                                                  ++left;  // it has been listed above
                                                })));
   if (left == limit_ && !is_json_) {
@@ -309,27 +307,22 @@ Status KeyCommands::AddAllKeys(const std::string& queue, Listing<responses::Key>
   }
   for (const bool is_failing : {true, false}) {
     for (const auto& [name, key] : keys) {
-      if (OrEmpty(key.health).failing == is_failing) listing->Add(key);
+      if (key.health.failing == is_failing) listing->Add(key);
     }
   }
   return {};
 }
 
 Status KeyCommands::PrintKey(const std::string& queue) const {
-  auto page = PostAdmin<responses::KeyPage>(
-      server_, kListKeys.method, requests::ListKeys{.queue = queue, .key = key_, .recent = true});
-  if (absl::IsInvalidArgument(page.status())) {
-    // An older server refuses the field `recent`.
-    page = PostAdmin<responses::KeyPage>(
-        server_, kListKeys.method, requests::ListKeys{.queue = queue, .key = key_, .idle = true});
-  }
-  SLUICE_RETURN_IF_ERROR(page.status());
-  WarnOfUnattributedTasks(*page);
-  if (page->keys.empty()) {
+  const requests::ListKeys request{.queue = queue, .key = key_, .recent = true};
+  SLUICE_ASSIGN_OR_RETURN(const auto page,
+                          PostAdmin<responses::KeyPage>(server_, kListKeys.method, request));
+  WarnOfUnattributedTasks(page);
+  if (page.keys.empty()) {
     return NotFound("the key \"{}\" has no tasks, dead letters or settings in queue {}, and {}",
-                    key_, queue, DescribeMissingDelivery(*page));
+                    key_, queue, DescribeMissingDelivery(page));
   }
-  const responses::Key& key = page->keys.front();
+  const responses::Key& key = page.keys.front();
   if (is_json_) {
     PrintJson(key);
   } else {
@@ -346,7 +339,7 @@ Status KeyCommands::ConfirmErasure(const std::string& queue) const {
   const responses::Key key = page.keys.empty() ? responses::Key() : page.keys.front();
   return AskToConfirm(
       fmt::format("erase the key {} with {}, {}, its settings and its history", key_,
-                  Counted(key.tasks, "task"), Counted(key.dead_letters.value_or(0), "dead letter")),
+                  Counted(key.tasks, "task"), Counted(key.dead_letters, "dead letter")),
       /*may_ask=*/!is_json_);
 }
 

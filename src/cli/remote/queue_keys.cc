@@ -25,7 +25,7 @@ void PrintKeyRow(const responses::Key& key) {
 
 void PrintKeyWithReason(const responses::Key& key) {
   PrintKeyRow(key);
-  const responses::KeyHealth& health = OrEmpty(key.health);
+  const responses::KeyHealth& health = key.health;
   if (health.failing_since && health.last_error)
     PrintLine("  every attempt has failed since {} ({})", *health.failing_since,
               health.last_error->text);
@@ -52,7 +52,7 @@ StatusOr<bool> HasKey(const std::string& server, const std::string& queue, const
   const auto page = PostAdmin<responses::KeyPage>(
       server, kListKeys.method, requests::ListKeys{.queue = queue, .key = key, .idle = true});
   if (IsOutage(page.status())) return page.status();
-  if (page.ok() && !page->keys.empty() && page->keys.front().status) return true;
+  if (page.ok() && !page->keys.empty()) return true;
   // A key whose tasks have all ended may be known only to the history.
   const auto history = PostAdmin<responses::TaskHistory>(
       server, "tasks:history", requests::ListHistory{.queue = queue, .key = key, .page_size = 1});

@@ -95,8 +95,7 @@ class QueueStatuses {
     while (has_more_ && !statuses_.contains(queue)) {
       const auto page = PostAdmin<responses::QueueOverview>(server_, "overview", request_)
                             .value_or(responses::QueueOverview());
-      for (const responses::Queue& row : page.queues)
-        statuses_[row.name] = row.status.value_or("-");
+      for (const responses::Queue& row : page.queues) statuses_[row.name] = row.status;
       has_more_ = page.next_page_token.has_value();
       request_.page_token = page.next_page_token;
     }

@@ -103,7 +103,7 @@ std::string AgeText(const responses::Subscription& subscription) {
 void PrintSubscriptionRow(const responses::Subscription& subscription) {
   PrintLine(kSubscriptionRow, subscription.backlog, subscription.leased, AgeText(subscription),
             subscription.waits.empty() ? "-" : subscription.waits.front().reason,
-            subscription.status.value_or("-"), subscription.name);
+            subscription.status, subscription.name);
 }
 
 /// The server would only report that the name of a topic is empty.

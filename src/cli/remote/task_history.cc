@@ -40,7 +40,7 @@ void PrintExcerpt(const responses::Task& task) {
 }
 
 void PrintHistoryRow(const responses::Task& task) {
-  PrintLine(kHistoryRow, task.end_time.value_or("-"), task.state.value_or("-"), task.dispatch_count,
+  PrintLine(kHistoryRow, task.end_time.value_or("-"), task.state, task.dispatch_count,
             task.http_status ? std::to_string(*task.http_status) : "-",
             task.latency_seconds ? fmt::format("{:.3f}s", *task.latency_seconds) : "-",
             task.key.value_or("-"),
@@ -57,7 +57,7 @@ Listing<responses::Task> HistoryListing(bool is_json) {
 
 void PrintFoundTask(const responses::Task& task) {
   PrintLine("{}", task.name);
-  PrintLine("  {}: {}", task.state.value_or("-"), WaitText(task.summary));
+  PrintLine("  {}: {}", task.state, WaitText(task.summary));
   if (task.key) PrintLine("  key {}", *task.key);
   PrintSentRequest(task);
 }
@@ -67,7 +67,7 @@ void PrintMatchingTask(const responses::Task& task) {
   const responses::TextMatch match = task.match.value_or(responses::TextMatch{});
   if (match.field == "HASHED_ID")
     PrintLine("  exact match: a sink (such as `sluice sink`) derived the task's name from this id");
-  if (match.field == "URL" && task.url != "") PrintLine("  URL {}", task.url.value_or(""));
+  if (match.field == "URL" && !task.url.empty()) PrintLine("  URL {}", task.url);
   PrintExcerpt(task);
 }
 
@@ -77,7 +77,7 @@ std::string_view QueueOfFoundTask(const responses::Task& task) {
 
 /// Each task is followed by its copies. A copy whose original is gone is printed like a task.
 void PrintFoundTasks(const responses::FoundTasks& found, bool is_json) {
-  std::vector<responses::Task> others = OrEmpty(found.copies);
+  std::vector<responses::Task> others = found.copies;
   for (const responses::Task& task : found.tasks) {
     std::vector<responses::Task> copies;
     std::erase_if(others, [&](const responses::Task& copy) {
@@ -94,7 +94,7 @@ void PrintFoundTasks(const responses::FoundTasks& found, bool is_json) {
     PrintFoundTask(task);
     for (const responses::Task& copy : copies) {
       PrintLine("  copied as {}", copy.name.substr(copy.name.rfind('/') + 1));
-      PrintLine("    {}: {}", copy.state.value_or("-"), WaitText(copy.summary));
+      PrintLine("    {}: {}", copy.state, WaitText(copy.summary));
       if (copy.webhook_id) PrintLine("    webhook-id {}", *copy.webhook_id);
     }
     if (task.replayable.value_or(false) && !task.dead_letter)
@@ -263,7 +263,7 @@ CommandResult HistoryCommands::FindInAllQueues() const {
     return Unavailable("{} could not be searched; see `sluice shards`",
                        Counted(found.unavailable_shards->size(), "shard"));
   }
-  if (found.tasks.empty() && OrEmpty(found.copies).empty()) {
+  if (found.tasks.empty() && found.copies.empty()) {
     return NotFound(
         "no queue that you may read has a task {}; the search covered {}. With --queue, it also "
         "looks at webhook-ids, URLs and bodies",

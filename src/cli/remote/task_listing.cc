@@ -45,7 +45,7 @@ constexpr PagedMethod<requests::ListTasks, responses::TaskPage, responses::Task>
 
 void PrintSelectedTask(const responses::Task& task) {
   const std::string last =
-      task.http_status ? std::to_string(*task.http_status) : LastStatusText(OrEmpty(task.attempts));
+      task.http_status ? std::to_string(*task.http_status) : LastStatusText(task.attempts);
   PrintLine(kTaskRow, task.end_time.value_or(task.schedule_time.value_or("-")), task.dispatch_count,
             task.state == "IN_FLIGHT" ? "in flight" : last, task.name);
 }

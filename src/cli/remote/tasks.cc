@@ -286,12 +286,11 @@ CommandResult TaskCommands::Show() const {
     // The task may have ended since, or the caller may lack the permission to explain it.
     const responses::Task explanation =
         CallAdmin<responses::Task>(ExplainRequest(server_, task)).value_or(responses::Task());
-    const auto& attempts = OrEmpty(explanation.attempts);
+    const auto& attempts = explanation.attempts;
     if (!attempts.empty()) {
-      (*found)["attempts"] =
-          is_json_
-              ? responses::ToJson(attempts)
-              : Json(FailureLines(attempts, attempts.size(), responses::OrEmpty(explanation.url)));
+      (*found)["attempts"] = is_json_
+                                 ? responses::ToJson(attempts)
+                                 : Json(FailureLines(attempts, attempts.size(), explanation.url));
     }
   }
   PrintResource(*found, is_json_);
@@ -301,7 +300,7 @@ CommandResult TaskCommands::Show() const {
 CommandResult TaskCommands::ShowEnded(const std::string& task, const Status& missing) const {
   const responses::Task explanation =
       CallAdmin<responses::Task>(ExplainRequest(server_, task)).value_or(responses::Task());
-  if (explanation.state.value_or("") == "COMPLETED") {
+  if (explanation.state == "COMPLETED") {
     return NotFound("task {} no longer exists: it completed at {} with HTTP {}", task,
                     explanation.end_time.value_or(""), explanation.http_status.value_or(0));
   }

@@ -19,7 +19,7 @@ namespace sluice::cli {
 namespace {
 
 bool HasKeySettings(const responses::Key& key) {
-  const responses::KeySettings& settings = OrEmpty(key.settings);
+  const responses::KeySettings& settings = key.settings;
   return settings.paused || settings.url || settings.sign || settings.rate || settings.burst ||
          settings.concurrency;
 }
@@ -71,7 +71,7 @@ StatusOr<std::optional<std::uint64_t>> ExportAdmin::InspectKeys(const std::strin
           configured->key);
     }
     if (!key.empty() && page.flow_control) {
-      return page.keys.empty() ? 0 : page.keys.front().dead_letters.value_or(0);
+      return page.keys.empty() ? 0 : page.keys.front().dead_letters;
     }
     if (configured != page.keys.end() || !page.next_page_token) return std::nullopt;
     request.page_token = *page.next_page_token;
