@@ -20,8 +20,14 @@ validation:
   absolute_links: warn
   unrecognized_links: warn
   anchors: warn
+# The navigation has only what users need. The pages for developers are built too, and internals/README.md lists them.
 not_in_nav: |
-  /adr/0*.md
+  /adr/
+  /format/
+  /internals/
+  /dependencies.md
+  /glossary.md
+  /releasing.md
 nav:
   - Start:
       - Overview: README.md
@@ -46,10 +52,13 @@ nav:
       - operations/README.md
       - operations/troubleshooting.md
       - operations/upgrading.md
+      - repository/CHANGELOG.md
+      - repository/SECURITY.md
       - operations/packages.md
       - operations/backups.md
       - operations/pages.md
       - operations/deliveries.md
+      - operations/sink-recovery.md
       - operations/proxy.md
       - operations/terraform.md
       - operations/cluster.md
@@ -79,39 +88,10 @@ nav:
       - reference/postgresql.md
       - reference/kafka.md
       - examples/pubsub/README.md
-  - Clients:
-      - clients/sink.md
-      - clients/outbox.md
-      - operations/sink-recovery.md
-      - clients/flink.md
-      - clients/flink-operations.md
-      - clients/consumer.md
-      - clients/workqueue.md
-      - C++ libraries: repository/lib/README.md
-  - Internals:
-      - repository/ARCHITECTURE.md
-      - repository/CONTRIBUTING.md
-      - glossary.md
-      - internals/scheduler.md
-      - internals/failover.md
-      - internals/benchmarks.md
-      - internals/measurements.md
-      - dependencies.md
-      - releasing.md
-      - adr/README.md
-      - Formats:
-          - format/README.md
-          - format/bucket.md
-          - format/checkpoint.md
-          - format/committer-state.md
-          - format/frame.md
-          - format/history.md
-          - format/journal.md
-          - format/log.md
-          - format/owner.md
-          - format/records.md
-          - format/shard-state.md
-          - format/signing-keys.md
-          - format/sink-bridge.md
-          - format/store.md
-          - format/workqueue-folder.md
+      - Clients:
+          - clients/sink.md
+          - clients/outbox.md
+          - clients/flink.md
+          - clients/consumer.md
+          - clients/workqueue.md
+          - C++ libraries: repository/lib/README.md
