@@ -3,8 +3,8 @@
 
 // Completes the given options as the other commands do: short names become full ones, and the
 // server is that of `server`, of SLUICE_SERVER or, for a short queue name, the local one. A full
-// queue name without `server` means Google's service, as in earlier releases, unless SLUICE_SERVER
-// is set and the location is `local`, which Google does not have.
+// queue name without `server` means Google's service, unless SLUICE_SERVER is set and the
+// location is `local`, which Google does not have.
 //
 // Threading: pure. Failure: INVALID_ARGUMENT naming the key or the variable.
 

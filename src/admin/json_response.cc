@@ -131,8 +131,7 @@ std::string TextOrEmpty(const requests::UncheckedValue& field) {
 StatusOr<std::optional<Time>> OptionalTime(std::string_view name,
                                            const std::optional<std::string>& field) {
   if (!field || field->empty()) return std::nullopt;
-  // Unlike ParseTime, this keeps nanoseconds and accepts infinite times, as these fields always
-  // have.
+  // Unlike ParseTime, this keeps nanoseconds and accepts infinite times.
   if (Time time; absl::ParseTime(absl::RFC3339_full, *field, &time, nullptr)) return time;
   const StatusOr<Time> date = ParseTime(*field);
   if (!date.ok()) return InvalidArgument("{}: {}", name, Message(date.status()));

@@ -77,7 +77,7 @@ void AddKeyFilter(CLI::App* command, std::string* key) {
 
 StatusOr<std::string> ParseMoment(std::string_view flag, const std::string& text) {
   if (const StatusOr<Time> time = ParseTime(text); time.ok()) {
-    // Google's APIs and earlier releases do not accept a plain date.
+    // Google's APIs do not accept a plain date.
     return text.find(':') == std::string::npos ? TimeText(*time) : text;
   }
   if (const StatusOr<Duration> ago = ParseSpan(flag, text); ago.ok()) {
