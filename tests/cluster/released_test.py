@@ -22,6 +22,10 @@ TOPIC, SUBSCRIPTION = f"{PROJECT}/topics/kept", f"{PROJECT}/subscriptions/kept"
 MESSAGES = [b"small", b"in parts " * 200_000]
 
 
+def format_of(archive):
+    return int(archive.name.removeprefix("journal-").partition(".")[0])
+
+
 class ReleasedTest(ClusterCase):
     def unpack(self, archive):
         folder = tempfile.TemporaryDirectory(prefix="sluice-released-")
@@ -32,13 +36,15 @@ class ReleasedTest(ClusterCase):
 
     def make(self, archive):
         cluster = self.start_cluster(0)
-        node, folder = cluster.add("--cluster-adopt"), pathlib.Path(cluster.folder, "archive")
+        node = cluster.add("--cluster-adopt", "--cluster-format", str(format_of(archive)))
+        folder = pathlib.Path(cluster.folder, "archive")
         (folder / "topic").mkdir(parents=True)
         shutil.copytree(self.unpack(RELEASED / "31e0897.tar.xz") / "data", node.data_dir)
         clients = NodeClients(cluster.start().owner()).create_paused_queue()
         self.back_up(node, folder / "behind")
         clients.create_task(b"task")
-        self.command(node, "queues", "update", QUEUE, "--jitter")
+        if format_of(archive) >= 7:
+            self.command(node, "queues", "update", QUEUE, "--jitter")
         clients.publisher.create_topic(name=TOPIC)
         clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
         clients.publisher.publish(topic=TOPIC, messages=[{"data": each} for each in MESSAGES])
@@ -65,7 +71,7 @@ class ReleasedTest(ClusterCase):
                 with day_after(archive, CLOCK_SHIFT):
                     clients = NodeClients(cluster.start().owner())
                 self.assertEqual(clients.task_bodies(), [b"task"])
-                if int(archive.name.removeprefix("journal-").partition(".")[0]) >= 7:
+                if format_of(archive) >= 7:
                     self.assertRegex(self.command(cluster.owner(), "queues", "show", QUEUE).stdout, r"jitter +true")
                 self.assertTrue([each.message.data for each in clients.pull(SUBSCRIPTION, 2)] == MESSAGES)
                 self.assertTrue(list(clients.publisher.list_topics(project="projects/released")))
