@@ -16,11 +16,14 @@ from typing import Any
 
 import options
 import pytest
+import user_environment
 
 SKIPPED = 77  # the SKIP_RETURN_CODE of ctest
 # These take many minutes, or build a release.
 LONG_TESTS = ("cluster/soak", "crash/disk_space_test.py", "crash/flink_kill_test.py", "crash/ninety_days_test.py",
               "machine", "packaging/release_test.py", "terraform")
+# These may download something, so they keep the user's proxy.
+DOWNLOADING_TESTS = ("cluster/soak/upgrade_test.py", "machine", "manual", "package", "packaging", "terraform")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -49,13 +52,24 @@ def pytest_configure(config: pytest.Config) -> None:
     venv = options.DEPS / "venv"
     if venv.exists() and not venv.samefile(sys.prefix):
         os.execv(venv / "bin/python", [venv / "bin/python", "-m", "pytest", *config.invocation_params.args])
+    variables = user_environment.without_settings(os.environ)
+    if not needs_network(config):
+        variables = user_environment.without_network(variables)
+    os.environ.clear()
+    os.environ.update(variables)
+
+
+def needs_network(config: pytest.Config) -> bool:
+    selected = [(config.invocation_params.dir / each.partition("::")[0]).resolve() for each in config.args]
+    downloading = [options.ROOT / "tests" / each for each in DOWNLOADING_TESTS]
+    return options.GOOGLE or any(a.is_relative_to(b) or b.is_relative_to(a) for a in selected for b in downloading)
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
     # Not every test needs the server, so a build folder or packages that were named may lack it.
     for needed in (options.DEPS / "venv", options.DIST or session.config.option.BUILD or options.BINARY):
         if not os.path.exists(needed):
-            raise pytest.UsageError(f"{needed} does not exist; run `make build`")
+            raise pytest.UsageError(f"{needed} does not exist; run `make test`")
 
 
 def pytest_ignore_collect(collection_path: pathlib.Path) -> bool | None:

@@ -11,6 +11,7 @@ import unittest
 
 import source_files
 import suites
+import user_environment
 from build_sources import Target
 from build_tools_test import HERE, FolderTest, load
 from suites import Test
@@ -172,6 +173,38 @@ class ReportTest(FolderTest):
         log.write_text(re.sub(r"[\d.]+ sec", "100.00 sec", log.read_text()))
         self.assertEqual(re.findall("Warning.*", subprocess.check_output([tool, "print"], text=True)),
                          ["Warning: tight (some) took 100 s, and its timeout is only 299 s."])
+
+
+class EnvironmentTest(FolderTest):
+    SETTINGS = dict.fromkeys("SLUICE_JOURNAL SLUICE_STRICT PUBSUB_EMULATOR_HOST AWS_REGION PGHOST GOOGLE_APPLICATION_CREDENTIALS".split(), "x")
+    PROXIES = dict.fromkeys("http_proxy HTTPS_PROXY all_proxy grpc_proxy".split(), "http://proxy.test")
+
+    def test_ctest_removes_the_users_settings_but_not_those_of_a_test(self):
+        self.write("CTestTestfile.cmake", f'include("{HERE}/user_environment.cmake")\nadd_test(a env)\n'
+                                          "set_tests_properties(a PROPERTIES ENVIRONMENT SLUICE_STRICT=true)\n")
+        output = subprocess.check_output(["ctest", "--verbose"], cwd=self.folder, text=True, env={
+            "PATH": os.environ["PATH"], **self.SETTINGS, **self.PROXIES, "NO_PROXY": "corp", "SLUICE_SEED": "1"})
+        seen = dict(re.findall(r"^1: (\w+)=(.*)", output, re.M))
+        self.assertEqual({name: seen[name] for name in seen.keys() & {*self.SETTINGS, *self.PROXIES, "SLUICE_SEED"}},
+                         {**self.PROXIES, "SLUICE_STRICT": "true", "SLUICE_SEED": "1"})
+        self.assertRegex(seen["no_proxy"], "^localhost,127.0.0.1,.*,corp$")
+        self.assertEqual(user_environment.without_settings(seen), seen)  # as pytest does next
+
+    def test_a_test_against_google_keeps_the_account(self):
+        kept = user_environment.without_settings({**self.SETTINGS, "SLUICE_GOOGLE_PROJECT": "p"})
+        self.assertEqual(kept.keys() & self.SETTINGS, {"GOOGLE_APPLICATION_CREDENTIALS"})
+
+    def pytest(self, folder, text, **variables):
+        for name in "pytest.ini", "tests/conftest.py", "tests/support/options.py", "tests/support/calls.py", "tools/user_environment.py":
+            self.write(name, (suites.ROOT / name).read_text())
+        test = self.write(f"tests/{folder}/a_test.py", text)
+        return subprocess.run([suites.ROOT / ".deps/venv/bin/python", "-B", "-m", "pytest", "-s", test, f"--deps={suites.ROOT}/.deps", "--server=/bin/true"],
+                              env={"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", **variables}, capture_output=True, text=True, check=False, timeout=120).stdout
+
+    def test_pytest_leaves_a_proxy_only_to_the_tests_that_download(self):
+        for folder, expected in ("admin", {}), ("packaging", self.PROXIES):
+            output = self.pytest(folder, "import os\nprint('', *os.environ, '')\n", **self.SETTINGS, **self.PROXIES)
+            self.assertEqual(set(output.split()) & {*self.SETTINGS, *self.PROXIES, user_environment.IS_CLEAN}, {*expected, user_environment.IS_CLEAN})
 
 
 class ResponseTypesTest(unittest.TestCase):

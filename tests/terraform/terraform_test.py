@@ -2,7 +2,7 @@
 """OpenTofu with Google's provider creates, changes, imports and destroys resources, and then plans nothing.
 
 Everything runs in a network namespace that has only loopback, so nothing can reach Google or a registry.
-`tools/bootstrap terraform` installs OpenTofu. SLUICE_STRICT=true tests the strict mode.
+`tools/bootstrap terraform` installs OpenTofu. ctest's terraform_strict tests the strict mode.
 """
 
 import json
