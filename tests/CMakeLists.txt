@@ -31,10 +31,15 @@ function(sluice_binary_test name)
     endif()
     math(EXPR ARG_TIMEOUT "4 * ${ARG_TIMEOUT}")
   endif()
+  set(environment ${ARG_ENVIRONMENT})
+  if(NOT "soak-only" IN_LIST ARG_LABELS)  # There, one case is often the whole test.
+    sluice_case_limit(${ARG_TIMEOUT} case_limit)
+    list(APPEND environment ${case_limit})
+  endif()
   list(TRANSFORM ARG_PROGRAMS REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE programs)
   add_test(NAME ${name} COMMAND ${ARG_COMMAND})
   set_tests_properties(${name} PROPERTIES
-    TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}" ENVIRONMENT "${ARG_ENVIRONMENT}" REQUIRED_FILES "${programs}")
+    TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}" ENVIRONMENT "${environment}" REQUIRED_FILES "${programs}")
   if(SLUICE_SANITIZE)
     set(redirect "path_list_append:log_path=${sanitizer_reports}.${name}")
     set_tests_properties(${name} PROPERTIES

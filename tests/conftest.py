@@ -24,6 +24,8 @@ LONG_TESTS = ("cluster/soak", "crash/disk_space_test.py", "crash/flink_kill_test
               "machine", "packaging/release_test.py", "terraform")
 # These may download something, so they keep the user's proxy.
 DOWNLOADING_TESTS = ("cluster/soak/upgrade_test.py", "machine", "manual", "package", "packaging", "terraform")
+# After a case has reached its limit, each of its cleanups may hang too.
+CLEANUP_SECONDS_MAX = 60
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -107,6 +109,20 @@ def module_cleanups() -> Iterator[None]:
     """pytest calls setUpModule, but not the functions that it passes to addModuleCleanup."""
     yield
     unittest.case.doModuleCleanups()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_call() -> Iterator[None]:
+    """Fails a case that takes longer than ctest allows, and so limits each of its waits. The traceback shows the wait."""
+    is_soak = any(name.startswith("SLUICE_SOAK_") for name in os.environ)
+    seconds = 0 if is_soak else float(os.environ.get("TEST_CASE_SECONDS", 0))
+    signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"this case has reached its time limit of {seconds:g} s"))
+    signal.setitimer(signal.ITIMER_REAL, seconds, CLEANUP_SECONDS_MAX)
+    yield
+    signal.setitimer(signal.ITIMER_REAL, 0)
+
+
+pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)

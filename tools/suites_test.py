@@ -206,6 +206,11 @@ class EnvironmentTest(FolderTest):
             output = self.pytest(folder, "import os\nprint('', *os.environ, '')\n", **self.SETTINGS, **self.PROXIES)
             self.assertEqual(set(output.split()) & {*self.SETTINGS, *self.PROXIES, user_environment.IS_CLEAN}, {*expected, user_environment.IS_CLEAN})
 
+    def test_a_case_that_waits_forever_fails_with_its_traceback(self):
+        output = self.pytest("admin", "import calls, io, threading\ndef test_a():\n  calls.read_line(io.StringIO())\n  threading.Event().wait()\n",
+                             TEST_CASE_SECONDS="3")
+        self.assertRegex(output, r"(?s)> +threading.Event\(\).wait\(\).*reached its time limit of 3 s")
+
 
 class ResponseTypesTest(unittest.TestCase):
     def test_a_member_must_be_in_the_list_of_fields(self):

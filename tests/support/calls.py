@@ -41,11 +41,11 @@ def read_line(pipe: Any, timeout: float = 60) -> Any:
         raise AssertionError(f"the program printed no line within {timeout} s")
 
     previous = signal.signal(signal.SIGALRM, give_up)
-    signal.setitimer(signal.ITIMER_REAL, timeout)
+    case_limit = signal.setitimer(signal.ITIMER_REAL, timeout)  # tests/conftest.py uses the same timer
     try:
         return pipe.readline()
     finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.setitimer(signal.ITIMER_REAL, *case_limit)
         signal.signal(signal.SIGALRM, previous)
 
 
