@@ -24,7 +24,10 @@ SUITES := lint simulation libraries clients flink cluster browser packages manua
 export CMAKE_BUILD_PARALLEL_LEVEL := $(JOBS)
 # Shows the output of a command only if it fails.
 quietly = output=$$($(1) 2>&1) || { echo "$$output"; exit 1; }
+# A step that the later ones need, a step after whose failure they still run, and a part of a step.
 timed = tools/test-report time
+tried = tools/test-report try
+part = tools/test-report part
 # Tests wait much of their time. A build or a linter beside them gets only the CPU time that no other process wants.
 when_idle = MAKEFLAGS= chrt --idle 0
 # Selects the tools of conda-forge, if tools/bootstrap has installed them instead of the distribution's.
@@ -52,10 +55,10 @@ demo: server ## send webhooks to three customers while one is down, and look at 
 # Only the full unity build finds file-local names that clash, so this puts back the files that `make check` took out.
 test: export CONFIGURE_OPTIONS := -DSLUICE_EDITED_FILES=
 test: prepare ## static checks, unit tests, a short simulation, and the server with Google's Python clients
-	@$(timed) "format and type checks" tools/run-suites test static --jobs $(TEST_JOBS)
-	@$(timed) "build of the server" tools/run-suites build server
-	@$(timed) "tests of the server, and beside them the build of the unit tests" $(MAKE) -j 2 run-server build-unit
-	@$(timed) "unit tests" tools/run-suites test unit --jobs $(TEST_JOBS)
+	@$(tried) "format and type checks" tools/run-suites test static --jobs $(TEST_JOBS)
+	@$(tried) "build of the server" tools/run-suites build server
+	@$(tried) "tests of the server, and beside them the build of the unit tests" $(MAKE) --keep-going -j 2 run-server build-unit
+	@$(tried) --needs "build of the unit tests" "unit tests" tools/run-suites test unit --jobs $(TEST_JOBS)
 	@tools/test-report print
 
 check: prepare ## run the checks and tests that cover what differs from main
@@ -229,7 +232,7 @@ $(PRESETS:%=run-%): run-%:
 	@tools/test-report ctest $* --preset $*
 
 run-server:
-	@tools/run-suites test server --jobs $(TEST_JOBS)
+	@$(part) --needs "build of the server" "tests of the server" tools/run-suites test server --jobs $(TEST_JOBS)
 
 install-rest:
 	@tools/run-suites install $(SUITES)
@@ -238,8 +241,11 @@ install-rest:
 run-rest:
 	@tools/run-suites test $(filter-out lint,$(SUITES)) --jobs 4
 
-build-unit build-simulation: build-%:
-	@$(call quietly,$(when_idle) tools/run-suites build $*)
+build-unit:
+	@$(call quietly,$(when_idle) $(part) "build of the unit tests" tools/run-suites build unit)
+
+build-simulation:
+	@$(call quietly,$(when_idle) tools/run-suites build simulation)
 
 # Lint comes first, because its checks have timeouts, and the tests of clusters leave most of the CPU free at the start.
 lint-and-build-sanitized:

@@ -175,6 +175,63 @@ class ReportTest(FolderTest):
                          ["Warning: tight (some) took 100 s, and its timeout is only 299 s."])
 
 
+class MakeTest(FolderTest):
+    """The real Makefile, on a project whose builds and tests fail if a file `broken-NAME` exists."""
+
+    TESTS = {"static": "tidy_a", "server": "server_a server_b", "unit": "unit_a"}
+
+    def setUp(self):
+        super().setUp()
+        for name in "Makefile", "tools/test-report", "tools/suites.py":
+            self.write(name, (suites.ROOT / name).read_text()).chmod(0o755)
+        for name, script in {
+            "tools/bootstrap": "[ ! -e broken-installation ]",
+            "bin/cmake": "true",
+            "tools/run-suites": 'if [ "$1" = build ]; then [ ! -e "broken-$2" ]; else tools/test-report ctest "$2" --test-dir build -L "$2"; fi',
+        }.items():
+            self.write(name, f"#!/bin/sh\n{script}\n").chmod(0o755)
+        self.write("build/CTestTestfile.cmake", "".join(
+            f'add_test({name} sh -c "touch ran-{name}; [ ! -e ../broken-{name} ]")\nset_tests_properties({name} PROPERTIES LABELS {suite})\n'
+            for suite, names in self.TESTS.items() for name in names.split()))
+
+    def shell(self, command, broken=""):
+        """The exit code, the tests that ran, and the lines of the summary that report a failure."""
+        for name in broken.split():
+            self.write(f"broken-{name}", "")
+        done = subprocess.run(command, shell=True, cwd=self.folder, env={"PATH": f"{self.folder}/bin:{os.environ['PATH']}"},
+                              capture_output=True, text=True, check=False)
+        ran = sorted(self.folder.glob("build/ran-*"))
+        for path in ran:
+            path.unlink()
+        return (done.returncode, " ".join(path.name.removeprefix("ran-") for path in ran),
+                re.findall(r"^(?:Failed |Not run|  ctest ).*", done.stdout, re.M))
+
+    def test_all_steps_run_and_the_summary_has_a_command_that_repeats_the_failed_tests(self):
+        code, ran, (*summary, command) = self.shell("make test", broken="tidy_a server_b")
+        self.assertEqual((code, ran), (2, "server_a server_b tidy_a unit_a"))
+        self.assertEqual(summary, ["Failed step: format and type checks", "Failed step: tests of the server", "Failed tests: tidy_a, server_b"])
+        self.assertEqual(self.shell(command)[1], "server_b tidy_a")
+        for path in self.folder.glob("broken-*"):
+            path.unlink()
+        self.assertEqual(self.shell("make test"), (0, "server_a server_b tidy_a unit_a", []))
+
+    def test_a_failed_build_leaves_out_only_its_own_tests(self):
+        self.assertEqual(self.shell("make test", broken="server"), (2, "tidy_a unit_a", [
+            "Failed step: build of the server", "Not run, because the build of the server failed: tests of the server"]))
+        (self.folder / "broken-server").unlink()
+        self.assertEqual(self.shell("make test", broken="unit"), (2, "server_a server_b tidy_a", [
+            "Failed step: build of the unit tests", "Not run, because the build of the unit tests failed: unit tests"]))
+
+    def test_nothing_runs_after_a_failed_installation(self):
+        self.assertEqual(self.shell("make test", broken="installation"), (2, "", ["Failed step: installation"]))
+
+    def test_ci_fails_although_the_last_step_passes(self):
+        self.write(".ci/run", (suites.ROOT / ".ci/run").read_text()).chmod(0o755)
+        self.write(".ci/use-ccache.sh", "")
+        code, ran, summary = self.shell(".ci/run", broken="tidy_a")
+        self.assertEqual((code, ran, summary[0]), (2, "server_a server_b tidy_a unit_a", "Failed step: format and type checks"))
+
+
 class EnvironmentTest(FolderTest):
     SETTINGS = dict.fromkeys("SLUICE_JOURNAL SLUICE_STRICT PUBSUB_EMULATOR_HOST AWS_REGION PGHOST GOOGLE_APPLICATION_CREDENTIALS".split(), "x")
     PROXIES = dict.fromkeys("http_proxy HTTPS_PROXY all_proxy grpc_proxy".split(), "http://proxy.test")
