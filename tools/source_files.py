@@ -36,8 +36,18 @@ def exempt_from(check: str, exemptions: str | None = None) -> set[str]:
     return names
 
 
+def all_files() -> list[str]:
+    try:
+        done = subprocess.run(["git", "ls-files", "-zco", "--exclude-standard"], cwd=ROOT, capture_output=True, text=True, check=False)
+    except FileNotFoundError:
+        raise SystemExit("this check needs git to list the source files; install git") from None
+    if done.returncode != 0:
+        reason = done.stderr.partition("\n")[0].removeprefix("fatal: ")
+        raise SystemExit(f"git cannot list the source files ({reason}); run this check in a clone that you own")
+    return done.stdout.split("\0")
+
+
 def select(language: str, check: str) -> list[str]:
     """The files, committed or not, relative to the top of the tree."""
-    listed = subprocess.check_output(["git", "ls-files", "-zco", "--exclude-standard"], cwd=ROOT, text=True).split("\0")
-    return sorted(name for name in set(listed) - exempt_from(check)
+    return sorted(name for name in set(all_files()) - exempt_from(check)
                   if (ROOT / name).is_file() and language_of(ROOT / name) == language)

@@ -232,6 +232,15 @@ class MakeTest(FolderTest):
         self.assertEqual((code, ran, summary[0]), (2, "server_a server_b tidy_a unit_a", "Failed step: format and type checks"))
 
 
+class GitTest(FolderTest):
+    def test_a_check_says_in_one_line_that_git_cannot_list_the_files(self):
+        shutil.copytree(HERE, self.folder / "tools")
+        for variables, reason in ({"PATH": os.environ["PATH"], "GIT_DIR": str(self.folder)}, "not a git repository"), ({"PATH": ""}, "install git"):
+            done = subprocess.run([sys.executable, self.folder / "tools/format", "--check"], env=variables, capture_output=True, text=True, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, rf"\A.*{reason}.*\n\Z")
+
+
 class EnvironmentTest(FolderTest):
     SETTINGS = dict.fromkeys("SLUICE_JOURNAL SLUICE_STRICT PUBSUB_EMULATOR_HOST AWS_REGION PGHOST GOOGLE_APPLICATION_CREDENTIALS".split(), "x")
     PROXIES = dict.fromkeys("http_proxy HTTPS_PROXY all_proxy grpc_proxy".split(), "http://proxy.test")
