@@ -280,7 +280,7 @@ class EnvironmentTest(FolderTest):
 
 class ResponseTypesTest(unittest.TestCase):
     def test_a_member_must_be_in_the_list_of_fields(self):
-        source = "struct A {\n  bool a = false;\n  Added<std::vector<double>> b;\n  SLUICE_RESPONSE_FIELDS(%s);\n};"
+        source = "struct A {\n  bool a = false;\n  std::optional<std::vector<double>> b;\n  SLUICE_RESPONSE_FIELDS(%s);\n};"
         parse_structs = sys.modules["declarations"].parse_structs  # which the tool has imported
         self.assertIn("b: number[];", response_types.declarations(parse_structs(source % "a, b")))
         with self.assertRaisesRegex(SystemExit, "differ in b"):
