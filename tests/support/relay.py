@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A TCP relay that can simulate a slow or broken network connection."""
 
+import contextlib
 import socket
 import struct
 import threading
@@ -29,6 +30,8 @@ class Relay:
 
     def cut(self):
         """Resets both ends of all connections, and accepts no new ones."""
+        with contextlib.suppress(OSError):  # after an earlier cut
+            self._listener.shutdown(socket.SHUT_RDWR)  # ends the thread, which could take a later socket for its own
         self._listener.close()
         for end in self._ends:
             end.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
