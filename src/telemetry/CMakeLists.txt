@@ -5,14 +5,13 @@ endif()
 
 set(SLUICE_SPEAKS_API ON)
 find_package(nlohmann_json REQUIRED)
-find_package(spdlog REQUIRED)
 sluice_library(sluice_telemetry
   SOURCES
     attempt_log.cc audit_log.cc compatibility_log.cc history.cc library_output.cc logging.cc metric_page.cc metric_table.cc
     metrics.cc output_queue.cc removal_log.cc rpc_recorder.cc warning_limiter.cc
   DEPS
     sluice_dispatch sluice_engine sluice_env sluice_front sluice_listener
-    absl::flat_hash_map nlohmann_json::nlohmann_json spdlog::spdlog)
+    absl::flat_hash_map nlohmann_json::nlohmann_json)
 
 # Linked into admin_test, to save a test program.
 set(tests

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/logging.h"
 
-#include <spdlog/details/null_mutex.h>
-#include <spdlog/logger.h>
-#include <spdlog/sinks/base_sink.h>
-#include <spdlog/sinks/stdout_sinks.h>
-
 #include <array>
+#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "base/json_codec.h"
 #include "base/printable.h"
 #include "base/value_text.h"
-#include "sluice/env/mutex.h"
 
 namespace sluice::telemetry {
 namespace {
@@ -29,22 +24,6 @@ constexpr std::array<DropEvent, kLinesWaitingMax.size()> kDropEvents = {
     DropEvent{LogLevel::kError, "log_lines_dropped"},
     DropEvent{LogLevel::kError, "audit_events_dropped"},
     DropEvent{LogLevel::kWarn, "attempt_lines_dropped"}};
-
-spdlog::level::level_enum LevelOf(LogLevel level) {
-  switch (level) {
-    case LogLevel::kDebug:
-      return spdlog::level::debug;
-    case LogLevel::kInfo:
-      return spdlog::level::info;
-    case LogLevel::kWarn:
-      return spdlog::level::warn;
-    case LogLevel::kError:
-      return spdlog::level::err;
-    case LogLevel::kOff:
-      break;
-  }
-  return spdlog::level::off;
-}
 
 std::string_view LevelName(LogLevel level) {
   switch (level) {
@@ -62,20 +41,9 @@ std::string_view LevelName(LogLevel level) {
   return "OFF";
 }
 
-class CallbackSink final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
- public:
-  explicit CallbackSink(Logger::LineSink on_line) : on_line_(std::move(on_line)) {}
-
- private:
-  void sink_it_(const spdlog::details::log_msg& message) override {
-    const env::MutexLock lock(line_mutex_);
-    on_line_({message.payload.data(), message.payload.size()});
-  }
-  void flush_() override {}
-
-  env::Mutex line_mutex_;
-  Logger::LineSink on_line_ ABSL_GUARDED_BY(line_mutex_);
-};
+void WriteToStandardError(std::string_view line) {
+  std::fputs(fmt::format("{}\n", line).c_str(), stderr);
+}
 
 /// A JSON string without control characters for terminals. Bytes that are not UTF-8 become the
 /// replacement character.
@@ -99,24 +67,14 @@ std::string Cut(std::string_view text) {
 }  // namespace
 
 Logger::Logger(LogLevel level, LogFormat format, const env::Clock& clock, OutputQueue* queue)
-    : format_(format),
+    : level_(level),
+      format_(format),
       clock_(clock),
       queue_(queue),
-      out_(std::make_unique<spdlog::logger>("sluice",
-                                            std::make_shared<spdlog::sinks::stderr_sink_mt>())) {
-  out_->set_level(LevelOf(level));
-  out_->set_pattern("%v");
-}
+      on_line_(WriteToStandardError) {}
 
 Logger::Logger(LogLevel level, LogFormat format, const env::Clock& clock, LineSink sink)
-    : format_(format),
-      clock_(clock),
-      out_(std::make_unique<spdlog::logger>("sluice",
-                                            std::make_shared<CallbackSink>(std::move(sink)))) {
-  out_->set_level(LevelOf(level));
-}
-
-Logger::~Logger() = default;
+    : level_(level), format_(format), clock_(clock), on_line_(std::move(sink)) {}
 
 void Logger::Log(LogLevel level, std::string_view event, Fields fields) {
   if (Post(LineKind::kOther, level, event, fields)) queue_->Await();
@@ -132,12 +90,12 @@ std::uint64_t Logger::lines_dropped() const {
 }
 
 bool Logger::Post(LineKind kind, LogLevel level, std::string_view event, Fields fields) {
-  const spdlog::level::level_enum severity = LevelOf(level);
-  if (!out_->should_log(severity)) return false;
+  if (level < level_) return false;
   const Time now = clock_.Now();
   std::string line = FormatLine(format_, now, level, event, fields);
   if (queue_ == nullptr) {
-    out_->log(spdlog::source_loc{}, severity, spdlog::string_view_t(line.data(), line.size()));
+    const env::MutexLock lock(line_mutex_);
+    on_line_(line);
     return false;
   }
   Enqueue(kind, now, std::move(line) + '\n');

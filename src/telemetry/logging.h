@@ -17,16 +17,12 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 #include "telemetry/output_queue.h"
-
-namespace spdlog {
-class logger;
-}  // namespace spdlog
 
 namespace sluice::telemetry {
 
@@ -66,7 +62,6 @@ class Logger {
   Logger(LogLevel level, LogFormat format, const env::Clock& clock, LineSink sink);
   Logger(const Logger&) = delete;
   Logger& operator=(const Logger&) = delete;
-  ~Logger();
 
   void Debug(std::string_view event, Fields fields = {}) { Log(LogLevel::kDebug, event, fields); }
   void Info(std::string_view event, Fields fields = {}) { Log(LogLevel::kInfo, event, fields); }
@@ -90,10 +85,12 @@ class Logger {
   bool Post(LineKind kind, LogLevel level, std::string_view event, Fields fields);
   void Enqueue(LineKind kind, Time now, std::string text);
 
+  const LogLevel level_;
   const LogFormat format_;
   const env::Clock& clock_;
   OutputQueue* const queue_ = nullptr;
-  std::unique_ptr<spdlog::logger> out_;
+  env::Mutex line_mutex_;
+  LineSink on_line_ ABSL_GUARDED_BY(line_mutex_);  // used if there is no queue
 };
 
 }  // namespace sluice::telemetry
