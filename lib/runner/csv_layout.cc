@@ -23,12 +23,9 @@ static_assert(kWindows1252.size() == 32);
 
 std::string FromWindows1252(std::string_view text) {
   std::string out;
-  Utf16Decoder decoder(/*is_big_endian=*/true);
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    const char16_t unit = byte >= 0x80 && byte < 0xa0 ? kWindows1252[byte - 0x80U] : char16_t{byte};
-    const std::array<char, 2> bytes = {static_cast<char>(unit >> 8), static_cast<char>(unit)};
-    decoder.Read({bytes.data(), bytes.size()}, &out);
+    AppendUtf8(byte >= 0x80 && byte < 0xa0 ? kWindows1252[byte - 0x80U] : char16_t{byte}, &out);
   }
   return out;
 }

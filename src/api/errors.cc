@@ -68,20 +68,7 @@ int HttpStatusOf(absl::StatusCode code) { return MappingOf(code).http_status; }
 std::string_view NameOf(absl::StatusCode code) { return MappingOf(code).name; }
 
 std::string ClientMessage(const Status& status) {
-  const std::string_view message = Message(status).substr(0, kErrorMessageBytesMax);
-  std::string out;
-  out.reserve(message.size());
-  for (std::size_t i = 0; i < message.size();) {
-    const std::size_t length = Utf8Length(message.substr(i));
-    if (length == 0) {
-      out += '?';
-      ++i;
-    } else {
-      out += message.substr(i, length);
-      i += length;
-    }
-  }
-  return out;
+  return ValidUtf8(Message(status).substr(0, kErrorMessageBytesMax), "?");
 }
 
 google::rpc::Status ToRpcStatus(const Status& status) {

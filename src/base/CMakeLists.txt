@@ -7,6 +7,8 @@ sluice_library(sluice_base
   DEPS absl::status absl::statusor absl::strings absl::time fmt::fmt)
 find_package(nlohmann_json REQUIRED)
 target_link_libraries(sluice_base PRIVATE $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+find_path(SLUICE_BOOST_INCLUDE boost/locale/utf.hpp REQUIRED)  # header only
+target_include_directories(sluice_base SYSTEM PRIVATE "${SLUICE_BOOST_INCLUDE}")
 
 # Apart, since most of what uses base needs no OpenSSL.
 find_package(OpenSSL REQUIRED GLOBAL)

@@ -10,16 +10,6 @@
 namespace sluice {
 namespace {
 
-/// The code point of a valid UTF-8 character.
-char32_t CodePoint(std::string_view character) {
-  const auto first = static_cast<unsigned char>(character.front());
-  if (character.size() == 1) return first;
-  char32_t code = first & (0x7FU >> character.size());
-  for (const char c : character.substr(1))
-    code = code << 6 | (static_cast<unsigned char>(c) & 0x3FU);
-  return code;
-}
-
 bool IsControl(char32_t code) { return code < 0x20 || (code >= 0x7F && code < 0xA0); }
 
 /// Line and paragraph separator, and Unicode's Bidi_Control.
@@ -57,7 +47,7 @@ std::string Printable(std::string_view text) {
       text.remove_prefix(1);
       continue;
     }
-    const char32_t code = CodePoint(text.substr(0, length));
+    const char32_t code = CodePoint(text);
     if (IsControl(code) || MovesText(code)) {
       AppendEscape(code, &out);
     } else {
@@ -83,7 +73,7 @@ std::string PrintableJson(std::string_view json) {
   out.reserve(json.size());
   while (!json.empty()) {
     const std::size_t length = std::max<std::size_t>(Utf8Length(json), 1);
-    const char32_t code = CodePoint(json.substr(0, length));
+    const char32_t code = CodePoint(json);
     // Smaller ones are the line breaks between values; the serializer escapes those in strings.
     const bool is_escaped = code >= 0x7F && (IsControl(code) || MovesText(code));
     out += is_escaped ? fmt::format("\\u{:04x}", static_cast<unsigned>(code))

@@ -3,8 +3,15 @@
 
 #include <absl/strings/ascii.h>
 
+#include <algorithm>
+#include <boost/locale/utf.hpp>
+#include <iterator>
+
 namespace sluice {
 namespace {
+
+namespace utf = boost::locale::utf;
+using Utf8 = utf::utf_traits<char>;
 
 int HexValue(char c) {
   if (c >= '0' && c <= '9') return c - '0';
@@ -28,19 +35,9 @@ bool IsEmailAddress(std::string_view text) {
 }
 
 std::size_t Utf8Length(std::string_view text) {
-  const auto byte = [text](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  const unsigned char first = byte(0);
-  if (first < 0x80) return 1;
-  const std::size_t length = first >= 0xF0 ? 4 : first >= 0xE0 ? 3 : 2;
-  if (first < 0xC2 || first > 0xF4 || text.size() < length) return 0;
-  for (std::size_t i = 1; i < length; ++i) {
-    if ((byte(i) & 0xC0U) != 0x80U) return 0;
-  }
-  if ((first == 0xE0 && byte(1) < 0xA0) || (first == 0xED && byte(1) > 0x9F) ||
-      (first == 0xF0 && byte(1) < 0x90) || (first == 0xF4 && byte(1) > 0x8F)) {
-    return 0;
-  }
-  return length;
+  auto end = text.begin();
+  const bool is_valid = utf::is_valid_codepoint(Utf8::decode(end, text.end()));
+  return is_valid ? static_cast<std::size_t>(end - text.begin()) : 0;
 }
 
 bool IsUtf8(std::string_view text) {
@@ -51,6 +48,26 @@ bool IsUtf8(std::string_view text) {
     text.remove_prefix(length);
   }
   return true;
+}
+
+char32_t CodePoint(std::string_view text) {
+  auto end = text.begin();
+  const utf::code_point code = Utf8::decode(end, text.end());
+  return utf::is_valid_codepoint(code) ? code : static_cast<unsigned char>(text.front());
+}
+
+void AppendUtf8(char32_t code, std::string* out) { Utf8::encode(code, std::back_inserter(*out)); }
+
+std::string ValidUtf8(std::string_view text, std::string_view replacement, std::size_t bytes_max) {
+  std::string valid;
+  while (!text.empty()) {
+    const std::size_t length = Utf8Length(text);
+    const std::string_view character = length == 0 ? replacement : text.substr(0, length);
+    if (valid.size() + character.size() > bytes_max) break;
+    valid += character;
+    text.remove_prefix(std::max<std::size_t>(length, 1));
+  }
+  return valid;
 }
 
 std::optional<std::string> DecodePercent(std::string_view text) {

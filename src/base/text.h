@@ -34,6 +34,15 @@ template <typename Number>
 /// forms, surrogates and code points above U+10FFFF are. Requires: `text` is not empty.
 [[nodiscard]] std::size_t Utf8Length(std::string_view text);
 [[nodiscard]] bool IsUtf8(std::string_view text);
+/// The code point of the UTF-8 character at the start of `text`, or the first byte if it is
+/// invalid. Requires: `text` is not empty.
+[[nodiscard]] char32_t CodePoint(std::string_view text);
+/// Appends a code point up to U+10FFFF. A surrogate gives three bytes that are not valid UTF-8.
+void AppendUtf8(char32_t code, std::string* out);
+/// `text` with `replacement` for each byte that is not UTF-8. The result ends before the first
+/// character that would make it longer than `bytes_max`.
+[[nodiscard]] std::string ValidUtf8(std::string_view text, std::string_view replacement,
+                                    std::size_t bytes_max = std::string::npos);
 
 /// Decodes `%XX`. Returns nullopt for an incomplete or invalid escape.
 [[nodiscard]] std::optional<std::string> DecodePercent(std::string_view text);

@@ -37,6 +37,22 @@ TEST(Text, OverlongFormsAndSurrogatesAreNotUtf8) {
   EXPECT_EQ(Utf8Length("\xE6\x9D\xB1x"), 3u);
 }
 
+TEST(Text, EveryCodePointIsDecodedAsItWasEncoded) {
+  for (char32_t code = 0; code <= 0x10FFFF; ++code) {
+    std::string text;
+    AppendUtf8(code, &text);
+    const bool is_surrogate = code >= 0xD800 && code <= 0xDFFF;
+    ASSERT_EQ(Utf8Length(text), is_surrogate ? 0 : text.size());
+    ASSERT_EQ(CodePoint(text), is_surrogate ? char32_t{0xED} : code);
+  }
+}
+
+TEST(Text, InvalidBytesAreReplacedAndNoCharacterIsCut) {
+  EXPECT_EQ(ValidUtf8("a\xFF\xE6\x9D\xC3\xA9", "?"), "a???\xC3\xA9");
+  EXPECT_EQ(ValidUtf8("a\xC3\xA9z", "?", 2), "a");
+  EXPECT_EQ(ValidUtf8("a\xFFz", "<>", 3), "a<>");
+}
+
 TEST(Text, PercentEscapesAreDecodedOrRefused) {
   EXPECT_EQ(DecodePercent("a%2Fb%3a"), "a/b:");
   EXPECT_EQ(DecodePercent(""), "");

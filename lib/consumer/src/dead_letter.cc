@@ -13,15 +13,7 @@ namespace {
 
 /// The text as the value of an attribute: UTF-8 of limited size. Other bytes become question marks.
 std::string AttributeText(std::string_view text) {
-  std::string value;
-  while (!text.empty()) {
-    const std::size_t length = Utf8Length(text);
-    const std::string_view character = length == 0 ? "?" : text.substr(0, length);
-    if (value.size() + character.size() > kAttributeValueMax) break;
-    value += character;
-    text.remove_prefix(character.size());
-  }
-  return value;
+  return ValidUtf8(text, "?", kAttributeValueMax);
 }
 
 }  // namespace

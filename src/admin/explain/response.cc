@@ -17,16 +17,15 @@ namespace {
 
 constexpr std::size_t kExcerptBytesMax = 200;
 constexpr std::size_t kUtf8BytesMax = 4;
+constexpr std::string_view kReplacementCharacter = "\xef\xbf\xbd";
 
 /// `bytes` with U+FFFD for what is not UTF-8. If they were cut, a last incomplete character is
 /// omitted.
 std::string AsUtf8(std::string_view bytes, bool is_cut = false) {
-  std::string text;
-  while (!bytes.empty()) {
-    const std::size_t length = Utf8Length(bytes);
-    if (length == 0 && is_cut && bytes.size() < kUtf8BytesMax) break;
-    text += length == 0 ? std::string_view("\xef\xbf\xbd") : bytes.substr(0, length);
-    bytes.remove_prefix(std::max<std::size_t>(length, 1));
+  std::string text = ValidUtf8(bytes, kReplacementCharacter);
+  for (std::size_t i = 1; is_cut && i < kUtf8BytesMax && text.ends_with(kReplacementCharacter);
+       ++i) {
+    text.resize(text.size() - kReplacementCharacter.size());
   }
   return text;
 }

@@ -28,15 +28,7 @@ using Json = nlohmann::json;
 std::string CharactersOf(std::string_view bytes) {
   std::string text;
   text.reserve(bytes.size());
-  for (const char byte : bytes) {
-    const auto code = static_cast<std::uint8_t>(byte);
-    if (code < 0x80) {
-      text += byte;
-    } else {
-      text += static_cast<char>(0xC0 | (code >> 6));
-      text += static_cast<char>(0x80 | (code & 0x3F));
-    }
-  }
+  for (const char byte : bytes) AppendUtf8(static_cast<std::uint8_t>(byte), &text);
   return text;
 }
 

@@ -41,13 +41,6 @@ bool IsEscaped(char32_t c) {
                      [c](const Range& range) { return c >= range.first && c <= range.last; });
 }
 
-/// Requires: `text` is one valid character beyond ASCII.
-char32_t CodePointOf(std::string_view text) {
-  char32_t c = static_cast<unsigned char>(text.front()) & (0x7FU >> text.size());
-  for (const char byte : text.substr(1)) c = c << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
-  return c;
-}
-
 void AppendEscape(char32_t c, std::string* out) {
   constexpr char32_t kBeyondOneUnit = 0x10000;
   if (c >= kBeyondOneUnit) {
@@ -111,7 +104,7 @@ bool AppendJsonString(std::string_view text, std::string* out) {
     text.remove_prefix(length);
     if (length == 1) {
       AppendAsciiEscape(character.front(), out);
-    } else if (const char32_t c = CodePointOf(character); IsEscaped(c)) {
+    } else if (const char32_t c = CodePoint(character); IsEscaped(c)) {
       AppendEscape(c, out);
     } else {
       out->append(character);

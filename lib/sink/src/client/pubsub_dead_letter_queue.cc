@@ -66,16 +66,8 @@ std::unique_ptr<DeadLetterQueue> MakePubSubDeadLetterQueue(PubSubDeadLetterSetti
 }
 
 std::string DeadLetterError(std::string_view message) {
-  std::string text;
-  std::size_t cut = 0;  // where the text ends if it is truncated
-  for (std::string_view rest = message; !rest.empty();) {
-    const std::size_t length = Utf8Length(rest);
-    text += length == 0 ? std::string_view("?") : rest.substr(0, length);
-    rest.remove_prefix(std::max<std::size_t>(1, length));
-    if (text.size() + kEllipsis.size() <= kDeadLetterErrorBytesMax) cut = text.size();
-    if (text.size() > kDeadLetterErrorBytesMax) return text.substr(0, cut).append(kEllipsis);
-  }
-  return text;
+  if (message.size() <= kDeadLetterErrorBytesMax) return ValidUtf8(message, "?");
+  return ValidUtf8(message, "?", kDeadLetterErrorBytesMax - kEllipsis.size()).append(kEllipsis);
 }
 
 }  // namespace sluice::sink
