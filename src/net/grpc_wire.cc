@@ -5,21 +5,14 @@
 #include <cstdint>
 
 #include "absl/strings/escaping.h"
+#include "base/text.h"
 
 namespace sluice::net {
 
 std::string EncodeGrpcMessage(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  constexpr std::string_view kMarksExceptPercent = R"( !"#$&'()*+,-./:;<=>?@[\]^_`{|}~)";
   std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte >= 0x20 && byte <= 0x7e && c != '%') {
-      out += c;
-    } else {
-      out += {'%', kDigits[byte >> 4U], kDigits[byte & 15U]};
-    }
-  }
+  AppendPercentEncoded(text, kMarksExceptPercent, &out);
   return out;
 }
 

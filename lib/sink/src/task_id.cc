@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/task_id.h"
 
+#include <absl/strings/escaping.h>
 #include <openssl/evp.h>
 
 #include <array>
@@ -35,11 +36,7 @@ void TaskIdHasher::AppendId(std::string_view key, std::string& out) {
                     EVP_DigestUpdate(context_->digest, key.data(), key.size()) == 1 &&
                     EVP_DigestFinal_ex(context_->digest, bytes.data(), &size) == 1;
   SLUICE_CHECK(done && size == bytes.size(), "SHA-256 failed");
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  for (const unsigned char byte : bytes) {
-    out.push_back(kDigits[byte >> 4]);
-    out.push_back(kDigits[byte & 15]);
-  }
+  out += absl::BytesToHexString({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
 }  // namespace sluice::sink

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/staged/staged_writer.h"
 
+#include <fmt/format.h>
+
 #include <atomic>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -26,11 +29,8 @@ namespace pb = google::cloud::tasks::v2;
 
 /// Formats 128 random bits as 32 lower-case hexadecimal characters.
 void AppendRandomId(env::Random& random, std::string& out) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  for (int half = 0; half < 2; ++half) {
-    const std::uint64_t bits = random.Bits();
-    for (int shift = 60; shift >= 0; shift -= 4) out.push_back(kDigits[(bits >> shift) & 0xf]);
-  }
+  for (int half = 0; half < 2; ++half)
+    fmt::format_to(std::back_inserter(out), "{:016x}", random.Bits());
 }
 
 /// Finds a URL that the service would refuse at every commit. The committer must not check this: it
