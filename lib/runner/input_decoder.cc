@@ -28,14 +28,7 @@ constexpr std::array kForeign = {
             "7zXZ\0"sv,
             "xz data", "xz -dc"},
     Foreign{"PK\x03\x04", "a zip archive", "unzip -p"},
-    Foreign{"\xff\xfe\0\0"sv, "UTF-32 text", "iconv -f UTF-32 -t UTF-8"},
-    Foreign{"\0\0\xfe\xff"sv, "UTF-32 text", "iconv -f UTF-32 -t UTF-8"},
 };
-
-Status Refuse(const Foreign& form) {
-  return FailedPrecondition("is {}; convert it: {} FILE | sluice sink --from -", form.name,
-                            form.command);
-}
 
 }  // namespace
 
@@ -45,15 +38,17 @@ StatusOr<InputForm> DetectInputForm(std::string_view head, bool is_whole) {
   };
   const bool is_open =
       head.size() < 2 || may_become(kGzip) || may_become(kUtf8ByteOrderMark) ||
-      (head.size() < kEncodingProbeBytes && head[1] == 0) ||
+      may_become("\xff\xfe\0\0"sv) ||
       std::ranges::any_of(kForeign, [&](const Foreign& form) { return may_become(form.magic); });
   if (is_open && !is_whole) return InputForm::kTooShort;
   if (head.starts_with(kGzip)) return InputForm::kDecoded;
   for (const Foreign& form : kForeign) {
-    if (head.starts_with(form.magic)) return Refuse(form);
+    if (!head.starts_with(form.magic)) continue;
+    return FailedPrecondition("is {}; convert it: {} FILE | sluice sink --from -", form.name,
+                              form.command);
   }
   const TextEncoding encoding = DetectTextEncoding(head).encoding;
-  if (encoding == TextEncoding::kUtf32) return Refuse(kForeign.back());
+  if (encoding == TextEncoding::kOtherWide) return FailedPrecondition("{}", kIsOtherWideText);
   return encoding == TextEncoding::kUtf8 ? InputForm::kPlain : InputForm::kDecoded;
 }
 

@@ -61,19 +61,23 @@ TEST(InputDecoder, DetectsFormatsByTheirFirstBytes) {
   for (const std::string& plain : {"1\n"s, "{}"s, "\xef\xbb\xbf{"s, "(a"s, "BZ1"s}) {
     EXPECT_EQ(*DetectInputForm(plain, false), InputForm::kPlain) << plain;
   }
-  for (const std::string& open : {""s, "{"s, "\x1f"s, "\xff\xfe"s, "{\0"s, "PK"s}) {
+  for (const std::string& open : {""s, "{"s, "\x1f"s, "\xff\xfe"s, "\xff\xfe\0"s, "PK"s}) {
     EXPECT_EQ(*DetectInputForm(open, false), InputForm::kTooShort) << open;
   }
   EXPECT_EQ(*DetectInputForm("{", true), InputForm::kPlain);
   EXPECT_EQ(*DetectInputForm("\x1f\x8b\x08"s, false), InputForm::kDecoded);
   EXPECT_EQ(*DetectInputForm("\xff\xfe{\0"s, false), InputForm::kDecoded);
-  EXPECT_EQ(*DetectInputForm("\0{\0\""s, false), InputForm::kDecoded);
+  EXPECT_EQ(*DetectInputForm("\xfe\xff\0{"s, false), InputForm::kDecoded);
   const auto refusal = [](const std::string& head) {
     return std::string(Message(DetectInputForm(head, true).status()));
   };
   EXPECT_THAT(refusal("\x28\xb5\x2f\xfd"), HasSubstr("zstd data; convert it: zstd -dc FILE"));
   EXPECT_THAT(refusal("PK\x03\x04"), HasSubstr("zip archive"));
   EXPECT_THAT(refusal("\xff\xfe\0\0{\0\0\0"s), HasSubstr("UTF-32"));
+  for (const std::string& unmarked : {"{\0}\0"s, "\0{\0}"s}) {
+    EXPECT_THAT(refusal(unmarked), HasSubstr("UTF-16 without a byte-order mark"));
+    EXPECT_THAT(Decoded(Gzip(unmarked), 1), HasSubstr("UTF-16 without a byte-order mark"));
+  }
   EXPECT_THAT(refusal("{\0\0\0}\0\0\0"s), HasSubstr("UTF-32"));
 }
 

@@ -2,92 +2,56 @@
 #include "base/text_encoding.h"
 
 #include <algorithm>
-#include <cstdint>
-#include <utility>
+#include <boost/locale/utf.hpp>
 
 #include "base/text.h"
 
 namespace sluice {
-namespace {
-
-constexpr std::uint32_t kSurrogates = 0xD800;
-constexpr std::uint32_t kLowSurrogates = 0xDC00;
-constexpr std::uint32_t kSurrogatesEnd = 0xE000;
-constexpr std::uint32_t kBeyondOneUnit = 0x10000;
-
-/// In the form of UTF-8, which a surrogate is not.
-void AppendCharacter(std::uint32_t c, std::string* out) {
-  const auto tail = [c](int shift) { return static_cast<char>(0x80U | ((c >> shift) & 0x3FU)); };
-  if (c < 0x80) {
-    out->push_back(static_cast<char>(c));
-  } else if (c < 0x800) {
-    out->append({static_cast<char>(0xC0U | (c >> 6)), tail(0)});
-  } else if (c < kBeyondOneUnit) {
-    out->append({static_cast<char>(0xE0U | (c >> 12)), tail(6), tail(0)});
-  } else {
-    out->append({static_cast<char>(0xF0U | (c >> 18)), tail(12), tail(6), tail(0)});
-  }
-}
-
-}  // namespace
 
 DetectedEncoding DetectTextEncoding(std::string_view head) {
   using namespace std::string_view_literals;
   if (head.starts_with(kUtf8ByteOrderMark)) return {TextEncoding::kUtf8, kUtf8ByteOrderMark.size()};
-  if (head.starts_with("\xff\xfe\0\0"sv) || head.starts_with("\0\0\xfe\xff"sv)) {
-    return {TextEncoding::kUtf32, 4};
-  }
+  if (head.starts_with("\xff\xfe\0\0"sv)) return {TextEncoding::kOtherWide, 4};
   if (head.starts_with("\xff\xfe"sv)) return {TextEncoding::kUtf16Little, 2};
   if (head.starts_with("\xfe\xff"sv)) return {TextEncoding::kUtf16Big, 2};
-  if (head.size() < 2) return {};
-  const auto is_ascii = [](unsigned char c) { return c > 0 && c < 0x80; };
-  if (is_ascii(head[0]) && head[1] == 0) {
-    const bool is_wide = head.size() >= 4 && head[2] == 0 && head[3] == 0;
-    return {is_wide ? TextEncoding::kUtf32 : TextEncoding::kUtf16Little, 0};
-  }
-  if (head[0] == 0 && is_ascii(head[1])) return {TextEncoding::kUtf16Big, 0};
+  if (head.substr(0, 2).find('\0') != std::string_view::npos) return {TextEncoding::kOtherWide, 0};
   return {};
 }
 
-void Utf16Decoder::Read(std::string_view bytes, std::string* out) {
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (!std::exchange(has_half_, !has_half_)) {
-      half_ = byte;
-      continue;
-    }
-    const unsigned high = is_big_endian_ ? half_ : byte;
-    const unsigned low = is_big_endian_ ? byte : half_;
-    Take(static_cast<char16_t>(high << 8 | low), out);
-  }
+char16_t Utf16Decoder::UnitAt(std::size_t index) const {
+  const unsigned first = static_cast<unsigned char>(pending_[2 * index]);
+  const unsigned second = static_cast<unsigned char>(pending_[(2 * index) + 1]);
+  return static_cast<char16_t>(is_big_endian_ ? first << 8U | second : second << 8U | first);
 }
 
-void Utf16Decoder::Take(char16_t unit, std::string* out) {
-  const bool is_low = unit >= kLowSurrogates && unit < kSurrogatesEnd;
-  if (const std::uint32_t high = std::exchange(high_, 0); high != 0) {
-    if (is_low) {
-      return AppendCharacter(
-          kBeyondOneUnit + ((high - kSurrogates) << 10) + (unit - kLowSurrogates), out);
-    }
-    AppendCharacter(high, out);
+void Utf16Decoder::Read(std::string_view bytes, std::string* out) {
+  namespace utf = boost::locale::utf;
+  pending_ += bytes;
+  std::u16string units(pending_.size() / 2, 0);
+  for (std::size_t i = 0; i < units.size(); ++i) units[i] = UnitAt(i);
+  auto next = units.cbegin();
+  for (;;) {
+    auto end = next;
+    const utf::code_point code = utf::utf_traits<char16_t>::decode(end, units.cend());
+    if (code == utf::incomplete) break;
+    const bool is_unpaired = code == utf::illegal;
+    AppendUtf8(is_unpaired ? *next : code, out);
+    next = is_unpaired ? next + 1 : end;
   }
-  if (unit >= kSurrogates && unit < kLowSurrogates) {
-    high_ = unit;
-  } else {
-    AppendCharacter(unit, out);
-  }
+  pending_.erase(0, 2 * static_cast<std::size_t>(next - units.cbegin()));
 }
 
 void Utf16Decoder::End(std::string* out) {
-  if (high_ != 0) AppendCharacter(std::exchange(high_, 0), out);
-  if (std::exchange(has_half_, false)) out->push_back('\xff');
+  if (pending_.size() >= 2) AppendUtf8(UnitAt(0), out);
+  if (pending_.size() % 2 == 1) out->push_back('\xff');
+  pending_.clear();
 }
 
 StatusOr<std::string> TextFileToUtf8(std::string_view bytes) {
   const DetectedEncoding start = DetectTextEncoding(bytes.substr(0, kEncodingProbeBytes));
   bytes.remove_prefix(start.mark_bytes);
-  if (start.encoding == TextEncoding::kUtf32) {
-    return InvalidArgument("it is UTF-32; save it as UTF-8");
+  if (start.encoding == TextEncoding::kOtherWide) {
+    return InvalidArgument("it {}", kIsOtherWideText);
   }
   std::string text;
   if (start.encoding == TextEncoding::kUtf8) {

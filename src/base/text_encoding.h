@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Detects the encoding of text files and converts UTF-16 to UTF-8. Windows programs write files
-// with a byte-order mark or in UTF-16. Code pages such as Latin-1 are not detected.
+// Converts text files to UTF-8. The byte-order mark alone tells the encoding: Windows programs
+// write one before UTF-16, and often before UTF-8. Text without a mark is taken to be UTF-8.
 //
 // Threading: a decoder belongs to one thread; the functions are pure.
 
@@ -18,7 +18,12 @@ namespace sluice {
 
 inline constexpr std::string_view kUtf8ByteOrderMark = "\xef\xbb\xbf";
 
-enum class TextEncoding : std::uint8_t { kUtf8, kUtf16Little, kUtf16Big, kUtf32 };
+/// kOtherWide, which is refused, is UTF-32, or UTF-16 without a mark.
+enum class TextEncoding : std::uint8_t { kUtf8, kUtf16Little, kUtf16Big, kOtherWide };
+
+/// The reason for refusing kOtherWide, to follow the name of the file.
+inline constexpr std::string_view kIsOtherWideText =
+    "has zero bytes, like UTF-16 without a byte-order mark or UTF-32; save it as UTF-8";
 
 struct DetectedEncoding {
   TextEncoding encoding = TextEncoding::kUtf8;
@@ -28,8 +33,8 @@ struct DetectedEncoding {
 /// DetectTextEncoding needs at most this many bytes.
 inline constexpr std::size_t kEncodingProbeBytes = 4;
 
-/// Detects the encoding by the byte-order mark. Without one, a zero byte before or after an ASCII
-/// character means UTF-16, since no UTF-8 text begins with it.
+/// The encoding that the byte-order mark names. Text without a mark is kOtherWide if one of its
+/// first two bytes is zero.
 [[nodiscard]] DetectedEncoding DetectTextEncoding(std::string_view head);
 
 /// Converts UTF-16 in pieces of any size.
@@ -44,17 +49,15 @@ class Utf16Decoder {
   void End(std::string* out);
 
  private:
-  void Take(char16_t unit, std::string* out);
+  [[nodiscard]] char16_t UnitAt(std::size_t index) const;
 
   bool is_big_endian_;
-  bool has_half_ = false;  // of a code unit
-  unsigned char half_ = 0;
-  char16_t high_ = 0;  // the first surrogate of an incomplete pair
+  std::string pending_;  // between calls, the bytes of an incomplete character
 };
 
 /// Converts the content of a file to UTF-8 without a byte-order mark. Text in an unknown encoding
 /// is unchanged. Lines that end in a carriage return alone get a line feed instead. Errors:
-/// INVALID_ARGUMENT for UTF-32.
+/// INVALID_ARGUMENT for kOtherWide.
 StatusOr<std::string> TextFileToUtf8(std::string_view bytes);
 
 /// The number of the first line that is not UTF-8, counted from one.

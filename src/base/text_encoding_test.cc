@@ -21,12 +21,12 @@ std::string Bytes(std::u16string_view units, bool is_big_endian) {
   return bytes;
 }
 
-TEST(TextEncoding, Utf16IsDetectedWithAndWithoutAMark) {
+TEST(TextEncoding, Utf16NeedsAMark) {
   const std::string text = "queues: Zo\u00eb \u6771 \U0001F600\n";
   for (const bool is_big_endian : {false, true}) {
     EXPECT_EQ(*TextFileToUtf8(Bytes(u"\ufeffqueues: Zo\u00eb \u6771 \U0001F600\n", is_big_endian)),
               text);
-    EXPECT_EQ(*TextFileToUtf8(Bytes(u"queues: Zo\u00eb \u6771 \U0001F600\n", is_big_endian)), text);
+    EXPECT_FALSE(TextFileToUtf8(Bytes(u"queues:", is_big_endian)).ok());
   }
 }
 
@@ -38,6 +38,7 @@ TEST(TextEncoding, OtherTextIsUnchangedExceptForAMark) {
   EXPECT_EQ(*TextFileToUtf8("a\r\nb\r\rc\nd\r"), "a\r\nb\n\nc\nd\n");
   EXPECT_EQ(*TextFileToUtf8("a\rb\r"), "a\nb\n");
   EXPECT_FALSE(TextFileToUtf8("\xff\xfe\0\0{\0\0\0"s).ok());
+  EXPECT_FALSE(TextFileToUtf8("\0\0\xfe\xff\0\0\0{"s).ok());
   EXPECT_FALSE(TextFileToUtf8("{\0\0\0}\0\0\0"s).ok());
 }
 
@@ -55,6 +56,15 @@ TEST(TextEncoding, AnIncompleteCharacterBecomesInvalidUtf8) {
                                    Bytes({u"\xD83Dz", 2}, false), Bytes(u"a", false) + "b"}) {
     EXPECT_FALSE(IsUtf8(*TextFileToUtf8("\xff\xfe" + bytes)));
   }
+}
+
+// Checkpoints have offsets in the converted text, so its length must stay the same in every
+// release.
+TEST(TextEncoding, AnUnpairedSurrogateTakesThreeBytesOfItsLine) {
+  const std::string text =
+      *TextFileToUtf8(Bytes(u"\ufeffa\n\xD83D\n\xDE00\xD83D\xD83D\xDE00\xD83D", true));
+  EXPECT_EQ(text, "a\n\xed\xa0\xbd\n\xed\xb8\x80\xed\xa0\xbd\U0001F600\xed\xa0\xbd");
+  EXPECT_EQ(FirstInvalidUtf8Line(text), 2u);
 }
 
 }  // namespace
