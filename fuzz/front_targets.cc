@@ -16,6 +16,7 @@
 #include "api/time_codec.h"
 #include "base/codec.h"
 #include "base/text.h"
+#include "base/text_encoding.h"
 #include "config/config.h"
 #include "front/json/testing.h"
 #include "front/pubsub/rest.h"
@@ -251,7 +252,7 @@ void FuzzAccess(std::string_view input) {
 }
 
 void FuzzConfig(std::string_view input) {
-  const auto config = config::ParseConfig(input, "fuzz.yaml");
+  const auto config = config::ParseConfig(TextFileToUtf8(input).value_or(""), "fuzz.yaml");
   if (!config.ok()) {
     SLUICE_CHECK(!Message(config.status()).empty(), "errors must have a message");
     return;

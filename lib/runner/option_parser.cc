@@ -158,8 +158,7 @@ class OptionFlattener {
 
 }  // namespace
 
-StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes, const WarnOfFile& warn) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(bytes));
+StatusOr<GivenOptions> ReadOptionsFile(const std::string& text, const WarnOfFile& warn) {
   if (const std::optional<std::size_t> line = FirstInvalidUtf8Line(text)) {
     return InvalidArgument("line {}: not UTF-8", *line);
   }

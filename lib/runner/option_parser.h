@@ -19,7 +19,7 @@ using WarnOfFile = std::function<void(const std::string&)>;
 /// Reads a YAML file, in which nested maps become dotted keys. Only `from`, headers and
 /// `kafka.brokers` may have a list of several values. Words of a key may be joined as `max-tasks`,
 /// `max_tasks` or `maxTasks`.
-StatusOr<GivenOptions> ReadOptionsFile(const std::string& bytes, const WarnOfFile& warn);
+StatusOr<GivenOptions> ReadOptionsFile(const std::string& text, const WarnOfFile& warn);
 
 /// Checks single values and the rules between keys (option_rules.h).
 StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given);

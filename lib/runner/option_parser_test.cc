@@ -10,7 +10,6 @@
 
 #include "runner/option_table.h"
 #include "runner/option_values.h"
-#include "runner/packed_text.h"
 
 namespace sluice::runner {
 namespace {
@@ -81,7 +80,7 @@ TEST(Options, AFileHasTheSameKeysFlatOrNested) {
   EXPECT_THAT(std::string(Message(ReadWithoutWarning("a: [\n").status())), HasSubstr("line"));
 }
 
-TEST(Options, AFileMayUseAnyCaseStyleAndUtf16) {
+TEST(Options, AFileMayUseAnyCaseStyle) {
   const std::string text =
       "from: a\ncheckpoint_dir: d\nsink: {staged: {maxTasks: 10}}\n"
       "appEngine: {headers: {X_A-b: 1}}\nno_such: 2\n";
@@ -90,8 +89,6 @@ TEST(Options, AFileMayUseAnyCaseStyleAndUtf16) {
       testing::Pair("sink.staged.max-tasks", "10"), testing::Pair("app-engine.headers.X_A-b", "1"),
       testing::Pair("no_such", "2"));
   EXPECT_THAT(*ReadWithoutWarning(text), expected);
-  EXPECT_THAT(*ReadWithoutWarning(Utf16(text)), expected);
-  EXPECT_THAT(*ReadWithoutWarning("\xef\xbb\xbf" + text), expected);
   EXPECT_EQ(Message(ReadWithoutWarning("from: a\nqueue: K\xf6ln\n").status()), "line 2: not UTF-8");
 }
 

@@ -8,7 +8,6 @@
 #include "absl/strings/str_split.h"
 #include "base/rs256.h"
 #include "base/sha256.h"
-#include "base/text_encoding.h"
 
 namespace sluice::access {
 namespace {
@@ -60,8 +59,6 @@ StatusOr<NewToken> MakeToken(std::string_view name, const std::vector<std::strin
 }
 
 StatusOr<TokenTable> TokenTable::Parse(std::string_view text) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string decoded, TextFileToUtf8(text));
-  text = decoded;
   TokenTable table;
   std::size_t number = 0;
   while (!text.empty()) {

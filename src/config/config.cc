@@ -340,17 +340,15 @@ StatusOr<Config> ParseConfig(std::string_view text, std::string_view file_name,
     return InvalidArgument("{}: {} bytes; a configuration file has at most {}", file_name,
                            text.size(), kConfigBytesMax);
   }
-  const StatusOr<std::string> yaml = TextFileToUtf8(text);
-  if (!yaml.ok()) return InvalidArgument("{}: {}", file_name, Message(yaml.status()));
-  if (const auto advice = AdviceForXml(*yaml)) return InvalidArgument("{}: {}", file_name, *advice);
-  if (const std::optional<std::size_t> line = FirstInvalidUtf8Line(*yaml)) {
+  if (const auto advice = AdviceForXml(text)) return InvalidArgument("{}: {}", file_name, *advice);
+  if (const std::optional<std::size_t> line = FirstInvalidUtf8Line(text)) {
     return InvalidArgument("{}:{}: not UTF-8; save the file as UTF-8", file_name, *line);
   }
   Config config;
   YamlReader reader(file_name);
-  SLUICE_RETURN_IF_ERROR(reader.Read(*yaml, &IsDirectoryKey, [&](const YAML::Node& root) {
-    ConfigReader(&reader, &config).Read(root, resolve);
-  }));
+  SLUICE_RETURN_IF_ERROR(reader.Read(
+      std::string(text), &IsDirectoryKey,
+      [&](const YAML::Node& root) { ConfigReader(&reader, &config).Read(root, resolve); }));
   for (const std::string& warning : reader.warnings()) {
     config.notes.push_back({Note::Kind::kMisread, {}, warning});
   }

@@ -181,16 +181,6 @@ TEST(Config, ZeroAttemptsMeanOneAndNotTheDefault) {
   EXPECT_EQ(QueueOf("").settings.max_attempts, std::nullopt);
 }
 
-TEST(Config, FilesInUtf16AreRead) {
-  std::string wide = "\xff\xfe";
-  for (const char c : std::string_view("in_memory: true\nlimits:\n  queue_max: 3\n")) {
-    wide += {c, '\0'};
-  }
-  EXPECT_EQ(ErrorsOf(wide),
-            "sluice.yaml:3:3: limits.queue_max: unknown key; did you mean limits.queues_max?");
-  EXPECT_TRUE(ParseConfig("\xef\xbb\xbfin_memory: true\n", kFile).ok());
-}
-
 TEST(Config, SwitchesHaveEverySpellingOfYaml) {
   ServerOptions options;
   options.in_memory = true;

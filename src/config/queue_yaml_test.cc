@@ -10,6 +10,7 @@
 #include <variant>
 #include <vector>
 
+#include "base/text_encoding.h"
 #include "config/config.h"
 #include "config/engine_call.h"
 #include "config/queue_apply.h"
@@ -237,7 +238,7 @@ TEST_F(QueueYamlTest, FilesAsEditorsSaveThemDeclareTheSame) {
         with("\n", "\t\n"), with("\n", "\n\n"), with("\n", " # note\n"), with(": ", ":\t"),
         with("pull", "PULL"), with("90/m", "'90/m'"), with("40", "\"40\""),
         "---\n" + clean + "...\n", clean + "---\n"}) {
-    EXPECT_EQ(Summary(Apply(text)), "0 created, 0 updated, 2 unchanged") << text;
+    EXPECT_EQ(Summary(Apply(*TextFileToUtf8(text))), "0 created, 0 updated, 2 unchanged") << text;
   }
 }
 
@@ -251,7 +252,7 @@ TEST(OtherFiles, EachGetsOneSentence) {
       {"<appengine-web-app/>", "must be YAML"},
   };
   for (const auto& [text, advice] : cases) {
-    EXPECT_THAT(ErrorsOf(text),
+    EXPECT_THAT(ErrorsOf(*TextFileToUtf8(text)),
                 AllOf(StartsWith("q.yaml:"), HasSubstr(std::string(advice)), Not(HasSubstr("\n"))));
   }
   EXPECT_EQ(ErrorsOf("dispatch: {throttle: false}\n"), "");

@@ -8,7 +8,6 @@
 #include "absl/strings/str_split.h"
 #include "base/hmac.h"
 #include "base/sluice_headers.h"
-#include "base/text_encoding.h"
 
 namespace sluice::dispatch {
 namespace {
@@ -54,10 +53,9 @@ Status AddSecretLine(std::span<const std::string> words, SecretTable* table) {
 }  // namespace
 
 StatusOr<SecretTable> ParseSecretTable(std::string_view file) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(file));
   SecretTable table;
   std::size_t number = 0;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+  for (const absl::string_view line : absl::StrSplit(std::string(file), '\n')) {
     ++number;
     const std::vector<std::string> words =
         absl::StrSplit(line.substr(0, line.find('#')), absl::ByAnyChar(" \t\r"), absl::SkipEmpty());

@@ -2,7 +2,7 @@
 sluice_library(sluice_env
   SOURCES
     backoff.cc checked_file_system.cc circuit_breaker.cc file_system.cc owned_file_system.cc owner_file.cc
-    thread_pool.cc time_zones.cc virtual_clock.cc warnings.cc
+    text_file.cc thread_pool.cc time_zones.cc virtual_clock.cc warnings.cc
     memory/file_system.cc memory/sparse_bytes.cc
     posix/ca_bundle.cc posix/child_process.cc posix/clock.cc posix/cpu_times.cc posix/file_system.cc
     posix/file_system_type.cc posix/gradual_removal.cc posix/owner_rights.cc

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "env/file_system.h"
+#include "env/text_file.h"
 #include "env/thread_pool.h"
 
 namespace sluice::env {
@@ -45,13 +46,13 @@ class ContentWatch {
   ThreadPool reader_{{.name = "file-watch"}};
 };
 
-/// Watches one file.
+/// Watches one text file.
 class FileWatch : public ContentWatch<StatusOr<std::string>> {
  public:
   FileWatch(FileSystem& files, std::string path, std::uint64_t bytes_max, Content known,
             std::function<void(const Content&)> on_change)
       : ContentWatch([&files, path = std::move(path),
-                      bytes_max] { return ReadFile(files, path, bytes_max); },
+                      bytes_max] { return ReadTextFile(files, path, bytes_max); },
                      std::move(known), std::move(on_change)) {}
 };
 

@@ -9,8 +9,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "base/text.h"
-#include "base/text_encoding.h"
 #include "env/posix/file_system.h"
+#include "env/text_file.h"
 #include "kafka/library.h"
 
 namespace sluice::kafka {
@@ -124,13 +124,11 @@ Status CheckProtocol(const Properties& properties) {
 
 bool IsForProducers(std::string_view name) { return name.starts_with("compression."); }
 
-StatusOr<Properties> ParseProperties(std::string_view path, std::string_view bytes, Access access) {
+StatusOr<Properties> ParseProperties(std::string_view path, std::string_view text, Access access) {
   SLUICE_RETURN_IF_ERROR(LoadLibrary());
-  const StatusOr<std::string> text = TextFileToUtf8(bytes);
-  if (!text.ok()) return InvalidArgument("{}: {}", path, Message(text.status()));
   Properties properties;
-  for (std::size_t begin = 0, number = 1; begin < text->size(); ++number) {
-    const auto line = std::string_view(*text).substr(begin, text->find('\n', begin) - begin);
+  for (std::size_t begin = 0, number = 1; begin < text.size(); ++number) {
+    const auto line = text.substr(begin, text.find('\n', begin) - begin);
     const Status added = AddLine(Trimmed(line), access, &properties);
     if (!added.ok()) return InvalidArgument("{}:{}: {}", path, number, Message(added));
     begin += line.size() + 1;
@@ -143,9 +141,9 @@ StatusOr<Properties> ParseProperties(std::string_view path, std::string_view byt
 StatusOr<Properties> ReadProperties(const std::string& path, Access access) {
   if (path.empty()) return Properties();
   env::PosixFileSystem files;
-  const StatusOr<std::string> bytes = env::ReadFile(files, path, kFileBytesMax);
-  if (!bytes.ok()) return InvalidArgument("the properties for Kafka: {}", Message(bytes.status()));
-  return ParseProperties(path, *bytes, access);
+  const StatusOr<std::string> text = env::ReadTextFile(files, path, kFileBytesMax);
+  if (!text.ok()) return InvalidArgument("the properties for Kafka: {}", Message(text.status()));
+  return ParseProperties(path, *text, access);
 }
 
 }  // namespace sluice::kafka

@@ -25,8 +25,8 @@ enum class Access : unsigned char { kRead, kReadAndWrite };
 
 /// An empty `path` gives no properties.
 StatusOr<Properties> ReadProperties(const std::string& path, Access access);
-/// `bytes` are the content of the file at `path`.
-StatusOr<Properties> ParseProperties(std::string_view path, std::string_view bytes, Access access);
+/// `text` is the content of the file at `path`.
+StatusOr<Properties> ParseProperties(std::string_view path, std::string_view text, Access access);
 
 [[nodiscard]] bool IsForProducers(std::string_view name);
 

@@ -17,7 +17,7 @@ std::string Refusal(std::string_view text, Access access = Access::kReadAndWrite
 TEST(KafkaProperties, AreReadAsPeopleSaveThem) {
   const auto properties =
       ParseProperties("f",
-                      "\xef\xbb\xbf# comment\r\n\r\n  security.protocol = SASL_SSL \r\n! too\r\n"
+                      "# comment\r\n\r\n  security.protocol = SASL_SSL \r\n! too\r\n"
                       "sasl.mechanisms=PLAIN\n\tsasl.password=a=b #\\c",
                       Access::kRead);
   ASSERT_TRUE(properties.ok()) << properties.status();

@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "env/posix/file_system.h"
+#include "env/text_file.h"
 #include "net/tls_context.h"
 #include "net/tls_pem.h"
 
@@ -25,7 +26,7 @@ bool IsPipe(const std::string& path) {
 
 StatusOr<std::string> ReadPemFile(const std::string& path) {
   env::PosixFileSystem files;
-  return env::ReadFile(files, path, kPemFileBytesMax);
+  return env::ReadTextFile(files, path, kPemFileBytesMax);
 }
 
 StatusOr<std::shared_ptr<const CertificateFiles::Pair>> ParsePair(

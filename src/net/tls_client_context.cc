@@ -23,7 +23,7 @@ StatusOr<TrustSources> FindTrustSources(const std::string& root_file) {
   if (location.is_from_environment || IsReadable(X509_get_default_cert_file()) ||
       IsReadable(X509_get_default_cert_dir())) {
     return TrustSources{
-        .file = location.file != nullptr ? location.file : X509_get_default_cert_file(),
+        .file = location.is_file_from_environment ? location.file : X509_get_default_cert_file(),
         .directories =
             location.directory != nullptr ? location.directory : X509_get_default_cert_dir(),
         .are_defaults = true};

@@ -5,8 +5,8 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <chrono>
 #include <vector>
@@ -14,8 +14,8 @@
 #include "absl/hash/hash.h"
 #include "absl/strings/str_split.h"
 #include "env/sleep.h"
+#include "net/certificate_files.h"
 #include "net/tls_context.h"
-#include "net/tls_error.h"
 #include "sluice/env/system.h"
 
 namespace sluice::net {
@@ -65,19 +65,31 @@ std::size_t DirectoryFingerprint(const std::string& directories) {
   return sum;
 }
 
-Status LoadCertificates(const TrustSources& sources, X509_STORE* store) {
-  ERR_clear_error();
-  if (sources.are_defaults) {
-    if (X509_STORE_set_default_paths(store) == 1) return absl::OkStatus();
-    return NotFound("the system's trusted certificates cannot be read: {}", TakeTlsError());
+/// Adds the certificates and revocation lists of a bundle. Returns whether it has any.
+bool AddBundle(const std::string& pem, X509_STORE* store) {
+  const BioPtr reader(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())));
+  std::string no_passphrase;  // by default, OpenSSL would prompt on the terminal
+  auto* const entries = reinterpret_cast<OPENSSL_STACK*>(
+      PEM_X509_INFO_read_bio(reader.get(), nullptr, nullptr, no_passphrase.data()));
+  int added = 0;
+  for (int i = 0; i < OPENSSL_sk_num(entries); ++i) {
+    const auto* const entry = static_cast<X509_INFO*>(OPENSSL_sk_value(entries, i));
+    if (entry->x509 != nullptr) added += X509_STORE_add_cert(store, entry->x509);
+    if (entry->crl != nullptr) added += X509_STORE_add_crl(store, entry->crl);
   }
+  OPENSSL_sk_pop_free(entries, [](void* each) { X509_INFO_free(static_cast<X509_INFO*>(each)); });
+  return added > 0;
+}
+
+Status LoadCertificates(const TrustSources& sources, X509_STORE* store) {
   if (const std::string& path = sources.file; !path.empty()) {
-    if (::access(path.c_str(), R_OK) != 0) {
-      return NotFound("the file of trusted certificates {} cannot be read", path);
-    }
-    if (X509_STORE_load_file(store, path.c_str()) != 1) {
-      return InvalidArgument("the file of trusted certificates {} holds no certificate: {}", path,
-                             TakeTlsError());
+    const StatusOr<std::string> pem = PemFile(path).Read();
+    if (absl::IsInvalidArgument(pem.status())) return pem.status();
+    const bool has_any = pem.ok() && AddBundle(*pem, store);
+    if (!has_any && !sources.are_defaults) {
+      if (!pem.ok()) return NotFound("the file of trusted certificates {} cannot be read", path);
+      return InvalidArgument(
+          "the file of trusted certificates {} holds no certificate in PEM format", path);
     }
   }
   // OpenSSL reads a certificate from a directory when a chain first needs it, and then keeps it.
@@ -135,8 +147,9 @@ void TrustStore::Refresh(env::MonotonicTime now) {
   std::shared_ptr<X509_STORE> certificates(X509_STORE_new(), X509_STORE_free);
   SLUICE_CHECK(certificates != nullptr, "out of memory");
   snapshot_.status = LoadCertificates(sources_, certificates.get());
+  ERR_clear_error();  // or a connection of this thread would take the error for its own
   if (!snapshot_.status.ok()) return;
-  // OpenSSL reports no error for an invalid file in a default location.
+  // An invalid file in a default location is not an error.
   if (has_file_changed && snapshot_.generation > 0 && !HasCertificates(certificates.get())) return;
   snapshot_.certificates = std::move(certificates);
   ++snapshot_.generation;

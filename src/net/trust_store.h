@@ -25,8 +25,8 @@ namespace sluice::net {
 struct TrustSources {
   std::string file;         // a PEM bundle, or empty
   std::string directories;  // in OpenSSL's hashed layout and separated by colons, or empty
-  /// If true, OpenSSL loads its default locations, which need not exist. The two paths above are
-  /// then only watched for changes.
+  /// If true, these are OpenSSL's default locations, so `file` may be missing or hold no
+  /// certificate.
   bool are_defaults = false;
 
   friend bool operator==(const TrustSources&, const TrustSources&) = default;

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "env/posix/file_system.h"
+#include "env/text_file.h"
 
 namespace sluice::postgres {
 namespace {
@@ -33,7 +34,7 @@ StatusOr<std::string> ReadPassword(const Login& login) {
   const std::string& path = login.password_file;
   if (path.empty()) return "";
   env::PosixFileSystem files;
-  StatusOr<std::string> text = env::ReadFile(files, path, kPasswordBytesMax);
+  StatusOr<std::string> text = env::ReadTextFile(files, path, kPasswordBytesMax);
   if (!text.ok()) return InvalidArgument("{}: {}", login.password_key, Message(text.status()));
   text->erase(text->find_last_not_of("\r\n") + 1);
   if (text->empty() || text->find('\n') != std::string::npos) {

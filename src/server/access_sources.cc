@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "env/text_file.h"
 #include "server/http_fetch.h"
 #include "server/text_digest.h"
 
@@ -154,8 +155,9 @@ void AccessSources::ExpireIfStale(Source* source) {
 Status AccessSources::Read(Source* source) {
   constexpr std::size_t kBytesMax = std::max(access::kTokenFileBytesMax, access::kKeySetBytesMax);
   source->tried_at = clock_.Read().passed;
-  StatusOr<std::string> text = source->is_url ? Download(source->location, kBytesMax, reader_)
-                                              : env::ReadFile(files_, source->location, kBytesMax);
+  StatusOr<std::string> text = source->is_url
+                                   ? Download(source->location, kBytesMax, reader_)
+                                   : env::ReadTextFile(files_, source->location, kBytesMax);
   source->is_blank = text.ok() && !source->issuer.empty() &&
                      text->find_first_not_of(" \t\r\n") == std::string::npos;
   if (!text.ok()) return AtSource(source->location, text.status());

@@ -7,10 +7,12 @@
 #include <sys/socket.h>
 
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <utility>
 
 #include "dispatch/curl_trust.h"
+#include "net/certificate_files.h"
 #include "sluice/env/monotonic_clock.h"
 
 namespace sluice::server {
@@ -84,10 +86,24 @@ void SetConnectionOptions(CURL* curl, const FetchRequest& request) {
   }
   if (!request.may_use_proxy) ::curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   if (!request.verifies_host_name) ::curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-  if (!request.certificate_file.empty()) {
-    ::curl_easy_setopt(curl, CURLOPT_SSLCERT, request.certificate_file.c_str());
-    ::curl_easy_setopt(curl, CURLOPT_SSLKEY, request.certificate_key_file.c_str());
+}
+
+/// Gives libcurl the text of a PEM file. It gets the path instead if it has another TLS library,
+/// which may take no text; for a pipe, which not every request can read again; and for a key whose
+/// passphrase it has to ask for.
+Status SetPemFile(CURL* curl, const std::string& path, CURLoption as_text, CURLoption as_path) {
+  std::error_code ignored;
+  const bool takes_text =
+      dispatch::LibcurlSharesOpenSsl() && std::filesystem::is_regular_file(path, ignored);
+  StatusOr<std::string> pem = takes_text ? net::PemFile(path).Read() : NotFound("{}", path);
+  if (absl::IsInvalidArgument(pem.status())) return pem.status();
+  if (!pem.ok() || pem->find("ENCRYPTED") != std::string::npos) {
+    ::curl_easy_setopt(curl, as_path, path.c_str());
+    return {};
   }
+  curl_blob text{.data = pem->data(), .len = pem->size(), .flags = CURL_BLOB_COPY};
+  ::curl_easy_setopt(curl, as_text, &text);
+  return {};
 }
 
 StatusOr<FetchResponse> FetchWith(CURL* curl, const FetchRequest& request) {
@@ -99,6 +115,12 @@ StatusOr<FetchResponse> FetchWith(CURL* curl, const FetchRequest& request) {
   }
   const dispatch::CurlTrust trust(curl, request.ca_file);
   SetConnectionOptions(curl, request);
+  if (!request.certificate_file.empty()) {
+    SLUICE_RETURN_IF_ERROR(
+        SetPemFile(curl, request.certificate_file, CURLOPT_SSLCERT_BLOB, CURLOPT_SSLCERT));
+    SLUICE_RETURN_IF_ERROR(
+        SetPemFile(curl, request.certificate_key_file, CURLOPT_SSLKEY_BLOB, CURLOPT_SSLKEY));
+  }
   ::curl_easy_setopt(curl, CURLOPT_URL, request.url.c_str());
   ::curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method);
   ::curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers.get());

@@ -12,6 +12,7 @@
 #include "core/tasks/flows/queue_options.h"
 #include "engine/recovery/backup.h"
 #include "env/file_system.h"
+#include "env/text_file.h"
 #include "server/delivery_settings.h"
 #include "server/memory_plan.h"
 #include "server/node_tls.h"
@@ -124,7 +125,7 @@ Status LoadShardSettings(env::FileSystem& files, Settings* settings) {
                                         settings->config.shards.shards.back().addresses.front());
   }
   const std::string& path = options.shard.secret_file;
-  const auto text = env::ReadFile(files, path, front::sharding::kSecretFileBytesMax);
+  const auto text = env::ReadTextFile(files, path, front::sharding::kSecretFileBytesMax);
   const auto secrets = text.ok() ? front::sharding::ShardSecrets::Parse(*text) : text.status();
   if (!secrets.ok()) {
     return InvalidArgument("shards.secret_file {}: {}", path, Message(secrets.status()));
@@ -145,7 +146,7 @@ StatusOr<Settings> LoadSettings(const FlagValues& flags, const ReadVariable& rea
   Settings settings;
   if (!above_file.config.empty()) {
     const StatusOr<std::string> text =
-        env::ReadFile(files, above_file.config, config::kConfigBytesMax);
+        env::ReadTextFile(files, above_file.config, config::kConfigBytesMax);
     if (!text.ok()) {
       return InvalidArgument("configuration file {}: {}", above_file.config,
                              Message(text.status()));

@@ -3,13 +3,15 @@
 
 #include <utility>
 
+#include "env/text_file.h"
 #include "server/text_digest.h"
 
 namespace sluice::server {
 
 Status SigningFile::Load() {
   if (path_.empty()) return {};
-  env::FileWatch::Content content = env::ReadFile(files_, path_, dispatch::kSigningFileBytesMax);
+  env::FileWatch::Content content =
+      env::ReadTextFile(files_, path_, dispatch::kSigningFileBytesMax);
   SLUICE_RETURN_IF_ERROR(Apply(content));
   watch_.emplace(files_, path_, dispatch::kSigningFileBytesMax, std::move(content),
                  std::bind_front(&SigningFile::Reload, this));

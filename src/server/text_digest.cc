@@ -9,7 +9,6 @@
 
 #include "base/codec.h"
 #include "base/hmac.h"
-#include "base/text_encoding.h"
 
 namespace sluice::server {
 
@@ -19,9 +18,8 @@ std::uint64_t DigestOf(std::string_view text) {
 }
 
 std::uint64_t DigestOfLines(std::string_view file) {
-  const std::string text = TextFileToUtf8(file).value_or("");
   std::uint64_t sum = 0;
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+  for (const absl::string_view line : absl::StrSplit(std::string(file), '\n')) {
     const std::vector<std::string> words =
         absl::StrSplit(line.substr(0, line.find('#')), absl::ByAnyChar(" \t\r"), absl::SkipEmpty());
     if (!words.empty()) sum += DigestOf(absl::StrJoin(words, " "));

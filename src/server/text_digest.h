@@ -12,7 +12,7 @@
 namespace sluice::server {
 
 [[nodiscard]] std::uint64_t DigestOf(std::string_view text);
-/// Returns a digest of a text file that ignores its encoding, comments, spacing and line order.
+/// Returns a digest of a text file that ignores its comments, spacing and line order.
 [[nodiscard]] std::uint64_t DigestOfLines(std::string_view file);
 
 }  // namespace sluice::server

@@ -110,6 +110,43 @@ class ClientIdentity(unittest.TestCase):
         self.assertIn("orders", self.run_as(identity, "topics", "list"))
         self.sink_records(identity, "certified")
 
+    def test_files_may_be_saved_as_windows_does(self):
+        pairs = (*self.authority.sign("windows"), *self.authority.sign("console", "DNS:console"))
+        texts = {name: path.read_text() for name, path in zip(("cert", "key", "own_cert", "own_key"), pairs, strict=True)}
+        texts |= {"ca": self.authority.certificate.read_text(), "tokens": (self.folder / "tokens").read_text(),
+                  "token": (self.folder / "root.token").read_text(), "config": CONFIG, "sink": "queue: mail\n",
+                  "signing": "hooks * " + run_program(BINARY, "secret", "create").stdout,
+                  "keys": json.dumps({"keys": [{"kty": "RSA", "kid": "k", "n": "x" * 341 + "w", "e": "AQAB"}]})}
+        files = {name: str(self.folder / f"windows.{name}.txt") for name in texts}
+        serve = ["--config", files["config"], "--tls-cert", files["cert"], "--tls-key", files["key"],
+                 "--access-tokens", files["tokens"], "--access-client-ca", files["ca"], "--dispatch-ca", files["ca"],
+                 "--access-issuers", f"https://issuer.example={files['keys']}",
+                 "--dispatch-signing-secrets", files["signing"]]
+
+        def save(name, encoding, mark="\ufeff"):
+            pathlib.Path(files[name]).write_text(mark + texts[name], encoding=encoding, newline="\r\n")
+
+        derived = set()
+        for encoding in "utf-8", "utf-16-le":
+            for name in texts:
+                save(name, encoding)
+            done = run_program(BINARY, "secret", "derive", files["signing"], "hooks/a")
+            derived.add((done.stdout, done.stderr))
+            server = Server(BINARY, self.folder / encoding, *serve).start()
+            self.addCleanup(server.stop)
+            trust = {"SLUICE_SERVER": f"https://localhost:{server.port}", "SSL_CERT_FILE": files["ca"]}
+            self.run_as({**trust, "SLUICE_TOKEN_FILE": files["token"]}, "queues", "create", "mail")
+            certified = {**trust, "SLUICE_CLIENT_CERTIFICATE": files["own_cert"], "SLUICE_CLIENT_KEY": files["own_key"]}
+            self.run_as(certified, "queues", "pause", "mail")
+            run_program(BINARY, "sink", "--from", "-", "--config", files["sink"], "--endpoint", f"localhost:{server.port}", "--tls",
+                        "--http.url", "http://127.0.0.1:9/", input="{}\n", env=self.environment(certified))
+        self.assertEqual([warning for _, warning in derived], [""])
+        for name in "config", "cert", "key", "tokens", "ca", "keys", "signing":
+            save(name, "utf-16-le", mark="")
+            refusal = run_program(BINARY, "serve", "--check", "--in-memory", *serve, code=2).stderr
+            self.assertIn(f"{files[name]} has zero bytes, like UTF-16 without a byte-order mark", refusal)
+            save(name, "utf-8")
+
     def sink_records(self, who, name):
         records = self.folder / f"{name}.ndjson"
         records.write_text("".join(json.dumps({"id": f"{name}-{i}"}) + "\n" for i in range(20)))

@@ -72,7 +72,7 @@ class PostgresStartTest(PostgresCase):
         output = self.refusal(trusting, "--journal-password-file", file)
         self.assertRegex(output, "password authentication failed.*--journal-password-file")
 
-        file.write_text(PASSWORD + "\n")
+        file.write_text(PASSWORD + "\r\n", encoding="utf-16")  # as PowerShell saves it
         cluster = self.new_cluster(trusting, "--journal-password-file", str(file), size=2).start()
         clients = NodeClients(cluster.owner()).create_paused_queue()
         file.write_text(NEXT_PASSWORD)

@@ -25,6 +25,7 @@
 #include "config/shard_rules.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
+#include "env/text_file.h"
 #include "sluice/env/monotonic_clock.h"
 
 namespace sluice::cli {
@@ -107,7 +108,7 @@ void ShardsCommand::AddTo(Registry& registry) {
 
 CommandResult ShardsCommand::Check(const std::string& file) const {
   env::PosixFileSystem files;
-  const StatusOr<std::string> text = env::ReadFile(files, file, config::kConfigBytesMax);
+  const StatusOr<std::string> text = env::ReadTextFile(files, file, config::kConfigBytesMax);
   if (!text.ok()) return InvalidArgument("--check: {}", Message(text.status()));
   SLUICE_ASSIGN_OR_RETURN(const config::Config config, config::ParseConfig(*text, file));
   const shards::ShardList& list = config.shards;

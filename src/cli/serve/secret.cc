@@ -8,10 +8,11 @@
 #include <string>
 
 #include "cli/common/exit_code.h"
-#include "cli/common/input_data.h"
 #include "cli/common/terminal.h"
 #include "cli/serve/commands.h"
 #include "dispatch/signing_secrets.h"
+#include "env/posix/file_system.h"
+#include "env/text_file.h"
 #include "sluice/status.h"
 
 namespace sluice::cli {
@@ -33,9 +34,11 @@ StatusOr<std::string> DerivedSecret(const std::string& file, const std::string& 
         "hooks/customer-42");
   }
   const auto [name, label] = parsed->front();
-  SLUICE_ASSIGN_OR_RETURN(const std::string text,
-                          ReadInputData(file, dispatch::kSigningFileBytesMax));
-  const StatusOr<dispatch::SecretTable> table = dispatch::ParseSecretTable(text);
+  env::PosixFileSystem files;
+  const StatusOr<std::string> text =
+      env::ReadTextFile(files, file == "-" ? "/dev/stdin" : file, dispatch::kSigningFileBytesMax);
+  if (!text.ok()) return InvalidArgument("{}", Message(text.status()));
+  const StatusOr<dispatch::SecretTable> table = dispatch::ParseSecretTable(*text);
   if (!table.ok()) return InvalidArgument("{}: {}", file, Message(table.status()));
   const auto line = table->find(name);
   if (line == table->end()) return NotFound("{} has no secret \"{}\"", file, name);

@@ -15,6 +15,7 @@
 #include "base/text_encoding.h"
 #include "env/sleep.h"
 #include "env/sync_name.h"
+#include "env/text_file.h"
 
 namespace sluice::cli {
 namespace {
@@ -38,10 +39,9 @@ struct TokenLine {
 };
 
 StatusOr<std::vector<TokenLine>> ReadTokenLines(env::FileSystem& files, const std::string& path) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string bytes,
-                          env::ReadFile(files, path, access::kTokenFileBytesMax));
-  SLUICE_ASSIGN_OR_RETURN(const access::TokenTable table, access::TokenTable::Parse(bytes));
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(bytes));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text,
+                          env::ReadTextFile(files, path, access::kTokenFileBytesMax));
+  SLUICE_ASSIGN_OR_RETURN(const access::TokenTable table, access::TokenTable::Parse(text));
   std::vector<TokenLine> lines;
   for (std::size_t begin = 0; begin < text.size(); begin += lines.back().text.size()) {
     TokenLine& line = lines.emplace_back();

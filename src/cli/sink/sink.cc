@@ -27,6 +27,7 @@
 #include "consumer/src/dead_letter_topic.h"
 #include "env/posix/file_system.h"
 #include "env/sleep.h"
+#include "env/text_file.h"
 #include "env/warnings.h"
 #include "runner/checkpoint_store.h"
 #include "runner/failure_policies.h"
@@ -123,7 +124,8 @@ StatusOr<runner::GivenOptions> ReadAll(const std::vector<std::string>& arguments
     given.emplace_back(key, value);
   }
   if (config.empty()) return given;
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, env::ReadFile(files, config, kConfigBytesMax));
+  SLUICE_ASSIGN_OR_RETURN(const std::string text,
+                          env::ReadTextFile(files, config, kConfigBytesMax));
   const auto in_file = runner::ReadOptionsFile(
       text, [&](const std::string& warning) { PrintError("warning: {}: {}", config, warning); });
   if (!in_file.ok()) return InvalidArgument("{}: {}", config, Message(in_file.status()));

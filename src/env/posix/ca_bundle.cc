@@ -34,7 +34,7 @@ CaLocation FindCaCertificates() {
   const char* const file = NonEmptyVariable("SSL_CERT_FILE");
   const char* const directory = NonEmptyVariable("SSL_CERT_DIR");
   return {file != nullptr ? file : FindSystemCaBundle(), directory,
-          file != nullptr || directory != nullptr};
+          file != nullptr || directory != nullptr, file != nullptr};
 }
 
 }  // namespace sluice::env

@@ -9,9 +9,10 @@
 namespace sluice::env {
 
 struct CaLocation {
-  const char* file = nullptr;       // PEM bundle; null: none
-  const char* directory = nullptr;  // in OpenSSL's hashed layout; null: the library's default
-  bool is_from_environment = false;
+  const char* file = nullptr;        // PEM bundle; null: none
+  const char* directory = nullptr;   // in OpenSSL's hashed layout; null: the library's default
+  bool is_from_environment = false;  // either of the two
+  bool is_file_from_environment = false;
 };
 
 /// SSL_CERT_FILE and SSL_CERT_DIR where they are set. Without the former, `file` is the system's

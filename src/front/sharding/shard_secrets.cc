@@ -5,13 +5,11 @@
 
 #include "absl/strings/str_split.h"
 #include "base/text.h"
-#include "base/text_encoding.h"
 
 namespace sluice::front::sharding {
 
 StatusOr<ShardSecrets> ShardSecrets::Parse(std::string_view file) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(file));
-  const std::vector<std::string> lines = absl::StrSplit(text, absl::ByAnyChar("\r\n"));
+  const std::vector<std::string> lines = absl::StrSplit(std::string(file), '\n');
   ShardSecrets secrets;
   for (const std::string& line : lines) {
     const std::string_view secret = Trimmed(line);

@@ -64,8 +64,21 @@ TEST_F(AwsCredentialsTest, VariablesComeBeforeTheFile) {
   EXPECT_THAT(sent_, ElementsAre());
 }
 
+TEST_F(AwsCredentialsTest, TheFileMayBeUtf16IfItHasAMark) {
+  std::string wide;
+  for (const char c : std::string("[default]\naws_access_key_id=a\naws_secret_access_key=b")) {
+    wide += {c, '\0'};
+  }
+  Write("file", "\xff\xfe" + wide);
+  EXPECT_EQ(Find({{"AWS_SHARED_CREDENTIALS_FILE", "file"}}), "a b ");
+  Write("file", wide);
+  EXPECT_THAT(Find({{"AWS_SHARED_CREDENTIALS_FILE", "file"}}), HasSubstr("byte-order mark"));
+}
+
 TEST_F(AwsCredentialsTest, AWebIdentityIsExchangedAtSts) {
-  Write("jwt", "a.b+c\n");
+  Write("jwt",
+        "\xef\xbb\xbf"
+        "a.b+c\r\n");
   EXPECT_EQ(Find({{"AWS_WEB_IDENTITY_TOKEN_FILE", "jwt"},
                   {"AWS_ROLE_ARN", "arn:r/s"},
                   {"AWS_REGION", "eu-west-1"}},

@@ -3,9 +3,9 @@
 #include <cstdint>
 
 #include "absl/strings/strip.h"
-#include "base/text_encoding.h"
 #include "default_credentials.h"
 #include "env/posix/file_system.h"
+#include "env/text_file.h"
 #include "sluice/gcp/credentials.h"
 
 namespace sluice::gcp {
@@ -23,10 +23,8 @@ ClientIdentity ClientIdentity::FromEnvironment() {
 
 StatusOr<std::string> ReadTokenFile(const std::string& path) {
   env::PosixFileSystem files;
-  const StatusOr<std::string> content = env::ReadFile(files, path, kTokenFileBytesMax);
-  if (!content.ok()) return Unavailable("the token file: {}", Message(content.status()));
-  StatusOr<std::string> token = TextFileToUtf8(*content);
-  if (!token.ok()) return Unavailable("the token file {}: {}", path, Message(token.status()));
+  StatusOr<std::string> token = env::ReadTextFile(files, path, kTokenFileBytesMax);
+  if (!token.ok()) return Unavailable("the token file: {}", Message(token.status()));
   absl::StripAsciiWhitespace(&*token);
   if (!token->empty() && std::ranges::all_of(*token, [](char c) { return c > ' ' && c <= '~'; })) {
     return token;

@@ -9,7 +9,7 @@
 #include "authorized_user.h"
 #include "base/nesting.h"
 #include "base/printable.h"
-#include "base/text_encoding.h"
+#include "env/text_file.h"
 #include "external_account.h"
 #include "impersonated_account.h"
 #include "json_fields.h"
@@ -29,8 +29,7 @@ constexpr std::int64_t kLifetimeDefault = 3600;
 constexpr std::int64_t kLifetimeMin = 600;
 constexpr std::int64_t kLifetimeMax = 43'200;
 
-StatusOr<json> ParseFile(const std::string& content) {
-  SLUICE_ASSIGN_OR_RETURN(const std::string text, TextFileToUtf8(content));
+StatusOr<json> ParseFile(const std::string& text) {
   SLUICE_RETURN_IF_ERROR(CheckJsonNesting("it", text));
   json object;
   try {
@@ -118,7 +117,7 @@ StatusOr<FoundCredentials> Make(const std::string& content, bool is_key_only,
 
 StatusOr<FoundCredentials> Read(const std::string& path, bool is_key_only,
                                 const ProviderContext& context) {
-  StatusOr<std::string> content = env::ReadFile(*context.files, path, kFileBytesMax);
+  StatusOr<std::string> content = env::ReadTextFile(*context.files, path, kFileBytesMax);
   if (!content.ok()) {
     return InvalidArgument("the credentials cannot be read: {}", Message(content.status()));
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/json_codec.h"
 #include "base/printable.h"
+#include "env/text_file.h"
 #include "json_fields.h"
 
 namespace sluice::gcp {
@@ -108,7 +109,7 @@ void ExecutableSubjectToken::Fetch(Done done) {
   const env::Clock* const clock = context_.clock;
   const bool is_kept = !output_file_.empty();
   if (is_kept) {
-    const auto content = env::ReadFile(*context_.files, output_file_, kOutputFileBytesMax);
+    const auto content = env::ReadTextFile(*context_.files, output_file_, kOutputFileBytesMax);
     if (content.ok() && !content->empty()) {
       const StatusOr<Response> kept = ReadOutput(*content, true);
       if (!kept.ok()) {

@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "base/json_codec.h"
 #include "base/text_encoding.h"
+#include "env/text_file.h"
 #include "json_fields.h"
 #include "json_request.h"
 
@@ -17,10 +18,9 @@ using nlohmann::json;
 
 constexpr std::uint64_t kSubjectFileBytesMax = 1 << 20;
 
-/// The token in `content`; `place` is where it was.
-StatusOr<std::string> Extract(const std::string& content, const std::string& field,
+/// The token in `text`; `place` is where it was.
+StatusOr<std::string> Extract(StatusOr<std::string> text, const std::string& field,
                               const std::string& place) {
-  StatusOr<std::string> text = TextFileToUtf8(content);
   if (!text.ok()) return Unavailable("{}: {}", place, Message(text.status()));
   if (!field.empty()) {
     const json object = ParseBoundedJson<json>(*text);
@@ -64,7 +64,7 @@ StatusOr<std::unique_ptr<SubjectTokenSource>> StoredSubjectToken::Make(
 
 void StoredSubjectToken::Fetch(Done done) {
   if (!file_.empty()) {
-    const StatusOr<std::string> content = env::ReadFile(*files_, file_, kSubjectFileBytesMax);
+    const StatusOr<std::string> content = env::ReadTextFile(*files_, file_, kSubjectFileBytesMax);
     if (!content.ok()) return done(Unavailable("{}", Message(content.status())));
     return done(Extract(*content, field_, file_));
   }
@@ -76,7 +76,7 @@ void StoredSubjectToken::Fetch(Done done) {
     if (response->status != kHttpOk) {
       return done(Unavailable("{} has the status {}", place, response->status));
     }
-    done(Extract(response->body, field, place));
+    done(Extract(TextFileToUtf8(response->body), field, place));
   });
 }
 

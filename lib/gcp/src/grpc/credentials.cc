@@ -10,6 +10,7 @@
 #include "credentials/json_fields.h"
 #include "credentials/service_account.h"
 #include "env/posix/file_system.h"
+#include "env/text_file.h"
 #include "sluice/env/system.h"
 
 namespace sluice::gcp {
@@ -21,7 +22,7 @@ constexpr std::size_t kFileBytesMax = 1 << 20;
 /// Returns nothing on any error, since the message of the caller does not depend on the cause.
 std::optional<std::string> ContentOf(const std::string& path) {
   env::PosixFileSystem files;
-  StatusOr<std::string> content = env::ReadFile(files, path, kFileBytesMax);
+  StatusOr<std::string> content = env::ReadTextFile(files, path, kFileBytesMax);
   if (!content.ok() || content->empty()) return std::nullopt;
   return *std::move(content);
 }
