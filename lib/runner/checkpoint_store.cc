@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kMagic = "SLUICECP";
 constexpr std::uint32_t kVersion = 3;
 constexpr std::uint32_t kVersionWithoutChecksums = 2;
-constexpr std::uint32_t kVersionWithoutHeld = 1;
+constexpr std::uint32_t kVersionWithoutHeld = 1;  // is read, but not written
 constexpr std::string_view kPrefix = "checkpoint-";
 constexpr std::size_t kIdDigits = 20;
 constexpr std::size_t kKept = 2;
@@ -28,12 +28,6 @@ struct Ends {
   std::string head;
   std::string tail;
 };
-
-/// The oldest version that can hold the position, so that older programs can read it if possible.
-std::uint32_t VersionFor(const SourcePosition& position) {
-  if (position.crc.has_value()) return kVersion;
-  return position.held.empty() ? kVersionWithoutHeld : kVersionWithoutChecksums;
-}
 
 void WriteChecksums(const SourcePosition& position, ByteWriter& out) {
   out.U32(*position.crc);
@@ -56,15 +50,15 @@ Ends EncodeEnds(const Checkpoint& checkpoint) {
   Ends ends;
   ByteWriter head(&ends.head);
   head.Raw(kMagic);
-  const std::uint32_t version = VersionFor(checkpoint.source);
-  head.U32(version);
+  const bool has_checksums = checkpoint.source.crc.has_value();  // only files have them
+  head.U32(has_checksums ? kVersion : kVersionWithoutChecksums);
   head.U64(checkpoint.id);
   head.Bytes(checkpoint.job);
   head.U32(checkpoint.source.source);
   head.U64(checkpoint.source.offset);
   head.U64(checkpoint.source.line);
-  if (version > kVersionWithoutHeld) head.Bytes(checkpoint.source.held);
-  if (version > kVersionWithoutChecksums) WriteChecksums(checkpoint.source, head);
+  head.Bytes(checkpoint.source.held);
+  if (has_checksums) WriteChecksums(checkpoint.source, head);
   head.Varint(checkpoint.state.size());
   XXH3_state_t checksum;
   XXH3_INITSTATE(&checksum);

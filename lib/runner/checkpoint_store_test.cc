@@ -135,6 +135,20 @@ TEST_F(CheckpointStoreTest, Version3HasTheDocumentedBytes) {
   EXPECT_EQ(*DecodeCheckpoint(stored), OfFiles(7));
 }
 
+TEST_F(CheckpointStoreTest, Version1IsReadAndBecomesVersion2) {
+  constexpr char kVersion1[] =
+      "\x53\x4c\x55\x49\x43\x45\x43\x50\x01\x00\x00\x00\x07\x00\x00\x00\x00\x00\x00\x00\x05\x61"
+      "\x20\x6a\x6f\x62\x01\x00\x00\x00\xbc\x02\x00\x00\x00\x00\x00\x00\x07\x00\x00\x00\x00\x00"
+      "\x00\x00\x0b\x73\x74\x61\x74\x65\x00\x62\x79\x74\x65\x73\x2d\x6e\x74\xc5\xf7\xb0\x24\x2b";
+  const StatusOr<Checkpoint> read = DecodeCheckpoint({kVersion1, sizeof(kVersion1) - 1});
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(*read, Number(7));
+  EXPECT_EQ(absl::BytesToHexString(EncodeCheckpoint(*read)),
+            "534c5549434543500200000007000000000000000561206a6f6201000000bc02"
+            "0000000000000700000000000000000b7374617465006279746573ecf5b27601"
+            "c0618b");
+}
+
 TEST_F(CheckpointStoreTest, ADirectoryInUseIsRefused) {
   const auto store = CheckpointStore::Open(files_, "/c");
   const Status second = CheckpointStore::Open(files_, "/c").status();
