@@ -77,7 +77,7 @@ public final class CloudTasksWriterOptions implements Serializable {
   }
 
   public boolean isStartupGuard() {
-    return values.containsKey(Builder.STARTUP_GUARD);
+    return Boolean.parseBoolean(values.get(Builder.STARTUP_GUARD));
   }
 
   private Duration duration(String key) {
@@ -134,6 +134,7 @@ public final class CloudTasksWriterOptions implements Serializable {
       notFoundRecoveryMaxAttempts(3);
       queueWakeTime(Duration.ZERO);
       perDestinationMetrics(false);
+      startupGuard(false);
     }
 
     /** The creates of a subtask that are in flight or wait for a retry. Default: 1000. */
@@ -199,9 +200,7 @@ public final class CloudTasksWriterOptions implements Serializable {
      * the end of the input is reached while any are. At least once only. Default: false.
      */
     public Builder startupGuard(boolean value) {
-      // Omitted when it is off: an installed helper of an earlier release does not know the key.
-      values.remove(STARTUP_GUARD);
-      return value ? set(STARTUP_GUARD, true) : this;
+      return set(STARTUP_GUARD, value);
     }
 
     public CloudTasksWriterOptions build() {

@@ -89,7 +89,7 @@ class CloudTasksSinkBuilderTest {
   @Test
   void theStartupGuardIsOptInAndForAtLeastOnce() {
     CloudTasksWriterOptions guarded = CloudTasksWriterOptions.builder().startupGuard(true).build();
-    assertEquals(null, optionsOf(builder()).get("sink.startup-guard"));
+    assertEquals("false", optionsOf(builder()).get("sink.startup-guard"));
     assertEquals("true", optionsOf(builder().writerOptions(guarded)).get("sink.startup-guard"));
     assertRefused(exactlyOnce().writerOptions(guarded), "startupGuard", "AT_LEAST_ONCE");
   }

@@ -109,7 +109,7 @@ class CloudTasksDynamicTableFactoryTest {
         Map.entry("sink.recovery.not-found.initial-backoff", "4000000"),
         Map.entry("sink.recovery.not-found.max-backoff", "5000000"),
         Map.entry("sink.recovery.not-found.max-attempts", "6"),
-        Map.entry("sink.metrics.per-destination", "true"),
+        Map.entry("sink.metrics.per-destination", "true"), Map.entry("sink.startup-guard", "false"),
         Map.entry("sink.staged.name-retention", "7200000000000"),
         Map.entry("sink.staged.clock-skew-allowance", "60000000000"),
         Map.entry("sink.staged.request-timeout", "10000000000"),
