@@ -9,7 +9,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -137,18 +136,6 @@ std::string DescribeCommands(const Registry& registry) {
          "\n`sluice COMMAND --help` describes a command, and --version prints the version.\n";
 }
 
-/// Shows only the first name of a flag. Its other names are older spellings, which keep working.
-class FirstNameFormatter final : public CLI::Formatter {
- public:
-  std::string make_option_name(const CLI::Option* option, bool is_positional) const override {
-    const std::vector<std::string>& names = option->get_lnames();
-    // The second name of a switch such as --ordered is its negation, which we do show.
-    const bool has_older_names = names.size() > 1 && option->get_fnames().empty();
-    if (has_older_names && !is_positional) return "--" + names.front();
-    return CLI::Formatter::make_option_name(option, is_positional);
-  }
-};
-
 /// Requires: all commands are added, because a later one would inherit the program's formatter.
 void SetHelp(const Registry& registry, bool is_short) {
   for (const StandaloneCommand& command : registry.standalone()) {
@@ -193,7 +180,6 @@ int RunCommandLine(int argc, char** argv) {
       "sluice");
   app.set_version_flag("--version", VersionLine());
   app.require_subcommand(1);
-  app.formatter(std::make_shared<FirstNameFormatter>());  // the commands inherit it
   Registry registry(&app);
   AddAllCommands(registry);
   SetHelp(registry,

@@ -151,7 +151,7 @@ class DailyCommands(unittest.TestCase):
             self.assertEqual(len(published), len(lines))
             received = []
             while len(received) < len(lines):  # a pull of an ordered subscription may return a part
-                received += self.data(self.objects("pull", "sub", "--ack", "--max", "2000"))
+                received += self.data(self.objects("pull", "sub", "--ack", "--limit", "2000"))
             self.assertEqual(received, lines)
 
     def test_lines_keep_their_bytes_and_latin_1_is_reported(self):

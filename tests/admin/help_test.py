@@ -33,12 +33,8 @@ class Help(CommandTest):
         self.sluice(*sink_example[1:])
         self.assertIn("https://a.test/17", self.sluice("tasks", "list", "mail", "--json").stdout)
 
-    def test_the_help_leaves_out_older_spellings(self):
-        for command, current, older in (("pull", "--limit", "--max"), ("tasks list", "--search", "--filter"),
-                                        ("tasks dead-letters list", "--group", "--cause"), ("sink", "--server", "--endpoint")):
-            flags = re.findall(r"--[\w.-]+", self.sluice(*command.split(), "--help").stdout)
-            self.assertIn(current, flags)
-            self.assertNotIn(older, flags)
+    def test_the_help_shows_every_name_of_a_flag(self):
+        self.assertRegex(self.sluice("sink", "--help").stdout, r"--endpoint \S+\s+The same as --server")
         self.assertIn("--no-ordered", self.sluice("queues", "create", "--help").stdout)
 
     def test_the_help_of_a_runner_names_the_exit_codes_and_every_variable_of_its_command(self):

@@ -63,7 +63,7 @@ class Explain(PubsubTest):
         ids = []
         for i in range(30):
             ids += self.publish({"data": f"m{i}".encode(), "attributes": {"wanted": ""} if i % 2 else {"x": ""}})
-        shown = self.run_sluice("subscriptions", "peek", self.subscription, "--max", "12", "--json")
+        shown = self.run_sluice("subscriptions", "peek", self.subscription, "--limit", "12", "--json")
         messages = [json.loads(line) for line in shown.splitlines()]
         self.assertEqual([each["message_id"] for each in messages], ids[1:25:2])
         self.assertIn("m29", self.run_sluice("subscriptions", "peek", self.subscription, "--after", ids[27]))

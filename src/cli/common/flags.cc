@@ -63,7 +63,7 @@ CLI::Option* AddOptionalText(CLI::App* command, const char* name, std::optional<
 }
 
 void AddSearchOption(CLI::App* command, std::string* text, const char* help) {
-  command->add_option("--search,--filter", *text, help)->check(&CheckNotEmpty);
+  command->add_option("--search", *text, help)->check(&CheckNotEmpty);
 }
 
 void AddKeyFilter(CLI::App* command, std::string* key) {

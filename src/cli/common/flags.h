@@ -46,7 +46,7 @@ void AddJsonFlag(CLI::App* command, bool* is_json);
 CLI::Option* AddOptionalText(CLI::App* command, const char* name, std::optional<std::string>* value,
                              const char* help);
 
-/// `--search`, which is also called `--filter`, as in the admin API.
+/// `--search`, which the admin API calls `filter`.
 void AddSearchOption(CLI::App* command, std::string* text, const char* help);
 inline constexpr const char* kMessageSearchHelp =
     "Only messages with this text in their data, attributes, ordering key or ID";

@@ -216,7 +216,7 @@ void DeadLetterCommands::AddFilters(CLI::App* command) {
                   "Only tasks with this text in their name, URL, body, error or responses");
   AddKeyFilter(command, &selection_.key);
   command
-      ->add_option("--group,--cause", selection_.group,
+      ->add_option("--group", selection_.group,
                    "Only dead letters in this group; `dead-letters groups` lists the groups")
       ->type_name("GROUP")
       ->check(&CheckNotEmpty);

@@ -197,8 +197,7 @@ class DeadMessageCommands {
 
 void DeadMessageCommands::AddFilters(CLI::App* command) {
   AddSearchOption(command, &search_, kMessageSearchHelp);
-  command
-      ->add_option("--group,--source", group_, "Only dead letters that came from this subscription")
+  command->add_option("--group", group_, "Only dead letters that came from this subscription")
       ->type_name("SUBSCRIPTION")
       ->check(&CheckNotEmpty);
 }

@@ -305,7 +305,7 @@ void PullCommand::AddTo(Registry& registry) {
                    this, &PullCommand::Run);
   command->add_option("SUBSCRIPTION", subscription_, "The subscription's ID or full name")
       ->required();
-  command->add_option("--limit,--max", count_max_, "Maximum number of messages")
+  command->add_option("--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
   command->add_flag("--ack", is_acknowledged_, "Acknowledge the messages after printing them");

@@ -243,7 +243,7 @@ void SubscriptionCommands::AddTo(Registry& registry) {
 }
 
 void SubscriptionCommands::AddPeekOptions(CLI::App* peek) {
-  peek->add_option("--limit,--max", count_max_, "Maximum number of messages")
+  peek->add_option("--limit", count_max_, "Maximum number of messages")
       ->check(&CheckCount)
       ->capture_default_str();
   peek->add_option("--after", after_, "Start after the message with this ID");
@@ -341,7 +341,7 @@ Status SubscriptionCommands::SeekOne(const std::string& name, const std::string&
   done["name"] = name;
   const PublicApi service(server_, PublicApi::kPubsub);
   if (!is_dry_run_) {
-    // The seek does not depend on the preview, which an older server does not have.
+    // The seek does not depend on the preview, which is not part of Google's API.
     SLUICE_RETURN_IF_ERROR(service.Call(name, "seek", request, PublicApi::kEmpty).status());
   } else if (counts.ok()) {
     done.update(responses::ToJson(*counts));

@@ -45,7 +45,6 @@ std::string SinkHelp(bool is_short) {
       {"config", "FILE",
        "YAML file with these flags as its keys. The command line overrides the file"}};
   for (const runner::Option& option : runner::Options()) {
-    if (option.key == "endpoint") continue;  // an older spelling of --server
     flags.push_back({std::string(option.key), std::string(option.value_form),
                      std::string(option.help), option.default_value});
   }
