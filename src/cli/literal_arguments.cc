@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "cli/common/flags.h"
-#include "cli/common/terminal.h"
 
 namespace sluice::cli {
 namespace {
@@ -16,12 +15,7 @@ namespace {
 constexpr char kLiteralMark = '\0';
 
 std::string RemoveLiteralMark(std::string value) {
-  if (!value.ends_with(kLiteralMark)) return value;
-  value.pop_back();
-  if (value.empty()) {
-    throw CLI::ValidationError(
-        "the value after = is missing; for an empty value, replace = with a space and ''");
-  }
+  if (value.ends_with(kLiteralMark)) value.pop_back();
   return value;
 }
 
@@ -42,12 +36,13 @@ const CLI::App* CommandAfter(const CLI::App* app, const std::string& word) {
   return named.empty() ? app : named.front();
 }
 
-/// Handles each `--flag=`, which is what `--flag=$UNSET` becomes, and which CLI11 reads as
-/// `--flag`. We follow the parser through the words, because a value may look like a flag, and a
-/// switch of one command may take a value in another.
-void CheckEmptyValues(const CLI::App& app, std::vector<std::string>* words) {
+/// Refuses each `--flag=`, which is what `--flag=$UNSET` becomes, and which CLI11 reads as
+/// `--flag`: `--ordering-key=$KEY a b` would turn the message `a` into the key. We follow the
+/// parser through the words, because a value may look like a flag, and a switch of one command may
+/// take a value in another.
+void CheckEmptyValues(const CLI::App& app, const std::vector<std::string>& words) {
   const CLI::App* command = &app;
-  for (auto word = words->begin(); word != words->end() && *word != "--"; ++word) {
+  for (auto word = words.begin(); word != words.end() && *word != "--"; ++word) {
     if (!word->starts_with("--")) {
       command = CommandAfter(command, *word);
       continue;
@@ -60,19 +55,11 @@ void CheckEmptyValues(const CLI::App& app, std::vector<std::string>* words) {
       if (is_empty) throw CLI::ValidationError(EmptySwitchError(flag.substr(2)));
       continue;
     }
-    const auto next = std::next(word);
-    if (next == words->end()) break;
-    if (is_empty && next->starts_with("--")) {
-      word->push_back(kLiteralMark);  // RemoveLiteralMark refuses it
-      continue;
-    }
-    // `--ordering-key=$KEY a b` turns the message `a` into the key. We cannot refuse that, because
-    // a working script may have a space after the `=`.
     if (is_empty) {
-      PrintError("warning: {} has no value, so it takes the next argument; is a variable unset?",
-                 *word);
+      throw CLI::ValidationError(
+          flag, "the value after = is missing; for an empty value, replace = with a space and ''");
     }
-    word = next;
+    if (std::next(word) != words.end()) ++word;
   }
 }
 
@@ -80,7 +67,7 @@ void CheckEmptyValues(const CLI::App& app, std::vector<std::string>* words) {
 
 void ParseLiterally(CLI::App& app, std::vector<std::string> arguments) {
   RemoveMarksFromValues(app);
-  CheckEmptyValues(app, &arguments);
+  CheckEmptyValues(app, arguments);
   for (std::string& word : arguments) {
     if (word.ends_with(']') || word == "++") word.push_back(kLiteralMark);
   }

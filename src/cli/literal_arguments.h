@@ -14,9 +14,8 @@
 namespace sluice::cli {
 
 /// Parses `arguments`, which exclude the program's name, and gives each option its values as they
-/// were typed. Refuses `--flag=` before another flag, which CLI11 would take for the missing value,
-/// and warns about it before any other word. Also refuses `--switch=`, which would turn the switch
-/// on. Throws the same errors as CLI::App::parse.
+/// were typed. Refuses `--flag=`, which would take the next word as its value, and `--switch=`,
+/// which would turn the switch on. Throws the same errors as CLI::App::parse.
 void ParseLiterally(CLI::App& app, std::vector<std::string> arguments);
 
 }  // namespace sluice::cli

@@ -295,9 +295,9 @@ class LiteralArguments(CommandTest):
         self.assertIn("--body: the value after = is missing", self.sluice(*create, "--body=", "--delay=1h", code=2).stderr)
         self.assertCountEqual(self.bodies("mail"), 2 * self.WORDS)
 
-    def test_a_flag_warns_when_it_takes_the_word_after_its_empty_value(self):
-        enqueued = self.sluice("work", "enqueue", "--store=", "queue", "key")
-        self.assertIn("warning: --store= has no value, so it takes the next argument", enqueued.stderr)
+    def test_a_flag_does_not_take_the_word_after_its_empty_value(self):
+        refused = self.sluice("work", "enqueue", "--store=", "queue", "other", code=2)
+        self.assertIn("--store: the value after = is missing", refused.stderr)
+        self.sluice("work", "enqueue", "--store=queue", "key")
         ran = self.sluice("work", "run", "--store=queue", *self.PRINT, "--store=", "word")
         self.assertEqual(ran.stdout.splitlines(), ["--store=", "word", "key"])
-        self.assertNotIn("has no value", ran.stderr)

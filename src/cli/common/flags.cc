@@ -7,7 +7,6 @@
 
 #include "base/duration_text.h"
 #include "base/value_text.h"
-#include "cli/common/terminal.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
@@ -43,12 +42,6 @@ void AddJsonFlag(CLI::App* command, bool* is_json) {
 
 std::string CheckNotEmpty(const std::string& text) {
   return text.empty() ? "the value is empty" : "";
-}
-
-std::function<void(std::string)> WarnIfEmpty(const char* word, const char* meaning) {
-  return [word, meaning](const std::string& value) {
-    if (value.empty()) PrintError("warning: {} '' means {}; is a variable unset?", word, meaning);
-  };
 }
 
 std::string EmptySwitchError(std::string_view name) {

@@ -5,7 +5,6 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdint>
-#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -31,11 +30,6 @@ void AddJsonFlag(CLI::App* command, bool* is_json);
 
 /// Refuses an empty value, such as that of an unset shell variable, which would select everything.
 [[nodiscard]] std::string CheckNotEmpty(const std::string& text);
-
-/// Returns a callback for `CLI::Option::each`, which warns that an empty value after `word` stands
-/// for `meaning`. Use it where scripts may rely on that meaning, so that we cannot refuse the
-/// value.
-[[nodiscard]] std::function<void(std::string)> WarnIfEmpty(const char* word, const char* meaning);
 
 /// Why `--NAME=` is refused. Neither reading is safe: `--all=` must not be on, and `--dry-run=`
 /// must not be off. `name` has no dashes.

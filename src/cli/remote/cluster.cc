@@ -171,7 +171,7 @@ void ClusterCommands::AddTo(Registry& registry) {
       this, &ClusterCommands::RaiseFormat));
   raise_format
       ->add_option("FORMAT", format_, "Format number [default: the newest that the owner supports]")
-      ->each(WarnIfEmpty("raise-format", "the newest format that the owner supports"));
+      ->check(&CheckNotEmpty);
   CLI::App* const recover =
       OnlyReportsItsWork(cluster.Add("recover",
                                      "Continue after the journal has lost confirmed records. "

@@ -225,7 +225,7 @@ void WorkCommands::AddTo(Registry& registry) {
                      "repeat this for each shard, always in the same order")
         ->required()
         ->allow_extra_args(false)
-        ->each(WarnIfEmpty("--store", "the current directory"))
+        ->check(&CheckNotEmpty)
         ->type_name("STORE");
   }
 }
