@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests of `sluice queues` and `sluice tasks` with the real server: output, effects and errors."""
+"""Tests of `sluice queues`, `sluice tasks` and shared flags with the real server: output, effects and errors."""
 
+import base64
 import concurrent.futures
 import json
 import os
 import pathlib
+import shlex
 import socket
 import tempfile
 import unittest
@@ -16,6 +18,7 @@ from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpc
 
 from calls import run_program
 from certificates import Authority
+from commands import NOWHERE, QUEUES, CommandTest
 from options import BINARY
 from server import Server, Target, scratch, wait_until
 
@@ -271,6 +274,111 @@ class Commands(unittest.TestCase):
         self.assertEqual(target.count(), 1, "the other one waits: its queue is paused")
         self.assertEqual(self.sluice("tasks", "delete", name)[0], f"{name}: deleted\n")
         self.assertEqual(self.task_ids(), [other.rsplit("/", 1)[1]])
+
+
+class UnusualValues(CommandTest):
+    """Values that a script may pass by accident, such as that of an unset variable."""
+
+    CREATE = f"tasks create mail {NOWHERE}"
+    SINK = f"sink --queue mail --http.url {NOWHERE}"
+
+    def setUp(self):
+        super().setUp()
+        self.serve("--topics", "orders")
+        self.paused_queue("mail")
+
+    def run_line(self, line, code=OK):
+        return self.sluice(*shlex.split(line), text="piped", code=code)
+
+    def test_tasks_and_jobs_take_their_body_in_the_same_ways(self):
+        content = b"\xff\xfe\x00\xd8\r\n"  # looks like UTF-16, but must not be decoded
+        for name in "notes", "my notes":
+            (self.folder / name).write_bytes(content)
+        job = f"--schedule @yearly --url {NOWHERE}"
+        self.run_line(f"jobs create first second {job} --body before")
+        self.run_line("jobs pause first second")
+
+        def body_at(path, request):
+            return base64.b64decode(self.call("GET", path)[request].get("body", ""))
+
+        def body_of_job(name):
+            return body_at(f"/v1/projects/local/locations/local/jobs/{name}", "httpTarget")
+
+        for number, (flags, body) in enumerate((
+                ("--body a@b.example", b"a@b.example"), ("--body ''", b""), ("--body @notes", content), ("--body -", b"piped"),
+                ("--body '@my notes'", content), ("--body @-", b"piped"), ("--body-raw @notes", b"@notes"), ("--body-raw -", b"-"),
+                ("--body-file notes", content), ("--body-file -", b"piped"))):
+            with self.subTest(flags):
+                self.run_line(f"{self.CREATE} --id t{number} {flags}")
+                self.run_line(f"jobs create j{number} {job} {flags}")
+                self.run_line(f"jobs update first second {flags}")
+                self.assertEqual(body_at(f"/v2/{QUEUES}/mail/tasks/t{number}?responseView=FULL", "httpRequest"), body)
+                self.assertEqual([body_of_job(name) for name in (f"j{number}", "first", "second")], 3 * [body])
+        for flags, advice in (("--body @mistyped.json", "--body-raw"), ("--body '@order 17'", "--body-raw"), ("--body @", "--body-raw"),
+                              ("--body-file ''", "cannot read"), ("--body-file notes --body x", "excludes")):
+            for command in self.CREATE, f"jobs create refused {job}", "jobs update first":
+                with self.subTest(f"{command} {flags}"):
+                    self.assertIn(advice, self.run_line(f"{command} {flags}", USAGE).stderr)
+        self.run_line("jobs update first --description other")
+        self.assertEqual(body_of_job("first"), b"piped")
+
+    def test_an_empty_value_is_refused(self):
+        self.run_line(f"{self.CREATE} --body kept")
+        self.write("one.json", "{}")
+        for flag, line in (("--dry-run", "tasks bulk delete mail --dry-run= --all --yes"),
+                           ("--all", "tasks bulk delete --all= mail --yes"),
+                           ("--ordered", "queues update mail --ordered="),
+                           ("--no-ordered", "queues update mail --no-ordered="),
+                           ("--in-memory", "serve --check --listen 127.0.0.1:0 --in-memory="),
+                           ("--check", "serve --check= --listen 127.0.0.1:0 --in-memory"),  # `shards` has a --check that takes a value
+                           ("--until-empty", f"{self.SINK} --from one.json --until-empty=")):
+            self.assertIn(f"{flag}= has no value; is a variable unset?", self.run_line(line, USAGE).stderr)
+        self.assertEqual(self.bodies("mail"), ["kept"])
+        for name, line in ("--store", "work enqueue --store '' key"), ("FORMAT", "cluster raise-format ''"):
+            with self.subTest(line):
+                self.assertIn(f"{name}: the value is empty", self.run_line(line, USAGE).stderr)
+
+    def test_a_value_that_looks_like_an_empty_switch_is_accepted(self):
+        for line in (f"{self.CREATE} --body --json=", f"{self.CREATE} --body=--json=", f"{self.CREATE} --body x --json=true",
+                     "publish orders -- --json="):
+            self.assertEqual(self.run_line(line).stderr, "", line)
+        self.assertEqual(self.bodies("mail"), ["--json=", "--json=", "x"])
+
+    def test_zero_selects_the_default_where_it_does_in_the_api(self):
+        for number, (command, path, value) in enumerate((
+                ("queues create --max-concurrent-dispatches 0", "rateLimits.maxConcurrentDispatches", 1000),
+                ("queues create --max-dispatches-per-second 0", "rateLimits.maxDispatchesPerSecond", 500),
+                ("queues create --max-dispatches-per-second 0.5", "rateLimits.maxDispatchesPerSecond", 0.5),
+                ("queues create --max-attempts 0", "retryConfig.maxAttempts", 100),
+                ("queues create --max-attempts -1", "retryConfig.maxAttempts", -1),
+                ("queues create --max-attempts default", "retryConfig.maxAttempts", 100),
+                ("subscriptions create --topic orders --ack-deadline 0s", "ackDeadlineSeconds", 10),
+                ("subscriptions create --topic orders --ack-deadline 10m", "ackDeadlineSeconds", 600))):
+            with self.subTest(command):
+                found = self.rows(*command.split(), f"row{number}")[0]
+                for key in path.split("."):
+                    found = found[key]
+                self.assertEqual(found, value)
+
+    def test_the_sink_reads_files_without_a_final_line_break_or_without_rows(self):
+        self.write("open.json", '{"id":1}')
+        self.write("empty.csv", "id,name\n")
+        for flags, code in ("open.json --schedule-time 0", OK), ("empty.csv", OK), ("missing.json", FAILED):
+            self.run_line(f"{self.SINK} --from {flags}", code)
+        self.assertEqual(self.bodies("mail"), ['{"id":1}'])
+
+    def test_a_search_prints_the_fields_of_a_plain_listing_too(self):
+        self.run_line(f"{self.CREATE} --id invoice --delay 0s")
+        plain = "name scheduleTime createTime httpRequest"
+        for line, fields in (("queues list", "name state status rateLimits stats"), ("tasks list mail", plain),
+                             ("tasks list mail --search invoice", f"{plain} state schedule_time dispatch_count")):
+            self.assertLessEqual(set(fields.split()), set(self.rows(*line.split())[0]), line)
+
+    def test_dead_letters_do_not_change_the_exit_code(self):
+        self.subscription(["bad"])
+        self.run_line("work enqueue --store queue bad")
+        for runner in "consume jobs", "work run --store queue":
+            self.assertIn("1 dead", self.run_line(f"{runner} --until-empty -- sh -c 'exit 65'").stderr)
 
 
 class ServerWithTls(unittest.TestCase):

@@ -4,8 +4,10 @@
 
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/names.h"
@@ -15,6 +17,7 @@
 #include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
 #include "cli/remote/admin_listing.h"
+#include "cli/remote/body_flags.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/explain.h"
 #include "cli/remote/lost_settings.h"
@@ -36,11 +39,11 @@ constexpr SettingFlag kJobFlags[] = {
     {"method", "httpTarget.httpMethod", SettingKind::kText, "HTTP method [default: POST]"},
     {"header", "httpTarget.headers", SettingKind::kPairs,
      "A header of the request; repeatable. An update keeps the others, unless you also pass ''"},
-    {"body", "httpTarget.body", SettingKind::kBytes, "Request body"},
+    {"body", "httpTarget.body", SettingKind::kBytes, "", SettingFlag::kNoFlag},
     {"service-account", "httpTarget.oidcToken.serviceAccountEmail", SettingKind::kMainText,
      "Send an OIDC token for this account; an empty value removes the token and its audience"},
     {"topic", "pubsubTarget.topicName", SettingKind::kTopic, "Publish a message to this topic"},
-    {"message", "pubsubTarget.data", SettingKind::kBytes, "Data of the message"},
+    {"message", "pubsubTarget.data", SettingKind::kBytes, "Data of the message, taken literally"},
     {"attribute", "pubsubTarget.attributes", SettingKind::kPairs,
      "An attribute of the message; repeatable. An update keeps the others, unless you also pass "
      "''"},
@@ -88,6 +91,7 @@ class JobCommands {
   ShortNames names_;
   std::vector<std::string> jobs_;
   SettingFlags settings_;
+  BodyFlags body_;
   std::uint64_t limit_ = kUnlimited;
   bool only_failing_ = false;
   bool runs_if_paused_ = false;
@@ -108,6 +112,7 @@ void JobCommands::AddTo(Registry& registry) {
   CLI::App* const update = OnlyReportsItsWork(
       AddVerb(group, "update", "Change the settings of jobs.", &JobCommands::Update));
   settings_.AddTo(create, update, kJobFlags);
+  for (CLI::App* command : {create, update}) body_.AddTo(command);
   OnlyReportsItsWork(AddVerb(group, "pause", "Stop scheduling jobs, and cancel their retries.",
                              &JobCommands::Pause));
   OnlyReportsItsWork(AddVerb(group, "resume",
@@ -126,6 +131,9 @@ void JobCommands::AddTo(Registry& registry) {
 CLI::App* JobCommands::AddVerb(Registry& group, const char* name, const char* help, Verb verb) {
   CLI::App* const command = group.Add(name, help, [this, verb]() -> CommandResult {
     SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> jobs, CheckedJobs());
+    // All jobs get the same body, which may come from standard input.
+    SLUICE_ASSIGN_OR_RETURN(std::optional<std::string> body, body_.Read());
+    if (body) settings_.Set("body", *std::move(body));
     return ForEachName(jobs, [&](const std::string& job) { return (this->*verb)(job); });
   });
   AddJobArguments(command);

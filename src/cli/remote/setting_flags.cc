@@ -141,6 +141,7 @@ void SettingFlags::AddTo(CLI::App* create, CLI::App* update, std::span<const Set
   update_ = update;
   table_ = table;
   for (const SettingFlag& flag : table) {
+    if (flag.traits == SettingFlag::kNoFlag) continue;
     if (flag.traits != SettingFlag::kUpdateOnly) Add(create, flag);
     if (flag.traits != SettingFlag::kCreateOnly) Add(update, flag);
   }

@@ -43,6 +43,7 @@ struct SettingFlag {
     kNotZero,  // zero selects the default, with a warning
     kCreateOnly,
     kUpdateOnly,
+    kNoFlag,  // the command has flags of its own for it, and calls SettingFlags::Set
   };
 
   const char* name;  // without dashes

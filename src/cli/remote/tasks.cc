@@ -4,12 +4,9 @@
 // letters see dead_letters.cc.
 
 #include <CLI/CLI.hpp>
-#include <algorithm>
-#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -21,10 +18,10 @@
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
-#include "cli/common/input_data.h"
 #include "cli/common/output.h"
 #include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
+#include "cli/remote/body_flags.h"
 #include "cli/remote/commands.h"
 #include "cli/remote/dead_letters.h"
 #include "cli/remote/explain.h"
@@ -41,29 +38,11 @@ using Json = nlohmann::json;
 
 constexpr const char* kQueue = "The queue's ID or full name";
 
-/// Only bounds the memory of the command; the server has its own limit.
-constexpr std::size_t kBodyFileBytesMax = std::size_t{32} << 20;
-
-/// Whether the text after an @ names a file, or looks like a mistyped file name. A greeting such as
-/// `alice hello` does neither.
-bool IsFileReference(const std::string& text) {
-  if (std::error_code error; text == "-" || std::filesystem::exists(text, error)) return true;
-  const std::size_t blank = text.find_first_of(" \t\r\n");
-  if (blank == std::string::npos) return !text.empty();
-  constexpr std::size_t kExtensionBytesMax = 7;  // with the dot, as in .ndjson
-  const std::string extension = std::filesystem::path(text).extension();
-  return text.find('/') < blank ||
-         (extension.size() > 1 && extension.size() <= kExtensionBytesMax &&
-          std::all_of(extension.begin() + 1, extension.end(), absl::ascii_isalpha));
-}
-
 struct NewTaskFlags {
   std::string url;
   std::string method = "POST";
   std::vector<std::string> headers;  // NAME: VALUE
-  std::string body;                  // a text, @FILE or -
-  std::string raw_body;
-  std::optional<std::string> body_file;
+  BodyFlags body;
   std::string delay;
   std::string schedule_time;
   std::string dispatch_deadline;
@@ -74,24 +53,12 @@ struct NewTaskFlags {
   std::string id;  // empty: the server chooses
 };
 
-StatusOr<std::string> BodyOfTask(const NewTaskFlags& task) {
-  if (task.body_file.has_value()) return ReadInputData(*task.body_file, kBodyFileBytesMax);
-  if (task.body.empty()) return task.raw_body;
-  const bool is_file = task.body.starts_with('@') && IsFileReference(task.body.substr(1));
-  if (task.body != "-" && !is_file) return task.body;
-  StatusOr<std::string> body =
-      ReadInputData(task.body == "-" ? task.body : task.body.substr(1), kBodyFileBytesMax);
-  if (body.ok()) return body;
-  return InvalidArgument("--body: {} (--body-raw takes its value literally)",
-                         Message(body.status()));
-}
-
 StatusOr<Json> TaskOf(const NewTaskFlags& task, const std::string& queue) {
   Json request = {{"url", task.url}, {"httpMethod", task.method}};
   if (const std::string_view warning = TrailingSpaceWarning(task.url); !warning.empty())
     PrintError("warning: {}", warning);
-  SLUICE_ASSIGN_OR_RETURN(const std::string body, BodyOfTask(task));
-  if (!body.empty()) request["body"] = absl::Base64Escape(body);
+  SLUICE_ASSIGN_OR_RETURN(const std::optional<std::string> body, task.body.Read());
+  if (body && !body->empty()) request["body"] = absl::Base64Escape(*body);
   for (const std::string& header : task.headers) {
     const std::size_t colon = header.find(':');
     if (colon == 0 || colon == std::string::npos) {
@@ -168,18 +135,7 @@ void TaskCommands::AddCreate(Registry& tasks) {
   create->add_option("--method", new_.method, "HTTP method")->capture_default_str();
   create->add_option("--header", new_.headers, "A request header, as NAME: VALUE; repeatable")
       ->allow_extra_args(false);
-  CLI::Option* const body =
-      create->add_option("--body", new_.body,
-                         "Request body. Use @FILE to read it from a file, or - for standard input");
-  CLI::Option* const raw =
-      create
-          ->add_option("--body-raw", new_.raw_body,
-                       "Request body, taken literally even if it begins with @ or is -")
-          ->excludes(body);
-  AddOptionalText(create, "--body-file", &new_.body_file,
-                  "File with the request body; - is standard input")
-      ->type_name("FILE")
-      ->excludes(body, raw);
+  new_.body.AddTo(create);
   create->add_option("--delay", new_.delay, "Delay before the first attempt")
       ->type_name("DURATION");
   const auto add = [create](const char* name, std::string* value, const char* type,
