@@ -365,8 +365,8 @@ foreach(name network partition repair rotation slow_peers upgrade)
 endforeach()
 
 # The libraries in a project of somebody else. Compiling the larger ones there takes minutes, so only `make soak` does it.
-foreach(run "installed;packages" "fetched_headers;packages" "subdirectory;packages" "snippets;packages"
-    "fetched;soak-only" "installed_alone;soak-only")
+foreach(run "installed;packages" "fetched_headers;packages" "snippets;packages"
+    "subdirectory;soak-only" "fetched;soak-only" "installed_alone;soak-only")
   list(POP_FRONT run way label)
   sluice_pytest(package_${way} package/package_test.py::Package::test_${way} LABELS ${label} TIMEOUT 1800)
 endforeach()

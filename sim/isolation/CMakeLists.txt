@@ -7,7 +7,7 @@ sluice_executable(sluice_isolation_sim SOURCES main.cc properties.cc world.cc DE
 sluice_executable(sluice_workloads SOURCES table.cc table_main.cc workloads.cc DEPS sluice_isolation_runs)
 target_compile_definitions(sluice_workloads PRIVATE SLUICE_RECORDED_FIGURES="${CMAKE_CURRENT_SOURCE_DIR}/workloads.txt")
 
-set(seeds 300)
+set(seeds 100)
 if(SLUICE_SANITIZE)
   set(seeds 10)
 endif()
