@@ -15,6 +15,7 @@ from google.cloud.tasks_v2.services.cloud_tasks.transports import CloudTasksGrpc
 
 from calls import run_program, send_request
 from options import BINARY
+from pubsub import metric
 from server import Server, Target, wait_until
 
 QUEUE = "projects/p/locations/l/queues/q"
@@ -77,6 +78,16 @@ class DeadLetters(unittest.TestCase):
         self.assertRegex(log, rf"WARN task_gave_up queue={QUEUE} task=[abc] attempts=2 url={self.target.url} ")
         self.assertEqual(log.count("task_gave_up"), 1, log)
         self.assertIn(f"WARN tasks_gave_up queue={QUEUE} left_out=2", log)
+
+    def test_the_metrics_tell_failed_attempts_from_successful_ones(self):
+        def counts():
+            return (*(metric(self.server, "sluice_attempts_finished_total", result) for result in ("failure", "success")),
+                    *(metric(self.server, f"sluice_queue_attempts_{result}_total", QUEUE) for result in ("failed", "succeeded")))
+
+        self.kill_tasks("a")
+        self.status = 200
+        self.create("b")
+        wait_until(lambda: counts() == (2, 1, 2, 1), 30, counts)
 
     def test_a_listing_ends_at_its_limit(self):
         self.kill_tasks("a", "b", "c")

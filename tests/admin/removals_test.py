@@ -7,8 +7,8 @@ import re
 
 from calls import send_request
 from commands import NOWHERE, QUEUES, CommandTest
-from pubsub import SOON
-from server import wait_until
+from pubsub import SOON, metric
+from server import Target, wait_until
 
 PROJECT = "/v1/projects/local"
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/README.md"
@@ -39,6 +39,12 @@ class Removals(CommandTest):
             logged[f"{kind} {reason}", name] += int(count)
         self.assertEqual({key: (name, count) for (key, name), count in logged.items()}, expected)
 
+    def await_dead_letters(self, **expected):
+        def events():
+            return {event: count for event in ("kept", "evicted", "expired", "redriven", "deleted")
+                    if (count := metric(self.server, "sluice_dead_letters_total", event))}
+        wait_until(lambda: events() == expected, SOON, events)
+
     def create(self, count):
         return [self.call("POST", f"/v2/{QUEUES}/mail/tasks", {"task": {"httpRequest": {"url": NOWHERE}}})["name"] for _ in range(count)]
 
@@ -62,7 +68,26 @@ class Removals(CommandTest):
         self.advance("32d")
         wait_until(lambda: self.counted() == {"task expired": 5}, SOON, self.counted)
         self.advance("2d")
+        self.await_dead_letters(kept=2, expired=2)
         self.check({}, {"task expired": ("mail", 5), "dead_letter expired": ("mail", 2)})
+
+    def test_evicted_dead_letters_are_counted(self):
+        self.serve("--dispatch-throttle=false", "--config", self.write("sluice.yaml", "limits: {dead_letters_max: 2}"))
+        target = self.enterContext(Target(lambda _: 500))
+        self.sluice("queues", "create", "mail", "--max-attempts", "1")
+        for _ in range(5):
+            self.sluice("tasks", "create", "mail", target.url)
+        self.await_dead_letters(kept=5, evicted=3)
+
+    def test_the_first_expiry_is_logged_and_a_stop_logs_the_number_of_the_others(self):
+        self.serve("--virtual-time")
+        self.paused_queue("mail")
+        self.create(5)
+        self.advance("32d")
+        wait_until(lambda: self.counted() == {"task expired": 5}, SOON, self.counted)
+        self.server.stop()
+        self.assertRegex(self.read("data.out"), rf"(?s)WARN task_expired queue={QUEUES}/mail task=\w+ attempts=0 kept=true"
+                                                rf".*WARN tasks_expired queue={QUEUES}/mail left_out=4.*INFO stopped")
 
     def test_a_loss_says_how_many_of_its_tasks_were_redriven(self):
         def losses():

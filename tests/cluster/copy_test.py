@@ -146,6 +146,7 @@ class CopyTest(PostgresCase):
         damage(standby)
         self.await_output(standby, "copy_verified")
         wait_until(lambda: set_aside(standby), READY_SECONDS, standby.output)
+        wait_until(lambda: "WARN data_set_aside" in standby.whole_output(), READY_SECONDS, standby.output)
         cluster.settle()
         damage(*cluster.nodes)
         wait_until(lambda: any("keeps its own data" in node.whole_output() for node in cluster.nodes), 2 * READY_SECONDS, cluster.output)
@@ -166,6 +167,14 @@ class CopyTest(PostgresCase):
         self.assert_serves_alone(cluster.start(), empty)
 
     @unittest.skipUnless(namespaces.can_create(), "a small file system needs root")
+    def test_backups_must_be_more_frequent_than_the_journals_retention(self):
+        for interval, is_too_long in ("59m", False), ("1h", True):
+            folder = self.enterContext(tempfile.TemporaryDirectory())
+            owner = self.new_cluster(f"{self.url}_{interval}", "--cluster-retention", "1h", "--backup-to", folder,
+                                     "--backup-interval", interval, size=1).start().owner()
+            self.await_output(owner, "backup_written")
+            self.assertEqual("backup.interval is not shorter" in owner.whole_output(), is_too_long, owner.output())
+
     def test_a_node_without_room_stops(self):
         cluster = self.start_cluster(1)
         self.age(cluster)

@@ -24,6 +24,7 @@ class RecoveryTest(PostgresCase):
 
         self.await_states(first, "AHEAD")
         self.assertEqual(metric(first, "sluice_cluster_needs_recovery"), 1)
+        wait_until(lambda: "ERROR journal_lost_records" in first.whole_output(), READY_SECONDS, first.output)
         journal, node = json.loads(self.command(first, "cluster", "recover", "--json").stdout)["sources"]
         self.assertEqual(journal["loses"], [f"the changes on {first.address} from {journal['time']} to {node['time']}"])
         self.assertEqual(node["loses"], [])

@@ -25,6 +25,7 @@ class TransactionTest(ClusterCase):
         self.begin(other, b"open")
         NodeClients(cluster.owner()).create_task(b"while open")
         wait_until(lambda: metric(node, "sluice_cluster_foreign_records_total") == 1, WAIT_SECONDS, node.output)
+        wait_until(lambda: "WARN journal_has_foreign_records" in node.whole_output(), WAIT_SECONDS, node.output)
         node.stop()
         NodeClients(cluster.start().owner()).create_task(b"started while open")
         other.abort_transaction(WAIT_SECONDS)

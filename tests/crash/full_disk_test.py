@@ -101,8 +101,10 @@ class FullDisk(PubsubTest):
         self.publish(*"abcdef")
         got = self.pull_until(3)
         self.wait_ready(True)
+        self.assertEqual(metric(self.server, "sluice_disk_space_low"), 0)
         self.leave_free(100)
         self.wait_ready(False)
+        wait_until(lambda: metric(self.server, "sluice_disk_space_low") == 1, SOON, self.server.output)
         with self.refused(exceptions.ResourceExhausted):
             self.publish_once("no")
         with self.refused(exceptions.ResourceExhausted):
