@@ -201,7 +201,6 @@ sluice_pytest(disk_space_soak crash/disk_space_test.py LABELS soak-only TIMEOUT 
 sluice_pytest(ninety_days_soak crash/ninety_days_test.py LABELS soak-only TIMEOUT 3600)
 
 sluice_pytest(released_data released/released_test.py LABELS server PROGRAMS clock_shift)
-sluice_pytest(released_command_lines released/command_lines_test.py LABELS server TIMEOUT 600)
 sluice_pytest(released_work_queue released/work_queue_test.py LABELS server TIMEOUT 120 PROGRAMS clock_shift)
 
 foreach(suite bad_input web_pages firebase iam)

@@ -123,7 +123,7 @@ RULES = [
     Rule("client_endings|shell_idioms", f"{SINK} {CONSUMER} {WORK}"),
     Rule("consumer_outage", f"{CONSUMER} {WORK}"),
     Rule("(released_)?work_queue.*", WORK),
-    Rule("released_command_lines|wrong_server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),
+    Rule("wrong_server", f"src/cli src/responses {SINK} {CONSUMER} {WORK}"),
     Rule(".*_python.*|rest_.*|conformance_google.*_questions|parser_limits", API),
     Rule(".*_rounds|full_disk|disk_space|compaction|scheduled_backups|bucket_backups|disposable_disk|damage|released_buckets|log_loss|shared_folder|(failed|refused)_start|clock|released_data|unique_ids",
          f"{STORAGE} src/front src/server"),
