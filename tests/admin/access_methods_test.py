@@ -90,6 +90,7 @@ class Methods(unittest.TestCase):
         tokens, config = pathlib.Path(data + ".tokens"), pathlib.Path(data + ".yaml")
         members = {role: role.replace("/", "-") for role in (*ROLES, *RELEASED_ROLES)}
         cls.tokens = {role: create_token(BINARY, member, tokens) for role, member in members.items()}
+        cls.tokens["no role"] = create_token(BINARY, "visitor", tokens)
         bindings = [{"role": role, "members": f"serviceAccount:{member}"} for role, member in members.items()]
         config.write_text(json.dumps({"access": {"tokens": str(tokens), "bindings": bindings}}))
         cls.server = Server(BINARY, data, "--config", str(config), "--enable-fault-injection", "--virtual-time").start()
@@ -133,6 +134,13 @@ class Methods(unittest.TestCase):
                     status = self.call(path, role)
                     self.assertEqual(status not in REFUSED, role in allowed, status)
                     self.assertTrue(role or status == grpc.StatusCode.UNAUTHENTICATED)
+
+    def test_a_caller_without_a_role_may_not_call_what_needs_no_permission(self):
+        call = self.channel.unary_unary("/google.cloud.tasks.v2.CloudTasks/TestIamPermissions")
+        with self.assertRaises(grpc.RpcError) as refused:
+            call(b"", metadata=[("authorization", f"Bearer {self.tokens['no role']}")], timeout=SOON)
+        self.assertEqual(refused.exception.code(), grpc.StatusCode.PERMISSION_DENIED)
+        self.assertIn("No role of serviceAccount:visitor allows this call.", refused.exception.details())
 
     def test_each_method_over_rest(self):
         count = 0
