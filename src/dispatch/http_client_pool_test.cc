@@ -52,16 +52,16 @@ TEST_F(HttpClientPoolTest, AFullPoolClosesTheConnectionThatWasIdleLongest) {
 }
 
 TEST_F(HttpClientPoolTest, AConnectionIsNotReusedAfterTheIdleTime) {
-  options_.pool.idle_time_max = kShortDeadline;
+  options_.pool.idle_time_max = kMoment;
   const auto slow = HttpTarget::Start();
-  slow->SetDefault({.delay = kShortDeadline});
+  slow->SetDefault({.delay = kMoment});
   for (const HttpTarget* target : {target_.get(), slow.get(), target_.get()}) SendTo(*target);
   EXPECT_EQ(target_->connection_count(), 2u);
 }
 
 TEST_F(HttpClientPoolTest, AnOldConnectionFinishesItsRequestAndGetsNoOther) {
-  options_.pool.age_max = kShortDeadline;
-  target_->Script({{.delay = kShortDeadline}});
+  options_.pool.age_max = kMoment;
+  target_->Script({{.delay = kMoment}});
   SendTo(*target_);
   SendTo(*target_);
   EXPECT_EQ(target_->connection_count(), 2u);

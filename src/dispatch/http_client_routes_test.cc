@@ -121,7 +121,7 @@ TEST_F(HttpClientRoutesTest, AFailureAtARunningProxyIsLocalOnlyIfItRejectsOurPas
                   {.form = ScriptedResponse::Form::kClose},
                   {.form = ScriptedResponse::Form::kHang}});
   for (const bool is_local : {true, false, false, false}) {
-    const HttpResult result = Send({.url = url, .deadline = kMediumDeadline});
+    const HttpResult result = Send({.url = url, .deadline = kShortDeadline});
     EXPECT_EQ(result.kind, HttpResult::Kind::kConnectionFailed) << result.message;
     EXPECT_EQ(result.is_local, is_local) << result.message;
   }

@@ -155,7 +155,7 @@ TEST_F(HttpClientTest, ABodyAboveTheLimitClosesTheConnection) {
 
 TEST_F(HttpClientTest, ASlowBodyEndsAtTheDeadlineWithItsStatus) {
   target_->Script({{.form = ScriptedResponse::Form::kEndlessBody, .pace = absl::Milliseconds(50)}});
-  const HttpResult result = Send({.url = target_->Url("/"), .deadline = kMediumDeadline});
+  const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
   EXPECT_EQ(result.kind, ResultKind::kResponse);
   EXPECT_EQ(result.http_status, 200);
 }
@@ -239,12 +239,12 @@ TEST_F(HttpClientTest, ATargetThatHangsTimesOutAndIsCancelled) {
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);
   // libcurl counts whole milliseconds.
   EXPECT_GE(result.latency, kShortDeadline - absl::Milliseconds(1));
-  EXPECT_THAT(result.message, HasSubstr("deadline of 0.2 s"));
+  EXPECT_THAT(result.message, HasSubstr("deadline of 3 s"));
   EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
 }
 
 TEST_F(HttpClientTest, ASlowHeadTimesOut) {
-  target_->Script({{.form = ScriptedResponse::Form::kSlowHead, .pace = absl::Milliseconds(20)}});
+  target_->Script({{.form = ScriptedResponse::Form::kSlowHead, .pace = kShortDeadline / 10}});
   const HttpResult result = Send({.url = target_->Url("/"), .deadline = kShortDeadline});
   EXPECT_EQ(result.kind, ResultKind::kTimedOut);
 }
@@ -258,7 +258,7 @@ TEST_F(HttpClientTest, AHangingTargetDoesNotDelayOthers) {
 
 TEST_F(HttpClientTest, TheConnectTimeoutIsShorterThanTheDeadline) {
   // The connect timeout includes the TLS handshake; this target expects plain text.
-  options_.transfer.connect_timeout = kShortDeadline;
+  options_.transfer.connect_timeout = kMoment;
   const HttpResult result = Send({.url = fmt::format("https://127.0.0.1:{}/", target_->port())});
   EXPECT_EQ(result.kind, ResultKind::kConnectionFailed) << result.message;
 }

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "dispatch/testing/http_target.h"
+#include "dispatch/testing/timeouts.h"
 #include "nlohmann/json.hpp"
 
 namespace sluice::dispatch {
@@ -146,7 +147,7 @@ TEST_F(PushSenderTest, OnlySomeStatusesAcknowledge) {
 }
 
 TEST_F(PushSenderTest, AHangingEndpointTimesOut) {
-  push_.timeout = absl::Milliseconds(200);
+  push_.timeout = kShortDeadline;
   target_->Script({{.form = ScriptedResponse::Form::kHang}});
   EXPECT_FALSE(Send());
   EXPECT_EQ(last_.kind, core::PushOutcome::Kind::kTimedOut);

@@ -78,7 +78,7 @@ TEST_F(TaskDispatcherTest, ATimeoutIsReportedInTheHeadersOfTheRetry) {
   target_->Script({{.form = ScriptedResponse::Form::kHang}});
   const core::AttemptOutcome outcome = Run();
   EXPECT_EQ(outcome.kind, Kind::kTimedOut);
-  EXPECT_THAT(outcome.message, HasSubstr("deadline of 0.2 s"));
+  EXPECT_THAT(outcome.message, HasSubstr("deadline of 3 s"));
   EXPECT_TRUE(target_->WaitForCancelled(1, kTestTimeout));
   Retry(outcome);
   EXPECT_EQ(Run().http_status, 200);

@@ -197,9 +197,12 @@ TEST(Server, ADeadlineCancelsTheCallAndItsWork) {
   server.Add("/test/Never", [&](TestCall& call) { began.set_value(&call); });
   server.Start();
   Client client(server.port());
-  const auto call = client.Call("/test/Never", "", std::chrono::milliseconds(50));
+  ASSERT_TRUE(client.Call("/test/Echo", "")->status.ok());  // connects without a hurry
+  const auto call = client.Call("/test/Never", "", std::chrono::seconds(3));
   EXPECT_EQ(call->status.error_code(), grpc::StatusCode::DEADLINE_EXCEEDED);
-  TestCall* const work = began.get_future().get();
+  std::future<TestCall*> arrival = began.get_future();
+  ASSERT_EQ(arrival.wait_for(kLong), std::future_status::ready);
+  TestCall* const work = arrival.get();
   EXPECT_LT(work->deadline(), env::MonotonicTime::max());
   while (!work->is_cancelled()) std::this_thread::yield();
   work->Reply("too late");  // nobody waits, and nothing happens

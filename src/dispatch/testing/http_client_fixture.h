@@ -18,9 +18,6 @@
 
 namespace sluice::dispatch {
 
-/// Long enough for a status to arrive on a busy machine, short enough to wait for.
-inline constexpr Duration kMediumDeadline = absl::Seconds(2);
-
 struct Call {
   core::HttpMethod method = core::HttpMethod::kPost;
   std::string url;

@@ -161,9 +161,9 @@ TEST_F(HttpClientTest, AResponseMayBeAsLargeAsItsLimitAndNoLarger) {
 }
 
 TEST_F(HttpClientTest, AServerThatNeverRespondsTimesOut) {
-  const auto response = Receive("", {.deadline = absl::Milliseconds(50)});
+  const auto response = Receive("", {.deadline = absl::Seconds(3)});
   EXPECT_TRUE(absl::IsDeadlineExceeded(response.status()));
-  EXPECT_THAT(Message(response.status()), HasSubstr("no complete response within 50ms"));
+  EXPECT_THAT(Message(response.status()), HasSubstr("no complete response within 3s"));
 }
 
 TEST_F(HttpClientTest, ARequestCanProlongItsDeadline) {
