@@ -74,7 +74,7 @@ RULES = [
     Rule("tidy_bench_starts", "bench tests/support"),
     Rule("tidy_build_tools", "tools"),
 
-    Rule("admin_test", "src/yaml src/config src/responses src/telemetry"),
+    Rule("admin_test", "src/yaml src/config src/responses src/telemetry src/pages src/core/tasks/flows"),
     Rule("engine(_real)?_test", f"{STORAGE} src/journal"),
     Rule("front(_pubsub)?_test", "src/api src/core src/shards"),
     Rule("workqueue_cloud_test|work_queue_conditions", "lib/workqueue"),
