@@ -118,6 +118,36 @@ class Declarations(CommandTest):
         self.sluice("subscriptions", "update", "billing", "--ack-deadline", "40s")
         self.assertEqual(self.undone_by(config()), {"subscriptions/billing": '"ack_deadline_seconds 40 -> 10"'})
 
+    def test_the_own_topic_is_refused_as_a_new_dead_letter_topic_outside_strict_mode(self):
+        def config(*names):
+            return {"topics": [{"name": "orders"}, {"name": "dead"}],
+                    "subscriptions": [{"name": name, "topic": "orders", "deadLetterPolicy": {"deadLetterTopic": "orders"}} for name in names]}
+
+        def letter_topic(name):
+            return self.show("subscriptions", name).get("deadLetterPolicy", {}).get("deadLetterTopic", "").rpartition("/")[2]
+
+        flags = "--config", self.write("sluice.yaml", json.dumps(config("old")))
+        self.serve("--strict", *flags)
+        self.serve(*flags)
+        self.sluice("subscriptions", "update", "old", "--ack-deadline", "20s", "--max-delivery-attempts", "7", "--dead-letter-topic", "orders")
+        self.assertEqual((letter_topic("old"), self.show("subscriptions", "old")["ackDeadlineSeconds"]), ("orders", 20))
+
+        self.sluice("subscriptions", "create", "plain", "--topic", "orders")
+        for verb in ("create", "new", "--topic", "orders"), ("update", "plain"):
+            self.assertIn("own topic", self.sluice("subscriptions", *verb, "--dead-letter-topic", "orders", code=2).stderr)
+        self.reload(config("old", "plain", "new"))
+        for name in "plain", "new":
+            self.wait_for(f"subscriptions/{name}: dead_letter_policy.dead_letter_topic is the subscription's own topic", "data.out")
+        self.assertEqual((letter_topic("old"), letter_topic("plain")), ("orders", ""))
+        self.assertEqual(len(self.rows("subscriptions", "list")), 2)
+
+        self.sluice("subscriptions", "update", "old", "--dead-letter-topic", "dead")
+        self.assertIn("own topic", self.sluice("subscriptions", "update", "old", "--dead-letter-topic", "orders", code=2).stderr)
+        # A new topic with the name of the deleted one does not deliver to the subscription.
+        self.call("DELETE", "/v1/projects/local/topics/orders")
+        self.sluice("topics", "create", "orders")
+        self.sluice("subscriptions", "update", "plain", "--dead-letter-topic", "orders")
+
     def test_in_strict_mode_a_declared_subscription_expires_once_its_declaration_is_removed(self):
         self.serve("--virtual-time", "--strict")
         self.subscription([])

@@ -177,8 +177,8 @@ class DeadLetterTopic : public ::testing::Test {
     harness_.MakeTopic("dead");
     harness_.MakeSubscription("letters", "dead");
   }
-  void Subscribe(SubscriptionConfig config = {}, std::string_view target = "dead") {
-    config.dead_letters = DeadLetterPolicy{TestTopic(target), 5};
+  void Subscribe(SubscriptionConfig config = {}) {
+    config.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5};
     harness_.MakeSubscription("sub", "top", std::move(config));
   }
   /// Pulls and nacks this many times. Returns the attempts that the deliveries reported.
@@ -314,15 +314,22 @@ TEST_F(DeadLetterTopic, AreDeliveredAgainWhenTheirTopicIsDeleted) {
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 0u);
 }
 
-TEST_F(DeadLetterTopic, MayBeSentToTheirOwnTopic) {
-  Subscribe({}, "top");
-  harness_.PublishData("top", {"a"});
-  EXPECT_THAT(NackTimes("sub", 5), ElementsAre(1, 2, 3, 4, 5));
-  const auto letter = harness_.Pull("sub");
+TEST(OwnTopic, GetsDeadLettersInStrictMode) {
+  MessageMachineHarness h({.compatibility = Compatibility(true)});
+  h.MakeTopic("top");
+  h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("top"), 5}});
+  h.PublishData("top", {"a"});
+  for (int attempt = 1; attempt <= 5; ++attempt) {
+    const auto messages = h.Pull("sub");
+    ASSERT_THAT(messages, SizeIs(1));
+    EXPECT_EQ(messages[0].attempt, attempt);
+    h.Nack("sub", messages);
+  }
+  const auto letter = h.Pull("sub");
   ASSERT_THAT(letter, SizeIs(1));
   EXPECT_EQ(letter[0].attempt, 1);
   EXPECT_EQ(letter[0].token.sequence, 2u);
-  EXPECT_EQ(harness_.Stats("sub").backlog, 1u);
+  EXPECT_EQ(h.Stats("sub").backlog, 1u);
 }
 
 TEST_F(DeadLetterTopic, NameOnlyTheirLastOriginWhenForwardedTwice) {

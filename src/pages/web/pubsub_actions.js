@@ -228,9 +228,6 @@ function subscriptionOf(project, values, before, current) {
   const policy = resource.deadLetterPolicy;
   if (policy?.deadLetterTopic) {
     policy.deadLetterTopic = fullName(project, 'topics', policy.deadLetterTopic);
-    if (paths.includes(LETTER_TOPIC) && policy.deadLetterTopic === resource.topic) {
-      throw fieldProblem(LETTER_TOPIC, "This is the subscription's own topic, so its dead letters would come back to it.");
-    }
   } else if (policy?.maxDeliveryAttempts && paths.includes('deadLetterPolicy.maxDeliveryAttempts')) {
     throw fieldProblem('deadLetterPolicy.maxDeliveryAttempts', 'This needs a dead letter topic.');
   } else {

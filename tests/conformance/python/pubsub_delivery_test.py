@@ -111,7 +111,7 @@ class Leases(VirtualTime):
         self.new_subscription(plain)
         self.new_subscription(retried, retry_policy=backoff(0, 0))
         self.new_subscription(counted, dead_letter_policy={
-            "dead_letter_topic": self.topic, "max_delivery_attempts": 6})
+            "dead_letter_topic": self.new_topic(f"{self.topic}-dead").name, "max_delivery_attempts": 6})
         self.publish("m")
         for wanted in (1, 2, 3):
             for name, attempt in ((plain, 0), (retried, 0), (counted, wanted)):

@@ -78,8 +78,9 @@ class Push(PubsubTest):
         self.wait_posts(1)
 
     def test_the_envelope(self):
+        dead = self.new_topic(f"{self.topic}-dead").name
         self.pushing("/hook?x=1", dead_letter_policy={
-            "dead_letter_topic": self.topic, "max_delivery_attempts": 5}, enable_message_ordering=True)
+            "dead_letter_topic": dead, "max_delivery_attempts": 5}, enable_message_ordering=True)
         [id] = self.publish({"data": b"hi", "attributes": {"a": "1"}, "ordering_key": "k"})
         [post] = self.wait_posts(1)
         self.assertEqual((post.method, post.path), ("POST", "/hook?x=1"))

@@ -223,8 +223,9 @@ class Subscriptions(PubsubTest):
 
     def test_dead_letter_policies(self):
         self.new_topic()
+        dead = self.new_topic(f"{self.topic}-dead").name
 
-        def make(attempts, topic=self.topic):
+        def make(attempts, topic=dead):
             policy = {"dead_letter_topic": topic, "max_delivery_attempts": attempts}
             return self.make(dead_letter_policy=policy).dead_letter_policy.max_delivery_attempts
         for bad in (4, 101, -1):
@@ -259,7 +260,8 @@ class Subscriptions(PubsubTest):
         self.assertTrue(updated.enable_exactly_once_delivery)
 
     def test_a_dead_letter_policy_is_taken_away(self):
-        self.new_pair(dead_letter_policy={"dead_letter_topic": self.topic, "max_delivery_attempts": 5})
+        dead = self.new_topic(f"{self.topic}-dead").name
+        self.new_pair(dead_letter_policy={"dead_letter_topic": dead, "max_delivery_attempts": 5})
         self.publish("m")
         got = self.pull_until(1)
         self.assertEqual(got[0].delivery_attempt, 1)
