@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "server/start_check.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -8,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "access/act_as.h"
 #include "config/messaging_declarations.h"
 #include "config/messaging_rules.h"
 #include "config/queue_apply.h"
@@ -135,6 +137,45 @@ void WarnOfUndeclaredJobs(const Settings& settings, env::FileSystem& files,
   LogJobWarnings(warnings, log);
 }
 
+/// Warns if the settings show that tasks have tokens, but no binding lets a sender ask for one.
+void WarnOfMissingActAs(const Settings& settings, telemetry::Logger& log) {
+  const auto has_token = [](const config::QueueDeclaration& queue) {
+    const auto& targets = queue.settings.targets;
+    return targets != nullptr && (targets->oidc_email || targets->oauth_email);
+  };
+  const auto only_sends = [](const access::Binding& binding) {
+    constexpr access::Permission kCreate("cloudtasks.tasks.create");
+    return binding.permissions.Has(kCreate) && !binding.permissions.Has(access::kActAs);
+  };
+  const auto only_acts_as = [](const access::Binding& binding) {
+    constexpr access::PermissionSet kOnlyActAs{"iam.serviceAccounts.actAs"};
+    return binding.permissions == kOnlyActAs;
+  };
+  const config::Config& declared = settings.config;
+  const bool uses_tokens = !settings.options.tokens_service_accounts.empty() ||
+                           std::ranges::any_of(declared.queues, has_token);
+  if (!settings.options.access.require_act_as || !uses_tokens ||
+      std::ranges::none_of(declared.bindings, only_sends) ||
+      std::ranges::any_of(declared.bindings, only_acts_as)) {
+    return;
+  }
+  log.Warn("act_as_missing",
+           {{"reason",
+             "a sender gets status 403 if its task has a token, or if the queue adds a token and "
+             "lets the task choose the destination"},
+            {"advice", "bind roles/iam.serviceAccountUser to each client that needs tokens"}});
+}
+
+void WarnOfUnlistedHosts(const config::ServerOptions& options, telemetry::Logger& log) {
+  if (!options.web.checks_browsers || !options.web.hosts.empty() ||
+      std::ranges::all_of(options.listen, &config::ListenAddress::is_loopback)) {
+    return;
+  }
+  log.Warn("allowed_hosts_missing",
+           {{"reason", "a browser that reaches this server under a public name gets status 403"},
+            {"advice", "list all names by which clients reach it in http.allowed_hosts"}});
+}
+
 /// Returns the errors of the declared resources.
 std::vector<std::string> TryDeclarations(const config::Config& declared, bool may_have_data,
                                          engine::Engine& trial, telemetry::Logger& log) {
@@ -184,6 +225,8 @@ std::vector<Failure> CheckStart(const Settings& settings, env::FileSystem& files
               "LoadSettings has refused what is an error");
   LogNotes(settings.config, compatibility, log);
   WarnOfUnlistedAccounts(settings.config, options, log);
+  WarnOfMissingActAs(settings, log);
+  WarnOfUnlistedHosts(options, log);
   WarnOfBackupFolder(options.backup.to, files, log);
   WarnOfExpiredClientCertificate(options.delivery, clock.Now(), log);
 

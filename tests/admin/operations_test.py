@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import shutil
 import tempfile
 import time
@@ -103,6 +104,29 @@ class Check(Case):
             with self.subTest(arguments=arguments):
                 start = self.command("serve", "--listen", "127.0.0.1:0", *arguments, code=code)
                 self.assertIn(start.stderr.splitlines()[-1], self.check(*arguments, code=code))
+
+    def test_warns_of_clients_that_the_settings_would_refuse(self):
+        def bound(*roles):
+            bindings = [{"role": role, "members": ["allUsers"]} for role in roles]
+            return {"access": {"bindings": bindings}}
+
+        accounts = {"tokens": {"service_accounts": ["mail@shop.example"]}}
+        queue = {"queues": [{"name": "mail", "http_target": {"oidc_token": {"service_account_email": "mail@shop.example"}}}]}
+        public = {"listen": "0.0.0.0:0", "allow_plaintext_remote": True}
+        for events, settings, *flags in (
+                (["act_as_missing"], bound("sender", "operator") | accounts),
+                (["act_as_missing"], bound("sender") | queue),
+                ([], bound("sender") | queue, "--access-require-act-as=false"),
+                ([], bound("sender", "roles/iam.serviceAccountUser") | queue),
+                ([], bound("operator") | queue),
+                ([], bound("sender")),
+                (["allowed_hosts_missing"], public),
+                ([], public | {"http": {"allowed_hosts": ["sluice.example"]}}),
+                ([], public | bound("sender")),
+                ([], {})):
+            with self.subTest(settings=settings, flags=flags):
+                output = self.check("--in-memory", "--config", self.write("c.yaml", json.dumps(settings)), *flags)
+                self.assertEqual(re.findall(r"WARN (\w+)", output), events, output)
 
     def test_an_undeclared_topic_is_an_error_unless_the_data_may_have_it(self):
         config = self.write("c.yaml", "subscriptions:\n  - {name: billing, topic: orders}\n")
