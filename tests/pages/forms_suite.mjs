@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The rules of all dialogs and forms. The walks press every action that a page offers, so a new form needs no entry here.
+// The rules of all dialogs and forms. One walk applies them to every action of every page, so a new form needs no entry here.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import {test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data} from './data.mjs';
-import {open, pageOf, responses, startServer, target} from './fixture.mjs';
+import {open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+import {pressTwice, submitInPage, Walk} from './walk.mjs';
 
-const READS = /\/admin\/v1\/(overview|history|.*:(list|groups|peek|preview.*|select|history))$/;
+const PHONE = {viewport: {width: 375, height: 667}};
+const LONG = 'customerwebhooksoftheeuropeanshopsandtheirpartnersandalloftheirsubsidiaries';
 
 async function addLetters(data, count) {
   const attributes = {CloudPubSubDeadLetterSourceSubscription: 'billing', CloudPubSubDeadLetterSourceSubscriptionProject: 'shop'};
@@ -16,11 +21,11 @@ async function addLetters(data, count) {
 }
 
 // A server with one resource of each kind. Its queue has a dead letter.
-async function startShop() {
-  const server = await startServer();
+async function startShop(tabOptions = {}, ...flags) {
+  const server = await startServer(...flags);
   const data = new Data(server);
-  const queue = await data.addQueue('hooks', {retryConfig: {maxAttempts: 1}});
-  responses.set('refusing', () => ({status: 404}));
+  const queue = await data.addQueue(LONG, {retryConfig: {maxAttempts: 1}, ...overriding({'Sluice-Queue': 'history=full'})});
+  responses.set('refusing', () => ({status: 404, body: 'no such hook'}));
   const key = 'acme';
   await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/dead`, httpRequest: {url: `${target.url}/refusing`, headers: {'Sluice-Key': key}}}));
   await data.until(queue, ({dead_letters: letters}) => letters === 1);
@@ -29,10 +34,8 @@ async function startShop() {
   await data.addSubscription('kept', 'failed');
   await addLetters(data, 3);
   const job = `${data.location}/jobs/report`;
-  await data.call('POST', `/v1/${data.location}/jobs`, {name: job, schedule: '0 6 29 2 *', httpTarget: {uri: target.url}});
+  await data.call('POST', `/v1/${data.location}/jobs`, {name: job, description: ' Two\nlines ', schedule: '0 6 29 2 *', httpTarget: {uri: `${target.url}/of-job`}});
   const pages = {
-    overview: '#/',
-    jobs: '#/jobs',
     job: pageOf('job', job),
     queue: pageOf('queue', queue),
     key: pageOf('key', queue, `&key=${key}`),
@@ -41,60 +44,145 @@ async function startShop() {
     subscription: pageOf('subscription', data.subscription('billing')),
     messageLetters: pageOf('dead-letters', data.subscription('kept')),
   };
-  const tab = await open(pages.overview, server.address);
+  const tab = await open('#/', server.address, tabOptions);
   tab.expectErrors(/status of 40[049]|ERR_FAILED/);
-  return {data, queue, key, pages, tab};
+  return {data, queue, key, job, pages, tab};
 }
 
 // Runs `body` while the task `open` is in flight. The request is then aborted, or the server's end would wait for it.
 async function withOpenRequest(data, queue, body) {
   responses.set('hanging', () => ({status: 200, delayMs: 60_000}));
-  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/open`, httpRequest: {url: `${target.url}/hanging`}}));
+  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/open`, httpRequest: {url: `${target.url}/hanging`, headers: {'Sluice-Key': 'acme'}}}));
   await data.until(queue, ({in_flight: requests}) => requests === 1);
-  await body().finally(() => data.call('POST', '/admin/v1/queues:purge', {queue, cancel_attempts: true}));
+  return body().finally(() => data.call('POST', '/admin/v1/queues:purge', {queue, cancel_attempts: true}));
 }
 
-// Opens each dialog of the pages with Enter, and calls `visit`. Calls that would change something are refused, and listed in `writes`.
-async function walkDialogs(tab, pages, visit) {
-  const {page} = tab;
-  const writes = [];
-  await page.route(/\/(v1|v2|v2beta3)\//, (route) => {
-    if (route.request().method() === 'GET' || READS.test(route.request().url())) return route.fallback();
-    writes.push(route.request().url());
-    return route.fulfill({status: 400, json: {error: {message: 'intercepted'}}});
+// The page gets no response to the next such call that takes effect.
+function loseResponse({page}, pattern) {
+  let isLost = false;
+  return page.route(pattern, async (route) => {
+    if (isLost) return route.continue();
+    const response = await route.fetch();
+    isLost = response.ok();
+    return isLost ? route.abort() : route.fulfill({response});
   });
-  let count = 0;
-  for (const hash of Object.values(pages)) {
-    await tab.go(hash);
-    for (const button of await page.locator('main [data-action]:visible').all()) {
-      await page.evaluate(async () => (await import('./live.js')).clearNotices());
-      await button.press('Enter');
-      await page.locator('dialog, #notices p').first().waitFor();
-      writes.length = 0;
-      if (!await page.locator('dialog').count()) continue;
-      count += 1;
-      await visit(await page.locator('dialog h2').textContent(), writes);
-      await page.evaluate(() => document.querySelector('dialog')?.close());
-      await page.locator('dialog').waitFor({state: 'detached'});
-    }
-  }
-  assert.ok(count > 20, `only ${count} dialogs`);
 }
 
-// The next such call takes effect, but the page gets no response.
-const loseResponse = ({page}, pattern) => page.route(pattern, async (route) => {
-  await route.fetch();
-  await route.abort();
-}, {times: 1});
+// Runs in the page. Lists what is wider than the window or its own box, and texts that cover each other.
+function findMisfits(root) {
+  const all = (selector, within = root) => [...within.querySelectorAll(selector)].filter((each) => each.checkVisibility());
+  const boxOf = (element) => element.getBoundingClientRect();
+  const gap = 4;
+  const meet = (a, b) => a.left < b.right + gap && b.left < a.right + gap && a.top < b.bottom && b.top < a.bottom;
+  const overlaps = (group) => group.flatMap((a, i) =>
+    group.slice(i + 1).filter((b) => meet(boxOf(a), boxOf(b))).map((b) => `"${a.textContent}" covers "${b.textContent}"`));
+  return [
+    document.documentElement.scrollWidth > innerWidth && 'the page is wider than the window',
+    ...all('button, .button, input, select, textarea, h2, .fields')
+        .filter((each) => boxOf(each).right > innerWidth || (each.matches('button, .fields') && each.scrollWidth > each.clientWidth + 1))
+        .map((each) => `"${each.name || each.textContent}" is cut off`),
+    ...all('form > .actions').filter((each) => boxOf(each).bottom > innerHeight).map(() => 'the buttons are below the window'),
+    ...all('li, tr').flatMap((row) => overlaps(all('.name a, .badge', row))),
+    ...all('.plot').flatMap((plot) => overlaps(all('text:not(.y)', plot))),
+  ];
+}
 
-test('each dialog starts on its first field or on Cancel, and a second Enter does not submit it', async () => {
-  const {tab, pages, data, queue} = await startShop();
-  await tab.page.evaluate(() => addEventListener('submit', () => (window.isSubmitted = true), {capture: true}));
-  await withOpenRequest(data, queue, () => walkDialogs(tab, pages, async (title) => {
-    assert.ok(await tab.page.evaluate(() => document.activeElement.matches('dialog :is(input, textarea, select, [type=button])')), title);
-    await tab.page.keyboard.press('Enter');
-    assert.equal(await tab.page.evaluate('window.isSubmitted'), undefined, title);
-  }));
+const WRONG_VALUES = [['Headers', 'X Y: 1'], ['Headers', 'Host: shop.test'], ['Topic', 'a/b'], ['Name', 'a/b'], ['Name', 'a:publish'],
+                      ['Delay', '1 5s'], ['Created from', '1 5s'], ['Ended before', '2030-02-31']];
+
+const RULES = {
+  pages: {
+    'each page fits a window of 375 px': ({page}) => page.locator('main').evaluate(findMisfits),
+    'no page shows the backticks of a sentence of the server': async ({page}) => (await page.locator('main').innerText()).match(/`.*/)?.[0],
+  },
+  actions: {
+    async 'a key that is pressed twice is one action'({page, opener}) {
+      page.session ??= await page.context().newCDPSession(page);
+      const faults = [];
+      for (const key of ['Enter', ' ']) {
+        const isAction = await opener.evaluate((button) => {
+          window.clicks = 0;
+          window.counting = new AbortController();
+          addEventListener('click', (event) => (window.clicks += 1) && event.stopPropagation(), {capture: true, signal: window.counting.signal});
+          button.focus();
+          dispatchEvent(new KeyboardEvent('keydown', {key: 'Tab'}));
+          return 'action' in button.dataset;
+        });
+        await pressTwice(page.session, key);
+        const clicks = await page.evaluate(() => window.counting.abort() ?? window.clicks);
+        faults.push(isAction && clicks !== 1 && `"${key}" clicks ${clicks} times`);
+      }
+      return faults;
+    },
+  },
+  dialogs: {
+    'each dialog fits a window of 375 px': ({dialog}) => dialog.evaluate(findMisfits),
+
+    'each empty field shows what applies without a value': ({dialog}) => dialog.evaluate((element) =>
+      [...element.querySelectorAll('input:is([type=text], [type=url]):not([required])')].filter((each) => !each.placeholder).map(({name}) => name)),
+
+    async 'each dialog starts on its first field or on Cancel, and a second Enter does not submit it'({page, dialog}) {
+      const startsWell = await dialog.evaluate((element) => {
+        window.isSubmitted = false;
+        element.addEventListener('submit', () => (window.isSubmitted = true));
+        return document.activeElement === element.querySelector('input:not([type=checkbox]), textarea, select, [type=button]');
+      });
+      await page.keyboard.press('Shift+Enter');
+      return [!startsWell && 'the focus starts elsewhere', await page.evaluate('window.isSubmitted') && 'Enter submits it'];
+    },
+
+    async 'Tab reaches each field and button of a dialog, and Escape returns to its button without a change'({page, dialog, opener, writes}) {
+      const count = await dialog.evaluate((element) => {
+        const controls = [...element.querySelectorAll('input, select, textarea, button')];
+        window.unreached = new Set(controls.slice(1));
+        controls[0].focus();
+        element.addEventListener('focusin', ({target: control}) => window.unreached.delete(control));
+        return controls.length + 7 * element.querySelectorAll('[type=datetime-local]').length; // each part of a time is a stop
+      });
+      await Promise.all(Array.from({length: count - 1}, () => page.keyboard.press('Tab')));
+      const unreached = await page.evaluate(() => [...window.unreached].map((each) => `Tab misses ${each.name || each.textContent}`));
+      await page.keyboard.press('Escape');
+      await dialog.waitFor({state: 'detached'});
+      return [...unreached, ...writes, !await opener.evaluate((button) => button === document.activeElement) && 'the focus is lost'];
+    },
+
+    async 'each form refuses a wrong header, name, duration or time beside the field'({dialog, writes}) {
+      const labels = await dialog.locator('label').allTextContents();
+      const faults = [];
+      for (const [label, text] of WRONG_VALUES.filter(([each]) => labels.includes(each))) {
+        const field = dialog.getByLabel(label, {exact: true});
+        const initial = await field.evaluate((input, value) => [input.value, (input.value = value)][0], text);
+        await dialog.evaluate(submitInPage);
+        if (!await field.count()) return `${label} accepts "${text}"`;
+        const isRefused = await field.evaluate((input, value) => [input.ariaInvalid && input === document.activeElement, (input.value = value)][0], initial);
+        faults.push((!isRefused || writes.splice(0).length) && `${label} does not refuse "${text}"`);
+      }
+      return faults;
+    },
+
+    async 'a form that is submitted twice sends one request, and stays open if that is refused'({dialog, writes}) {
+      await dialog.evaluate((element) => {
+        for (const input of element.querySelectorAll('[required]')) input.value ||= input.type === 'url' ? 'http://shop.test/' : 'acme';
+      });
+      await dialog.evaluate(submitInPage, 2);
+      return writes.length > 1 ? `${writes.length} requests` : writes.length && !await dialog.getByText('intercepted').count() && 'the refusal is not shown';
+    },
+  },
+};
+
+test('every page, action and dialog', async (t) => {
+  const {tab, data, queue} = await startShop(PHONE);
+  await data.call('PATCH', `/v1/${data.subscription('billing')}`, {subscription: {deadLetterPolicy: {deadLetterTopic: data.topic('failed')}}, updateMask: 'deadLetterPolicy'});
+  await data.publish('orders', [{data: base64('sale')}]);
+  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/done`, httpRequest: {url: target.url, headers: {'Sluice-Key': 'acme'}}}));
+  await data.until(queue, ({tasks}) => tasks === 0);
+  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/later`, scheduleTime: new Date(Date.now() + 3_600_000).toISOString(),
+                                        httpRequest: {url: target.url, headers: {'Sluice-Key': 'acme'}}}));
+  const {faults, titles} = await withOpenRequest(data, queue, () => new Walk(tab, RULES).run());
+  await tab.go('#/find-task?all=1&find=absent');
+  faults['each page fits a window of 375 px'].push(...(await tab.page.locator('main').evaluate(findMisfits)).filter(Boolean));
+  for (const [rule, found] of Object.entries(faults)) await t.test(rule, () => assert.deepEqual(found, []));
+  assert.ok(titles.length > 40, `only these dialogs: ${titles}`);
 });
 
 test('a held Enter is one action, and a click on a notice reaches nothing below it', async () => {
@@ -110,13 +198,19 @@ test('a held Enter is one action, and a click on a notice reaches nothing below 
   }), [1, true]);
 });
 
-test('running a task whose attempt is in flight asks first', async () => {
-  const {tab, pages, data, queue} = await startShop();
+test('running a task or job whose attempt is in flight asks first', async () => {
+  const {tab, pages, data, queue, job} = await startShop();
   await withOpenRequest(data, queue, async () => {
     await tab.go(pages.queue);
     await tab.press('Run open');
-    await tab.says('is still in flight');
-  });
+    await tab.says('this task is still in flight');
+    await tab.go(pages.job);
+    await data.call('PATCH', `/v1/${job}?updateMask=httpTarget.uri`, {httpTarget: {uri: `${target.url}/hanging`}});
+    await data.call('POST', '/admin/v1/jobs:run', {job});
+    await data.until(job, ({status}) => status === 'RUNNING');
+    await tab.press('Run now');
+    await tab.says('this job is still in flight');
+  }).finally(() => tab.page.close().then(() => data.server.kill())); // a stop would wait for the job
 });
 
 test('a redrive of messages leaves those that arrived after they were counted', async () => {
@@ -130,15 +224,15 @@ test('a redrive of messages leaves those that arrived after they were counted', 
 
 test('submitting again after a lost response creates no second task, and warns of a second message', async () => {
   const {tab, pages, data, queue} = await startShop();
-  for (const [hash, opener, action, path] of [[pages.queue, 'Create task', 'Create task', '/once'], [pages.taskLetters, 'Edit dead', 'Redrive', '/edited-once']]) {
+  for (const [hash, opener, action, route] of [[pages.queue, 'Create task', 'Create task', '/once'], [pages.taskLetters, 'Edit dead', 'Redrive', '/edited-once']]) {
     await tab.go(hash);
     await tab.press(opener);
     await loseResponse(tab, '**/tasks');
-    await tab.submit(action, {URL: target.url + path}, 'cannot be reached');
-    await waitUntil(() => target.to(path).length, () => 'the task is not sent');
+    await tab.submit(action, {URL: target.url + route}, 'cannot be reached');
+    await waitUntil(() => target.to(route).length, () => 'the task is not sent');
     await tab.submit(action);
     await data.until(queue, ({tasks}) => tasks === 0);
-    assert.equal(target.to(path).length, 1);
+    assert.equal(target.to(route).length, 1);
   }
   await tab.go(pages.topic);
   await tab.click(tab.page.getByRole('button', {name: /^Publish/}).first());
@@ -157,6 +251,14 @@ test('a refused subscription leaves no topics behind', async () => {
   assert.deepEqual(await names(), before);
   await tab.submit('Save', {'Dead letter topic': 'billing', 'Maximum attempts': '5'}, 'needs another name');
   assert.deepEqual(await names(), before);
+});
+
+test('a refused edit of a dead letter leaves its name reserved', async () => {
+  const {tab, pages, data, queue} = await startShop();
+  await tab.go(pages.taskLetters);
+  await tab.press('Edit dead');
+  await tab.submit('Redrive', {URL: 'ftp://shop.test/'}, 'URL');
+  await assert.rejects(data.call('POST', `/v2/${queue}/tasks`, {task: {name: `${queue}/tasks/dead`, httpRequest: {url: target.url}}}), /ALREADY_EXISTS/);
 });
 
 // Runs in the page. Saves each text in each empty or numeric field, and lists what is neither refused nor shown again as typed.
@@ -181,58 +283,64 @@ async function findAlteredValues(texts) {
     for (const [text, forms] of Object.entries(texts)) {
       const refusal = await save(name, text);
       const shown = input(name).value;
-      const isNone = text === '0' && !shown && /^(None|0|Not set)$/.test(placeholder);
+      const isNone = text === '0' && !shown && /^(None|0)$/.test(placeholder);
       if (refusal ? /TYPE_|google\.|JSON|not a method|Internal/.test(refusal) : !isNone && ![text, ...forms].includes(shown)) {
         faults.push(`${name}: ${text} gives ${refusal || shown}`);
       }
-      if (refusal) input(name).value = initial;
-      else await save(name, initial);
+      if (refusal && !find('dialog [aria-invalid]')) faults.push(`${name}: "${refusal}" is not beside the field`);
     }
+    await save(name, initial);
   }
   return faults;
 }
 
-test('each setting is stored as it was typed, or refused in plain words', async () => {
-  const {tab, pages} = await startShop();
-  const faults = [];
+test('each setting is stored as it was typed, or refused beside its field, and the others stay as they are', async () => {
+  const {tab, pages, data, job} = await startShop();
+  await tab.go(pages.job);
+  await tab.press('Edit');
+  await tab.submit('Save', {'Retries of a run': '1'});
+  const faults = (await data.call('GET', `/v1/${job}`)).description === ' Two\nlines ' ? [] : ['the description has changed'];
   for (const hash of Object.values(pages)) {
     await tab.go(hash);
     if (!await tab.button('Edit').count()) continue;
     await tab.press('Edit');
     await tab.page.locator('dialog').waitFor();
-    faults.push(...await tab.page.evaluate(findAlteredValues, {'0': ['0s'], '1.5': ['1s500ms', '1.5/s'], '1 5s': [], 'a/b': []}));
+    faults.push(...await tab.page.evaluate(findAlteredValues, {'0': ['0s'], '1.5': ['1s500ms', '1.5/s'], '1 5s': [], '500ms': [], 'a/b': []}));
     await tab.press('Cancel');
   }
   assert.deepEqual(faults, []);
 });
 
-test('each form refuses a wrong header, and a name with a slash, beside the field', async () => {
-  const {tab, pages} = await startShop();
-  let count = 0;
-  await walkDialogs(tab, pages, async (title, writes) => {
-    for (const [label, text] of [['Headers', 'X Y: 1'], ['Topic', 'a/b'], ['Name', 'a/b']]) {
-      const field = tab.page.locator('dialog').getByLabel(label, {exact: true});
-      if (!await field.count()) continue;
-      count += 1;
-      await field.fill(text);
-      await field.evaluate(({form}) => Object.assign(form, {noValidate: true}).requestSubmit());
-      await tab.page.locator('dialog [role=alert]').waitFor();
-      assert.deepEqual([await field.getAttribute('aria-invalid'), writes], ['true', []], `${title}: ${label}`);
-      await field.fill('');
-    }
-  });
-  assert.ok(count > 8);
-});
-
-test('a form refuses a URL that the key replaces and the own topic for dead letters, and names the default backoff', async () => {
+test('the edit of a dead letter refuses a URL that its key replaces', async () => {
   const {tab, pages, data, queue, key} = await startShop();
   await data.call('POST', '/admin/v1/keys:update', {queue, key, url: `${target.url}/of-key`});
   await tab.go(pages.taskLetters);
   await tab.press('Edit dead');
-  await tab.submit('Redrive', {URL: `${target.url}/edited`}, 'has a URL');
-  await tab.press('Cancel');
+  await tab.submit('Redrive', {URL: `${target.url}/edited`}, /^URL: .*has a URL/);
+});
+
+test("a subscription's form names the default backoff, and refuses the own topic for dead letters", async () => {
+  const {tab, pages} = await startShop();
   await tab.go(pages.subscription);
   await tab.press('Edit');
-  await tab.submit('Save', {'Dead letter topic': 'orders'}, 'own topic');
   assert.match(await tab.page.getByLabel('Minimum backoff').getAttribute('placeholder'), /10s/);
+  await tab.submit('Save', {'Dead letter topic': 'orders'}, /^Dead letter topic: .*own topic/);
+});
+
+test('a viewer who can do nothing with dead letters gets no checkboxes', async (t) => {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-pages-'));
+  t.after(() => fs.rmSync(folder, {recursive: true}));
+  const config = path.join(folder, 'config.json');
+  fs.writeFileSync(config, '{}');
+  const {tab, pages, data} = await startShop({}, '--config', config);
+  tab.expectErrors(/ERR_CONNECTION|status of 403/);
+  await data.server.stop();
+  fs.writeFileSync(config, JSON.stringify({access: {bindings: [{role: 'reader', members: ['allUsers']}]}}));
+  await data.server.start();
+  await tab.page.reload();
+  for (const hash of [pages.taskLetters, pages.messageLetters]) {
+    await tab.go(hash);
+    await tab.table('Dead letters').waitFor();
+    assert.equal(await tab.page.getByRole('checkbox').count(), 0);
+  }
 });

@@ -25,6 +25,7 @@ test('a job is run, shows its failure, and is paused, resumed and deleted', asyn
   await tab.follow('report');
   await tab.press('Pause');
   await tab.says('No run is scheduled');
+  assert.doesNotMatch(await tab.text(), /`|sluice jobs/);
   await tab.press('Resume');
   await tab.says('Time in Europe/Berlin');
   await tab.press('Delete');

@@ -54,22 +54,29 @@ async function openWithClock(hash, server) {
   return tab.go(hash);
 }
 
-test('a double click runs a job once, and each later click or press of Enter runs it again', async () => {
+test('a double click runs a job once, and a later click or press of Enter runs it again', async () => {
   const server = await startServer();
   const data = new Data(server);
   const name = `${data.location}/jobs/invoices`;
   await data.call('POST', `/v1/${data.location}/jobs`, {name, schedule: '0 6 29 2 *', httpTarget: {uri: `${target.url}/invoices`}});
   const tab = await open(pageOf('job', name), server.address);
   const requests = await watchRequests(tab);
+  const ran = async (count) => {
+    await tab.says('Started a run of invoices.');
+    await tab.page.evaluate(async () => (await import('./live.js')).clearNotices());
+    await data.until(name, ({runs_succeeded: runs}) => runs >= count);
+    assert.equal(await requests('jobs:run'), count);
+  };
   await tab.button('Run now').dblclick();
-  assert.equal(await requests('jobs:run'), 1);
-  await tab.says('Started a run of invoices.');
+  await ran(1);
   await clickAs(3, tab, tab.button('Run now'));
+  await tab.refresh();
   assert.equal(await requests('jobs:run'), 1);
 
   await tab.press('Run now');
-  for (let i = 0; i < 2; i++) await tab.page.keyboard.press('Enter');
-  assert.equal(await requests('jobs:run'), 4);
+  await ran(2);
+  await tab.page.keyboard.press('Enter');
+  await ran(3);
 });
 
 test('the second click neither answers the dialog that the first has opened, nor reaches what a closed dialog has covered', async () => {

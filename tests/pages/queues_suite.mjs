@@ -169,6 +169,7 @@ test('dead letters are grouped, searched, edited, selected and deleted', async (
   await tab.submit('Delete 3 dead letters');
   await tab.find('BODY 0');
   await tab.heading('1 task');
+  tab.expectErrors(/status of 409/);
   await tab.press('Edit t0');
   await tab.submit('Redrive', {Body: 'right'});
   await waitUntil(() => target.to('/failed/0').at(-1).body === 'right', () => 'the edited task does not arrive');

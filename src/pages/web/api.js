@@ -57,12 +57,15 @@ export async function call(method, path, body, timeoutMs = WRITE_TIMEOUT_MS) {
   } catch {
     throw new Problem('The server cannot be reached. Check that it is running.');
   }
+  let field = '';
   try {
-    text = JSON.parse(text).error.message;
+    const {message, details = []} = JSON.parse(text).error;
+    text = message;
+    field = details.find((/** @type {Json} */ each) => each.fieldViolations)?.fieldViolations[0].field ?? '';
   } catch {
     /* not an error of the API: shown as it is */
   }
-  throw new Problem(text || `The server responded with status ${response.status}.`, response.status);
+  throw Object.assign(new Problem(text || `The server responded with status ${response.status}.`, response.status), {field});
 }
 
 /** Whether a call that failed may still have taken effect. A proxy reports a lost response with a status of 5xx. @param {unknown} error */

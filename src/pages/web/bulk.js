@@ -5,7 +5,7 @@
 import {command, explainQueue, query} from './api.js';
 import {ask} from './dialogs.js';
 import {may} from './permissions.js';
-import {count, counted, date, later, parseDuration, Problem} from './text.js';
+import {count, counted, date, fieldProblem, inField, later, parseDuration, Problem} from './text.js';
 import {action} from './widgets.js';
 
 /**
@@ -70,11 +70,12 @@ export async function rangeOf(queue, {from, before}) {
   const timeOf = (text) => {
     if (!/^\d{4}-/.test(text)) return text && later(now, -parseDuration(text));
     const time = new Date(text.includes(':') ? text.replace(' ', 'T') : `${text}T00:00`);
-    if (Number.isNaN(time.getTime())) throw new Problem(`"${text}" is not a time such as 2030-01-31 10:00.`);
+    const day = text.slice(0, 10); // Date reads 31 February as a day in March
+    if (Number.isNaN(time.getTime()) || !new Date(day).toJSON()?.startsWith(day)) throw new Problem(`"${text}" is not a time such as 2030-01-31 10:00.`);
     return time.toISOString();
   };
-  const range = {from: timeOf(from), before: timeOf(before)};
-  if (range.before && range.from > range.before) throw new Problem('The end of the time range is before its start. Swap the two times.');
+  const range = {from: inField('from', () => timeOf(from)), before: inField('before', () => timeOf(before))};
+  if (range.before && range.from > range.before) throw fieldProblem('before', 'The end of the time range is before its start. Swap the two times.');
   return range;
 }
 

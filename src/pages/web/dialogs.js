@@ -9,9 +9,10 @@ import {inField, Problem} from './text.js';
 /**
  * A checkbox has the value `on` or none. `group` starts a section; `isHalf` takes half of a line. `fills` has, for some of
  * the `choices`, the values that choosing it puts into other fields. `check` throws a Problem for a value that it refuses.
+ * `apiName` is what the server calls the field in a refusal, if that is not its `name`.
  * @typedef {{name: string, label: string, value?: string, type?: string, rows?: number, required?: boolean, hint?: string,
  *   placeholder?: string, choices?: Record<string, string>, suggestions?: string[], group?: string, isHalf?: boolean,
- *   fills?: Record<string, Values>, check?: (value: string) => unknown}} Field
+ *   fills?: Record<string, Values>, check?: (value: string, initial: string) => unknown, apiName?: string}} Field
  * @typedef {Record<string, string>} Values
  * @typedef {(progress: string) => void} Report
  * `submit` returns the notice of its success. `preview` shows the effect of the input while it is typed.
@@ -67,13 +68,15 @@ export function fieldView(field) {
   ];
 }
 
-/** Only texts of several lines keep their outer spaces. @param {HTMLFormElement} form @param {Field[]} fields @returns {Values} */
+/** Only texts of several lines keep their outer spaces. A field that was not edited has its initial value, even with spaces or
+ * line breaks that it cannot show. @param {HTMLFormElement} form @param {Field[]} fields @returns {Values} */
 export function valuesOf(form, fields) {
   const data = new FormData(form);
   return Object.fromEntries(
-    fields.map(({name, rows}) => {
-      const value = String(data.get(name) ?? '');
-      return [name, rows ? value.replaceAll('\r\n', '\n') : value.trim()];
+    fields.map(({name, rows, value: initial = ''}) => {
+      const value = String(data.get(name) ?? '').replaceAll('\r\n', '\n');
+      if (value === initial.replace(/\r\n?|\n/g, rows ? '\n' : '')) return [name, initial];
+      return [name, rows ? value : value.trim()];
     }),
   );
 }
@@ -91,10 +94,27 @@ function fill(choice, fields) {
   }
 }
 
+/** The field that an error is about, if any. The server uses the names of its API, such as `retry_config.min_backoff`, either in
+ * the details of the error or only in its message. A message can name several fields, so those that were edited come first.
+ * @param {unknown} error @param {Field[]} fields @param {Values} values */
+function blamedField(error, fields, values) {
+  if (!(error instanceof Problem) || ![400, 409].includes(error.status)) return undefined;
+  /** @param {string} text @param {Field[]} among */
+  const firstNamed = (text, among) =>
+    text
+      .replace(/_(.)/g, (_, letter) => letter.toUpperCase())
+      .split(/[\s:=",.]+/)
+      .map((word) => among.find(({name, apiName = name}) => apiName.split('.').pop() === word))
+      .find(Boolean);
+  if (error.status === 409) return firstNamed('name', fields);
+  const edited = fields.filter(({name, value = ''}) => values[name] !== value);
+  return fields.find(({name}) => name === error.field) ?? firstNamed(`${error.field} ${error.message}`, edited) ?? firstNamed(error.field, fields);
+}
+
 /** Shows a problem beside its field, in place of any earlier one. Returns whether the form has that field.
  * @param {HTMLFormElement} form @param {Field[]} fields @param {unknown} [error] */
 function showRefusal(form, fields, error) {
-  const wrong = error instanceof Problem && fields.find(({name}) => name === error.field);
+  const wrong = blamedField(error, fields, valuesOf(form, fields));
   for (const field of fields) {
     const input = /** @type {HTMLElement} */ (form.elements.namedItem(field.name));
     const place = /** @type {HTMLElement} */ (input.parentElement?.querySelector('.refusal'));
@@ -147,7 +167,7 @@ export function ask(prompt) {
       showRefusal(form, fields);
       try {
         const values = valuesOf(form, fields);
-        for (const {name, check} of fields) inField(name, () => check?.(values[name]));
+        for (const {name, check, value = ''} of fields) inField(name, () => check?.(values[name], value));
         resolve(await prompt.submit(values, (progress) => draw('', progress)));
         dialog.close();
         dialog.remove(); // before the close event, because another dialog may follow at once
@@ -198,4 +218,21 @@ export function ask(prompt) {
     };
     if (preview) showPreview();
   });
+}
+
+/** The titles of the actions that askIfInDoubt has begun. @type {Set<string>} */
+const begun = new Set();
+
+/** Submits at once, unless `doubt` returns a reason to ask first. It should read from the server, because a page may be seconds
+ * old. Until the action has ended, pressing its button again does nothing.
+ * @param {{title: string, action: string, doubt: () => Promise<string>, submit: () => Promise<string>}} prompt */
+export async function askIfInDoubt({doubt, ...prompt}) {
+  if (begun.has(prompt.title)) return;
+  begun.add(prompt.title);
+  try {
+    const text = await doubt();
+    return await (text ? ask({...prompt, text}) : prompt.submit());
+  } finally {
+    begun.delete(prompt.title);
+  }
 }

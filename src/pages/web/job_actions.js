@@ -1,24 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done with recurring jobs. Each action returns the notice of its result.
 
-import {call, command, get, jobPath, post, query} from './api.js';
-import {ask} from './dialogs.js';
+import {call, command, explainJob, get, jobPath, post, query} from './api.js';
+import {ask, askIfInDoubt} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {go} from './live.js';
 import {defaultProject} from './session.js';
-import {applyChanges, checkName, DURATION, fieldsOf, HEADERS, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
-import {capitalised, fromBase64, idOf, placeOf, Problem, projectOf, toBase64} from './text.js';
+import {applyChanges, checkName, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
+import {capitalised, checkHeaders, fromBase64, idOf, placeOf, Problem, projectOf, toBase64} from './text.js';
 
 /** @typedef {import('./settings.js').Setting} Setting */
 
 /** Bytes that are not text appear as an empty field, and stay as they are unless it is filled in. @type {import('./settings.js').Kind} */
 const BYTES = {show: (value) => (fromBase64(value) ?? '').replaceAll(/\r\n?/g, '\n'), parse: toBase64, rows: 3};
+/** @param {string} text @param {string} initial */
+const checkJobHeaders = (text, initial) => checkHeaders(text, initial, /^x-cloudscheduler(-jobname|-scheduletime)?$/i);
 const METHODS = Object.fromEntries(['POST', 'GET', 'PUT', 'PATCH', 'DELETE', 'HEAD', 'OPTIONS'].map((each) => [each, each]));
 
 /** @type {Setting[]} */
 const SCHEDULE = [
-  {name: 'description', label: 'Description', kind: TEXT, isHalf: false},
+  {name: 'description', label: 'Description', kind: TEXT, placeholder: 'None', isHalf: false},
   {name: 'schedule', label: 'Schedule', kind: TEXT, required: true, placeholder: '30 6 * * 1-5', hint: 'Or in English: every 5 minutes.'},
   {name: 'timeZone', label: 'Time zone', kind: TEXT, placeholder: 'UTC', suggestions: Intl.supportedValuesOf('timeZone')},
 ];
@@ -26,8 +28,8 @@ const SCHEDULE = [
 /** @param {string} target @returns {Setting[]} */
 const requestSettings = (target) => [
   {name: `${target}.httpMethod`, label: 'Method', kind: TEXT, choices: METHODS},
-  {name: 'attemptDeadline', label: 'Attempt deadline', kind: notZero(DURATION), placeholder: target === 'httpTarget' ? '3m' : 'Default'},
-  {name: `${target}.headers`, label: 'Headers', kind: HEADERS, hint: 'One name: value per line.'},
+  {name: 'attemptDeadline', label: 'Attempt deadline', kind: notZero(DURATION), placeholder: target === 'httpTarget' ? '3m' : '10m'},
+  {name: `${target}.headers`, label: 'Headers', kind: PAIRS, hint: 'One name: value per line.', check: checkJobHeaders},
   {name: `${target}.body`, label: 'Body', kind: BYTES},
 ];
 
@@ -127,10 +129,19 @@ export async function editJob(name) {
 }
 
 /** @param {string} name */
-export async function runJob(name) {
-  await command('jobs:run', {job: name});
-  return `Started a run of ${idOf(name)}.`;
-}
+export const runJob = (name) =>
+  askIfInDoubt({
+    title: `Run ${idOf(name)} now?`,
+    action: 'Run job',
+    async doubt() {
+      const {status} = await explainJob(name);
+      return status === 'RUNNING' ? 'An attempt of this job is still in flight. If you run it now, the receiver gets a second request.' : '';
+    },
+    async submit() {
+      await command('jobs:run', {job: name});
+      return `Started a run of ${idOf(name)}.`;
+    },
+  });
 
 /** @param {string} name @param {boolean} isPaused */
 export async function setJobPaused(name, isPaused) {

@@ -96,7 +96,7 @@ const jobView = (job) => [
     title: idOf(job.name),
     trail: [h('a', {href: address('jobs')}, 'Jobs'), placeOf(job.name)],
     badge: statusBadge(job),
-    about: sentence(job.summary, job.now),
+    about: job.status === 'PAUSED' ? 'The job does not run until you resume it.' : sentence(job.summary, job.now),
     actions: jobActions(job),
   }),
   job.warnings.map(({text}) => h('p', {class: 'banner info'}, icon('info'), sentence(text, job.now))),

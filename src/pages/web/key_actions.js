@@ -5,11 +5,13 @@ import {command, query} from './api.js';
 import {ask} from './dialogs.js';
 import {go, warn} from './live.js';
 import {applyChanges, fieldsOf, TEXT} from './settings.js';
-import {capitalised, count, counted, idOf, Problem} from './text.js';
+import {count, counted, fieldProblem, idOf, sentence} from './text.js';
 
 const COUNTS = /** @type {const} */ ([
   'made_due', 'redriven', 'erased_tasks', 'erased_dead_letters', 'erased_history', 'name_taken', 'already_replayed', 'unattributed',
 ]);
+
+const INHERITED = "The tasks' or the queue's";
 
 /** @type {import('./settings.js').Setting[]} */
 const SETTINGS = [
@@ -23,23 +25,24 @@ const SETTINGS = [
   },
   {
     name: 'sign',
+    apiName: 'Sluice-Sign',
     label: 'Signing secret',
     kind: TEXT,
     placeholder: "Each task's own",
     hint: 'Name a secret from the file on the server, such as hooks/acme. To rotate it, enter the new and the old name, with a space between them.',
   },
-  {name: 'rate', label: 'Rate', kind: TEXT, placeholder: 'Not set', hint: 'Such as 5/s, 100/m or 20/h.'},
-  {name: 'burst', label: 'Burst', kind: TEXT, placeholder: 'Not set', hint: 'How many attempts can start at once after the key has been idle.'},
-  {name: 'concurrency', label: 'Concurrency', kind: TEXT, placeholder: 'Not set', hint: 'How many requests can be in flight at a time.'},
+  {name: 'rate', label: 'Rate', kind: TEXT, placeholder: INHERITED, hint: 'Such as 5/s, 100/m or 20/h.'},
+  {name: 'burst', label: 'Burst', kind: TEXT, placeholder: INHERITED, hint: 'How many attempts can start at once after the key has been idle.'},
+  {name: 'concurrency', label: 'Concurrency', kind: TEXT, placeholder: INHERITED, hint: 'How many requests can be in flight at a time.'},
 ];
 
 /** @param {string} queue @param {string} key @returns {Promise<Admin.Key | undefined>} */
 export const readKey = async (queue, key) => (await query('keys:list', {queue, idle: true, key})).keys[0];
 
 /** What an action has left out, and what else the server notes. @param {Admin.KeyChanged} change */
-const remarksOf = ({notes, already_replayed: replayed, name_taken: taken, unattributed}) =>
+const remarksOf = ({now, notes, already_replayed: replayed, name_taken: taken, unattributed}) =>
   [
-    ...notes.map((note) => `${capitalised(note)}.`),
+    ...notes.map((note) => sentence(note, now)),
     replayed && `This left out ${counted(replayed, 'dead letter')} that a replay has already copied.`,
     taken && `This left out ${counted(taken, 'dead letter')} whose name a waiting task has.`,
     unattributed && `This does not affect ${counted(unattributed, 'task')} whose key the server cannot tell.`,
@@ -97,7 +100,7 @@ export async function retryKey(queue, key) {
     title: `Retry the failed tasks of ${key}?`,
     action: 'Retry',
     text:
-      `This sends ${letters ? `the key's ${counted(letters, 'dead letter')} and ` : ''}all tasks that are waiting to retry, as fast as the key's limits allow. ` +
+      `This sends all of the key's dead letters (now ${count(letters)}) and all tasks that are waiting to retry, as fast as the key's limits allow. ` +
       'It does not send tasks that are scheduled for later or were already delivered.',
     async submit(_values, report) {
       const done = await changeKey('retry', {queue, key}, report);
@@ -114,12 +117,12 @@ export async function eraseKey(queue, key) {
     action: 'Erase key',
     isDangerous: true,
     text:
-      `This permanently deletes its settings, its history, ${counted(found?.tasks ?? 0, 'task')} and ` +
+      `This permanently deletes its settings, its history, and all its tasks and dead letters, now ${counted(found?.tasks ?? 0, 'task')} and ` +
       `${counted(found?.dead_letters ?? 0, 'dead letter')}. Backups keep their copies, and new tasks with this key are still accepted.`,
     quote: key,
-    fields: [{name: 'key', label: 'Type the key to confirm'}],
+    fields: [{name: 'key', label: 'Type the key to confirm', required: true}],
     async submit(values, report) {
-      if (values.key !== key.trim()) throw new Problem('What you typed does not match the key, so nothing was erased.');
+      if (values.key !== key.trim()) throw fieldProblem('key', 'What you typed does not match the key, so nothing was erased.');
       const done = await changeKey('erase', {queue, key}, report);
       go('queue', {name: queue, tab: 'keys'});
       return (

@@ -6,6 +6,7 @@ import {Pager, Search} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {cache, live, parameter, remember} from './live.js';
+import {may} from './permissions.js';
 import {session} from './session.js';
 import {count, counted, idOf} from './text.js';
 import {action, ago, button, card, empty, refused, table, tooltipOf} from './widgets.js';
@@ -164,6 +165,7 @@ export class LetterList {
     const chosen = letters.filter((letter) => this.selected.has(letter.id)).length;
     return (
       session.hasActions &&
+      ['sluice.deadLetters.redrive', 'sluice.deadLetters.delete'].some((permission) => may([permission, this.source.name])) &&
       h('input', {
         type: 'checkbox',
         'aria-label': label,
@@ -245,7 +247,7 @@ export class LetterList {
       found.other_count > 0 &&
         h('div', {class: 'foot'}, `Not shown: ${counted(found.other_count, 'dead letter')} with rarer causes. Use the search to find them.`),
       found.is_complete === false &&
-        h('div', {class: 'foot'}, 'There are too many dead letters to count them all. Redriving or deleting a group also affects those that were not counted.'),
+        h('div', {class: 'foot'}, 'There are too many dead letters to count them all. Redriving or deleting a group affects only those that were counted.'),
       groups.length > this.groupsShown &&
         h(
           'div',

@@ -57,6 +57,7 @@ export const SUBSCRIPTION_SETTINGS = [
     kind: TEXT,
     isFixed: true,
     isHalf: false,
+    placeholder: 'None',
     hint: 'Such as attributes.kind = "order". It cannot be changed later.',
   },
   {name: 'enableMessageOrdering', label: 'Order by key', kind: FLAG, isFixed: true},
@@ -180,7 +181,7 @@ export const publish = (topic) =>
     fields: [
       {name: 'data', label: 'Data', rows: 6},
       {name: 'attributes', label: 'Attributes', rows: 3, hint: 'One name: value per line.', check: parsePairs},
-      {name: 'key', label: 'Ordering key'},
+      {name: 'key', apiName: 'orderingKey', label: 'Ordering key', placeholder: 'None'},
     ],
     async submit(values) {
       const id = await publishMessage(topic, {data: toBase64(values.data), attributes: parsePairs(values.attributes), orderingKey: values.key});
@@ -189,27 +190,29 @@ export const publish = (topic) =>
   });
 
 /** Creates the topics that a subscription lacks, and saves it. If the server refuses a step, the earlier ones are undone.
- * @template T @param {Json} subscription @param {() => Promise<T>} save */
+ * @template T @param {Json} subscription @param {(created: string[]) => Promise<T>} save */
 async function withMissingTopics({name, topic, deadLetterPolicy}, save) {
   /** @type {string[]} */
   const created = [];
-  /** @param {string} resource @param {Json} body */
-  const create = async (resource, body) => {
-    await call('PUT', pubsubPath(resource), body);
+  /** @param {string} field */
+  const blame = (field) => (/** @type {Problem} */ error) => Promise.reject(mayHaveArrived(error) ? error : fieldProblem(field, error.message));
+  /** @param {string} field that names it @param {string} resource @param {Json} body */
+  const create = async (field, resource, body) => {
+    await call('PUT', pubsubPath(resource), body).catch(blame(field));
     created.unshift(resource);
   };
-  /** @param {string} resource */
-  const isMissing = async (resource) => (await optional(get(pubsubPath(resource)))).isMissing;
+  /** @param {string} field that names it @param {string} resource */
+  const isMissing = async (field, resource) => (await optional(get(pubsubPath(resource))).catch(blame(field))).isMissing;
   try {
     const letters = deadLetterPolicy?.deadLetterTopic;
-    if (letters && (await isMissing(letters))) {
+    if (letters && (await isMissing(LETTER_TOPIC, letters))) {
       const holder = fullName(projectOf(letters), 'subscriptions', idOf(letters));
       if (holder === name) throw fieldProblem(LETTER_TOPIC, 'A new one needs another name than this subscription.');
-      await create(letters, {});
-      await create(holder, {topic: letters, expirationPolicy: {}});
+      await create(LETTER_TOPIC, letters, {});
+      await create(LETTER_TOPIC, holder, {topic: letters, expirationPolicy: {}});
     }
-    if (topic && (await isMissing(topic))) await create(topic, {});
-    return await save();
+    if (topic && (await isMissing('topic', topic))) await create('topic', topic, {});
+    return await save(created);
   } catch (error) {
     for (const each of mayHaveArrived(error) ? [] : created) {
       await call('DELETE', pubsubPath(each)).catch((cause) => warn(`The form created ${each}, and could not delete it: ${messageOf(cause)}`));
@@ -298,7 +301,8 @@ export async function editSubscription(name) {
     async submit(values) {
       const current = await getAgain(pubsubPath(name), before);
       const {resource, paths} = subscriptionOf(projectOf(name), values, before, current);
-      const save = () => update('subscription', resource, paths);
+      const save = async (/** @type {string[]} */ created = []) =>
+        created.length && !paths.length ? `Created the dead letter topic of ${idOf(name)}.` : update('subscription', resource, paths);
       const result = await (values.createsTopics ? withMissingTopics({name, deadLetterPolicy: resource.deadLetterPolicy}, save) : save());
       warnOfLostSettings(current, resource, paths);
       return result;
@@ -350,9 +354,9 @@ export async function seek(name) {
       `${idOf(name)} now has a backlog of ${counted(backlog, 'message')}. Messages from before the point that you choose are acknowledged without being delivered. ` +
       'Later messages are delivered again, if the subscription or its topic has retained them.',
     fields: [
-      {name: 'ago', label: 'Go back by', placeholder: '10m', isHalf: true, check: parseDuration},
+      {name: 'ago', label: 'Go back by', placeholder: 'Not used', hint: 'Such as 10m or 2h.', isHalf: true, check: parseDuration},
       {name: 'time', label: 'Or to a local time', type: 'datetime-local', isHalf: true},
-      {name: 'snapshot', label: 'Or to a snapshot', suggestions: snapshots, check: checkName},
+      {name: 'snapshot', label: 'Or to a snapshot', placeholder: 'Not used', suggestions: snapshots, check: checkName},
     ],
     async submit({ago, time, snapshot}) {
       if ([ago, time, snapshot].filter(Boolean).length !== 1) throw new Problem('Fill in exactly one of the three fields.');

@@ -2,13 +2,13 @@
 // What can be done with queues and their tasks. Each action returns the notice of its result.
 
 import {call, command, explainQueue, explainTask, get, getAgain, mayHaveArrived, optional, pathOf, post, tasksPath} from './api.js';
-import {ask} from './dialogs.js';
+import {ask, askIfInDoubt} from './dialogs.js';
 import {go, warn} from './live.js';
 import {QUEUE_OPTIONS} from './queue_options.js';
 import {presetField} from './queue_presets.js';
 import {defaultProject} from './session.js';
 import {applyChanges, checkId, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, NUMBER, projectField, SECONDS, WHOLE} from './settings.js';
-import {counted, fieldProblem, idOf, later, originalId, pairsText, parentOf, parseDuration, parseHeaders, placeOf, Problem, titleOf, toBase64} from './text.js';
+import {checkHeaders, counted, fieldProblem, idOf, later, originalId, pairsText, parentOf, parseDuration, parsePairs, placeOf, Problem, titleOf, toBase64} from './text.js';
 
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_SETTINGS = [
@@ -135,14 +135,14 @@ export const requestFields = (request) => [
     value: request.method ?? 'POST',
     choices: Object.fromEntries(METHODS.map((each) => [each, each])),
   },
-  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'Write one header per line, as Name: value.', check: parseHeaders},
+  {name: 'headers', label: 'Headers', rows: 3, value: pairsText(request.headers), hint: 'Write one header per line, as Name: value.', check: checkHeaders},
   {name: 'body', label: 'Body', rows: 6, value: request.text},
 ];
 
 /** @param {import('./dialogs.js').Values} values of requestFields */
 export function requestOf({method, url, headers, body}) {
   if (body && !['POST', 'PUT', 'PATCH'].includes(method)) throw fieldProblem('body', `A ${method} request cannot have a body.`);
-  return {httpMethod: method, url, headers: parseHeaders(headers), body: toBase64(body)};
+  return {httpMethod: method, url, headers: parsePairs(headers), body: toBase64(body)};
 }
 
 /** Creates the task of one form, which the user may submit again after a lost response. */
@@ -187,8 +187,8 @@ export function createTask(queue) {
     action: 'Create task',
     fields: [
       ...requestFields({headers: {'Content-Type': 'application/json'}}),
-      {name: 'id', label: 'Name', placeholder: 'Generated', isHalf: true, check: checkId},
-      {name: 'delay', label: 'Delay', placeholder: 'None', hint: 'Such as 30s, 5m or 2d.', isHalf: true, check: parseDuration},
+      {name: 'id', apiName: 'name', label: 'Name', placeholder: 'Generated', isHalf: true, check: checkId},
+      {name: 'delay', apiName: 'scheduleTime', label: 'Delay', placeholder: 'None', hint: 'Such as 30s, 5m or 2d.', isHalf: true, check: parseDuration},
     ],
     async submit(values) {
       const task = {name: `${queue}/tasks/${values.id || generatedId}`, httpRequest: requestOf(values)};
@@ -198,9 +198,6 @@ export function createTask(queue) {
   });
 }
 
-/** The names of the tasks for which runTask is at work. @type {Set<string>} */
-const starting = new Set();
-
 /** Why the user may not want to run a task now, if there is a reason. @param {Admin.Task} task */
 function doubtOf({state, dispatch_count: attempts}) {
   if (state === 'IN_FLIGHT') return 'An attempt of this task is still in flight. If you run it now, the receiver gets it a second time.';
@@ -209,22 +206,19 @@ function doubtOf({state, dispatch_count: attempts}) {
 }
 
 /** @param {Admin.Task} shown */
-export async function runTask(shown) {
-  const {name} = shown;
-  const submit = async () => {
-    await post(`${tasksPath(name)}:run`);
-    return `Started an attempt of ${idOf(name)}.`;
-  };
-  if (starting.has(name)) return;
-  starting.add(name);
-  try {
-    const current = await optional(explainTask(name)); // the page may be seconds old
-    const text = doubtOf(current.refusal ? shown : current);
-    return await (text ? ask({title: `Run ${titleOf(shown)} now?`, action: 'Run task', text, submit}) : submit());
-  } finally {
-    starting.delete(name);
-  }
-}
+export const runTask = (shown) =>
+  askIfInDoubt({
+    title: `Run ${titleOf(shown)} now?`,
+    action: 'Run task',
+    async doubt() {
+      const current = await optional(explainTask(shown.name));
+      return doubtOf(current.refusal ? shown : current);
+    },
+    async submit() {
+      await post(`${tasksPath(shown.name)}:run`);
+      return `Started an attempt of ${idOf(shown.name)}.`;
+    },
+  });
 
 /** Replays one finished task, and opens the search, which shows it with its copies.
  * @param {Admin.Task} task */

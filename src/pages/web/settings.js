@@ -5,7 +5,7 @@ import {get, optional} from './api.js';
 import {h, lines} from './dom.js';
 import {jsonView} from './payload.js';
 import {secretsButton, shownResource} from './secrets.js';
-import {durationText, inField, pairsText, parseDuration, parseHeaders, parsePairs, Problem} from './text.js';
+import {durationText, inField, pairsText, parseDuration, parsePairs, Problem} from './text.js';
 import {card, facts, refused} from './widgets.js';
 
 /**
@@ -25,8 +25,6 @@ export const TEXT = {show: String, parse: String};
 export const FLAG = {show: (value) => (value ? 'on' : ''), parse: Boolean, type: 'checkbox'};
 /** @type {Kind} */
 export const PAIRS = {show: pairsText, parse: parsePairs, rows: 2};
-/** @type {Kind} */
-export const HEADERS = {...PAIRS, parse: parseHeaders};
 /** @type {Kind} */
 export const DURATION = {show: (value) => durationText(parseFloat(value)), parse: (text) => `${parseDuration(text).toFixed(6)}s`};
 /** @type {Kind} */
@@ -131,16 +129,21 @@ export function settingsTab(settings, path) {
   };
 }
 
-/** A slash would make a call's path name something else. @param {string} id */
+/** A slash would make a call's path name something else. @param {string} text */
+function checkSegment(text) {
+  if (text.includes('/')) throw new Problem('This cannot contain a slash.');
+}
+/** At the end of a path, so would a colon. @param {string} id */
 export function checkId(id) {
-  if (id.includes('/')) throw new Problem('This cannot contain a slash.');
+  checkSegment(id);
+  if (id.includes(':')) throw new Problem('This cannot contain a colon.');
 }
 /** An id, or the full name of a resource in a project. @param {string} text */
 export const checkName = (text) => checkId(text.replace(/^projects\/[^/]+\/(topics|snapshots)\//, ''));
 
 /** The field for the id of a new resource. @param {string} example @returns {import('./dialogs.js').Field} */
-export const idField = (example) => ({name: 'id', label: 'Name', required: true, placeholder: example, check: checkId});
+export const idField = (example) => ({name: 'id', apiName: 'name', label: 'Name', required: true, placeholder: example, check: checkId});
 /** @param {string} value @returns {import('./dialogs.js').Field} */
-export const projectField = (value) => ({name: 'project', label: 'Project', required: true, value, isHalf: true, check: checkId});
+export const projectField = (value) => ({name: 'project', label: 'Project', required: true, value, isHalf: true, check: checkSegment});
 /** @type {import('./dialogs.js').Field} */
-export const LOCATION_FIELD = {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true, check: checkId};
+export const LOCATION_FIELD = {name: 'location', label: 'Location', value: 'local', required: true, isHalf: true, check: checkSegment};

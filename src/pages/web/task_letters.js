@@ -21,13 +21,15 @@ async function createSuccessor(creation, letter, httpRequest) {
   const {queue} = creation;
   /** @param {string} name */
   const create = (name) => creation.create({name, httpRequest, dispatchDeadline: letter.dispatch_deadline});
+  const createIfFree = () =>
+    create(letter.name).catch((error) => {
+      if (error.status !== 409) throw error;
+    });
+  // The first try has the server check the request, so that a refused form leaves the name reserved.
+  const created = await createIfFree();
+  if (created) return created;
   await command('dead-letters:unlock', {queue, id: letter.id});
-  try {
-    return await create(letter.name);
-  } catch (error) {
-    if (!(error instanceof Problem && error.status === 409)) throw error;
-    return create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit-${letter.id}`);
-  }
+  return (await createIfFree()) ?? create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit-${letter.id}`);
 }
 
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */

@@ -8,7 +8,7 @@ const SHORT = {'\n': '\\n', '\r': '\\r', '\t': '\\t'};
 
 /** An error whose message is written for the user. */
 export class Problem extends Error {
-  /** The name of the form's field that it is about, if any. */
+  /** The field that it is about, if any: its name in the form, or its path in the API. */
   field = '';
 
   /** @param {string} message @param {number} [status] of the server's response; 0: none */
@@ -128,12 +128,19 @@ export function parsePairs(text) {
   return Object.fromEntries(pairs);
 }
 
-/** The same for HTTP headers, whose names allow fewer characters. @param {string} text */
-export function parseHeaders(text) {
-  const headers = parsePairs(text);
-  const wrong = Object.keys(headers).find((name) => !/^[\w!#$%&'*+.^`|~-]+$/.test(name));
-  if (wrong) throw new Problem(`"${wrong}" is not a header name such as X-Customer.`);
-  return headers;
+/** The headers that the server drops or replaces. src/base/http_headers.cc has the same names. */
+const SERVICE_HEADER =
+  /^(host|content-length|user-agent|connection|keep-alive|proxy-(connection|authenticate|authorization)|te|trailer|transfer-encoding|upgrade|expect)$|^x-(cloudtasks|google|appengine)-/i;
+
+/** Refuses a new line of headers that would not reach the receiver.
+ * @param {string} text @param {string} initial what the form has shown @param {RegExp} [reserved] further names */
+export function checkHeaders(text, initial, reserved) {
+  const shown = initial.split('\n');
+  for (const [name, value] of Object.entries(parsePairs(text))) {
+    if (shown.includes(`${name}: ${value}`)) continue;
+    if (!/^[\w!#$%&'*+.^`|~-]+$/.test(name)) throw new Problem(`"${name}" is not a header name such as X-Customer.`);
+    if (SERVICE_HEADER.test(name) || reserved?.test(name)) throw new Problem(`The server would drop or replace "${name}". Remove this line.`);
+  }
 }
 
 /** The reverse of parsePairs. @param {Record<string, string>} [pairs] */
@@ -185,10 +192,12 @@ export const placeOf = (name) =>
 /** @param {string} text */
 export const capitalised = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 
-/** A sentence of the server, with ids in place of full names, and local times. @param {string} text @param {string} now */
+/** A sentence of the server, with ids in place of full names, local times, and commands in quotes.
+ * @param {string} text @param {string} now */
 export function sentence(text, now) {
   const short = capitalised(text.replace(/^projects\/\S+\/queues\//, 'the queue $&'))
     .replace(/\b[Pp]rojects\/[^\s/]+\/(?:locations\/[^\s/]+\/queues|topics|subscriptions)\/([^\s/]+)/g, '$1')
+    .replace(/`(sluice [^`]*)`/g, '"$1"')
     .replace(/( has been blocked for )(\d+)h\w*/, (all, lead, hours) => (hours < 48 ? all : lead + span(hours * 3600)))
     .replace(/(\d{4}-\d\d-\d\dT[\d:.]+Z)(?: \((?:now|in [\w.]+)\))?/g, (all, time) =>
       Number.isNaN(Date.parse(time))
