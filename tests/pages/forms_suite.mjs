@@ -327,6 +327,29 @@ test("a subscription's form names the default backoff, and refuses the own topic
   await tab.submit('Save', {'Dead letter topic': 'orders'}, /^Dead letter topic: .*own topic/);
 });
 
+test('deleting a topic or subscription says what depends on it', async () => {
+  const {tab, data} = await startShop();
+  await data.addSubscription('audit', 'orders', {deadLetterPolicy: {deadLetterTopic: data.topic('failed')}});
+  await data.addQueue('mail', overriding({'Sluice-Queue': 'events=failed'}));
+  await data.call('POST', `/v1/${data.location}/jobs`,
+                  {name: `${data.location}/jobs/tick`, schedule: '0 6 29 2 *', pubsubTarget: {topicName: data.topic('failed'), data: base64('x')}});
+  await data.call('PUT', `/v1/${data.project}/snapshots/before`, {subscription: data.subscription('kept')});
+  const notesOf = async (kind, id, action = 'Delete') => {
+    await tab.go(pageOf(kind, data[kind](id), `&for=${action}`));
+    await tab.press(action);
+    await tab.page.locator('dialog').waitFor();
+    return (await tab.page.locator('dialog .note').allTextContents()).join('\n');
+  };
+  assert.match(await notesOf('topic', 'failed'), /dead letter topic of the subscription audit\..*\n.*target of the job tick\..*\n.*events of the queue mail\..*\n.*1 snapshot/);
+  assert.equal(await notesOf('topic', 'orders'), '');
+  assert.match(await notesOf('subscription', 'kept'), /holds 3 dead letters of the subscription billing.*\n.*only subscription .* the subscription audit\.$/);
+  assert.match(await notesOf('subscription', 'kept', 'Purge'), /^It holds 3 dead letters/);
+  assert.match(await notesOf('subscription', 'audit'), /sent to failed can then no longer be redriven/);
+  assert.equal(await notesOf('subscription', 'billing'), '');
+  await tab.page.route('**/jobs:list', (route) => route.abort());
+  assert.match(await notesOf('topic', 'orders'), /^Could not check whether jobs publish to it/);
+});
+
 test('a viewer who can do nothing with dead letters gets no checkboxes', async (t) => {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-pages-'));
   t.after(() => fs.rmSync(folder, {recursive: true}));

@@ -2,6 +2,7 @@
 // What can be done with topics and subscriptions. Each action returns the notice of its result.
 
 import {call, explainSubscription, explainTopic, get, getAgain, mayHaveArrived, optional, post, pubsubPath, query, rows} from './api.js';
+import {backlogDependents, subscriptionDependents, topicDependents} from './dependents.js';
 import {ask} from './dialogs.js';
 import {go, messageOf, warn} from './live.js';
 import {defaultProject} from './session.js';
@@ -109,13 +110,14 @@ async function update(kind, resource, paths) {
   return `Saved the settings of ${idOf(resource.name)}.`;
 }
 
-/** @param {'topic' | 'subscription'} kind @param {string} name @param {string} consequence */
-const remove = (kind, name, consequence) =>
+/** @param {'topic' | 'subscription'} kind @param {string} name @param {string} consequence @param {string[]} notes */
+const remove = (kind, name, consequence, notes) =>
   ask({
     title: `Delete ${idOf(name)}?`,
     action: `Delete ${kind}`,
     isDangerous: true,
     text: `This permanently deletes the ${kind} ${idOf(name)} in ${projectOf(name)}${consequence}`,
+    notes,
     async submit() {
       await call('DELETE', pubsubPath(name));
       go(`${kind}s`);
@@ -155,12 +157,9 @@ export async function editTopic(name) {
 
 /** @param {string} name */
 export async function deleteTopic(name) {
-  const {subscriptions} = await explainTopic(name);
-  return remove(
-    'topic',
-    name,
-    subscriptions ? `. Its ${counted(subscriptions, 'subscription')} will receive no more messages.` : '.',
-  );
+  const [{subscriptions, snapshots}, notes] = await Promise.all([explainTopic(name), topicDependents(name)]);
+  if (snapshots) notes.push(`It has ${counted(snapshots, 'snapshot')}, to which new subscriptions can then no longer seek.`);
+  return remove('topic', name, subscriptions ? `. Its ${counted(subscriptions, 'subscription')} will receive no more messages.` : '.', notes);
 }
 
 /** Returns the id of the message. @param {string} topic @param {Json} message @returns {Promise<string>} */
@@ -311,19 +310,22 @@ export async function editSubscription(name) {
 }
 
 /** @param {string} name */
-export const deleteSubscription = async (name) =>
-  remove('subscription', name, `, with its backlog of ${counted((await explainSubscription(name)).backlog, 'message')}.`);
+export async function deleteSubscription(name) {
+  const subscription = await explainSubscription(name);
+  return remove('subscription', name, `, with its backlog of ${counted(subscription.backlog, 'message')}.`, await subscriptionDependents(subscription));
+}
 
 /** @param {string} name */
 export async function purgeSubscription(name) {
-  const {backlog} = await explainSubscription(name);
+  const subscription = await explainSubscription(name);
   return ask({
     title: `Purge ${idOf(name)}?`,
     action: 'Purge subscription',
     isDangerous: true,
     text:
       `This acknowledges the whole backlog of ${idOf(name)} in ${projectOf(name)} without delivering it, now ` +
-      `${counted(backlog, 'message')}. Other subscriptions are not affected.`,
+      `${counted(subscription.backlog, 'message')}. Other subscriptions are not affected.`,
+    notes: await backlogDependents(subscription),
     async submit() {
       await post(`${pubsubPath(name)}:seek`, {time: later((await explainSubscription(name)).now, 1)});
       return `Purged ${idOf(name)}.`;

@@ -116,7 +116,7 @@ export async function deleteQueue(name) {
     isDangerous: true,
     text:
       `This permanently deletes the queue ${idOf(name)} in ${placeOf(name)}, with ${counted(queue.tasks, 'task')} and ` +
-      `${counted(queue.dead_letters, 'dead letter')}. Its history is deleted too.`,
+      `${counted(queue.dead_letters, 'dead letter')}. Its history and the settings of its keys are deleted too.`,
     async submit() {
       await call('DELETE', tasksPath(name));
       go('queues');

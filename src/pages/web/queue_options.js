@@ -55,6 +55,10 @@ const valued = (key, name, usual) =>
 const switched = (key, name) =>
   option(name, key, {owns: (word) => word === name, show: (word) => word && 'on', write: () => name, type: 'checkbox'});
 
+const EVENTS = valued(QUEUE, 'events');
+/** An id, a full name, or nothing. @param {import('./api.js').Json} queue */
+export const eventsTopicOf = (queue) => EVENTS.kind.show(queue.httpTarget?.headerOverrides ?? []);
+
 /** @type {import('./settings.js').Setting[]} */
 export const QUEUE_OPTIONS = [
   {
@@ -85,6 +89,7 @@ export const QUEUE_OPTIONS = [
   {...valued(QUEUE, 'user-agent'), label: 'User agent', placeholder: 'Google-Cloud-Tasks'},
   {
     ...option('sign', 'Sluice-Sign', {owns: () => true, show: String, write: String}),
+    apiName: 'Sluice-Sign',
     label: 'Signing secret',
     placeholder: "Each task's own",
     hint: 'Enter NAME or NAME/LABEL to sign all tasks of the queue with that secret.',
@@ -96,5 +101,5 @@ export const QUEUE_OPTIONS = [
     choices: {'': 'Basic', 'full': 'Full, with requests'},
     hint: 'Choose Full to replay finished tasks and to search their bodies.',
   },
-  {...valued(QUEUE, 'events'), label: 'Topic for events', placeholder: 'None', hint: 'This topic gets a message when a key starts failing or a task becomes a dead letter.'},
+  {...EVENTS, label: 'Topic for events', placeholder: 'None', hint: 'This topic gets a message when a key starts failing or a task becomes a dead letter.'},
 ];
