@@ -367,3 +367,24 @@ test('a viewer who can do nothing with dead letters gets no checkboxes', async (
     assert.equal(await tab.page.getByRole('checkbox').count(), 0);
   }
 });
+
+test('a key shows the body of its last failure, and points to Retry after Resume', async () => {
+  const {tab, pages, data, queue, key} = await startShop();
+  await tab.go(pages.key);
+  const panel = tab.page.getByRole('region', {name: 'Explanation'});
+  assert.match(await panel.innerText(), /Last failure.*HTTP 404: no such hook/s);
+  await data.call('PATCH', `/v2/${queue}?updateMask=retryConfig`, {retryConfig: {maxAttempts: 9, minBackoff: '3000s'}});
+  responses.set('closed', ({headers}) => ({status: 500, body: `${headers['x-cloudtasks-taskname']} is closed`}));
+  const send = async (id, itsKey, route) => {
+    await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/${id}`, httpRequest: {url: `${target.url}/${route}`, headers: {'Sluice-Key': itsKey}}}));
+    await data.until(`${queue}/tasks/${id}`, ({state}) => ['RETRYING', 'COMPLETED'].includes(state));
+  };
+  await send('first', key, 'closed');
+  await send('second', key, 'fine');
+  await send('third', 'other', 'closed'); // the queue's last failure is now that of another key
+  await tab.press('Pause');
+  await tab.press('Resume');
+  await panel.getByText('press Retry').waitFor();
+  assert.match(await panel.innerText(), /Last failure.*HTTP 500: first is closed/s);
+  await tab.checkAccessibility();
+});

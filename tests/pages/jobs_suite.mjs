@@ -9,7 +9,7 @@ import {data, HOSTILE_SHOWN, open, responses, target} from './fixture.mjs';
 
 test('a job is run, shows its failure, and is paused, resumed and deleted', async () => {
   const jobs = 'projects/shop/locations/local/jobs';
-  responses.set('report', () => ({status: 500, body: 'no database'}));
+  responses.set('report', () => ({status: 500, body: `no database\n${'at a frame\n'.repeat(40)}the last line`}));
   await data.call('POST', `/v1/${jobs}`, {name: `${jobs}/report`, description: HOSTILE, schedule: 'every 12 hours',
                                           timeZone: 'Europe/Berlin', httpTarget: {uri: `${target.url}/report`}});
   const tab = await open('#/jobs');
@@ -19,6 +19,7 @@ test('a job is run, shows its failure, and is paused, resumed and deleted', asyn
   await tab.follow('report');
   await tab.press('Run now');
   for (const text of ['HTTP 500: no database', 'The last run failed', 'Time in Europe/Berlin']) await tab.says(text);
+  assert.match(await tab.page.locator('.payload pre').innerText(), /^no database\n.*\nthe last line$/s);
   await tab.checkAccessibility();
   await tab.go('#/');
   for (const text of ['Needs attention', 'The last run failed']) await tab.says(text);

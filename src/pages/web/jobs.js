@@ -2,7 +2,7 @@
 // The list of recurring jobs, and the page of one job.
 
 import {explainJob, notLoaded, query, rows} from './api.js';
-import {requestLine} from './attempts.js';
+import {attemptsView, requestLine} from './attempts.js';
 import {Choice, Pager, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
@@ -90,6 +90,12 @@ const tableCard = (title, columns, lines, otherwise) =>
     table(title, columns.map((column) => ({title: column, style: column === 'Details' ? 'wide' : ''})), lines.map((cells, index) => ({key: String(index), cells})), empty('clock', otherwise)),
   );
 
+/** The server keeps a response only for the last attempt, and only if that failed. @param {Admin.Job} job */
+function responseCard({attempts, now}) {
+  const last = attempts.at(-1);
+  return last?.response && card('Response', null, attemptsView([{...last, title: 'Last attempt', time: last.dispatch_time}], now, null));
+}
+
 /** @param {Admin.Job} job */
 const jobView = (job) => [
   heading({
@@ -110,6 +116,7 @@ const jobView = (job) => [
       ['Last success', ago(job.last_success_time, job.now)],
     ]),
   ),
+  responseCard(job),
   tableCard(
     'Last attempts',
     ['Started', 'Outcome', 'Latency', 'Details'],
@@ -117,7 +124,7 @@ const jobView = (job) => [
       ago(each.dispatch_time, job.now),
       each.succeeded ? badge('Succeeded', 'good') : badge('Failed', 'bad'),
       latency(each.latency_seconds),
-      clipped(each.text),
+      each.http_status ? clipped(each.text) : each.text,
     ]),
     'No attempt has ended yet',
   ),

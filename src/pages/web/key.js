@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Key: its health, settings, tasks, dead letters and history. The parameter `name` is its queue.
 
-import {explainQueue, notLoaded, optional, query} from './api.js';
+import {explainQueue, notLoaded, optional, query, rows} from './api.js';
+import {failureText} from './attempts.js';
 import {Tabs} from './controls.js';
 import {h} from './dom.js';
 import {HistoryList} from './history_list.js';
@@ -11,12 +12,45 @@ import {keyHeadline, keyRate, unknownKeyAdvice, unknownKeyHeadline} from './key_
 import {address, cache, parameter} from './live.js';
 import {may} from './permissions.js';
 import {secretsButton, shownUrl} from './secrets.js';
+import {session} from './session.js';
 import {TaskList} from './task_list.js';
-import {count, counted, dateAndAge, Problem, rateLimit, relative} from './text.js';
+import {between, count, counted, dateAndAge, later, Problem, rateLimit, relative} from './text.js';
 import {causeList, evidence, heldBanner, isHeld, reasonLine, statusBadge, toneOf, waitsForReceiver, whyPanel} from './why.js';
 import {action, ago, facts, heading, link, searchLink} from './widgets.js';
 
 const QUEUE_MS = 10_000;
+/** The end of an attempt is computed from rounded times. */
+const SAME_TIME_SECONDS = 0.003;
+
+/** @typedef {{task: string, time: string, text: string, http_status?: number}} Failure */
+
+/** The last failure of a task, if its response was kept. @param {Admin.Task | Admin.DeadLetter} task @returns {Failure[]} */
+function failureOf({name, attempts}) {
+  const last = attempts.at(-1);
+  const response = attempts.findLast((each) => !each.same_response)?.response;
+  return last && response ? [{...last, task: name, time: later(last.dispatch_time, last.latency_seconds), text: failureText({...last, response})}] : [];
+}
+
+/** What a key's record lacks: whether deliveries are held, whether tasks wait to retry, and the body of a failed response.
+ * @param {string} name of the queue @param {Admin.Key | undefined} key */
+async function readContext(name, key) {
+  const error = key?.health.last_error;
+  /** @template T @param {unknown} isNeeded @param {string} permission @param {() => Promise<T>} read */
+  const readIf = (isNeeded, permission, read) => (isNeeded && may([permission, name]) ? optional(read()) : undefined);
+  const [queue, retrying, letters] = await Promise.all([
+    readIf(true, 'sluice.resources.explain', () => explainQueue(name)),
+    readIf(error && key.tasks, 'cloudtasks.tasks.list', () => query('tasks:list', {queue: name, key: key?.key, state: 'RETRYING'})),
+    readIf(error && key.dead_letters, 'sluice.deadLetters.list', () => query('dead-letters:list', {queue: name, key: key?.key})),
+  ]);
+  const ofQueue = queue?.last_failure;
+  const [failure] = [
+    ...(ofQueue && ofQueue.key === key?.key ? [{...ofQueue, task: `${name}/tasks/${ofQueue.task}`}] : []),
+    ...[...rows(retrying?.tasks), ...rows(letters?.dead_letters)].flatMap(failureOf),
+  ]
+    .filter((each) => each.http_status === error?.http_status)
+    .sort((a, b) => between(a.time, b.time));
+  return {isHeld: Boolean(queue && isHeld(queue)), hasRetries: rows(retrying?.tasks).length > 0, failure};
+}
 
 /** One line for each cause. @param {Admin.Key} key @param {string} now */
 function causesOf({settings, health, waits: [wait], tasks}, now) {
@@ -41,8 +75,9 @@ class KeyPage {
   /** @type {Admin.KeyPage} */
   page = notLoaded();
   now = '';
-  isHeld = false;
-  /** @type {ReturnType<typeof cache<boolean>>} */
+  /** @type {Awaited<ReturnType<typeof readContext>>} */
+  context = notLoaded();
+  /** @type {ReturnType<typeof cache<Awaited<ReturnType<typeof readContext>>>>} */
   cached = cache(QUEUE_MS);
   /** @type {Tabs} */
   tabs = new Tabs({
@@ -54,21 +89,18 @@ class KeyPage {
   async load() {
     const {queue, name} = this;
     if (!name) throw new Problem("This link does not name a key. Open one from a queue's Keys tab.", 404);
-    const [page, areDeliveriesHeld] = await Promise.all([
-      query('keys:list', {queue, recent: true, key: name}),
-      this.cached('', async () => may(['sluice.resources.explain', queue]) && isHeld(await optional(explainQueue(queue)))),
-      this.tabs.load(),
-    ]);
-    this.key = page.keys[0];
+    const [page] = await Promise.all([query('keys:list', {queue, recent: true, key: name}), this.tabs.load()]);
+    const [key] = page.keys;
+    this.context = await this.cached(`${key?.health.last_error?.time} ${key?.health.last_success}`, () => readContext(queue, key));
+    this.key = key;
     this.page = page;
     this.now = page.now;
-    this.isHeld = areDeliveriesHeld;
   }
 
   actions() {
     const {queue, name, key} = this;
     const isPaused = Boolean(key?.settings.paused);
-    const hasFailed = Boolean(key?.dead_letters || key?.health.failing_since);
+    const hasFailed = Boolean(key?.dead_letters || key?.health.failing_since || this.context.hasRetries);
     const erase = ['cloudtasks.tasks.delete', 'sluice.deadLetters.delete', 'cloudtasks.queues.update'];
     return [
       searchLink({name: queue, key: name}),
@@ -84,15 +116,24 @@ class KeyPage {
     ];
   }
 
+  /** The body comes from a task. Among many tasks, that may not be the one that failed last. @param {Admin.KeyError} error */
+  lastFailure(error) {
+    const {now, context: {failure}} = this;
+    if (!failure) return evidence(['Last failure, ', ago(error.time, now)], error.text);
+    const isLast = between(failure.time, error.time) < SAME_TIME_SECONDS;
+    return evidence([isLast ? 'Last failure, ' : 'An earlier failure, ', ago(failure.time, now)], failure.text, link('task', failure.task, 'Open the task'));
+  }
+
   /** @param {Admin.Key} key */
   why(key) {
-    const {now} = this;
+    const {now, context: {hasRetries}} = this;
     const error = key.health.last_error;
+    const mayRetry = !key.settings.paused && session.hasActions && may(['sluice.deadLetters.redrive', this.queue]);
     return whyPanel({
       tone: key.status === 'HEALTHY' && waitsForReceiver(key) ? 'warn' : toneOf(key.status),
       headline: keyHeadline(key, now),
-      text: causeList(causesOf(key, now)),
-      evidence: error && key.status !== 'HEALTHY' && evidence(['Last failure, ', ago(error.time, now)], error.text),
+      text: causeList([...causesOf(key, now), hasRetries && mayRetry && 'Failed tasks are waiting for their next attempt. To send them now, press Retry.']),
+      evidence: error && (key.status !== 'HEALTHY' || hasRetries) && this.lastFailure(error),
     });
   }
 
@@ -137,10 +178,10 @@ class KeyPage {
         ],
         actions: this.actions(),
       }),
-      this.isHeld && heldBanner(),
+      this.context.isHeld && heldBanner(),
       key
         ? [
-            !(this.isHeld && key.status === 'HEALTHY') && this.why(key),
+            !(this.context.isHeld && key.status === 'HEALTHY') && this.why(key),
             h('div', {class: 'card'}, this.health(key), this.settings(key)),
           ]
         : whyPanel({tone: 'calm', icon: 'info', headline: unknownKeyHeadline(this.page), text: h('p', {}, unknownKeyAdvice(this.page))}),
