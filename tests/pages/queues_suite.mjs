@@ -159,7 +159,7 @@ test('dead letters are grouped, searched, edited, selected and deleted', async (
   responses.delete('failed');
   const names = async () => (await data.call('POST', '/admin/v1/dead-letters:list', {queue})).dead_letters.map(({name}) => name.slice(-2)).sort();
 
-  const tab = await open('#/gave-up');
+  const tab = await open('#/dead-letters');
   await tab.heading('Dead letters');
   await tab.checkAccessibility();
   await tab.click(tab.link('Show', tab.page.getByRole('listitem').filter({hasText: '/login'})));

@@ -42,8 +42,6 @@ const PAGES = {
   job,
   nodes,
 };
-/** Former addresses, for bookmarks. @type {Record<string, string>} */
-const ALIASES = {'gave-up': 'dead-letters'};
 const REFRESH_MS = 2000;
 /** The server counts each refusal, and may alert on them. */
 const REFUSED_MS = 30_000;
@@ -241,8 +239,7 @@ function open() {
     chooseProject(parameters.project);
     remember({project: ''});
   }
-  const path = Object.hasOwn(ALIASES, page) ? ALIASES[page] : page;
-  visit = new Visit((Object.hasOwn(PAGES, path) ? PAGES[path] : overview)());
+  visit = new Visit((Object.hasOwn(PAGES, page) ? PAGES[page] : overview)());
   delete main.dataset.updates;
   draw();
   visit.refresh();
