@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Controls with a state: search fields, choices, pages of a list, and tabs.
+// Controls with a state: search fields, choices, time ranges, pages of a list, and tabs. Each keeps its state in the address, so
+// that a reload, a link and the Back button lead to the same place.
 
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -10,6 +11,8 @@ import {button} from './widgets.js';
 /** @typedef {import('./dom.js').Child} Child */
 
 const TYPING_MS = 150;
+/** The parameters of the controls that tabs contain. Another tab starts without them. */
+const IN_TAB = ['find', 'state', 'cause', 'outcome', 'from', 'before', 'page', 'more', 'more-keys'];
 
 export class Search {
   /** @param {string} label @param {string} hint @param {() => void} onchange @param {string} [name] of its parameter in the address */
@@ -96,20 +99,70 @@ export class Choice {
   }
 }
 
+/** The times by which a list is filtered, in RFC 3339. An empty one sets no limit. */
+export class TimeRange {
+  value = {from: parameter('from'), before: parameter('before')};
+
+  /** @param {() => void} onchange */
+  constructor(onchange) {
+    this.onchange = onchange;
+  }
+
+  /** @param {{from: string, before: string}} value */
+  choose(value) {
+    this.value = value;
+    remember(value);
+    this.onchange();
+  }
+}
+
+/** How many portions the user has asked for, of a list that grows instead of turning pages. */
+export class Portions {
+  /** @param {string} [name] of its parameter in the address */
+  constructor(name = 'more') {
+    this.name = name;
+    this.count = 1 + (Math.abs(Number(parameter(name))) || 0);
+  }
+
+  /** @param {number} count */
+  set(count) {
+    this.count = count;
+    remember({[this.name]: count > 1 ? String(count - 1) : ''});
+  }
+
+  add = () => {
+    this.set(this.count + 1);
+    live.draw();
+    live.refresh();
+  };
+}
+
 /** Goes through the pages of a list by the tokens of the API. */
 export class Pager {
-  tokens = ['']; // of the pages up to this one
   next = '';
+
+  /** @param {string} [name] of its parameter in the address */
+  constructor(name = 'page') {
+    this.name = name;
+    /** Of the pages up to this one. No token has a line break. */
+    this.tokens = parameter(name).split('\n');
+  }
 
   get token() {
     return this.tokens[this.tokens.length - 1];
   }
 
   /** @param {string[]} tokens */
-  move(tokens) {
+  show(tokens) {
     this.tokens = tokens;
     this.next = '';
     live.refresh();
+  }
+
+  /** @param {string[]} tokens */
+  move(tokens) {
+    remember({[this.name]: tokens.join('\n')});
+    this.show(tokens);
   }
 
   restart = () => this.move(['']);
@@ -120,9 +173,9 @@ export class Pager {
     if (token === this.token) this.next = next ?? '';
   }
 
-  /** Replaces this page, which has nothing to show, by the next one. */
+  /** Replaces this page, which has nothing to show, by the next one. The address stays, because browsers limit how often it changes. */
   skip() {
-    if (this.next) this.move([...this.tokens.slice(0, -1), this.next]);
+    if (this.next) this.show([...this.tokens.slice(0, -1), this.next]);
   }
 
   /** @param {Child} [text] @param {boolean} [isEmpty] nothing on this page matched */
@@ -150,7 +203,7 @@ export class Tabs {
   /** @param {Record<string, [string, () => import('./live.js').Part]>} tabs the title and the maker of each */
   constructor(tabs) {
     this.choice = new Choice('Tab', Object.fromEntries(Object.entries(tabs).map(([key, [title]]) => [key, title])), () => {
-      remember({find: '', state: '', cause: '', outcome: ''});
+      remember(Object.fromEntries(IN_TAB.map((name) => [name, ''])));
       this.part = tabs[this.choice.value][1]();
       live.refresh();
     });

@@ -98,7 +98,7 @@ function allLetters() {
         : h(
             'div',
             {class: 'card'},
-            search.value
+            search.value || pager.token
               ? NO_MATCH
               : empty('check', 'No dead letters', 'A task appears here when it has failed and is no longer retried. So does a failed message, if its subscription has a dead letter topic.'),
           ),

@@ -4,7 +4,7 @@
 import {notLoaded, optional, query, rows} from './api.js';
 import {httpBadge} from './attempts.js';
 import {bulkButton, OUTCOMES, rangeFields, rangeOf} from './bulk.js';
-import {Choice, Pager, Search} from './controls.js';
+import {Choice, Pager, Search, TimeRange} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {count, counted, date, latency, parentOf, titleOf} from './text.js';
@@ -37,7 +37,7 @@ export class HistoryList {
   pager = new Pager();
   search = new Search('Filter by key', 'Filter by exact key', this.pager.restart);
   outcome = new Choice('Outcome', {'': 'All outcomes', ...OUTCOMES, 'PURGED': 'Purged'}, this.pager.restart);
-  range = {from: '', before: ''};
+  range = new TimeRange(this.pager.restart);
   /** @type {import('./api.js').Optional<Admin.TaskHistory>} */
   found = notLoaded();
 
@@ -48,7 +48,7 @@ export class HistoryList {
   }
 
   get filter() {
-    return {key: this.key || this.search.value, outcome: this.outcome.value, ...this.range};
+    return {key: this.key || this.search.value, outcome: this.outcome.value, ...this.range.value};
   }
 
   async load() {
@@ -65,10 +65,9 @@ export class HistoryList {
     ask({
       title: 'Filter by time',
       action: 'Apply',
-      fields: rangeFields('Ended', this.range),
+      fields: rangeFields('Ended', this.range.value),
       submit: async (values) => {
-        this.range = await rangeOf(this.queue, values);
-        this.pager.restart();
+        this.range.choose(await rangeOf(this.queue, values));
         return '';
       },
     });
@@ -84,7 +83,7 @@ export class HistoryList {
 
   view() {
     const {now, kept_since: since} = this.found;
-    const {from, before} = this.range;
+    const {from, before} = this.range.value;
     const list = rows(this.found.tasks).map((task) => ({key: task.history_id, cells: cellsOf(task, now, !this.key)}));
     const range = [from && `from ${date(from)}`, before && `before ${date(before)}`].filter(Boolean).join(' and ');
     return h(

@@ -83,8 +83,12 @@ export class KeyList {
 
   async load() {
     const {queue} = this;
-    const {token} = this.pager;
+    const {token, tokens} = this.pager;
     const key = this.search.value;
+    // After a reload, the keys of the earlier pages are not known yet.
+    for (const earlier of tokens.slice(this.shown.length, -1)) {
+      this.shown.push(rows((await optional(readPage(queue, earlier))).keys).map((each) => each.key));
+    }
     const page = await optional(key ? query('keys:list', {queue, recent: true, key}) : readPage(queue, token));
     if (key !== this.search.value || token !== this.pager.token) return; // the next refresh has the new request
     this.pager.loaded(token, page.next_page_token);

@@ -2,7 +2,7 @@
 // The dead letters of a queue or subscription: grouped by cause, searched, selected, redriven and deleted.
 
 import {optional, rows} from './api.js';
-import {Pager, Search} from './controls.js';
+import {Pager, Portions, Search} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {cache, live, parameter, remember} from './live.js';
@@ -121,7 +121,7 @@ export class LetterList {
   cause = parameter('cause');
   /** Names by id. @type {Map<string, string>} */
   selected = new Map();
-  groupsShown = GROUPS_SHOWN;
+  portions = new Portions();
   /** @type {Json} */
   found = {};
   /** @type {ReturnType<typeof cache<Json>>} */
@@ -216,6 +216,7 @@ export class LetterList {
   causes() {
     const {source, found} = this;
     const groups = rows(found.groups);
+    const groupsShown = GROUPS_SHOWN * 4 ** (this.portions.count - 1);
     const which = groups.length > 1 && source.select(found.filter, found.other_count ? [{time: found.now}] : groups);
     /** @param {Json} group */
     const show = (group) =>
@@ -242,21 +243,18 @@ export class LetterList {
         this.search.view(),
       ],
       groups.length
-        ? groupsView(source, found, this.groupsShown, show, this.restart)
+        ? groupsView(source, found, groupsShown, show, this.restart)
         : empty('search', 'No dead letter matches this search'),
       found.other_count > 0 &&
         h('div', {class: 'foot'}, `Not shown: ${counted(found.other_count, 'dead letter')} with rarer causes. Use the search to find them.`),
       found.is_complete === false &&
         h('div', {class: 'foot'}, 'There are too many dead letters to count them all. Redriving or deleting a group affects only those that were counted.'),
-      groups.length > this.groupsShown &&
+      groups.length > groupsShown &&
         h(
           'div',
           {class: 'foot'},
-          counted(groups.length - this.groupsShown, 'more cause'),
-          button('Show more', () => {
-            this.groupsShown *= 4;
-            live.draw();
-          }),
+          counted(groups.length - groupsShown, 'more cause'),
+          button('Show more', this.portions.add),
         ),
     );
   }

@@ -24,6 +24,17 @@ const TOPICS_MS = 10_000;
 const TOPIC_CALLS_MAX = 50;
 
 export const NO_MATCH = empty('search', 'Nothing matches this search');
+const PURPOSES = {
+  queue: 'A queue sends HTTP requests at the rate that you choose, and retries those that fail.',
+  topic: 'A topic passes each published message to all of its subscriptions.',
+  subscription: 'A subscription keeps each message of a topic until a receiver acknowledges it.',
+};
+
+/** In place of a list without rows. @param {keyof typeof PURPOSES} noun @param {Search} search @param {Pager} pager */
+function nothingOf(noun, search, pager) {
+  if (pager.token) return empty('search', `There are no more ${noun}s`);
+  return search.value ? NO_MATCH : empty(noun, `No ${noun}s yet`, PURPOSES[noun]);
+}
 
 /** @param {string} noun @param {() => Promise<string | void>} create */
 const createButton = (noun, create) =>
@@ -57,16 +68,7 @@ function overviewList(noun, orders) {
       rates.measure(rows(found.subscriptions));
     },
     view() {
-      const otherwise =
-        search.value || found.count
-          ? NO_MATCH
-          : empty(
-              noun,
-              `No ${kind} yet`,
-              isQueues
-                ? 'A queue sends HTTP requests at the rate that you choose, and retries those that fail.'
-                : 'A subscription keeps each message of a topic until a receiver acknowledges it.',
-            );
+      const otherwise = nothingOf(noun, search, pager);
       return [
         heading({
           title,
@@ -179,9 +181,7 @@ export function topics() {
                   ago(row.last_publish_time, row.now),
                 ],
           })),
-          search.value
-            ? NO_MATCH
-            : empty('topic', 'No topics yet', 'A topic passes each published message to all of its subscriptions.'),
+          nothingOf('topic', search, pager),
         ),
         pager.view(shown.length > 0 && total),
       ),

@@ -5,7 +5,7 @@
 
 import {notLoaded, optional, query, queryOverview, rows} from './api.js';
 import {KEY_COLUMN, keyCell} from './attempts.js';
-import {Search} from './controls.js';
+import {Portions, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
 import {address, cache, live, parameter, remember} from './live.js';
@@ -75,7 +75,7 @@ function searchView(search) {
       'div',
       {class: 'foot'},
       h('span', {role: 'status'}, tasks.length > 0 && `Found ${counted(tasks.length, 'task')}${isDone ? '' : ' so far'}. `, search.extent && sentence(search.extent, now)),
-      isRunning ? h('span', {class: 'pulse info'}, 'Searching') : !isDone && button('Search further', search.searchFurther),
+      isRunning ? h('span', {class: 'pulse info'}, 'Searching') : !isDone && button('Search further', search.portions.add),
     ),
   ];
 }
@@ -121,8 +121,10 @@ class TaskFinder {
   search = null;
   /** @type {Admin.FoundTasks} */
   found = notLoaded();
+  portions = new Portions();
 
   restart = () => {
+    this.portions.set(1);
     this.search = null;
     this.found = notLoaded();
     live.draw();
@@ -151,7 +153,7 @@ class TaskFinder {
     const text = this.text.value.replace(/^projects\/\S+\/tasks\//, '');
     if (!text || this.isTooLong) return;
     if (this.queue) {
-      this.search ??= new TaskSearch({queue: this.queue, text, key: this.key.value});
+      this.search ??= new TaskSearch({queue: this.queue, text, key: this.key.value}, this.portions);
       await this.search.load();
     } else {
       this.found = await query('tasks:find', {id: text});

@@ -20,35 +20,29 @@ export class TaskSearch {
   refusal = '';
   token = '';
   isDone = false;
-  rowsWanted = ROWS_AT_ONCE;
-  callsLeft = CALLS_AT_ONCE;
+  calls = 0;
 
-  /** @param {{queue: string, text: string, key: string}} request */
-  constructor(request) {
+  /** @param {{queue: string, text: string, key: string}} request @param {import('./controls.js').Portions} portions */
+  constructor(request, portions) {
     this.request = request;
+    this.portions = portions;
   }
 
   get isRunning() {
-    return !this.isDone && this.callsLeft > 0 && this.tasks.length < this.rowsWanted;
+    const {count} = this.portions;
+    return !this.isDone && this.calls < count * CALLS_AT_ONCE && this.tasks.length < count * ROWS_AT_ONCE;
   }
-
-  searchFurther = () => {
-    this.rowsWanted = this.tasks.length + ROWS_AT_ONCE;
-    this.callsLeft = CALLS_AT_ONCE;
-    live.draw();
-    live.refresh();
-  };
 
   async load() {
     if (!this.isRunning) return;
     try {
-      const page = await query('tasks:search', {...this.request, page_token: this.token});
+      const page = await query('tasks:search', {...this.request, page_size: ROWS_AT_ONCE, page_token: this.token});
       this.tasks.push(...page.tasks);
       this.now = page.now;
       this.extent = page.searched.summary;
       this.token = page.next_page_token ?? '';
       this.isDone = !this.token;
-      this.callsLeft -= 1;
+      this.calls += 1;
     } catch (error) {
       if (!(error instanceof Problem && [400, 403, 404].includes(error.status))) throw error;
       this.refusal = error.message;

@@ -36,7 +36,7 @@ class Topic {
   refreshMs = 1000;
   name = parameter('name');
   title = idOf(this.name);
-  pager = new Pager();
+  pager = new Pager('subscriptions');
   rates = new DeliveryRates();
   /** @type {Admin.Topic} */
   topic = notLoaded();

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Rules that hold for every list. The tests find the lists by following links and tabs, so a new list is covered too.
+import assert from 'node:assert/strict';
+import {test} from 'node:test';
+
+import {waitUntil} from '../conformance/node/server.mjs';
+import {base64, Data} from './data.mjs';
+import {open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+
+const BODY = '{"customer":"Zed Corp","items":[1,2]}';
+const numbers = (count) => Array.from({length: count}, (_, i) => String(i).padStart(3, '0'));
+
+// Puts at least `count` rows into every list. Their names, keys and bodies all contain "zed" in some case.
+async function fill(data, count) {
+  const [queue, topic] = [data.queue('a-zed'), 'a-zed'];
+  await data.addQueue('a-zed', {retryConfig: {maxAttempts: 1}, ...overriding({'Sluice-Queue': 'history=full'})});
+  responses.set('rejected', () => ({status: 400, body: 'a private response'}));
+  const task = (id, key, path, rest) => ({name: `${queue}/tasks/zed-${id}`, httpRequest: {url: `${target.url}/${path}`, headers: {'Sluice-Key': key}, body: base64(BODY)}, ...rest});
+  const scheduleTime = new Date(Date.now() + 3_600_000).toISOString();
+  await data.addTasks(queue, count, (i) => task(`failed-${i}`, 'A Zed Corp', 'rejected'));
+  await data.addTasks(queue, 2 * count, (i) => task(`later-${i}`, i < count ? 'A Zed Corp' : `Zed Corp ${i}`, 'later', {scheduleTime}));
+  await Promise.all([topic, 'a-zed-failed', ...numbers(count).map((n) => `zed-${n}`)].map((id) => data.addTopic(id)));
+  await data.addSubscription('a-zed-letters', 'a-zed-failed');
+  await data.addSubscription('a-zed', topic, {deadLetterPolicy: {deadLetterTopic: data.topic('a-zed-failed')}});
+  const jobs = `${data.location}/jobs`;
+  await Promise.all([
+    ...numbers(count).flatMap((n) => [data.addQueue(`zed-${n}`), data.addSubscription(`zed-${n}`, topic)]),
+    ...numbers(2 * count).map((n) => data.call('POST', `/v1/${jobs}`, {name: `${jobs}/zed-${n}`, schedule: '0 0 29 2 *', httpTarget: {uri: target.url}})),
+  ]);
+  const ids = await data.publish(topic, numbers(2 * count).map(() => ({data: base64(BODY)})));
+  await data.call('POST', '/admin/v1/messages:set-aside', {subscription: data.subscription('a-zed'), ids: ids.slice(count)});
+  await data.until(data.subscription('a-zed-letters'), ({backlog}) => backlog === count);
+  await data.until(queue, ({dead_letters: letters}) => letters === count);
+  return {queue, messageId: ids[0]};
+}
+
+const hashOf = (tab) => tab.page.evaluate(() => location.hash);
+
+// Opens an address, clicks the tab with an index, or without either leaves the page and goes back. Then it waits for the new content.
+// These tests take hundreds of such steps, so each is a single call to the browser.
+const step = (tab, to) => tab.page.evaluate(async (where) => {
+  const main = document.querySelector('main');
+  const hashChange = () => new Promise((resolve) => addEventListener('hashchange', resolve, {once: true}));
+  if (typeof where === 'number') {
+    main.querySelectorAll('.tabs button')[where].click();
+  } else {
+    const previous = location.hash;
+    location.hash = where ?? '#/jobs?find=elsewhere';
+    if (location.hash !== previous) await hashChange();
+    if (!where) await Promise.all([hashChange(), history.back()]);
+  }
+  while (!main.dataset.updates || main.querySelector('[aria-busy=true]')) {
+    await new Promise((resolve) => new MutationObserver(resolve).observe(main, {attributes: true, subtree: true}));
+  }
+  const links = [...document.querySelectorAll('a[href^="#/"]')].map((each) => each.getAttribute('href'));
+  const hasIdleBoxes = Boolean(main.querySelector('td input') && !main.querySelector('td button'));
+  const hasControls = Boolean(main.querySelector('input[type=search], select, .foot button, .tab .segments'));
+  const refusals = [...main.querySelectorAll('[role=alert], .tab .empty')].map((each) => each.textContent).join();
+  return {hash: location.hash, tabs: main.querySelectorAll('.tabs button').length, links, text: main.innerText, hasIdleBoxes, hasControls, refusals};
+}, to);
+
+// What each tab of a page shows.
+async function readTabs(tab, hash) {
+  const views = [await step(tab, hash)];
+  while (views.length < views[0].tabs) views.push(await step(tab, views.length));
+  return views;
+}
+
+// The addresses of the tabs and pages that have a list with controls. It follows links from `hashes` to one page of each kind.
+async function findViews(tab, hashes) {
+  const kindOf = (hash) => `${hash.split('?')[0]} ${decodeURIComponent(hash).match(/\/(queues|topics|subscriptions)\//)?.[1]}`;
+  const pages = new Map(hashes.map((hash) => [kindOf(hash), hash]));
+  const views = [];
+  for (const hash of pages.values()) {
+    for (const view of await readTabs(tab, hash)) {
+      if (view.hasControls) views.push(view.hash);
+      for (const link of view.links) if (!pages.has(kindOf(link))) pages.set(kindOf(link), link);
+    }
+  }
+  return views;
+}
+
+async function openFilled(count) {
+  const server = await startServer('--dispatch-throttle=false');
+  const data = new Data(server);
+  const {queue, messageId} = await fill(data, count);
+  const tab = await open('#/', server.address);
+  const starts = [pageOf('queue', queue), pageOf('topic', data.topic('a-zed')), pageOf('message', data.topic('a-zed'), `&id=${messageId}`),
+                  pageOf('subscription', data.subscription('a-zed')), pageOf('find-task', queue, '&find=zed')];
+  return {tab, data, queue, views: await findViews(tab, starts)};
+}
+
+// The state of the controls, and the names in the lists.
+const placeOf = (tab) => tab.page.locator('main').evaluate((main) => {
+  const all = (selector, read) => [...main.querySelectorAll(selector)].map(read);
+  return {
+    controls: all('input[type=search], select', (each) => each.value),
+    buttons: all('[aria-pressed=true], .foot button, .head button', (each) => each.textContent),
+    rows: all('td.name a', (each) => each.textContent),
+  };
+});
+
+test('the page, the filters and the order of every list survive Back and a reload', async () => {
+  const {tab, views} = await openFilled(55);
+  const {page} = tab;
+  const main = page.locator('main');
+  const check = async (how, comeBack) => {
+    await tab.refresh();
+    const [hash, place] = [await hashOf(tab), await placeOf(tab)];
+    await comeBack();
+    await waitUntil(async () => !await main.locator('.pulse.info').count(), () => `${hash} keeps searching`);
+    assert.deepEqual(await placeOf(tab), place, `${how} to ${hash}`);
+  };
+  const back = () => step(tab);
+  const reload = () => page.reload().then(() => page.locator('main[data-updates]').waitFor());
+  let [turned, filtered] = [0, 0];
+  for (const view of views) {
+    await step(tab, view);
+    const next = main.getByRole('button', {name: /^(Next|Search further)$/});
+    if (await next.count()) {
+      const {rows} = await placeOf(tab);
+      await next.first().dispatchEvent('click');
+      await waitUntil(async () => String((await placeOf(tab)).rows) !== String(rows), () => `${view} has no second page`);
+      await check('Back', back);
+      turned += 1;
+    }
+    const before = await hashOf(tab);
+    for (const list of await main.locator('select:not([aria-label=Queue])').all()) await list.selectOption({index: 1});
+    for (const group of await main.locator('.segments').all()) await group.getByRole('button').nth(1).dispatchEvent('click');
+    for (const box of await main.getByRole('searchbox').all()) {
+      await box.fill('A Zed Corp');
+      await page.waitForFunction((name) => location.hash.includes(`${name}=A+Zed`), await box.getAttribute('aria-label') === 'Key' ? 'key' : 'find');
+    }
+    const hasTimes = await tab.button('Any time').count();
+    if (hasTimes) {
+      await tab.press('Any time');
+      await tab.submit('Apply', {'Ended from': '2h', 'Ended before': '1h'});
+    }
+    if (await hashOf(tab) === before) continue;
+    await check('Back', back);
+    filtered += 1;
+  }
+  assert.ok(turned >= 16 && filtered >= 16, `only ${turned} lists were turned, and ${filtered} filtered`);
+
+  // Another tab starts at its own beginning.
+  await tab.go(views.find((view) => view.startsWith('#/queue?')));
+  await tab.press('Next');
+  await tab.press('Keys');
+  assert.doesNotMatch(await hashOf(tab), /page=/);
+  await tab.press('Next');
+  await tab.button('Previous').waitFor();
+  // A reload reads the address as Back does, so one list stands for all.
+  await check('A reload', reload);
+});
