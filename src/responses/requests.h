@@ -82,6 +82,9 @@ using LetterText = std::optional<std::string>;
 using LetterCause = std::optional<std::string>;
 /// Text in the message's data, ordering key or attributes, or the id of the message.
 using MessageText = std::optional<std::string>;
+/// Lets filter also match text that differs in white space, in the escapes of JSON, or in the case
+/// of letters outside ASCII. Dead letters of tasks then also match by their key or own webhook-id.
+using Loose = std::optional<bool>;
 /// The id of the message after which the page begins.
 using AfterMessage = std::optional<std::string>;
 
@@ -266,6 +269,7 @@ struct ListDeadLetters {
   LastStatus last_status;
   LetterTasks tasks;
   LetterText filter;
+  Loose loose;
   LetterCause cause;
   KeyFilter key;
   /// FULL adds the headers and the body.
@@ -273,8 +277,8 @@ struct ListDeadLetters {
   std::optional<std::string> view;
   PageSize page_size;
   PageToken page_token;
-  SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, cause,
-                         key, view, page_size, page_token);
+  SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, loose,
+                         cause, key, view, page_size, page_token);
 };
 
 /// `dead-letters:groups`
@@ -285,9 +289,11 @@ struct GroupDeadLetters {
   LastStatus last_status;
   LetterTasks tasks;
   LetterText filter;
+  Loose loose;
   LetterCause cause;
   KeyFilter key;
-  SLUICE_RESPONSE_FIELDS(queue, ended_from, ended_before, last_status, tasks, filter, cause, key);
+  SLUICE_RESPONSE_FIELDS(queue, ended_from, ended_before, last_status, tasks, filter, loose, cause,
+                         key);
 };
 
 /// `dead-letters:redrive` and `dead-letters:delete`
@@ -299,12 +305,13 @@ struct ChangeDeadLetters {
   LastStatus last_status;
   LetterTasks tasks;
   LetterText filter;
+  Loose loose;
   LetterCause cause;
   /// Selects all dead letters of the queue.
   std::optional<bool> all;
   KeyFilter key;
-  SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, cause,
-                         all, key);
+  SLUICE_RESPONSE_FIELDS(queue, ids, ended_from, ended_before, last_status, tasks, filter, loose,
+                         cause, all, key);
 };
 
 /// `dead-letters:unlock`
@@ -323,7 +330,8 @@ struct PeekMessages {
   AfterMessage after;
   PageSize page_size;
   MessageText filter;
-  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter);
+  Loose loose;
+  SLUICE_RESPONSE_FIELDS(subscription, after, page_size, filter, loose);
 };
 
 /// `messages:tail`
@@ -333,14 +341,16 @@ struct TailMessages {
   AfterMessage after;
   PageSize page_size;
   MessageText filter;
-  SLUICE_RESPONSE_FIELDS(topic, after, page_size, filter);
+  Loose loose;
+  SLUICE_RESPONSE_FIELDS(topic, after, page_size, filter, loose);
 };
 
 /// `messages:groups`
 struct GroupMessages {
   SubscriptionField subscription;
   MessageText filter;
-  SLUICE_RESPONSE_FIELDS(subscription, filter);
+  Loose loose;
+  SLUICE_RESPONSE_FIELDS(subscription, filter, loose);
 };
 
 /// `messages:redrive`, `messages:delete`, `messages:set-aside` and `messages:retry`
@@ -351,11 +361,12 @@ struct ChangeMessages {
   /// Selects the dead letters that came from the subscription with this full name.
   std::optional<std::string> source;
   MessageText filter;
+  Loose loose;
   /// Selects the whole backlog.
   std::optional<bool> all;
   /// Leaves out the messages that were published at this time or later.
   std::optional<std::string> published_before;
-  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, all, published_before);
+  SLUICE_RESPONSE_FIELDS(subscription, ids, source, filter, loose, all, published_before);
 };
 
 /// `messages:erase`

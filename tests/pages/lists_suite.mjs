@@ -153,3 +153,24 @@ test('the page, the filters and the order of every list survive Back and a reloa
   // A reload reads the address as Back does, so one list stands for all.
   await check('A reload', reload);
 });
+
+test('an action on a search for pasted text affects what the list shows, while the filter of a script selects no more than it did', async () => {
+  const server = await startServer();
+  const data = new Data(server);
+  const {queue} = await fill(data, 2);
+  const subscription = data.subscription('a-zed-letters');
+  await data.addTasks(queue, 1, () => ({httpRequest: {url: `${target.url}/rejected`, body: base64(BODY.replace('Zed Corp', 'ZedCorp'))}}));
+  await data.until(queue, ({dead_letters: letters}) => letters === 3);
+  const filter = '"customer": "Zed Corp",';
+  assert.equal((await data.call('POST', '/admin/v1/dead-letters:delete', {queue, filter})).deleted, 0);
+  assert.equal((await data.call('POST', '/admin/v1/messages:delete', {subscription, filter})).deleted, 0);
+  assert.equal((await data.call('POST', '/admin/v1/dead-letters:groups', {queue, filter: 'a zed corp', loose: true})).count, 2);
+  const tab = await open('#/', server.address);
+  for (const [name, noun] of [[queue, 'tasks'], [subscription, 'messages']]) {
+    await tab.go(pageOf('dead-letters', name, `&find=${encodeURIComponent(filter)}`));
+    assert.equal((await placeOf(tab)).rows.length, 2, noun);
+    await tab.press('Delete 2 with this cause');
+    await tab.submit('Delete 2 dead letters');
+  }
+  assert.deepEqual([(await data.explain(queue)).dead_letters, (await data.explain(subscription)).backlog], [1, 0]);
+});

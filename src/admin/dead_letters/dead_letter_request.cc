@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "admin/explain/failure.h"
+#include "admin/explain/task.h"
 #include "admin/json_response.h"
 #include "base/json_codec.h"
 #include "base/text.h"
@@ -76,7 +77,7 @@ Status ReadFilters(const Fields& fields, DeadLetterRequest* request) {
   }
   selection.key = fields.key.value_or("");
   SLUICE_RETURN_IF_ERROR(ReadTaskIds(fields.tasks, request));
-  request->filter = TextFilter(fields.filter.value_or(""));
+  request->filter = TextFilter::Of(fields);
   request->cause = fields.cause.value_or("");
   const std::string& cause = request->cause;
   const bool is_key = cause.size() == kCauseKeyDigits &&
@@ -156,6 +157,10 @@ bool LetterHasText(const core::DeadLetter& letter, const TextFilter& filter,
   if (filter.Matches(body.task_id) || filter.Matches(body.request.url) ||
       filter.Matches(body.request.body) || filter.Matches(FailureOf(letter).Describe(responses)) ||
       (progress.last_attempt && filter.Matches(progress.last_attempt->status.message))) {
+    return true;
+  }
+  if (filter.is_loose() &&
+      (filter.Matches(letter.key) || filter.Matches(OwnWebhookIdOf(body).value_or("")))) {
     return true;
   }
   if (responses == ResponseAccess::kDenied) return false;

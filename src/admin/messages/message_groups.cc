@@ -19,7 +19,7 @@ namespace {
 
 class BacklogGrouping : public std::enable_shared_from_this<BacklogGrouping> {
  public:
-  BacklogGrouping(SubscriptionName name, std::string filter, const MessageCall& call,
+  BacklogGrouping(SubscriptionName name, TextFilter filter, const MessageCall& call,
                   Respond respond)
       : name_(std::move(name)),
         filter_(std::move(filter)),
@@ -107,8 +107,8 @@ Status StartGrouping(std::string_view body, const MessageCall& call, const Respo
   requests::GroupMessages fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   SLUICE_ASSIGN_OR_RETURN(SubscriptionName name, ParseSubscription(fields.subscription));
-  std::string filter = fields.filter.value_or("");
-  std::make_shared<BacklogGrouping>(std::move(name), std::move(filter), call, respond)->Read(0);
+  std::make_shared<BacklogGrouping>(std::move(name), TextFilter::Of(fields), call, respond)
+      ->Read(0);
   return absl::OkStatus();
 }
 

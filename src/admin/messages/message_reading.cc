@@ -38,7 +38,7 @@ class MessagePageRoom {
 struct MessageQuery {
   std::optional<core::MessageId> after;
   std::size_t page_size = 0;
-  std::string filter;
+  TextFilter filter;
 
   template <typename Fields>
   static StatusOr<MessageQuery> Parse(const Fields& fields, std::size_t page_size_default) {
@@ -46,7 +46,7 @@ struct MessageQuery {
     SLUICE_ASSIGN_OR_RETURN(query.after, ParseAfter(fields.after));
     SLUICE_ASSIGN_OR_RETURN(query.page_size,
                             PageSize(fields.page_size, page_size_default, kPeekPageMax));
-    query.filter = fields.filter.value_or("");
+    query.filter = TextFilter::Of(fields);
     return query;
   }
   [[nodiscard]] std::size_t step() const { return filter.empty() ? page_size : kMessagesPerStep; }
@@ -73,7 +73,7 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
     for (const core::MessageExplanation& each : page.messages) {
       const core::BatchedMessage message{each.sequence, *each.batch, each.id};
       if (room_.is_full() || bytes_read_ >= kSearchBytesMax) return Finish(last_read_);
-      if (MessageMatches(filter_, message)) {
+      if (MessageMatches(query_.filter, message)) {
         if (!room_.Take(message)) return Finish(last_read_);
         found_.push_back(MessageResponse(each, call_.now(), {ResponseAccess::kDenied, true}));
       }
@@ -98,7 +98,6 @@ class BacklogSearch : public std::enable_shared_from_this<BacklogSearch> {
   const MessageQuery query_;
   const MessageCall call_;
   const Respond respond_;
-  const TextFilter filter_{query_.filter};
   MessagePageRoom room_{query_.page_size};
   std::vector<responses::Message> found_;
   core::MessageId last_read_ = 0;
@@ -120,11 +119,10 @@ responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query)
   // Without a position, the page is filled from its end.
   const bool is_latest = !query.after;
   if (is_latest) std::ranges::reverse(page.messages);
-  const TextFilter filter(query.filter);
   MessagePageRoom room(query.page_size);
   std::vector<responses::Message> rows;
   for (const core::BatchedMessage& message : page.messages) {
-    if (!MessageMatches(filter, message)) continue;
+    if (!MessageMatches(query.filter, message)) continue;
     if (!room.Take(message)) {
       if (is_latest) break;
       page.next_after = message.id - 1;

@@ -32,8 +32,7 @@ StatusOr<MessageSelection> MessageSelection::Parse(std::string_view body) {
   MessageSelection selection;
   SLUICE_ASSIGN_OR_RETURN(selection.subscription_, ParseSubscription(fields.subscription));
   const bool is_all = fields.all.value_or(false);
-  const std::string filter = fields.filter.value_or("");
-  selection.filter_ = TextFilter(filter);
+  selection.filter_ = TextFilter::Of(fields);
   if (fields.source) {
     if (fields.source->empty()) {
       return InvalidArgument("source: is empty; select messages without a source by ids or filter");
@@ -45,7 +44,7 @@ StatusOr<MessageSelection> MessageSelection::Parse(std::string_view body) {
   }
   SLUICE_ASSIGN_OR_RETURN(selection.published_before_,
                           OptionalTime("published_before", fields.published_before));
-  const bool is_filtered = selection.source_ || !filter.empty();
+  const bool is_filtered = selection.source_ || !selection.filter_.empty();
   if (int{is_all} + int{is_filtered} + int{selection.ids_.has_value()} != 1) {
     return InvalidArgument("select messages in one way: by ids, by source or filter, or with all");
   }

@@ -6,7 +6,9 @@
 #include <charconv>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/text.h"
 
 namespace sluice::admin {
@@ -40,26 +42,24 @@ std::uint32_t ToSmallLetter(std::uint32_t code) {
   return code;
 }
 
-/// Removes an escape such as `\u00fc` from the start of `text`, and returns its value.
+/// Removes an escape such as `\u00fc` from the start of `text`, and returns its value. The console
+/// shows a control character as `\x07`, so that is an escape too.
 std::optional<std::uint32_t> TakeHexEscape(std::string_view* text) {
-  if (text->size() < 6 || !text->starts_with("\\u")) return std::nullopt;
+  const std::size_t length = text->starts_with("\\u") ? 6 : text->starts_with("\\x") ? 4 : 0;
+  if (length == 0 || text->size() < length) return std::nullopt;
+  const std::string_view digits = text->substr(2, length - 2);
   std::uint32_t code = 0;
-  const char* const end = text->data() + 6;
-  if (std::from_chars(end - 4, end, code, 16).ptr != end) return std::nullopt;
-  text->remove_prefix(6);
+  const char* const end = digits.data() + digits.size();
+  if (std::from_chars(digits.data(), end, code, 16).ptr != end) return std::nullopt;
+  text->remove_prefix(length);
   return code;
 }
 
 /// Removes the first UTF-8 character from `text`, which is not empty. An invalid byte counts as
 /// one character.
 std::uint32_t TakeCharacter(std::string_view* text) {
-  const auto lead = static_cast<unsigned char>(text->front());
-  const std::size_t length = lead < 0x80 ? 1 : std::max<std::size_t>(Utf8Length(*text), 1);
-  std::uint32_t code = length == 1 ? lead : lead & (0x7FU >> length);
-  for (const char next : text->substr(1, length - 1)) {
-    code = (code << 6) | (static_cast<unsigned char>(next) & 0x3FU);
-  }
-  text->remove_prefix(length);
+  const std::uint32_t code = CodePoint(*text);
+  text->remove_prefix(code < 0x80 ? 1 : std::max<std::size_t>(Utf8Length(*text), 1));
   return code;
 }
 
@@ -76,15 +76,39 @@ std::uint32_t TakeJsonCharacter(std::string_view* text) {
   return TakeCharacter(text);
 }
 
+bool IsJsonSpace(char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; }
+
+bool IsJsonPunctuation(std::uint32_t c) {
+  return c == '{' || c == '}' || c == '[' || c == ']' || c == ',' || c == ':';
+}
+
+void SkipJsonSpace(std::string_view* text) {
+  while (!text->empty() && IsJsonSpace(text->front())) text->remove_prefix(1);
+}
+
+using TakeFunction = std::uint32_t (*)(std::string_view*);
+
+/// Works like `take`, but also removes the white space around punctuation. Any other run of white
+/// space is returned as one space.
+std::uint32_t TakeWithSpacing(std::string_view* text, TakeFunction take) {
+  if (IsJsonSpace(text->front())) {
+    SkipJsonSpace(text);
+    if (text->empty() || !IsJsonPunctuation(static_cast<unsigned char>(text->front()))) return ' ';
+  }
+  const std::uint32_t code = take(text);
+  if (IsJsonPunctuation(code)) SkipJsonSpace(text);
+  return code;
+}
+
 constexpr std::size_t kFoldedCharacterBytes = 3;
 
 /// Returns `text` in small letters, with three bytes for each character. Only the first of the
 /// three has its high bit set, so a match of bytes always begins at a character.
-std::string FoldCharacters(std::string_view text, std::uint32_t (*take)(std::string_view*)) {
+std::string FoldCharacters(std::string_view text, TakeFunction take) {
   std::string folded;
   folded.reserve(kFoldedCharacterBytes * text.size());
   while (!text.empty()) {
-    const std::uint32_t code = ToSmallLetter(take(&text));
+    const std::uint32_t code = ToSmallLetter(TakeWithSpacing(&text, take));
     folded.push_back(static_cast<char>(0x80U | (code >> 14)));
     folded.push_back(static_cast<char>((code >> 7) & 0x7FU));
     folded.push_back(static_cast<char>(code & 0x7FU));
@@ -93,32 +117,67 @@ std::string FoldCharacters(std::string_view text, std::uint32_t (*take)(std::str
 }
 
 std::string_view SkipJsonCharacters(std::string_view text, std::size_t count) {
-  for (; count > 0; --count) TakeJsonCharacter(&text);
+  for (; count > 0; --count) TakeWithSpacing(&text, TakeJsonCharacter);
   return text;
 }
 
 bool IsOutsideAscii(char c) { return (c & 0x80) != 0; }
 
+/// Returns the longest run of ASCII letters and digits that does not begin an escape.
+std::string_view LongestWordOf(std::string_view text) {
+  std::string_view longest;
+  for (std::size_t begin = 0, end = 0; begin < text.size(); begin = ++end) {
+    while (end < text.size() && absl::ascii_isalnum(static_cast<unsigned char>(text[end]))) ++end;
+    const bool is_escape = begin > 0 && text[begin - 1] == '\\';
+    if (!is_escape && end - begin > longest.size()) longest = text.substr(begin, end - begin);
+  }
+  return longest;
+}
+
+std::optional<std::size_t> OffsetOfBytes(std::string_view text, std::string_view wanted) {
+  // Unlike std::search, memmem stays fast if both texts are repetitive.
+  const void* const found = ::memmem(text.data(), text.size(), wanted.data(), wanted.size());
+  if (found == nullptr) return std::nullopt;
+  return static_cast<std::size_t>(static_cast<const char*>(found) - text.data());
+}
+
 }  // namespace
 
-LooseText::LooseText(std::string_view text) {
+std::optional<std::string_view> FindIgnoringAsciiCase(std::string_view text,
+                                                      std::string_view lower) {
+  if (lower.empty()) return text.substr(0, 0);
+  if (text.size() < lower.size()) return std::nullopt;
+  const auto offset = OffsetOfBytes(absl::AsciiStrToLower({text.data(), text.size()}), lower);
+  if (!offset) return std::nullopt;
+  return text.substr(*offset, lower.size());
+}
+
+LooseText::LooseText(std::string_view text)
+    : word_(absl::AsciiStrToLower(std::string(LongestWordOf(text)))) {
   // Besides quotes and backslashes, the encoders of PHP, Go, Java and .NET escape these characters.
   const bool may_be_escaped = text.find_first_of("\"\\/<>&'=+") != std::string_view::npos;
-  if (may_be_escaped || std::ranges::any_of(text, IsOutsideAscii)) {
-    folded_ = FoldCharacters(text, TakeCharacter);
+  if (!may_be_escaped && std::ranges::none_of(text, IsOutsideAscii) &&
+      std::ranges::none_of(text, IsJsonSpace)) {
+    return;
   }
+  folded_.push_back(FoldCharacters(text, TakeCharacter));
+  std::string decoded = FoldCharacters(text, TakeJsonCharacter);
+  if (decoded != folded_.front()) folded_.push_back(std::move(decoded));
 }
 
 std::optional<std::string_view> LooseText::FindIn(std::string_view body) const {
-  const auto needs_decoding = [](char c) { return c == '\\' || IsOutsideAscii(c); };
-  if (folded_.empty() || std::ranges::none_of(body, needs_decoding)) return std::nullopt;
+  if (folded_.empty()) return std::nullopt;
+  const bool has_escapes = body.find('\\') != std::string_view::npos;
+  if (!has_escapes && !FindIgnoringAsciiCase(body, word_)) return std::nullopt;
   const std::string folded = FoldCharacters(body, TakeJsonCharacter);
-  const void* const found = ::memmem(folded.data(), folded.size(), folded_.data(), folded_.size());
-  if (found == nullptr) return std::nullopt;
-  const auto offset = static_cast<std::size_t>(static_cast<const char*>(found) - folded.data());
-  const std::string_view from = SkipJsonCharacters(body, offset / kFoldedCharacterBytes);
-  const std::string_view after = SkipJsonCharacters(from, folded_.size() / kFoldedCharacterBytes);
-  return from.substr(0, from.size() - after.size());
+  for (const std::string& wanted : folded_) {
+    const std::optional<std::size_t> offset = OffsetOfBytes(folded, wanted);
+    if (!offset) continue;
+    const std::string_view from = SkipJsonCharacters(body, *offset / kFoldedCharacterBytes);
+    const std::string_view after = SkipJsonCharacters(from, wanted.size() / kFoldedCharacterBytes);
+    return from.substr(0, from.size() - after.size());
+  }
+  return std::nullopt;
 }
 
 }  // namespace sluice::admin

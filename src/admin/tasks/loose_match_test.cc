@@ -39,5 +39,33 @@ TEST(LooseText, FindsAnyTextInWhatAJsonEncoderMakesOfIt) {
   }
 }
 
+TEST(LooseText, IgnoresTheSpacingOfJsonButNotTheSpacesBetweenWords) {
+  EXPECT_EQ(LooseText(R"("n": 1,   "m": [ 2)").FindIn(R"({"n":1,"m":[2]})"), R"("n":1,"m":[2)");
+  EXPECT_EQ(LooseText(R"("n":1)").FindIn("{\n  \"n\" : 1\n}"), R"("n" : 1)");
+  EXPECT_EQ(LooseText("two lines").FindIn("of two\r\n  Lines"), "two\r\n  Lines");
+  EXPECT_EQ(LooseText(R"(bell\x07 \u0085)").FindIn("bell\a \xc2\x85"), "bell\a \xc2\x85");
+  EXPECT_EQ(LooseText("1 2").FindIn("12"), std::nullopt);
+  EXPECT_EQ(LooseText(R"("12")").FindIn(R"("1 2")"), std::nullopt);
+}
+
+TEST(LooseText, FindsAnyLinesOfIndentedJsonInAnotherLayoutOfIt) {
+  const std::vector<nlohmann::json> values = {1, true, "a b", "x, y: z", "Kö \"\\ 😀", {}};
+  for (unsigned seed = 0; seed < 500; ++seed) {
+    std::mt19937 random(seed);
+    nlohmann::json json = "leaf";
+    for (auto n = 1 + random() % 4; n > 0; --n) {
+      const nlohmann::json& other = values[random() % values.size()];
+      json = random() % 2 == 0 ? nlohmann::json::array({other, json})
+                               : nlohmann::json::object({{"k", json}, {"other key", other}});
+    }
+    const bool is_ascii = seed % 2 == 0;
+    const std::string shown = json.dump(2, ' ', is_ascii);
+    const std::size_t begin = shown.rfind('\n', random() % shown.find("leaf")) + 1;
+    const std::size_t end = shown.find('\n', shown.find("leaf") + random() % 20);
+    const std::string text = shown.substr(begin, end - begin);
+    EXPECT_TRUE(LooseText(text).FindIn(json.dump(seed % 3 == 0 ? 4 : -1, ' ', is_ascii))) << text;
+  }
+}
+
 }  // namespace
 }  // namespace sluice::admin::loose_match_test

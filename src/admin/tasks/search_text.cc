@@ -74,8 +74,7 @@ SearchedParts SearchedParts::Of(const core::HistoryEntry& entry) {
 
 SearchText::SearchText(const QueueName& queue, const std::string& text, bool matches_bodies)
     : queue_(queue.ToString()),
-      filter_(text),
-      loose_(text),
+      filter_(text, /*is_loose=*/true),
       id_(WithoutQueue(queue, text)),
       hashed_id_(HashedTaskId(text)),
       matches_bodies_(matches_bodies) {}
@@ -96,27 +95,22 @@ std::optional<responses::TextMatch> SearchText::ExactMatch(const SearchedParts& 
 
 std::optional<responses::TextMatch> SearchText::PartialMatch(const SearchedParts& task) const {
   // The body comes first, because its excerpt tells the reader the most.
-  if (const auto match = matches_bodies_ ? FindIn(task.body) : std::nullopt) {
+  if (const auto match = matches_bodies_ ? filter_.Find(task.body) : std::nullopt) {
     const auto at = static_cast<std::size_t>(match->data() - task.body.data());
     return responses::TextMatch{.field = "BODY",
                                 .excerpt = ExcerptOf(task.body, at, match->size())};
   }
   if (MatchesId(task)) return responses::TextMatch{.field = "NAME"};
-  if (FindIn(task.url) || FindIn(task.destination)) {
+  if (filter_.Matches(task.url) || filter_.Matches(task.destination)) {
     return responses::TextMatch{.field = "URL"};
   }
   return std::nullopt;
 }
 
-std::optional<std::string_view> SearchText::FindIn(std::string_view text) const {
-  const std::optional<std::size_t> at = filter_.Find(text);
-  return at ? text.substr(*at, filter_.text().size()) : loose_.FindIn(text);
-}
-
 bool SearchText::MatchesId(const SearchedParts& task) const {
   std::string_view id = task.task_id;
-  const std::optional<std::size_t> at = filter_.Find(id);
-  if (!at || *at == 0) return at.has_value();
+  const std::optional<std::string_view> match = filter_.Find(id);
+  if (!match || match->data() == id.data()) return match.has_value();
   const std::string_view original = core::IdBeforeMark(id);
   const bool is_copy = original.size() < id.size();
   // The id of a copy ends in a number that the server chose.

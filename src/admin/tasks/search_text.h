@@ -12,7 +12,6 @@
 #include <string>
 #include <string_view>
 
-#include "admin/tasks/loose_match.h"
 #include "admin/text_filter.h"
 #include "base/names.h"
 #include "core/tasks/lifecycle/history_entry.h"
@@ -66,14 +65,11 @@ class SearchText {
   [[nodiscard]] bool matches_bodies() const { return matches_bodies_; }
 
  private:
-  /// Returns the part of `text` that is the first partial match.
-  [[nodiscard]] std::optional<std::string_view> FindIn(std::string_view text) const;
   [[nodiscard]] bool MatchesId(const SearchedParts& task) const;
   [[nodiscard]] bool IsWebhookIdOf(const SearchedParts& task) const;
 
   std::string queue_;
   TextFilter filter_;
-  LooseText loose_;
   /// The text to compare with task ids. If the text is a task's name, the queue's part is removed.
   std::string id_;
   std::string hashed_id_;

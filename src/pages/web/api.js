@@ -91,7 +91,7 @@ export const get = (path) => call('GET', path, undefined, READ_TIMEOUT_MS);
 export const post = (path, body = {}) => call('POST', path, body);
 /** A call of the admin API that reads. Empty members are left out.
  * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
-export const query = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body), READ_TIMEOUT_MS);
+export const query = (method, body) => call('POST', `/admin/v1/${method}`, bodyOf(method, body), READ_TIMEOUT_MS);
 /** The shards that the last overview lacked. @type {Admin.UnavailableShard[]} */
 export let unavailableShards = [];
 /** Queues or subscriptions, of the shards that respond. @param {Json} body */
@@ -102,7 +102,7 @@ export async function queryOverview(body) {
 }
 /** One that changes something.
  * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
-export const command = (method, body) => call('POST', `/admin/v1/${method}`, withoutEmpty(body));
+export const command = (method, body) => call('POST', `/admin/v1/${method}`, bodyOf(method, body));
 /** @param {string} name of a task, queue, message, subscription, topic or job */
 const explain = async (name) => get(`/admin/v1/explain/${pathOf(name)}`);
 /** @type {(name: string) => Promise<Admin.Task>} */
@@ -119,8 +119,12 @@ export const explainSubscription = explain;
 /** The placeholder for a response that has not been loaded yet. @template T @returns {T} */
 export const notLoaded = () => /** @type {T} */ ({});
 
-/** @param {Json} body */
-const withoutEmpty = (body) => Object.fromEntries(Object.entries(body).filter(([, value]) => value !== ''));
+/** Leaves out empty members. A search of dead letters or messages is loose, so that it finds text that was copied from a page. This
+ * holds for all their calls alike, so an action selects exactly what its list shows. @param {string} method @param {Json} body */
+function bodyOf(method, body) {
+  const loose = body.filter && /^(dead-letters|messages):/.test(method) ? true : '';
+  return Object.fromEntries(Object.entries({...body, loose}).filter(([, value]) => value !== ''));
+}
 
 /** A list of a response, which may be absent. @template T @param {T[] | undefined} list */
 export const rows = (list) => list ?? [];
