@@ -6,7 +6,7 @@ import {test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data} from './data.mjs';
-import {open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+import {look, open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
 
 const BODY = '{"customer":"Zed Corp","items":[1,2]}';
 const numbers = (count) => Array.from({length: count}, (_, i) => String(i).padStart(3, '0'));
@@ -173,4 +173,73 @@ test('an action on a search for pasted text affects what the list shows, while t
     await tab.submit('Delete 2 dead letters');
   }
   assert.deepEqual([(await data.explain(queue)).dead_letters, (await data.explain(subscription)).backlog], [1, 0]);
+});
+
+test('every search box finds part of a name in any case, and one that searches content finds text copied from a page', async () => {
+  const {tab, queue, views} = await openFilled(2);
+  const main = tab.page.locator('main');
+  await tab.go(pageOf('task', `${queue}/tasks/zed-later-0`));
+  // A field turns the line breaks of a pasted text into spaces.
+  const pasted = (await main.locator('.payload pre').first().innerText()).replaceAll('\n', ' ').slice(3, -3);
+  assert.match(pasted, /"customer": "Zed Corp", +"items": \[ +1/);
+  let [boxes, contents] = [0, 0];
+  for (const view of views) {
+    await step(tab, view);
+    for (const box of await main.getByRole('searchbox').all()) {
+      const hint = await box.getAttribute('placeholder');
+      const searchesContent = /body|data|text/.test(hint);
+      for (const text of searchesContent ? [pasted, 'zED'] : ['zED']) {
+        await box.fill(text);
+        await tab.page.waitForFunction((value) => [...new URLSearchParams(location.hash.split('?')[1]).values()].includes(value), text.trim());
+        await tab.refresh();
+        // A field that needs an exact key offers the matching keys.
+        if (/exact key|Only this key/.test(hint)) await tab.press('A Zed Corp').then(() => tab.refresh());
+        await waitUntil(() => main.locator('tbody tr, .groups li').count(), () => `${view}: "${hint}" does not find ${text}`);
+      }
+      boxes += 1;
+      contents += searchesContent;
+    }
+  }
+  assert.ok(boxes >= 17 && contents >= 8, `only ${boxes} boxes, of which ${contents} search content`);
+
+  // The sidebar searches all queues from here.
+  await tab.go('#/topics');
+  await tab.page.getByRole('textbox', {name: 'Find a task'}).fill('a zed c');
+  await tab.page.keyboard.press('Enter');
+  await tab.table('Matching keys').waitFor();
+  await look(tab, 'search-keys');
+  await tab.follow('A Zed Corp');
+  await tab.heading('A Zed Corp');
+
+  // The form of a bulk action gets a key only if the list shows no other.
+  for (const [text, preset] of [['a zed', 'A Zed Corp'], ['zed', 'zed']]) {
+    await tab.go(pageOf('queue', queue, `&tab=keys&find=${text}`));
+    await tab.press('Delete by key or time');
+    assert.equal(await tab.page.locator('dialog').getByLabel('Key', {exact: true}).inputValue(), preset);
+    await tab.press('Cancel');
+  }
+});
+
+test('a search among very many keys reads a bounded number of them once, and still finds an exact name', async () => {
+  const server = await startServer();
+  const data = new Data(server);
+  const queue = await data.addQueue('many', {}, true);
+  await data.addTasks(queue, 10_100, (i) => ({httpRequest: {url: target.url, headers: {'Sluice-Key': `Key-${String(i).padStart(5, '0')}`}}}));
+  const tab = await open('#/', server.address);
+  let scans = 0;
+  tab.page.on('request', (request) => {
+    scans += request.url().endsWith('keys:list') && !request.postDataJSON().key;
+  });
+  await tab.go(pageOf('queue', queue, '&tab=keys&find=y-10099'));
+  await tab.says('Searched only 10,000 keys so far.');
+  await look(tab, 'keys-so-far');
+  const first = scans;
+  await tab.find('Key-10099');
+  await tab.link('Key-10099').waitFor();
+  await tab.find('y-1009');
+  await tab.page.waitForURL(/find=y-1009$/);
+  await tab.refresh();
+  assert.ok(first <= 11 && scans === first, `${first} calls, and then ${scans}`);
+  await tab.press('Search more keys');
+  await tab.link('Key-10090').waitFor();
 });

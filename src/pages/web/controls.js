@@ -30,15 +30,18 @@ export class Search {
   type(input) {
     this.typed = input.value;
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => {
-      if (!input.isConnected) return;
-      this.value = this.typed.trim();
-      remember({[this.name]: this.value});
-      this.onchange();
-    }, TYPING_MS);
+    this.timer = setTimeout(() => input.isConnected && this.set(this.typed), TYPING_MS);
   }
 
-  view() {
+  /** @param {string} text */
+  set(text) {
+    this.typed = text;
+    this.value = text.trim();
+    remember({[this.name]: this.value});
+    this.onchange();
+  }
+
+  view(hint = this.hint) {
     return h(
       'div',
       {class: 'search'},
@@ -46,7 +49,7 @@ export class Search {
       h('input', {
         type: 'search',
         'aria-label': this.label,
-        placeholder: this.hint,
+        placeholder: hint,
         value: this.typed,
         spellcheck: 'false',
         oninput: (/** @type {any} */ event) => this.type(event.target),

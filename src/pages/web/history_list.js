@@ -7,6 +7,7 @@ import {bulkButton, OUTCOMES, rangeFields, rangeOf} from './bulk.js';
 import {Choice, Pager, Search, TimeRange} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
+import {KeySearch} from './key_search.js';
 import {count, counted, date, latency, parentOf, titleOf} from './text.js';
 import {statusBadge} from './why.js';
 import {ago, button, clipped, empty, keyLink, link, refused, table} from './widgets.js';
@@ -45,6 +46,7 @@ export class HistoryList {
   constructor(queue, key = '') {
     this.queue = queue;
     this.key = key;
+    this.keys = new KeySearch([queue]);
   }
 
   get filter() {
@@ -55,6 +57,7 @@ export class HistoryList {
     const {filter} = this;
     const {token} = this.pager;
     const page = await optional(query('tasks:history', {queue: this.queue, ...filter, page_token: token}));
+    if (!rows(page.tasks).length && !page.next_page_token) await this.keys.load(this.search.value);
     if (JSON.stringify(filter) !== JSON.stringify(this.filter)) return; // the next refresh has the new filter
     this.pager.loaded(token, page.next_page_token);
     if (!rows(page.tasks).length) this.pager.skip();
@@ -101,6 +104,7 @@ export class HistoryList {
           bulkButton('replay', this.queue, this.filter, this.key),
         ),
       ),
+      !list.length && this.keys.suggestions(this.search),
       table('Finished tasks', columnsOf(!this.key), list, this.nothing()),
       this.pager.view(since && [range && `Showing tasks that ended ${range}. `, `The history begins at ${date(since)}.`]),
     );

@@ -5,12 +5,17 @@
 import {notLoaded, optional, query, rows} from './api.js';
 import {Pager, Search} from './controls.js';
 import {h} from './dom.js';
+import {KeySearch} from './key_search.js';
+import {cache} from './live.js';
 import {between, count, date, rateLimit, sentence, span} from './text.js';
 import {statusBadge, waitOf} from './why.js';
 import {ago, clipped, empty, keyLink, refused, table} from './widgets.js';
 
 /** The lists of the API that this one joins. A page token is an index of these, followed by a token of the API. */
 const LISTS = [{failing: true}, {idle: true}, {recent: true}];
+/** Each key that a search shows costs a call. */
+const MATCHES_PAGE_SIZE = 20;
+const MATCHES_MS = 10_000;
 
 /** @param {Admin.KeyPage} page without the key that was asked for */
 export const unknownKeyHeadline = ({kept_since: since}) => `Nothing is recorded for this key${since ? ` since ${date(since)}` : ''}`;
@@ -68,42 +73,73 @@ async function readPage(queue, token) {
   }
 }
 
+/** @param {Admin.KeyPage} page */
+const namesOf = (page) => rows(page.keys).map(({key}) => key);
+
 export class KeyList {
   pager = new Pager();
-  search = new Search('Find a key', 'Find by exact key', this.pager.restart);
+  search = new Search('Find a key', 'Find by name', this.pager.restart);
   /** @type {import('./api.js').Optional<Admin.KeyPage>} */
   found = notLoaded();
   /** The keys of each page up to this one, since the lists overlap. @type {string[][]} */
   shown = [];
 
+  /** @type {ReturnType<typeof cache<import('./api.js').Optional<Admin.KeyPage>[]>>} */
+  cachedMatches = cache(MATCHES_MS);
+
   /** @param {string} queue */
   constructor(queue) {
     this.queue = queue;
+    this.names = new KeySearch([queue]);
+  }
+
+  /** The key that the form of a bulk action starts with. That form takes only an exact key, so it never selects several matches. */
+  get chosenKey() {
+    const text = this.search.value;
+    const matches = text ? this.names.matches(text) : [];
+    return matches.length === 1 ? matches[0].key : text;
+  }
+
+  /** A page of the keys that contain `text`. @param {string} text @param {number} first */
+  async readMatches(text, first) {
+    const {queue, names} = this;
+    await names.load(text);
+    const matches = names.matches(text).map(({key}) => key);
+    const end = first + MATCHES_PAGE_SIZE;
+    // Without a match, the response for the text itself says how far back the server knows its keys.
+    const keys = first < matches.length ? matches.slice(first, end) : [text];
+    const pages = await this.cachedMatches(keys.join('\n'), () =>
+      Promise.all(keys.map((key) => optional(query('keys:list', {queue, recent: true, key})))),
+    );
+    return {...pages[0], keys: pages.flatMap((page) => rows(page.keys)), next_page_token: end < matches.length ? String(end) : ''};
+  }
+
+  /** A page of all keys, without those of earlier pages. @param {string[]} tokens of the pages up to this one */
+  async readUnseen(tokens) {
+    const earlier = this.shown.slice(0, tokens.length - 1);
+    // After a reload, the keys of the earlier pages are not known yet.
+    for (const token of tokens.slice(earlier.length, -1)) earlier.push(namesOf(await optional(readPage(this.queue, token))));
+    const page = await optional(readPage(this.queue, tokens[tokens.length - 1]));
+    const seen = new Set(earlier.flat());
+    this.shown = [...earlier, namesOf(page)];
+    return {...page, keys: rows(page.keys).filter(({key}) => !seen.has(key))};
   }
 
   async load() {
-    const {queue} = this;
     const {token, tokens} = this.pager;
-    const key = this.search.value;
-    // After a reload, the keys of the earlier pages are not known yet.
-    for (const earlier of tokens.slice(this.shown.length, -1)) {
-      this.shown.push(rows((await optional(readPage(queue, earlier))).keys).map((each) => each.key));
-    }
-    const page = await optional(key ? query('keys:list', {queue, recent: true, key}) : readPage(queue, token));
-    if (key !== this.search.value || token !== this.pager.token) return; // the next refresh has the new request
+    const text = this.search.value;
+    const page = await (text ? this.readMatches(text, Number(token)) : this.readUnseen(tokens));
+    if (text !== this.search.value || token !== this.pager.token) return; // the next refresh has the new request
     this.pager.loaded(token, page.next_page_token);
-    const earlier = this.shown.slice(0, this.pager.tokens.length - 1);
-    const seen = new Set(earlier.flat());
-    const keys = rows(page.keys).filter((each) => !seen.has(each.key));
-    this.shown = [...earlier, keys.map((each) => each.key)];
-    this.found = {...page, keys};
-    if (!keys.length) this.pager.skip();
+    this.found = page;
+    if (!page.keys.length) this.pager.skip();
   }
 
   nothing() {
     const {found} = this;
     if (found.refusal) return refused(found);
     const key = this.search.value;
+    if (key && this.names.unread.length) return empty('search', 'No key matches so far');
     if (key) return empty('search', unknownKeyHeadline(found), unknownKeyAdvice(found), keyLink(this.queue, key, 'Open its page'));
     if (found.next_page_token) return empty('search', 'Searching…');
     if (this.pager.token) return empty('search', 'There are no more keys');
@@ -133,6 +169,7 @@ export class KeyList {
         this.nothing(),
       ),
       this.pager.view(isShared && "This queue does not limit its keys separately, so only the queue's own limits apply.", !keys.length),
+      this.search.value && this.names.rest(),
     );
   }
 }

@@ -110,7 +110,7 @@ class Queue {
     const tab = this.tabs.choice.value;
     if (tab === 'dead-letters') return queue.dead_letters > 0 && bulkButton('redrive', name, {});
     if (!queue.tasks || (tab !== 'tasks' && tab !== 'keys')) return null;
-    const preset = {key: tab === 'keys' ? parameter('find') : ''};
+    const preset = {key: this.tabs.part instanceof KeyList ? this.tabs.part.chosenKey : ''};
     return [bulkButton('expedite', name, preset), bulkButton('delete', name, preset)];
   }
 

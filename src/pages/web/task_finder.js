@@ -1,26 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page "Find a task". In one queue, it searches for any text. In all queues, it looks up an id and its copies, which is
 // instant. The parameter `name` is the queue, and `key` restricts the search to one of its keys. Without a name, the page
-// chooses the only queue, unless the parameter `all` is set.
+// chooses the only queue, unless the parameter `all` is set. It also lists the keys whose names contain the text.
 
 import {notLoaded, optional, query, queryOverview, rows} from './api.js';
 import {KEY_COLUMN, keyCell} from './attempts.js';
 import {Portions, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
+import {KeySearch} from './key_search.js';
 import {address, cache, live, parameter, remember} from './live.js';
 import {shownUrl} from './secrets.js';
 import {session} from './session.js';
 import {TaskSearch} from './task_search.js';
-import {capitalised, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence, titleOf} from './text.js';
+import {capitalised, count, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence, titleOf} from './text.js';
 import {statusBadge} from './why.js';
-import {ago, button, clipped, empty, heading, nameCell, table, tooltipOf} from './widgets.js';
+import {ago, button, card, clipped, empty, heading, keyLink, nameCell, table, tooltipOf} from './widgets.js';
 
 const TEXT_BYTES_MAX = 1000;
 /** The busiest ones. The page of any other queue has a link that searches it. */
 const QUEUES_LISTED = 100;
 const QUEUES_SUGGESTED = 4;
 const QUEUES_MS = 60_000;
+const KEYS_SHOWN = 10;
 
 /** @type {Record<string, string>} */
 const MATCHES = {
@@ -122,6 +124,8 @@ class TaskFinder {
   /** @type {Admin.FoundTasks} */
   found = notLoaded();
   portions = new Portions();
+  /** @type {KeySearch | null} */
+  keys = null;
 
   restart = () => {
     this.portions.set(1);
@@ -131,7 +135,7 @@ class TaskFinder {
     live.refresh();
   };
 
-  text = new Search('Text to find', 'An order number, an id, or other text', this.restart);
+  text = new Search('Text to find', '', this.restart);
   key = new Search('Key', 'Only this key (optional)', this.restart, 'key');
 
   get isTooLong() {
@@ -141,6 +145,8 @@ class TaskFinder {
   /** @param {string} queue */
   choose(queue) {
     this.queue = queue;
+    this.keys?.portions.set(1);
+    this.keys = null;
     remember({name: queue, all: queue ? '' : '1'});
     this.restart();
   }
@@ -152,6 +158,12 @@ class TaskFinder {
     // People paste full names, too.
     const text = this.text.value.replace(/^projects\/\S+\/tasks\//, '');
     if (!text || this.isTooLong) return;
+    this.keys ??= new KeySearch(this.queue ? [this.queue] : this.queues);
+    await Promise.all([this.keys.load(this.key.value || text), this.findTasks(text)]);
+  }
+
+  /** @param {string} text */
+  async findTasks(text) {
     if (this.queue) {
       this.search ??= new TaskSearch({queue: this.queue, text, key: this.key.value}, this.portions);
       await this.search.load();
@@ -171,6 +183,22 @@ class TaskFinder {
     );
   }
 
+  keysCard() {
+    const {keys} = this;
+    const text = this.text.value;
+    if (!keys || !text || this.key.value) return null;
+    const matches = keys.matches(text);
+    const list = matches.slice(0, KEYS_SHOWN).map(({queue, key}) => ({key: `${queue} ${key}`, cells: [keyLink(queue, key), nameCell('queue', queue)]}));
+    const lacksQueues = !this.queue && this.queues.length >= QUEUES_LISTED;
+    if (!list.length && !keys.rest() && !lacksQueues) return null;
+    return card(
+      list.length ? 'Matching keys' : 'No key matches so far',
+      matches.length > list.length && h('span', {class: 'soft'}, `Showing ${list.length} of ${count(matches.length)}`),
+      table('Matching keys', [{title: 'Key', style: 'name'}, {title: 'Queue', style: 'wide'}], list, null),
+      keys.rest() || (lacksQueues && h('div', {class: 'foot'}, `Searched the keys of only ${QUEUES_LISTED} queues. For another queue, use its Keys tab.`)),
+    );
+  }
+
   results() {
     const {found, search} = this;
     if (!this.text.value) return empty('search', this.queue ? 'Enter the text to find' : 'Enter the id of a task, or choose a queue to search for any text');
@@ -185,10 +213,11 @@ class TaskFinder {
   }
 
   view() {
+    const hint = this.queue ? 'An order number, an id, or other text' : 'The id of a task, or part of a key';
     return [
       heading({
         title: this.title,
-        about: 'Searches waiting tasks, dead letters and the history. In one queue, it also finds part of a name, URL or body. Exact matches come first.',
+        about: 'Searches keys, waiting tasks, dead letters and the history. In one queue, it also finds part of a name, URL or body. Exact matches come first.',
       }),
       rows(this.found.unavailable_shards).map(({reason}) => errorView(`The search is incomplete: ${reason}.`)),
       h(
@@ -197,12 +226,14 @@ class TaskFinder {
         h(
           'div',
           {class: 'head finder'},
-          this.text.view(),
+          this.text.view(hint),
           this.queueList(),
           this.queue && [this.key.view(), button('', this.restart, {icon: 'redrive', label: 'Search again'})],
         ),
+        this.queue && this.keys?.suggestions(this.key),
         this.results(),
       ),
+      this.keysCard(),
     ];
   }
 }
