@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/whoami.h"
 
+#include <algorithm>
+#include <array>
 #include <set>
 #include <string>
 
@@ -11,7 +13,22 @@
 namespace sluice::admin {
 namespace {
 
-constexpr access::Permission kMaySeeOverview("sluice.resources.overview");
+/// A caller with one of these permissions on a project can find out that it is in use.
+constexpr std::array kProjectListings = {
+    access::Permission("sluice.resources.overview"), access::Permission("cloudtasks.queues.list"),
+    access::Permission("pubsub.topics.list"), access::Permission("cloudscheduler.jobs.list")};
+
+bool MaySeeProject(const access::Caller& caller, const std::string& id) {
+  return std::ranges::any_of(kProjectListings, [&](access::Permission permission) {
+    return caller.grants.Allow(permission, "projects/" + id);
+  });
+}
+
+bool MaySeeAnyProject(const access::Caller& caller) {
+  return std::ranges::any_of(kProjectListings, [&](access::Permission permission) {
+    return caller.grants.AllowSomewhere(permission);
+  });
+}
 
 std::vector<responses::Grant> GrantResponses(const access::Grants& grants) {
   std::vector<responses::Grant> result;
@@ -32,9 +49,7 @@ responses::Caller CallerResponse(const access::Caller* caller, bool has_policies
   if (caller != nullptr) projects = caller->grants.projects();
   for (const std::string& id : existing) {
     if (projects.ids.size() >= kCallerProjectsMax) break;
-    if (caller == nullptr || caller->grants.Allow(kMaySeeOverview, "projects/" + id)) {
-      projects.ids.insert(id);
-    }
+    if (caller == nullptr || MaySeeProject(*caller, id)) projects.ids.insert(id);
   }
   responses::Caller result;
   result.access_control = caller != nullptr;
@@ -53,8 +68,7 @@ responses::Caller CallerResponse(const access::Caller* caller, bool has_policies
 void ShowCaller(const access::CallerPtr& caller, bool has_policies, Overview* overview,
                 const Respond& respond) {
   // Reading all statistics is not for callers without a role that may.
-  if (overview == nullptr ||
-      (caller != nullptr && !caller->grants.AllowSomewhere(kMaySeeOverview))) {
+  if (overview == nullptr || (caller != nullptr && !MaySeeAnyProject(*caller))) {
     return respond(OkResponse(CallerResponse(caller.get(), has_policies, {})));
   }
   overview->ListProjects(

@@ -399,7 +399,7 @@ class Responses(OwnServer):
 
     def test_whoami_names_the_caller_and_its_projects(self):
         for who, is_all, projects in [("root", True, ["p", "secret"]), ("team", False, ["p"]),
-                                      ("viewer", True, ["other"]), ("shop", False, ["shop"]), ("nobody", False, [])]:
+                                      ("viewer", True, ["other", "p", "secret"]), ("shop", False, ["shop"]), ("nobody", False, [])]:
             viewer = json.loads(self.expect(200, who, "GET", "/admin/v1/whoami"))
             self.assertEqual(bool(viewer.pop("grants")), who != "nobody")
             self.assertEqual(viewer, {

@@ -14,8 +14,9 @@ const BATCH = 100;
 const CALLS = 8;
 
 export class Data {
-  constructor(server, project = 'shop') {
+  constructor(server, project = 'shop', token = '') {
     this.server = server;
+    this.headers = {'Content-Type': 'application/json', ...(token && {Authorization: `Bearer ${token}`})};
     this.location = `projects/${project}/locations/local`;
     this.project = `projects/${project}`;
   }
@@ -26,7 +27,7 @@ export class Data {
 
   async call(method, path, body) {
     const response = await fetch(`http://${this.server.address}${path}`,
-                               {method, headers: {'Content-Type': 'application/json'}, body: JSON.stringify(body)});
+                               {method, headers: this.headers, body: JSON.stringify(body)});
     const text = await response.text();
     assert.equal(response.status, 200, `${method} ${path}: ${text}`);
     return JSON.parse(text);

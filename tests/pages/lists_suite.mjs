@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Rules that hold for every list. The tests find the lists by following links and tabs, so a new list is covered too.
+// Rules that hold for every list and every role. The tests find the lists by following links and tabs, and the roles in the
+// manual, so new ones are covered too.
 import assert from 'node:assert/strict';
+import {execFileSync} from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
 import {test} from 'node:test';
 
 import {waitUntil} from '../conformance/node/server.mjs';
 import {base64, Data} from './data.mjs';
-import {look, open, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
+import {look, open, options, overriding, pageOf, responses, startServer, target} from './fixture.mjs';
 
 const BODY = '{"customer":"Zed Corp","items":[1,2]}';
 const numbers = (count) => Array.from({length: count}, (_, i) => String(i).padStart(3, '0'));
@@ -16,7 +21,7 @@ async function fill(data, count) {
   const [queue, topic] = [data.queue('a-zed'), 'a-zed'];
   await data.addQueue('a-zed', {retryConfig: {maxAttempts: 1}, ...overriding({'Sluice-Queue': 'history=full'})});
   responses.set('rejected', () => ({status: 400, body: 'a private response'}));
-  const task = (id, key, path, rest) => ({name: `${queue}/tasks/zed-${id}`, httpRequest: {url: `${target.url}/${path}`, headers: {'Sluice-Key': key}, body: base64(BODY)}, ...rest});
+  const task = (id, key, to, rest) => ({name: `${queue}/tasks/zed-${id}`, httpRequest: {url: `${target.url}/${to}`, headers: {'Sluice-Key': key}, body: base64(BODY)}, ...rest});
   const scheduleTime = new Date(Date.now() + 3_600_000).toISOString();
   await data.addTasks(queue, count, (i) => task(`failed-${i}`, 'A Zed Corp', 'rejected'));
   await data.addTasks(queue, 2 * count, (i) => task(`later-${i}`, i < count ? 'A Zed Corp' : `Zed Corp ${i}`, 'later', {scheduleTime}));
@@ -242,4 +247,72 @@ test('a search among very many keys reads a bounded number of them once, and sti
   assert.ok(first <= 11 && scans === first, `${first} calls, and then ${scans}`);
   await tab.press('Search more keys');
   await tab.link('Key-10090').waitFor();
+});
+
+test('every role sees what the APIs let it read, and is offered nothing that they refuse', async (context) => {
+  const manual = fs.readFileSync(new URL('../../docs/reference/access.md', import.meta.url), 'utf8');
+  const roles = [...manual.split('| Role | Meaning |')[1].split('\n\n')[0].matchAll(/^\| `(\S+)` \|/gm)].map(([, role]) => role);
+  assert.ok(roles.length >= 26);
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'sluice-roles-'));
+  context.after(() => fs.rmSync(folder, {recursive: true}));
+  const [file, config] = ['tokens', 'config.json'].map((name) => path.join(folder, name));
+  const tokens = roles.map((_, i) => execFileSync(options.server, ['token', 'create', `member-${i}`, '--file', file], {encoding: 'utf8', stdio: 'pipe'}).trim());
+  fs.writeFileSync(config, JSON.stringify({access: {tokens: file, bindings: roles.map((role, i) => ({role, members: [`serviceAccount:member-${i}`]}))}}));
+  const server = await startServer('--config', config);
+  const data = new Data(server, 'shop', tokens[roles.indexOf('admin')]);
+  const {queue} = await fill(data, 1);
+  const [topic, subscription, task, job] = [data.topic('a-zed'), data.subscription('a-zed'), `${queue}/tasks/zed-later-0`, `${data.location}/jobs/zed-000`];
+  // A page, a text on it, and the call that reads this text.
+  const readings = [
+    ['#/queues', 'zed-000', `/v2/${data.location}/queues`],
+    [pageOf('queue', queue), 'As the API returns it', `/v2/${queue}`],
+    [pageOf('queue', queue), 'zed-later-0', `/v2/${queue}/tasks`],
+    [pageOf('queue', queue), 'Last success', '/admin/v1/keys:list', {queue}],
+    [pageOf('key', queue, '&key=A+Zed+Corp'), 'Current rate limit', '/admin/v1/keys:list', {queue}],
+    [pageOf('task', task), '"items"', `/v2/${task}?responseView=FULL`],
+    [pageOf('find-task', queue, '&find=zed-later-0'), 'The task has this id', `/v2/${queue}/tasks`],
+    [pageOf('dead-letters', queue), 'a private response', '/admin/v1/dead-letters:list', {queue}],
+    ['#/topics', 'zed-000', `/v1/${data.project}/topics`],
+    [pageOf('topic', topic), 'As the API returns it', `/v1/${topic}`],
+    [pageOf('topic', topic), 'zed-000', `/v1/${topic}/subscriptions`],
+    ['#/subscriptions', 'zed-000', `/v1/${data.project}/subscriptions`],
+    [pageOf('subscription', subscription), 'As the API returns it', `/v1/${subscription}`],
+    [pageOf('subscription', subscription), '"items"', '/admin/v1/messages:peek', {subscription}],
+    ['#/jobs', 'zed-000', `/v1/${data.location}/jobs`],
+    [pageOf('job', job), '0 0 29 2 *', `/v1/${job}`],
+  ];
+  const tab = await open('#/', server.address);
+  tab.expectErrors(/status of 40[13]/);
+  const main = tab.page.locator('main');
+  const faults = [];
+  for (const [i, role] of roles.entries()) {
+    const caller = new Data(server, 'shop', tokens[i]);
+    const allowed = await Promise.all(readings.map(([, , call, body]) => caller.call(body ? 'POST' : 'GET', call, body).then(() => true, () => false)));
+    const mine = readings.filter((_, n) => allowed[n]);
+    if (!mine.length) continue;
+    await tab.page.getByLabel('Token').fill(tokens[i]);
+    await tab.page.keyboard.press('Enter');
+    await tab.button('Log out').waitFor();
+    const sections = await tab.page.getByRole('navigation', {name: 'Pages'}).getByRole('link').evaluateAll((all) => all.map((each) => each.getAttribute('href')));
+    for (const [hash] of mine) if (!hash.includes('?') && !sections.includes(hash)) faults.push(`${role} has no link to ${hash}`);
+    for (const hash of new Set([...mine.map(([each]) => each), ...sections, ...(sections.length ? ['#/?home'] : [])])) {
+      const views = await readTabs(tab, hash);
+      const text = views.map((view) => view.text).join();
+      if (views.some((view) => view.hasIdleBoxes)) faults.push(`${role} has checkboxes without an action on ${hash}`);
+      if (views.some((view) => /permission|cannot be shown|Internal error/.test(view.refusals))) faults.push(`${role} is refused on ${hash}`);
+      for (const [n, [page, wanted]] of readings.entries()) {
+        // The overview call gives support the names of subscriptions.
+        if (page === hash && text.includes(wanted) !== (allowed[n] || (role === 'support' && hash === '#/subscriptions'))) faults.push(`${role} ${allowed[n] ? 'lacks' : 'sees'} ${wanted} on ${hash}`);
+      }
+      if (role.startsWith('roles/') && text.includes('a private response')) faults.push(`${role} sees a response on ${hash}`);
+    }
+    if (role === 'roles/cloudtasks.viewer') {
+      await tab.go(pageOf('queue', queue, '&tab=history'));
+      await tab.press('Any time');
+      await tab.submit('Apply', {'Ended from': '1h'});
+      await look(tab, 'viewer-queue');
+    }
+    await tab.button('Log out').dispatchEvent('click');
+  }
+  assert.deepEqual(faults, []);
 });

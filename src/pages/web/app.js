@@ -13,10 +13,12 @@ import {LogIn} from './login.js';
 import {message} from './message.js';
 import {nodes} from './nodes.js';
 import {overview} from './overview.js';
+import {mayExplain, mayHere} from './permissions.js';
 import {isAimingAtRow, watchPointer} from './pointer.js';
+import {publicPage} from './public_page.js';
 import {queue} from './queue.js';
 import {chooseProject, identify, logOut, session} from './session.js';
-import {askForProject, sidebar} from './sidebar.js';
+import {askForProject, firstPage, sidebar} from './sidebar.js';
 import {subscription} from './subscription.js';
 import {task} from './task.js';
 import {taskFinder} from './task_finder.js';
@@ -59,6 +61,13 @@ let visit;
 let visitCount = 0;
 let letters = 0;
 
+/** The page for the address, and for what the viewer may read. */
+function choosePage() {
+  const {page, parameters} = here();
+  if ((page === 'queue' || page === 'topic' || page === 'subscription') && !mayExplain(parameters.name)) return publicPage(page);
+  return PAGES[page && Object.hasOwn(PAGES, page) ? page : firstPage()]();
+}
+
 /** The time from opening a page to leaving it. */
 class Visit {
   key = ++visitCount;
@@ -70,11 +79,9 @@ class Visit {
   /** The update that waits for its end. @type {Promise<void> | null} */
   next = null;
   timer = 0;
-
-  /** @param {import('./live.js').Page} page */
-  constructor(page) {
-    this.page = page;
-  }
+  page = choosePage();
+  /** Whether the viewer was known when the page was chosen. */
+  knowsViewer = session.viewer !== null;
 
   get isCurrent() {
     return this === visit && !logIn;
@@ -84,6 +91,8 @@ class Visit {
   async update(isTimed) {
     try {
       await loadSession();
+      if (!this.knowsViewer) this.page = choosePage();
+      this.knowsViewer = true;
       // Without an owner, the count would delay the one page that still works.
       const counting = countLetters();
       await Promise.all([this.page.load(), this.page.section !== 'nodes' && counting]);
@@ -176,9 +185,8 @@ async function loadSession() {
 
 /** The number in the navigation is not worth an error on the page. */
 async function countLetters() {
-  letters =
-    (await cachedLetters(`${session.project} ${visit.key}`, () => optional(findLetters({page_size: 1})).catch(() => ({}))))
-      .total ?? 0;
+  const read = async () => (mayHere('sluice.resources.overview') ? optional(findLetters({page_size: 1})).catch(() => ({})) : {});
+  letters = /** @type {{total?: number}} */ (await cachedLetters(`${session.project} ${visit.key}`, read)).total ?? 0;
 }
 
 /** A fault in one page must not stop the navigation and the refreshes. */
@@ -233,13 +241,13 @@ function openProject(project) {
 }
 
 function open() {
-  const {page, parameters} = here();
+  const {parameters} = here();
   // A link may name the project. The tab remembers it; the links of the pages do not.
   if ('project' in parameters) {
     chooseProject(parameters.project);
     remember({project: ''});
   }
-  visit = new Visit((Object.hasOwn(PAGES, page) ? PAGES[page] : overview)());
+  visit = new Visit();
   delete main.dataset.updates;
   draw();
   visit.refresh();

@@ -2,7 +2,7 @@
 // Bulk actions on the tasks of a queue. A form selects them by key and time, and a confirmation shows their number and then
 // the progress. Only the tasks that were counted are changed.
 
-import {command, explainQueue, query} from './api.js';
+import {command, query} from './api.js';
 import {ask} from './dialogs.js';
 import {may} from './permissions.js';
 import {count, counted, date, fieldProblem, inField, later, parseDuration, Problem} from './text.js';
@@ -65,7 +65,7 @@ export const rangeFields = (event, {from, before}) => [
 
 /** The values of `rangeFields` in RFC 3339. Ages go by the server's clock. @param {string} queue @param {Values} values */
 export async function rangeOf(queue, {from, before}) {
-  const {now} = await explainQueue(queue);
+  const {now} = await query('tasks:history', {queue, page_size: 1});
   /** @param {string} text */
   const timeOf = (text) => {
     if (!/^\d{4}-/.test(text)) return text && later(now, -parseDuration(text));

@@ -5,6 +5,7 @@
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {live, parameter, remember} from './live.js';
+import {may} from './permissions.js';
 import {count} from './text.js';
 import {button} from './widgets.js';
 
@@ -203,26 +204,30 @@ export class Pager {
 
 /** Parts of which one is shown. The others read nothing. */
 export class Tabs {
-  /** @param {Record<string, [string, () => import('./live.js').Part]>} tabs the title and the maker of each */
-  constructor(tabs) {
+  /** @param {Record<string, [string, () => import('./live.js').Part, import('./permissions.js').Need?]>} all the title and the maker of each,
+   * and what the viewer needs to see it */
+  constructor(all) {
+    const tabs = Object.fromEntries(Object.entries(all).filter(([, [, , need]]) => !need || may(need)));
     this.choice = new Choice('Tab', Object.fromEntries(Object.entries(tabs).map(([key, [title]]) => [key, title])), () => {
       remember(Object.fromEntries(IN_TAB.map((name) => [name, ''])));
       this.part = tabs[this.choice.value][1]();
       live.refresh();
     });
-    this.part = tabs[this.choice.value][1]();
-    /** @type {import('./live.js').Part | null} */
-    this.loadedPart = null;
+    /** Absent if the viewer may see no tab. @type {import('./live.js').Part | undefined} */
+    this.part = tabs[this.choice.value]?.[1]();
+    /** @type {import('./live.js').Part | undefined} */
+    this.loadedPart = undefined;
   }
 
   async load() {
     const {part} = this;
-    await part.load();
+    await part?.load();
     this.loadedPart = part;
   }
 
   /** @param {Record<string, number>} [counts] @param {Child} [tools] shown beside the tabs */
   view(counts, tools) {
+    if (!this.part) return null;
     const isLoaded = this.loadedPart === this.part;
     return [
       h('div', {class: 'tab-bar'}, this.choice.buttons('tabs', counts), h('div', {class: 'actions'}, tools)),

@@ -10,8 +10,9 @@ import {icon} from './icons.js';
 import {createJob, deleteJob, editJob, localTime, runJob, setJobPaused} from './job_actions.js';
 import {NO_MATCH} from './lists.js';
 import {address, parameter} from './live.js';
+import {mayExplain} from './permissions.js';
 import {session} from './session.js';
-import {capitalised, count, idOf, latency, placeOf, sentence} from './text.js';
+import {capitalised, count, idOf, latency, placeOf, Problem, projectOf, sentence} from './text.js';
 import {action, ago, badge, card, clipped, empty, facts, heading, link, nameCell, table} from './widgets.js';
 
 /** @type {Record<string, import('./widgets.js').Tone>} */
@@ -117,7 +118,7 @@ const jobView = (job) => [
     ]),
   ),
   responseCard(job),
-  tableCard(
+  mayExplain(job.name) && tableCard(
     'Last attempts',
     ['Started', 'Outcome', 'Latency', 'Details'],
     [...job.attempts].reverse().map((each) => [
@@ -138,6 +139,13 @@ const jobView = (job) => [
   tableCard('Next runs', [`Time in ${job.time_zone}`, 'Due'], job.next_runs.map((time) => [localTime(time), ago(time, job.now)]), 'No run is scheduled'),
 ];
 
+/** A job without its attempts, for a viewer who may list jobs but not ask for their explanations. @param {string} name */
+async function lookUpJob(name) {
+  const found = (await query('jobs:list', {project: projectOf(name), filter: name})).jobs.find((each) => each.name === name);
+  if (!found) throw new Problem(`The job ${idOf(name)} does not exist.`, 404);
+  return found;
+}
+
 /** @returns {import('./live.js').Page} */
 export function job() {
   const name = parameter('name');
@@ -147,7 +155,7 @@ export function job() {
     title: idOf(name),
     section: 'jobs',
     async load() {
-      found = await explainJob(name);
+      found = await (mayExplain(name) ? explainJob(name) : lookUpJob(name));
     },
     view: () => jobView(found),
   };

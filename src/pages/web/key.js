@@ -81,9 +81,9 @@ class KeyPage {
   cached = cache(QUEUE_MS);
   /** @type {Tabs} */
   tabs = new Tabs({
-    'tasks': ['Tasks', () => new TaskList(this.queue, () => true, this.name)],
-    'dead-letters': ['Dead letters', () => new KeyLetterList(this.queue, this.name)],
-    'history': ['History', () => new HistoryList(this.queue, this.name)],
+    'tasks': ['Tasks', () => new TaskList(this.queue, () => true, this.name), ['cloudtasks.tasks.list', this.queue]],
+    'dead-letters': ['Dead letters', () => new KeyLetterList(this.queue, this.name), ['sluice.deadLetters.list', this.queue]],
+    'history': ['History', () => new HistoryList(this.queue, this.name), ['cloudtasks.tasks.list', this.queue]],
   });
 
   async load() {

@@ -1,27 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 // The pages "Queues", "Subscriptions" and "Topics".
 
-import {explainTopic, get, optional, pubsubPath, queryOverview, rows, unavailableShards} from './api.js';
+import {explainTopic, get, optional, pubsubPath, queryOverview, rows, tasksPath, unavailableShards} from './api.js';
 import {Choice, Pager, Search} from './controls.js';
 import {h} from './dom.js';
 import {cache} from './live.js';
+import {may, mayExplain, mayHere} from './permissions.js';
 import {createSubscription, createTopic} from './pubsub_actions.js';
 import {createQueue} from './queue_actions.js';
 import {session, shownProjects} from './session.js';
-import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
-import {count, counted, idOf, Problem} from './text.js';
+import {DeliveryRates, queueTable, stateBadge, subscriptionTable, topicLink} from './tables.js';
+import {capitalised, count, counted, durationText, idOf, Problem, rate} from './text.js';
 import {action, ago, empty, heading, nameCell, searchLink, table} from './widgets.js';
 
 /**
  * @typedef {import('./api.js').Json} Json
+ * @typedef {import('./dom.js').Child} Child
  * @typedef {import('./live.js').Page} Page
+ * @typedef {'queue' | 'topic' | 'subscription'} Noun
  */
 
 const PAGE_SIZE = 50;
 /** Each topic of a page costs a call. */
-const TOPICS_PAGE_SIZE = 20;
-const TOPICS_MS = 10_000;
-const TOPIC_CALLS_MAX = 50;
+const PUBLIC_PAGE_SIZE = 20;
+const LIST_MS = 10_000;
+const LIST_CALLS_MAX = 50;
 
 export const NO_MATCH = empty('search', 'Nothing matches this search');
 const PURPOSES = {
@@ -30,15 +33,21 @@ const PURPOSES = {
   subscription: 'A subscription keeps each message of a topic until a receiver acknowledges it.',
 };
 
-/** In place of a list without rows. @param {keyof typeof PURPOSES} noun @param {Search} search @param {Pager} pager */
+/** In place of a list without rows. @param {Noun} noun @param {Search} search @param {Pager} pager */
 function nothingOf(noun, search, pager) {
   if (pager.token) return empty('search', `There are no more ${noun}s`);
   return search.value ? NO_MATCH : empty(noun, `No ${noun}s yet`, PURPOSES[noun]);
 }
 
-/** @param {string} noun @param {() => Promise<string | void>} create */
-const createButton = (noun, create) =>
-  action([`${noun === 'queue' ? 'cloudtasks' : 'pubsub'}.${noun}s.create`], `Create ${noun}`, create, {icon: 'plus', style: 'primary'});
+/** @param {Noun} noun */
+function listHeading(noun) {
+  const create = {queue: createQueue, topic: createTopic, subscription: createSubscription}[noun];
+  const permission = `${noun === 'queue' ? 'cloudtasks' : 'pubsub'}.${noun}s.create`;
+  return heading({
+    title: capitalised(`${noun}s`),
+    actions: [noun === 'queue' && searchLink({}), action([permission], `Create ${noun}`, create, {icon: 'plus', style: 'primary'})],
+  });
+}
 
 /** @param {'queue' | 'subscription'} noun @param {Record<string, string>} orders @returns {Page} */
 function overviewList(noun, orders) {
@@ -70,13 +79,7 @@ function overviewList(noun, orders) {
     view() {
       const otherwise = nothingOf(noun, search, pager);
       return [
-        heading({
-          title,
-          actions: [
-            isQueues && searchLink({}),
-            createButton(noun, isQueues ? createQueue : createSubscription),
-          ],
-        }),
+        listHeading(noun),
         h(
           'div',
           {class: 'card'},
@@ -92,8 +95,11 @@ function overviewList(noun, orders) {
   };
 }
 
+/** @param {'queue' | 'subscription'} noun @param {Record<string, string>} orders */
+const resourceList = (noun, orders) => (mayHere('sluice.resources.overview') ? overviewList(noun, orders) : publicList(noun));
+
 export const queues = () =>
-  overviewList('queue', {
+  resourceList('queue', {
     name: 'By name',
     status: 'Failing first',
     backlog: 'Largest backlog first',
@@ -102,12 +108,11 @@ export const queues = () =>
     dead_letters: 'Most dead letters first',
   });
 export const subscriptions = () =>
-  overviewList('subscription', {name: 'By name', backlog: 'Largest backlog first', oldest: 'Oldest message first'});
+  resourceList('subscription', {name: 'By name', backlog: 'Largest backlog first', oldest: 'Oldest message first'});
 
-/** The names of the topics in the projects shown. The API can neither search them nor list several projects. */
-export async function listTopics() {
-  /** @type {string[]} */
-  const names = [];
+/** The resources of the projects shown, from Google's APIs, which can neither search them nor list several projects.
+ * @param {Noun} noun */
+export async function listAll(noun) {
   let calls = 0;
   /** @param {unknown} error */
   const skipIfShardIsDown = (error) => {
@@ -115,76 +120,96 @@ export async function listTopics() {
     if (error instanceof Problem && error.status === 503 && unavailableShards.length) return {};
     throw error;
   };
-  for (const project of new Set([...shownProjects(), ...(session.viewer?.all_projects ? [session.project || 'local'] : [])])) {
-    let token = '';
-    do {
-      if (++calls > TOPIC_CALLS_MAX) return {names, isComplete: false};
-      const path = `${pubsubPath(`projects/${project}`)}/topics?pageSize=1000&pageToken=${encodeURIComponent(token)}`;
-      /** @type {Json} */
-      const page = await get(path).catch(skipIfShardIsDown);
-      names.push(...rows(page.topics).map((each) => each.name));
-      token = page.nextPageToken;
-    } while (token);
+  /** @param {string[]} parents their paths @param {string} collection */
+  async function read(parents, collection) {
+    /** @type {({name: string} & Json)[]} */
+    const list = [];
+    for (const parent of parents) {
+      let token = '';
+      do {
+        if (++calls > LIST_CALLS_MAX) return list;
+        /** @type {Json} */
+        const page = await get(`${parent}/${collection}?pageSize=1000&pageToken=${encodeURIComponent(token)}`).catch(skipIfShardIsDown);
+        list.push(...rows(page[collection]));
+        token = page.nextPageToken;
+      } while (token);
+    }
+    return list;
   }
-  return {names, isComplete: true};
+  const projects = [...new Set([...shownProjects(), ...(session.viewer?.all_projects ? [session.project || 'local'] : [])])].map((id) => `projects/${id}`);
+  const parents = noun === 'queue' ? (await read(projects.map(tasksPath), 'locations')).map(({name}) => tasksPath(name)) : projects.map(pubsubPath);
+  const resources = await read(parents, `${noun}s`);
+  return {resources, isComplete: calls <= LIST_CALLS_MAX};
 }
 
-/** @returns {Page} */
-export function topics() {
+/** The names of the topics in the projects shown. */
+export async function listTopics() {
+  const {resources, isComplete} = await listAll('topic');
+  return {names: resources.map(({name}) => name), isComplete};
+}
+
+/** @param {string} name */
+async function topicCells(name) {
+  const topic = mayExplain(name) && (await optional(explainTopic(name)));
+  if (!topic || topic.refusal) return ['–', '–', '–'];
+  const none = topic.retention.effective === '0s' ? 'None: its messages are dropped' : 'None';
+  return [topic.subscriptions ? count(topic.subscriptions) : none, count(topic.messages_published), ago(topic.last_publish_time, topic.now)];
+}
+
+/** The columns that follow the name, and their cells. @typedef {[import('./widgets.js').Column[], (resource: any) => Child[] | Promise<Child[]>]} Details */
+/** @type {Record<Noun, () => Details>} */
+const DETAILS = {
+  queue: () => [
+    [{title: 'State', style: 'wide'}, {title: 'Rate limit', style: 'n'}],
+    ({state, rateLimits}) => [stateBadge(state), rate(rateLimits.maxDispatchesPerSecond)],
+  ],
+  subscription: () => [
+    [{title: 'Topic', style: 'wide'}, {title: 'Delivery'}],
+    (subscription) => [topicLink(subscription), subscription.pushConfig?.pushEndpoint ? 'Push' : 'Pull'],
+  ],
+  topic: () =>
+    may(['sluice.resources.explain'])
+      ? [[{title: 'Subscriptions', style: 'wide'}, {title: 'Messages published', style: 'n'}, {title: 'Last published', style: 'n'}], ({name}) => topicCells(name)]
+      : [[{title: 'Retention', style: 'wide'}], ({messageRetentionDuration: time}) => [time ? durationText(parseFloat(time)) : 'None']],
+};
+
+/** A list from Google's APIs: of topics, which the overview call lacks, or for a viewer who may not make that call.
+ * @param {Noun} noun @returns {Page} */
+function publicList(noun) {
+  const title = capitalised(`${noun}s`);
   const pager = new Pager();
-  const search = new Search('Find topics', 'Find by name', pager.restart);
-  /** @type {ReturnType<typeof cache<Awaited<ReturnType<typeof listTopics>>>>} */
-  const cached = cache(TOPICS_MS);
-  /** @type {import('./api.js').Optional<Admin.Topic>[]} */
+  const search = new Search(`Find ${noun}s`, 'Find by name', pager.restart);
+  const [columns, cellsOf] = DETAILS[noun]();
+  /** @type {ReturnType<typeof cache<Awaited<ReturnType<typeof listAll>>>>} */
+  const cached = cache(LIST_MS);
+  /** @type {import('./widgets.js').Row[]} */
   let shown;
   let total = '';
   return {
-    title: 'Topics',
-    section: 'topics',
+    title,
+    section: `${noun}s`,
     async load() {
       const {token} = pager;
-      const {names, isComplete} = await cached(shownProjects().join(), listTopics);
-      const matches = names.filter((name) => idOf(name).toLowerCase().includes(idOf(search.value).toLowerCase()));
-      const end = Number(token) + TOPICS_PAGE_SIZE;
+      const {resources, isComplete} = await cached(shownProjects().join(), () => listAll(noun));
+      const matches = resources.filter(({name}) => idOf(name).toLowerCase().includes(idOf(search.value).toLowerCase()));
+      const end = Number(token) + PUBLIC_PAGE_SIZE;
       shown = await Promise.all(
-        matches.slice(Number(token), end).map(async (name) => ({...(await optional(explainTopic(name))), name})),
+        matches.slice(Number(token), end).map(async (each) => ({key: each.name, cells: [nameCell(noun, each.name), ...(await cellsOf(each))]})),
       );
-      total = counted(matches.length, 'topic') + (isComplete ? '' : ' so far. Choose a project to see all of its topics.');
+      total = counted(matches.length, noun) + (isComplete ? '' : ` so far. Choose a project to see all of its ${noun}s.`);
       pager.loaded(token, end < matches.length ? String(end) : '');
     },
     view: () => [
-      heading({title: 'Topics', actions: createButton('topic', createTopic)}),
+      listHeading(noun),
       h(
         'div',
         {class: 'card'},
         h('div', {class: 'head'}, search.view()),
-        table(
-          'Topics',
-          [
-            {title: 'Topic', style: 'name'},
-            {title: 'Subscriptions', style: 'wide'},
-            {title: 'Messages published', style: 'n'},
-            {title: 'Last published', style: 'n'},
-          ],
-          shown.map((row) => ({
-            key: row.name,
-            cells: row.refusal
-              ? [nameCell('topic', row.name), '–', '–', '–']
-              : [
-                  nameCell('topic', row.name),
-                  row.subscriptions
-                    ? count(row.subscriptions)
-                    : row.retention.effective === '0s'
-                      ? 'None: its messages are dropped'
-                      : 'None',
-                  count(row.messages_published),
-                  ago(row.last_publish_time, row.now),
-                ],
-          })),
-          nothingOf('topic', search, pager),
-        ),
+        table(title, [{title: capitalised(noun), style: 'name'}, ...columns], shown, nothingOf(noun, search, pager)),
         pager.view(shown.length > 0 && total),
       ),
     ],
   };
 }
+
+export const topics = () => publicList('topic');

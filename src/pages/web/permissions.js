@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tells whether the viewer may take an action, so that the pages offer no button that the server would refuse.
+// Tells whether the viewer may make a call, so that the pages offer no button, tab or section that the server would refuse.
 
 import {session} from './session.js';
 
@@ -22,3 +22,9 @@ export function may([permission, resource]) {
     (grant) => grant.permissions.includes(permission) && grant.resources.some((each) => !resource || covers(each, resource)),
   );
 }
+
+/** Whether the viewer may read Sluice's explanation of a resource. Google's roles may not. @param {string} name */
+export const mayExplain = (name) => may(['sluice.resources.explain', name]);
+
+/** Whether the viewer has a permission in the chosen project or, without one, in any. @param {string} permission */
+export const mayHere = (permission) => may([permission, session.project && `projects/${session.project}`]);

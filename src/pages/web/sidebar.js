@@ -6,19 +6,19 @@ import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {address, go, live, parameter} from './live.js';
-import {may} from './permissions.js';
+import {may, mayHere} from './permissions.js';
 import {knownProjects, session} from './session.js';
 import {compact} from './text.js';
 import {button} from './widgets.js';
 
-/** The page, its title, its icon, and a permission without which it is not offered. @type {[string, string, import('./icons.js').Icon, string?][]} */
+/** The page, its title, its icon, and the permissions of which the viewer needs one. @type {[string, string, import('./icons.js').Icon, ...string[]][]} */
 const SECTIONS = [
-  ['', 'Overview', 'overview'],
-  ['queues', 'Queues', 'queue'],
+  ['', 'Overview', 'overview', 'sluice.resources.overview'],
+  ['queues', 'Queues', 'queue', 'cloudtasks.queues.list'],
   ['topics', 'Topics', 'topic', 'pubsub.topics.list'],
-  ['subscriptions', 'Subscriptions', 'subscription'],
+  ['subscriptions', 'Subscriptions', 'subscription', 'pubsub.subscriptions.list', 'sluice.resources.overview'],
   ['jobs', 'Jobs', 'clock', 'cloudscheduler.jobs.list'],
-  ['dead-letters', 'Dead letters', 'letter'],
+  ['dead-letters', 'Dead letters', 'letter', 'sluice.resources.overview'],
   ['nodes', 'Nodes', 'node', 'sluice.cluster.get'],
 ];
 const THEME = 'sluice-theme';
@@ -27,6 +27,9 @@ const OTHER = '/';
 
 const root = document.documentElement;
 root.dataset.theme = localStorage.getItem(THEME) ?? '';
+
+/** The page that the console opens with: the first that the viewer may see in this project, or else the overview. */
+export const firstPage = () => SECTIONS.find(([, , , ...permissions]) => permissions.some(mayHere))?.[0] ?? '';
 
 /** Choosing the scheme of the system follows the system again. */
 function switchTheme() {
@@ -98,11 +101,11 @@ export function sidebar({section, letters, isOffline, openProject, logOut}) {
   return [
     h('a', {class: 'brand', href: '#/'}, h('img', {src: 'icon.svg', alt: '', width: 26, height: 26}), 'Sluice'),
     projectList(openProject),
-    taskSearch(),
+    may(['cloudtasks.tasks.list']) && taskSearch(),
     h(
       'nav',
       {'aria-label': 'Pages'},
-      SECTIONS.filter(([, , , permission]) => !permission || may([permission])).map(([page, title, symbol]) =>
+      SECTIONS.filter(([, , , ...permissions]) => permissions.some((each) => may([each]))).map(([page, title, symbol]) =>
         h(
           'a',
           {href: address(page), 'aria-current': page === section && 'page'},

@@ -3,9 +3,9 @@
 
 import {h} from './dom.js';
 import {setRunning} from './queue_actions.js';
-import {between, count, idOf, rate, span} from './text.js';
+import {between, capitalised, count, idOf, rate, span} from './text.js';
 import {headlineOf, statusBadge, statusOf} from './why.js';
-import {action, link, nameCell, table} from './widgets.js';
+import {action, badge, link, nameCell, table} from './widgets.js';
 
 /**
  * @typedef {import('./dom.js').Child} Child
@@ -16,6 +16,9 @@ const figure = (n) => h('span', {class: !n && 'soft'}, count(n));
 
 /** @param {Admin.Queue} queue */
 export const queueRate = (queue) => rate(queue.executed_last_minute / 60);
+
+/** The state of a queue in Google's API, which says nothing about its health. @param {string} state */
+export const stateBadge = (state) => badge(capitalised(state.toLowerCase()), state === 'RUNNING' ? 'info' : 'calm');
 
 /** @param {Admin.Queue[]} queues @param {Child} otherwise */
 export const queueTable = (queues, otherwise) =>
@@ -75,7 +78,7 @@ export class DeliveryRates {
 /** The age of the oldest message. @param {Admin.Subscription} subscription */
 export const oldestOf = ({oldest_unacked_time: time, now}) => (time ? span(between(time, now)) : '–');
 
-/** @param {Admin.Subscription} subscription */
+/** @param {{topic: string}} subscription */
 export const topicLink = ({topic}) => (topic.includes('/') ? link('topic', topic) : 'Deleted');
 
 /** @param {Admin.Subscription[]} subscriptions @param {DeliveryRates} rates @param {Child} otherwise */

@@ -7,10 +7,11 @@ import {attemptsView, failureText, headerOf, requestCard, requestLine} from './a
 import {h} from './dom.js';
 import {deleteLetters, redriveLetters} from './letter_list.js';
 import {address, cache, go, parameter} from './live.js';
-import {may} from './permissions.js';
+import {may, mayExplain} from './permissions.js';
 import {deleteTask, replayTask, runTask} from './queue_actions.js';
 import {secretsButton, shownUrl} from './secrets.js';
 import {taskLetters} from './task_letters.js';
+import {LOOKUP_MS, lookUpTask} from './task_search.js';
 import {count, counted, dateAndAge, idOf, later, latency, originalId, parentOf, sentence, titleOf} from './text.js';
 import {evidence, reasonsOf, statusBadge, toneOf, waitOf, whyPanel} from './why.js';
 import {action, card, empty, facts, heading, keyLink, link, refused} from './widgets.js';
@@ -73,11 +74,13 @@ class Task {
   userAgent = '';
   /** @type {ReturnType<typeof cache<Admin.Queue>>} */
   cachedQueue = cache(REQUEST_MS);
+  /** @type {ReturnType<typeof cache<Admin.Task>>} */
+  cachedTask = cache(LOOKUP_MS);
 
   async find() {
     const id = parameter('letter');
     const [task, page] = await Promise.all([
-      explainTask(this.name),
+      mayExplain(this.name) ? explainTask(this.name) : this.cachedTask('', () => lookUpTask(this.name)),
       id ? query('dead-letters:list', {queue: this.queue, ids: [id]}) : undefined,
     ]);
     if (parameter('entry') && parameter('entry') !== task.history_id) return this.findEntry(task);
@@ -125,7 +128,7 @@ class Task {
   }
 
   async load() {
-    const [task, queue] = await Promise.all([this.find(), this.cachedQueue('', () => optional(explainQueue(this.queue)))]);
+    const [task, queue] = await Promise.all([this.find(), this.cachedQueue('', async () => (mayExplain(this.queue) ? optional(explainQueue(this.queue)) : notLoaded()))]);
     this.userAgent = queue.user_agent ?? '';
     this.request = isFinished(task)
       ? {...task.request}

@@ -9,10 +9,12 @@ import {Portions, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
 import {KeySearch} from './key_search.js';
+import {listAll} from './lists.js';
 import {address, cache, live, parameter, remember} from './live.js';
+import {mayHere} from './permissions.js';
 import {shownUrl} from './secrets.js';
 import {session} from './session.js';
-import {TaskSearch} from './task_search.js';
+import {LOOKUP_MS, TaskSearch} from './task_search.js';
 import {capitalised, count, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence, titleOf} from './text.js';
 import {statusBadge} from './why.js';
 import {ago, button, card, clipped, empty, heading, keyLink, nameCell, table, tooltipOf} from './widgets.js';
@@ -110,14 +112,22 @@ const lookupExtent = ({kept_since: since, history_enabled: isEnabled = true, now
     ? `This search covered the ids of waiting tasks, dead letters, and the history since ${dateAndAge(since, now)}.`
     : `This search covered the ids of waiting tasks and dead letters. The history is ${isEnabled ? 'empty' : 'turned off'}.`;
 
+/** The names of the queues that the page offers. */
+async function listQueues() {
+  const queues = mayHere('sluice.resources.overview')
+    ? (await optional(queryOverview({project: session.project, order_by: 'rate', page_size: QUEUES_LISTED}))).queues
+    : (await optional(listAll('queue'))).resources;
+  return rows(/** @type {{name: string}[]} */ (queues)).slice(0, QUEUES_LISTED).map(({name}) => name);
+}
+
 class TaskFinder {
   title = 'Find a task';
   section = 'queues';
-  refreshMs = 10_000; // a lookup visits every queue
+  refreshMs = LOOKUP_MS;
   queue = parameter('name');
   /** @type {string[]} */
   queues = [];
-  /** @type {ReturnType<typeof cache<import('./api.js').Overview>>} */
+  /** @type {ReturnType<typeof cache<string[]>>} */
   cachedQueues = cache(QUEUES_MS);
   /** @type {TaskSearch | null} */
   search = null;
@@ -152,8 +162,7 @@ class TaskFinder {
   }
 
   async load() {
-    const {queues} = await this.cachedQueues('', () => optional(queryOverview({project: session.project, order_by: 'rate', page_size: QUEUES_LISTED})));
-    this.queues = rows(queues).map(({name}) => name);
+    this.queues = await this.cachedQueues('', listQueues);
     if (!this.queue && this.queues.length === 1 && !parameter('all')) this.queue = this.queues[0];
     // People paste full names, too.
     const text = this.text.value.replace(/^projects\/\S+\/tasks\//, '');

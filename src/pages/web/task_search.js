@@ -4,11 +4,20 @@
 
 import {query} from './api.js';
 import {live} from './live.js';
-import {Problem} from './text.js';
+import {idOf, Problem} from './text.js';
 
 /** The search waits for the viewer after this many rows or calls. */
 const ROWS_AT_ONCE = 50;
 const CALLS_AT_ONCE = 50;
+/** A lookup by id visits every queue, so it is repeated only this often. */
+export const LOOKUP_MS = 10_000;
+
+/** A task, for a viewer who may list tasks but not ask for their explanations. @param {string} name */
+export async function lookUpTask(name) {
+  const task = (await query('tasks:find', {id: idOf(name)})).tasks.find((each) => each.name === name);
+  if (!task) throw new Problem(`The task ${idOf(name)} does not exist, or your role does not show it.`, 404);
+  return task;
+}
 
 export class TaskSearch {
   /** In the server's order, which has exact matches first. @type {Admin.Task[]} */

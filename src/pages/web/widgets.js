@@ -47,7 +47,8 @@ export const keyLink = (queue, key, text = key) =>
   h('a', {class: 'verbatim', href: address('key', {name: queue, key}), title: tooltipOf(text)}, text);
 
 /** A link to the search in a queue or one of its keys. @param {Record<string, string>} parameters */
-export const searchLink = (parameters) => h('a', {class: 'button', href: address('find-task', parameters)}, icon('search'), 'Find a task');
+export const searchLink = (parameters) =>
+  may(['cloudtasks.tasks.list', parameters.name]) && h('a', {class: 'button', href: address('find-task', parameters)}, icon('search'), 'Find a task');
 
 /** The first cell of a row: the id of a resource, and where it is. @param {string} page @param {string} name @param {string} [shard] */
 export const nameCell = (page, name, shard) => [link(page, name), h('small', {}, placeOf(name), shard && ` · shard ${shard}`)];
