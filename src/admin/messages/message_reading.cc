@@ -137,7 +137,8 @@ responses::TailPage TailResponse(core::TailPage page, const MessageQuery& query)
   result.next_after = fmt::to_string(page.next_after);
   result.last_id = fmt::to_string(page.topic_end);
   if (page.remaining > 0) result.remaining = page.remaining;
-  if (page.skipped > 0) result.skipped = page.skipped;
+  // The gaps between the latest messages are from before the caller began to watch.
+  if (page.skipped > 0 && !is_latest) result.skipped = page.skipped;
   return result;
 }
 

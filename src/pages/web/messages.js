@@ -235,7 +235,7 @@ export class Tail {
                   commandView(publishCommand(this.topic)),
                 ),
           ),
-      this.skipped > 0 && h('div', {class: 'foot'}, `Skipped ${counted(this.skipped, 'message')}, because they arrived faster than this page can show them.`),
+      this.skipped > 0 && h('div', {class: 'foot'}, `Skipped ${counted(this.skipped, 'message')}, because this page did not read them in time.`),
     );
   }
 }
