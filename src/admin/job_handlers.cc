@@ -22,9 +22,11 @@ StatusOr<engine::ListJobs> ParseJobQuery(std::string_view body) {
   }
   query.after = fields.page_token.value_or("");
   const std::string text = fields.filter.value_or("");
-  const bool only_failing = fields.failing.value_or(false);
-  query.filter = [filter = TextFilter(text), only_failing](const core::Job& job, core::JobTime) {
-    return (!only_failing || job.is_failing()) &&
+  const bool failing = fields.failing.value_or(false);
+  const bool paused = fields.paused.value_or(false);
+  query.filter = [filter = TextFilter(text), failing, paused](const core::Job& job, core::JobTime) {
+    const bool has_status = (failing && job.is_failing()) || (paused && job.progress.is_paused);
+    return (has_status || (!failing && !paused)) &&
            (filter.Matches(job.name) || filter.Matches(job.definition->settings.description));
   };
   return query;

@@ -52,8 +52,10 @@ struct Message {
   std::optional<std::vector<Reason>> waits;
   std::optional<Receiver> receiver;
   std::optional<std::vector<FailedPush>> push_failures;
+  /// The id that the message has got as a dead letter or from a redrive, if the server remembers.
+  std::optional<std::string> new_id;
   SLUICE_RESPONSE_FIELDS(message_id, publish_time, ordering_key, data, attributes, failures,
-                         summary, waits, receiver, push_failures);
+                         summary, waits, receiver, push_failures, new_id);
 };
 
 struct Retention {

@@ -399,8 +399,10 @@ struct ListJobs {
   std::optional<std::string> filter;
   /// Lists only failing jobs.
   std::optional<bool> failing;
+  /// Lists only paused jobs, or together with failing, the jobs of both kinds.
+  std::optional<bool> paused;
   PageToken page_token;
-  SLUICE_RESPONSE_FIELDS(project, filter, failing, page_token);
+  SLUICE_RESPONSE_FIELDS(project, filter, failing, paused, page_token);
 };
 
 /// `jobs:preview`
@@ -425,8 +427,8 @@ struct RunJob {
 struct GetOverview {
   /// What to list: queues, which is the default, or subscriptions.
   std::optional<std::string> kind;
-  /// The order of the rows: name, backlog or oldest. Queues also have rate, dead_letters and
-  /// status.
+  /// The order of the rows: name, backlog, oldest or status. Queues also have rate and
+  /// dead_letters.
   std::optional<std::string> order_by;
   /// Selects only the resources of the project with this id.
   std::optional<std::string> project;

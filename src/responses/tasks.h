@@ -377,12 +377,17 @@ struct Task {
   std::optional<std::string> own_webhook_id;
   /// Has EXPIRES_BEFORE_DUE if the queue's `task_ttl` ends before the task's schedule time.
   std::optional<std::vector<Reason>> warnings;
+  /// If a redrive has created this task, the full name that the task had at first.
+  std::optional<std::string> redriven_from;
+  /// If the task has failed and was redriven under another name, the full name of the latest such
+  /// task. Only explain returns it.
+  std::optional<std::string> redriven_as;
   SLUICE_RESPONSE_FIELDS(name, summary, waits, dispatch_count, state, method, url, create_time,
                          attempts, now, schedule_time, response_count, dispatch_deadline,
                          first_dispatch_time, last_attempt, key, end_time, latency_seconds,
                          http_status, dead_letter, history_id, destination, replayable,
                          purged_tasks, webhook_id, request, match, sent_url, no_retry,
-                         own_webhook_id, warnings);
+                         own_webhook_id, warnings, redriven_from, redriven_as);
 };
 
 /// `tasks:list`
@@ -512,6 +517,13 @@ struct QueueFailure {
   SLUICE_RESPONSE_FIELDS(task, time, message, text, http_status, response, key);
 };
 
+struct TroubledKey {
+  std::string key;
+  /// BLOCKED, ERRORS or PAUSED, as in keys:list.
+  std::string status;
+  SLUICE_RESPONSE_FIELDS(key, status);
+};
+
 /// `explain` of a queue, and a row of `overview` and `wait`.
 struct Queue {
   std::string name;
@@ -541,6 +553,10 @@ struct Queue {
   std::optional<std::vector<Key>> limited_keys;
   std::optional<std::uint64_t> failing_key_count;
   std::optional<std::vector<std::string>> failing_keys;  // some of them
+  /// The number of other keys whose tasks do not get through. It may be too low if there are many.
+  std::optional<std::uint64_t> troubled_key_count;
+  /// Up to ten of them, the most urgent first.
+  std::optional<std::vector<TroubledKey>> troubled_keys;
   // A shard sends its sort key and row number, which the merged overview replaces with its name.
   std::optional<std::uint64_t> rank;
   std::optional<std::uint64_t> position;
@@ -549,8 +565,8 @@ struct Queue {
                          max_dispatches_per_second, max_concurrent_dispatches, effective_rate,
                          executed_last_minute, dead_letters, status, warnings, configured_rate,
                          next_schedule_time, last_failure, recent_attempts, recent_failures,
-                         user_agent, key_count, limited_keys, failing_key_count, failing_keys, rank,
-                         position, shard);
+                         user_agent, key_count, limited_keys, failing_key_count, failing_keys,
+                         troubled_key_count, troubled_keys, rank, position, shard);
 };
 
 /// `dead-letters:list`

@@ -218,6 +218,26 @@ class Routing(ShardCase):
         listed = shards["main"].run("queues", "list", "--project", "p", "--json").stdout.splitlines()
         self.assertEqual([json.loads(line)["name"] for line in listed], list(backlogs))
 
+    def test_the_overview_orders_the_subscriptions_of_all_shards_by_status(self):
+        shards = self.shards().start()
+        clients = self.clients(shards["a"])
+        backlogs = {"full-a": 3, "full-b": 2, "poisoned-b": 1, "retired-a": 0}
+        for name, count in backlogs.items():
+            clients.create_pair(name)
+            for _ in range(count):
+                self.call(shards["a"], "POST", f"/v1/{topic(name)}:publish", {"messages": [{"data": "bQ=="}]})
+        clients.publisher.detach_subscription(request={"subscription": subscription("retired-a")})
+        poisoned = f"/v1/{subscription('poisoned-b')}"
+        for _ in range(2):
+            [received] = self.call(shards["a"], "POST", f"{poisoned}:pull", {"maxMessages": 1})["receivedMessages"]
+            self.call(shards["a"], "POST", f"{poisoned}:modifyAckDeadline", {"ackIds": [received["ackId"]], "ackDeadlineSeconds": 0})
+        rows, request = [], {"kind": "subscriptions", "order_by": "status", "page_size": 1, "page_token": ""}
+        while request["page_token"] is not None:
+            page = self.call(shards["main"], "POST", "/admin/v1/overview", request)
+            rows += [(row["name"].split("/")[-1], row["status"]) for row in page["subscriptions"]]
+            request["page_token"] = page.get("next_page_token")
+        self.assertEqual(rows, [("poisoned-b", "FAILING"), ("retired-a", "PAUSED"), ("full-a", "HEALTHY"), ("full-b", "HEALTHY")])
+
     def test_waiting_and_virtual_time_cover_all_shards(self):
         shards = self.shards(None, "--virtual-time").start()
         main, clients = shards["main"], self.clients(shards["main"])

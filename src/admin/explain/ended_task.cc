@@ -169,6 +169,7 @@ responses::Task FinishedTaskResponse(const engine::HistoryRow& row, bool is_full
   result.name = TaskName{row.queue, entry.task_id}.ToString();
   result.key = entry.key();
   result.destination = entry.destination;
+  if (entry.origin) result.redriven_from = TaskName{row.queue, entry.origin->task_id}.ToString();
   result.create_time = TimeText(entry.create_time);
   result.dispatch_count = entry.dispatch_count;
   if (entry.http_status != 0) result.http_status = entry.http_status;

@@ -4,10 +4,10 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <string_view>
 #include <utility>
 
+#include "admin/explain/queue_status.h"
 #include "base/counted.h"
 #include "base/printable.h"
 #include "base/value_text.h"
@@ -15,38 +15,9 @@
 namespace sluice::admin {
 namespace {
 
-/// A single failure is routine: a receiver stopped, or its lease expired.
-constexpr std::int32_t kRepeatedFailuresMin = 2;
-
 void AddCauseWarning(std::string_view reason, const std::string& text,
                      responses::Subscription* explanation) {
   explanation->warnings.push_back({std::string(reason), Printable(text)});
-}
-
-/// Whether the subscriber may be unable to receive the failing message at all.
-bool MayBeTooLarge(const core::SubscriptionExplanation& e) {
-  return !e.resource.config.push && e.failing->unread_bytes > core::kReceivableBytesMax;
-}
-
-bool HasFailingMessage(const core::SubscriptionExplanation& e) {
-  return e.failing && (e.failing->failures >= kRepeatedFailuresMin || MayBeTooLarge(e));
-}
-
-/// The last push failed, or that of the failing message did while others succeed.
-bool ArePushesFailing(const core::SubscriptionExplanation& e) {
-  if (!e.resource.config.push || !e.push_failure || e.stats.backlog == 0) return false;
-  return e.pushes_failed_in_row > 0 ||
-         (HasFailingMessage(e) && e.push_failure->message == e.failing->id);
-}
-
-std::string_view SubscriptionStatusOf(const core::SubscriptionExplanation& e) {
-  if (e.resource.is_detached) return "PAUSED";
-  if (HasFailingMessage(e) || ArePushesFailing(e) || !e.damage.empty()) return "FAILING";
-  const bool is_at_limit = std::ranges::any_of(e.waits, [](const core::MessageWait& wait) {
-    using enum core::MessageWait::Reason;
-    return wait.reason == kLeaseLimit || wait.reason == kNoCredit || wait.reason == kPushBusy;
-  });
-  return is_at_limit ? "THROTTLED" : "HEALTHY";
 }
 
 std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
@@ -73,7 +44,7 @@ void AddFailingMessage(const core::SubscriptionExplanation& e, bool may_peek,
   explanation->failing_message = FailingMessageResponse(failing, may_peek);
   std::string text = fmt::format("message {} has failed {}; {}", failing.id,
                                  Counted(failing.failures, "time"), FateOfFailingMessage(e));
-  if (MayBeTooLarge(e)) {
+  if (failing.may_be_too_large) {
     text += fmt::format(
         "; it has {} bytes, and gRPC clients accept only 4 MiB unless you raise their limit",
         failing.unread_bytes);
@@ -110,16 +81,17 @@ std::string DescribeDroppingFilter(const core::SubscriptionExplanation& e, bool 
 
 void AddSubscriptionCauses(const core::SubscriptionExplanation& e, MessageAccess access,
                            responses::Subscription* explanation) {
-  explanation->status = SubscriptionStatusOf(e);
+  const core::SubscriptionTroubles& troubles = e.stats.troubles;
+  explanation->status = NameOf(StatusOfSubscription(troubles));
   if (e.resource.is_detached) return;
   if (!e.damage.empty()) AddCauseWarning("DATA_DAMAGED", e.damage, explanation);
-  if (ArePushesFailing(e)) {
+  if (troubles.are_pushes_failing) {
     AddCauseWarning("PUSH_FAILING",
                     fmt::format("the push of message {} failed: {}", e.push_failure->message,
                                 DescribePush(e.push_failure->outcome, access.responses)),
                     explanation);
   }
-  if (HasFailingMessage(e)) AddFailingMessage(e, access.may_peek, explanation);
+  if (troubles.has_failing_message) AddFailingMessage(e, access.may_peek, explanation);
   if (e.blocking) AddBlockingMessage(*e.blocking, access.may_peek, explanation);
   if (e.filter.drops_all()) {
     AddCauseWarning("FILTER_DROPS_ALL", DescribeDroppingFilter(e, access.may_peek), explanation);

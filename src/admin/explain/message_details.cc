@@ -47,6 +47,11 @@ responses::Message MessageResponse(const core::MessageExplanation& message, Time
   result.failures = message.failures;
   result.summary = SummaryOfWaits(message.waits, now);
   result.waits = ReasonsOfWaits(message.waits, now);
+  for (const core::MessageWait& wait : message.waits) {
+    using enum core::MessageWait::Reason;
+    if (wait.reason == kDeadLettered || wait.reason == kRedriven)
+      result.new_id = fmt::to_string(wait.other);
+  }
   if (message.holder) result.receiver = ReceiverResponse(*message.holder);
   if (!message.push_failures.empty()) {
     result.push_failures = FailedPushesOf(message.push_failures, access.responses);

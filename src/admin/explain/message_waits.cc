@@ -40,6 +40,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "FILTERED";
     case MessageReason::kDeadLettered:
       return "DEAD_LETTERED";
+    case MessageReason::kRedriven:
+      return "REDRIVEN";
     case MessageReason::kNotStored:
       return "NOT_STORED";
     case MessageReason::kExpired:
@@ -106,6 +108,10 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kDeadLettered:
       return fmt::format("it became a dead letter, and is now message {} of the dead letter topic",
                          wait.other);
+    case MessageReason::kRedriven:
+      return fmt::format(
+          "it was redriven, and is now message {} of the subscription in which it had failed",
+          wait.other);
     case MessageReason::kNotStored:
       return "it was acknowledged, deleted, filtered out or published before the subscription was "
              "created, or it expired; it is no longer stored";

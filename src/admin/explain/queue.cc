@@ -33,6 +33,8 @@ using Reason = core::Wait::Reason;
 
 // Tokens that accrued within this time are about to be used: they do not end the rate limit.
 constexpr double kDispatchLagSeconds = 0.05;
+// In the order of core::KeyTrouble.
+constexpr std::string_view kKeyTroubles = "BLOCKED|ERRORS|PAUSED";
 
 /// When the queue has a token; nothing while its target stops it.
 std::optional<Time> NextToken(const core::QueueStats& stats, Time now) {
@@ -187,6 +189,16 @@ void AddFailingKeys(const core::KeyStats& keys, responses::Queue* queue) {
                                    "every attempt has failed for ten minutes or more"));
 }
 
+void AddTroubledKeys(const core::KeyStats& keys, responses::Queue* queue) {
+  if (keys.troubled == 0) return;
+  queue->troubled_key_count = keys.troubled;
+  auto& listed = queue->troubled_keys.emplace();
+  for (const auto& [trouble, key] : keys.some_troubled) {
+    const auto index = static_cast<std::size_t>(trouble);
+    listed.push_back({key, std::string(ChoiceNames(kKeyTroubles)[index])});
+  }
+}
+
 responses::Reason FullDiskWarning(const core::QueueStats& stats, std::string_view holders) {
   return WithBrief(
       MakeReason("DISK_FULL",
@@ -282,6 +294,7 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   }
   result.summary = SummaryOfQueue(result, status, stats);
   AddFailingKeys(stats.keys, &result);
+  AddTroubledKeys(stats.keys, &result);
   if (const std::uint64_t dropped = stats.activity.dead_letters_dropped; dropped > 0) {
     result.warnings.push_back(
         WithBrief(MakeReason("DEAD_LETTERS_DROPPED", DescribeDroppedDeadLetters(dropped)),

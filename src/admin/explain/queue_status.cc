@@ -50,6 +50,13 @@ QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
   return is_throttled && has_due_tasks ? QueueStatus::kThrottled : QueueStatus::kHealthy;
 }
 
+QueueStatus StatusOfSubscription(const core::SubscriptionTroubles& troubles) {
+  if (troubles.is_detached) return QueueStatus::kPaused;
+  if (troubles.has_failing_message || troubles.are_pushes_failing || troubles.is_damaged)
+    return QueueStatus::kFailing;
+  return troubles.is_at_limit ? QueueStatus::kThrottled : QueueStatus::kHealthy;
+}
+
 std::string_view NameOf(QueueStatus status) {
   switch (status) {
     case QueueStatus::kHealthy:

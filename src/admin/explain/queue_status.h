@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Sums up in one word whether a queue needs attention now. The status is derived from statistics
-// that exist only in memory, so after a restart a queue looks healthy until its next attempts.
+// Sums up in one word whether a queue or subscription needs attention now. The status is derived
+// from statistics that exist only in memory, so after a restart a queue looks healthy until its
+// next attempts.
 //
 // Threading: the functions are pure, so any thread may call them.
 
 #include <cstdint>
 #include <string_view>
 
+#include "core/messages/explain_types.h"
 #include "core/tasks/model.h"
 #include "core/tasks/types.h"
 #include "sluice/time.h"
@@ -32,6 +34,8 @@ enum class QueueStatus : std::uint8_t { kFailing, kThrottled, kPaused, kHealthy,
 
 [[nodiscard]] QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
                                         Time now);
+/// Subscriptions have the statuses of queues, except for kStalled.
+[[nodiscard]] QueueStatus StatusOfSubscription(const core::SubscriptionTroubles& troubles);
 /// Whether throttling has lowered the rate of the queue or of all its active keys, even if this
 /// delays no task at present.
 [[nodiscard]] bool IsThrottled(const core::QueueStats& stats);

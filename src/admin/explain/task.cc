@@ -305,6 +305,8 @@ responses::Task TaskResponse(const TaskName& name, const core::Explanation& expl
                                   explanation.key.value_or(core::KeyStatus{}).settings);
     result.key = core::NamedKeyOf(explanation.task.body->request, explanation.task.queue_targets);
     result.own_webhook_id = OwnWebhookIdOf(*explanation.task.body);
+    if (const auto& origin = explanation.task.body->origin)
+      result.redriven_from = TaskName{name.queue, origin->task_id}.ToString();
     result.create_time = TimeText(explanation.task.body->create_time);
     result.dispatch_deadline = DurationText(explanation.task.body->dispatch_deadline);
   }

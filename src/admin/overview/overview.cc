@@ -29,6 +29,7 @@ constexpr std::string_view kOrders = "name|backlog|oldest|rate|dead_letters|stat
 constexpr std::size_t kProjectsMax = 1000;
 constexpr std::size_t kLossesListedMax = 20;
 constexpr std::size_t kSourcesMax = 10;  // subscriptions whose dead letters one row holds
+constexpr std::size_t kPeeksMax = 20;    // for each request, since each reads from disk
 
 const std::string& ProjectOf(const NamedStats& row) { return row.name.location.project; }
 const std::string& ProjectOf(const SubscriptionStats& row) { return row.name.project; }
@@ -40,6 +41,23 @@ using Rank = std::uint64_t;
 
 Rank RankOf(const std::optional<Time>& time) {
   return time ? static_cast<Rank>(ToMicros(*time)) : std::numeric_limits<Rank>::max();
+}
+
+/// What needs attention although it does not change the status, the most urgent first.
+struct Concerns {
+  bool has_stuck_key = false;
+  bool holds_dead_letters = false;
+  bool is_filter_unmatched = false;
+};
+
+/// Orders by status, then by concerns, and then by backlog.
+Rank RankOf(QueueStatus status, const Concerns& concerns, std::uint64_t backlog) {
+  constexpr int kBacklogBits = 53;  // shards of the last release have the status at bit 56
+  auto rank = static_cast<Rank>(status == QueueStatus::kStalled ? QueueStatus::kFailing : status);
+  for (const bool applies :
+       {concerns.has_stuck_key, concerns.holds_dead_letters, concerns.is_filter_unmatched})
+    rank = rank << 1 | (applies ? 0 : 1);
+  return rank << kBacklogBits | (~backlog & ((Rank{1} << kBacklogBits) - 1));
 }
 
 Rank RankOf(Order order, const NamedStats& row, Time now) {
@@ -54,18 +72,30 @@ Rank RankOf(Order order, const NamedStats& row, Time now) {
       return ~row.stats.executed_last_minute;
     case Order::kDeadLetters:
       return ~row.stats.dead_letter_count;
-    case Order::kStatus: {
-      constexpr int kBacklogBits = 56;
-      const QueueStatus found = StatusOfQueue(row.state, row.stats, now);
-      const auto status =
-          static_cast<Rank>(found == QueueStatus::kStalled ? QueueStatus::kFailing : found);
-      return status << kBacklogBits | (~row.stats.task_count & ((Rank{1} << kBacklogBits) - 1));
-    }
+    case Order::kStatus:
+      return RankOf(StatusOfQueue(row.state, row.stats, now),
+                    {.has_stuck_key = row.stats.keys.troubled > 0,
+                     .holds_dead_letters = row.stats.dead_letter_count > 0},
+                    row.stats.task_count);
   }
   return 0;
 }
 
-Rank RankOf(Order order, const SubscriptionStats& row, Time /*now*/) {
+/// Names of the subscriptions that send dead letters to each topic.
+using Sources = std::map<TopicName, std::vector<std::string>>;
+
+bool HoldsDeadLetters(const SubscriptionStats& row, const Sources& sources) {
+  return row.has_dead_letters || (row.backlog > 0 && sources.contains(row.topic));
+}
+
+Rank RankOf(Order order, const SubscriptionStats& row, const Sources& sources) {
+  if (order == Order::kStatus) {
+    return RankOf(StatusOfSubscription(row.troubles),
+                  {.has_stuck_key = row.troubles.is_key_blocked,
+                   .holds_dead_letters = HoldsDeadLetters(row, sources),
+                   .is_filter_unmatched = row.troubles.is_filter_unmatched},
+                  row.backlog);
+  }
   if (order == Order::kBacklog) return ~row.backlog;
   return order == Order::kOldest ? RankOf(row.oldest_unacked) : 0;
 }
@@ -79,9 +109,10 @@ struct Selection {
   std::vector<std::string> projects;
 };
 
-template <typename Row, typename Visit>
-Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows, Time now,
-                      const Visit& is_wanted) {
+/// `context` is what RankOf needs besides the row.
+template <typename Row, typename Context, typename Visit>
+Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& rows,
+                      const Context& context, const Visit& is_wanted) {
   Selection<Row> selection;
   // Rows are in name order, so comparing their addresses breaks ties by name.
   std::vector<std::pair<Rank, const Row*>> wanted;
@@ -96,7 +127,7 @@ Selection<Row> Select(const OverviewRequest& request, const std::vector<Row>& ro
     }
     last_project = &project;
     if (!request.filter.Matches(IdOf(row))) continue;
-    if (is_wanted(row)) wanted.emplace_back(RankOf(request.order, row, now), &row);
+    if (is_wanted(row)) wanted.emplace_back(RankOf(request.order, row, context), &row);
   }
   selection.count = wanted.size();
   const std::size_t begin = std::min(request.offset, wanted.size());
@@ -191,9 +222,6 @@ void SetRank(const OverviewRequest& request, const std::vector<Rank>& ranks, std
   row->position = request.offset + index;
 }
 
-/// Names of the subscriptions that send dead letters to each topic.
-using Sources = std::map<TopicName, std::vector<std::string>>;
-
 Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
   Sources sources;
   for (const SubscriptionStats& row : rows) {
@@ -202,6 +230,19 @@ Sources DeadLetterSources(const std::vector<SubscriptionStats>& rows) {
     if (names.size() < kSourcesMax) names.push_back(row.name.ToString());
   }
   return sources;
+}
+
+/// Commands that find out whether backlogs from before a restart begin with a dead letter.
+std::vector<engine::Command> PeeksAtUnknownBacklogs(const OverviewRequest& request,
+                                                    const std::vector<SubscriptionStats>& rows) {
+  std::vector<engine::Command> peeks;
+  if (!request.has_dead_letters && request.order != Order::kStatus) return peeks;
+  for (const SubscriptionStats& row : rows) {
+    if (peeks.size() == kPeeksMax) break;
+    if (row.is_oldest_unknown && (request.project.empty() || request.project == ProjectOf(row)))
+      peeks.emplace_back(engine::MessageCommand(engine::PeekMessages{row.name, 0, 1}));
+  }
+  return peeks;
 }
 
 template <typename Choice>
@@ -227,9 +268,9 @@ StatusOr<OverviewRequest> OverviewRequest::FromFields(const requests::GetOvervie
   SLUICE_RETURN_IF_ERROR(ReadChoice("kind", fields.kind, kKinds, &request.kind));
   SLUICE_RETURN_IF_ERROR(ReadChoice("order_by", fields.order_by, kOrders, &request.order));
   if (request.kind == RowKind::kSubscriptions &&
-      (request.order == Order::kRate || request.order == Order::kDeadLetters ||
-       request.order == Order::kStatus)) {
-    return InvalidArgument("order_by: subscriptions are ordered by name, backlog or oldest");
+      (request.order == Order::kRate || request.order == Order::kDeadLetters)) {
+    return InvalidArgument(
+        "order_by: subscriptions are ordered by name, backlog, oldest or status");
   }
   request.project = fields.project.value_or("");
   const std::string filter = fields.filter.value_or("");
@@ -263,12 +304,23 @@ void Overview::Show(std::string_view body, const Respond& respond, ResponseAcces
       ShowQueues(request, **rows, respond);
     });
   } else {
-    subscriptions_.Run([this, request = *std::move(request),
-                        respond](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
-      if (!rows.ok()) return respond(ErrorResponse(rows.status()));
-      ShowSubscriptions(request, **rows, respond);
-    });
+    ScanSubscriptions(*request, /*may_peek=*/true, respond);
   }
+}
+
+void Overview::ScanSubscriptions(const OverviewRequest& request, bool may_peek,
+                                 const Respond& respond) {
+  subscriptions_.Run(
+      [this, request, may_peek, respond](const StatusOr<StatsScan<SubscriptionStats>::Rows>& rows) {
+        if (!rows.ok()) return respond(ErrorResponse(rows.status()));
+        std::vector<engine::Command> peeks;
+        if (may_peek) peeks = PeeksAtUnknownBacklogs(request, **rows);
+        if (peeks.empty()) return ShowSubscriptions(request, **rows, respond);
+        SubmitAll(engine_, worker_, std::move(peeks),
+                  [this, request, respond](const std::vector<engine::Reply>& /*replies*/) {
+                    ScanSubscriptions(request, /*may_peek=*/false, respond);
+                  });
+      });
 }
 
 void Overview::ListProjects(
@@ -336,27 +388,30 @@ void Overview::ShowQueues(const OverviewRequest& request, const std::vector<Name
 void Overview::ShowSubscriptions(const OverviewRequest& request,
                                  const std::vector<SubscriptionStats>& rows,
                                  const Respond& respond) {
-  Sources sources = DeadLetterSources(rows);
+  const Sources sources = DeadLetterSources(rows);
   responses::SubscriptionOverview page;
   Selection<SubscriptionStats> selection =
-      Select(request, rows, engine_.now(), [&](const SubscriptionStats& row) {
-        if (request.has_dead_letters && (row.backlog == 0 || !sources.contains(row.topic))) {
-          return false;
-        }
+      Select(request, rows, sources, [&](const SubscriptionStats& row) {
+        if (request.has_dead_letters && !HoldsDeadLetters(row, sources)) return false;
         page.backlog += row.backlog;
         page.leased += row.leased;
         return true;
       });
   SetHead(request, selection, engine_, removals_, &page);
   std::vector<engine::Command> commands;
-  std::vector<TopicName> topics;
+  std::vector<std::optional<std::vector<std::string>>> letters_of;
   for (const SubscriptionStats* row : selection.page) {
-    topics.push_back(row->topic);
+    auto& names = letters_of.emplace_back();
+    if (const auto found = sources.find(row->topic); found != sources.end()) {
+      names = found->second;
+    } else if (row->has_dead_letters) {
+      names.emplace();
+    }
     commands.emplace_back(engine::MessageCommand(engine::ExplainSubscription{row->name, {}}));
   }
   SubmitAll(engine_, worker_, std::move(commands),
-            [this, request, page = std::move(page), sources = std::move(sources),
-             topics = std::move(topics), ranks = std::move(selection.ranks),
+            [this, request, page = std::move(page), letters_of = std::move(letters_of),
+             ranks = std::move(selection.ranks),
              respond](const std::vector<engine::Reply>& replies) mutable {
               for (std::size_t i = 0; i < replies.size(); ++i) {
                 if (!replies[i].ok()) continue;  // deleted meanwhile
@@ -365,8 +420,7 @@ void Overview::ShowSubscriptions(const OverviewRequest& request,
                 responses::Subscription row =
                     SubscriptionResponse(explanation, engine_.now(), request.subscription_access);
                 row.receivers.reset();
-                const auto source = sources.find(topics[i]);
-                if (source != sources.end()) row.dead_letters_of = source->second;
+                row.dead_letters_of = std::move(letters_of[i]);
                 SetRank(request, ranks, i, &row);
                 page.subscriptions.push_back(std::move(row));
               }

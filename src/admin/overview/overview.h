@@ -75,6 +75,8 @@ class Overview {
  private:
   void ShowQueues(const OverviewRequest& request, const std::vector<engine::NamedStats>& rows,
                   const Respond& respond);
+  /// With `may_peek`, it reads the oldest message of some backlogs that may hold dead letters.
+  void ScanSubscriptions(const OverviewRequest& request, bool may_peek, const Respond& respond);
   void ShowSubscriptions(const OverviewRequest& request,
                          const std::vector<core::SubscriptionStats>& rows, const Respond& respond);
 

@@ -101,9 +101,29 @@ TEST_F(OverviewTest, OrdersQueuesByStatusAndThenByBacklog) {
   AddQueue(NameOf("p", "full"), 30);
   AddQueue(NameOf("p", "paused"), 0);
   engine_.stats.back().state = core::QueueState::kPaused;
+  AddQueue(NameOf("p", "with-letters"), 0, 1);
+  AddQueue(NameOf("p", "with-stuck-key"), 1);
+  engine_.stats.back().stats.keys.troubled = 1;
   EXPECT_THAT(Ids(Show({{"order_by", "status"}})["queues"]),
-              ElementsAre("failing", "paused", "full", "empty"));
-  EXPECT_EQ(Show({{"kind", "subscriptions"}, {"order_by", "status"}})["error"]["code"], 400);
+              ElementsAre("failing", "paused", "with-stuck-key", "with-letters", "full", "empty"));
+}
+
+TEST_F(OverviewTest, OrdersSubscriptionsByStatusAndThenByBacklog) {
+  const auto add = [this](std::string id, const core::SubscriptionTroubles& troubles) {
+    AddSubscription(std::move(id), "orders", 1);
+    engine_.subscriptions.back().troubles = troubles;
+  };
+  add("blocked", {.is_key_blocked = true});
+  add("detached", {.is_detached = true});
+  add("failing", {.are_pushes_failing = true});
+  add("few", {});
+  AddSubscription("full", "orders", 30, "dead");
+  AddSubscription("letters", "dead", 1);
+  add("picky", {.is_filter_unmatched = true});
+  add("throttled", {.is_at_limit = true});
+  EXPECT_THAT(Ids(Show({{"kind", "subscriptions"}, {"order_by", "status"}})["subscriptions"]),
+              ElementsAre("failing", "throttled", "detached", "blocked", "letters", "picky", "full",
+                          "few"));
 }
 
 TEST_F(OverviewTest, PagesCoverEachQueueOnceAlsoAmongEqualOnes) {

@@ -13,9 +13,21 @@
 #include "admin/explain/task.h"
 #include "admin/submit_all.h"
 #include "base/value_text.h"
+#include "core/tasks/lifecycle/copies.h"
 
 namespace sluice::admin {
 namespace {
+
+/// The latest task that a redrive or an edit has made of a failed task under another id.
+std::optional<TaskName> RedrivenAs(const core::HistoryEntry& entry,
+                                   const std::vector<TaskName>& copies) {
+  if (entry.end != core::TaskEnd::kExhausted && entry.end != core::TaskEnd::kExpired)
+    return std::nullopt;
+  const auto found = std::ranges::find_if(copies, [](const TaskName& copy) {
+    return copy.task_id.find(core::kReplayMark) == std::string::npos;
+  });
+  return found == copies.end() ? std::nullopt : std::optional(*found);
+}
 
 /// A running search, whose steps are defined in order. Its callbacks keep it alive.
 class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
@@ -39,14 +51,17 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
     }
     if (!absl::IsNotFound(reply.status())) return respond_(ErrorResponse(reply.status()));
     not_found_ = reply.status();
-    Submit(engine::ReadHistory{{.queues = {name_.queue}, .task_ids = {name_.task_id}}},
-           &TaskSearch::OnHistory);
+    Submit(
+        engine::ReadHistory{
+            {.queues = {name_.queue}, .task_ids = {name_.task_id}, .finds_copies = true}},
+        &TaskSearch::OnHistory);
   }
 
   void OnHistory(const engine::Reply& reply) {
     if (!reply.ok()) return Finish(reply.status());
     const auto& page = std::get<engine::HistoryPage>(*reply);
     if (!page.rows.empty()) finished_ = page.rows.front();
+    if (finished_) redriven_as_ = RedrivenAs(finished_->entry, page.copies);
     history_kept_since_ = page.kept_since;
     Submit(engine::ListCompletedTasks{name_.queue}, &TaskSearch::OnCompletedTasks);
   }
@@ -99,6 +114,10 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
       task.url = completed_->url;
       task.sent_url = CompletedTaskResponse(name_.queue, *completed_).sent_url;
     }
+    if (redriven_as_) {
+      task.redriven_as = redriven_as_->ToString();
+      task.summary += fmt::format("; it was redriven as task {}", redriven_as_->task_id);
+    }
     task.now = TimeText(now);
     respond_(OkResponse(task));
   }
@@ -126,6 +145,7 @@ class TaskSearch : public std::enable_shared_from_this<TaskSearch> {
   Status not_found_;  // says whether the task has ever existed
   std::optional<core::CompletedTask> completed_;
   std::optional<engine::HistoryRow> finished_;
+  std::optional<TaskName> redriven_as_;
   std::optional<Time> history_kept_since_;
   std::optional<core::DeadLetter> letter_;
 };

@@ -14,6 +14,12 @@ namespace {
 constexpr int kSampledMessagesMax = 250;
 constexpr std::size_t kPushFailuresListedMax = 10;
 constexpr Duration kSampleLoadWait = absl::Seconds(2);
+// A single failure is routine: a receiver stopped, or its lease expired.
+constexpr std::int32_t kRepeatedFailuresMin = 2;
+
+bool MayBeTooLarge(const SubscriptionState& sub, const SubscriptionMachine::WorstMessage& message) {
+  return !sub.resource.config.push && message.unread_bytes > kReceivableBytesMax;
+}
 
 // Null: not in memory.
 const MessageBatch* FindResident(MessageState& s, const TopicState& topic,
@@ -48,6 +54,7 @@ std::optional<FailingMessage> FailingMessageOf(
   FailingMessage failing{worst->sequence, worst->failures, std::string(worst->ordering_key),
                          worst->held_behind, sub.topic.ids.IdOf(worst->sequence)};
   failing.unread_bytes = worst->unread_bytes;
+  failing.may_be_too_large = MayBeTooLarge(sub, *worst);
   if (!failing.ordering_key.empty()) failing.blocked += CountFreshOfKey(s, sub, failing);
   return failing;
 }
@@ -61,6 +68,28 @@ std::optional<FailingMessage> FindFailingMessage(MessageState& s, const Subscrip
 std::optional<FailingMessage> FindBlockingMessage(MessageState& s, const SubscriptionState& sub) {
   if (!sub.resource.config.is_ordered) return std::nullopt;
   return FailingMessageOf(s, sub, sub.machine->FindWorstBlocker(kSampledMessagesMax));
+}
+
+SubscriptionTroubles FindTroubles(MessageState& s, const SubscriptionState& sub) {
+  if (sub.resource.is_detached) return {.is_detached = true};
+  const SubscriptionMachine& machine = *sub.machine;
+  const FilterRecord& filter = sub.filter_record;
+  SubscriptionTroubles found{.is_filter_unmatched = filter.drops_all()};
+  if (machine.backlog() == 0) return found;
+  found.is_filter_unmatched |=
+      !filter.has_matched && !sub.filter.matches_everything() && machine.held_count() == 0;
+  found.is_damaged = sub.topic.damage && sub.load_needed_at == sub.topic.damage->first;
+  const std::optional<SubscriptionMachine::WorstMessage> worst = machine.FindWorstMessage();
+  found.has_failing_message =
+      worst && (worst->failures >= kRepeatedFailuresMin || MayBeTooLarge(sub, *worst));
+  found.are_pushes_failing = sub.resource.config.push && sub.push_failure &&
+                             (sub.pushes_failed_in_row > 0 ||
+                              (found.has_failing_message &&
+                               sub.push_failure->message == sub.topic.ids.IdOf(worst->sequence)));
+  found.is_key_blocked =
+      worst && !found.has_failing_message &&
+      (FailingMessageOf(s, sub, worst)->blocked > 0 || FindBlockingMessage(s, sub).has_value());
+  return found;
 }
 
 Status SampleFilter(MessageState& s, SubscriptionState& sub) {

@@ -18,6 +18,10 @@ namespace sluice::core {
 [[nodiscard]] std::optional<FailingMessage> FindBlockingMessage(MessageState& s,
                                                                 const SubscriptionState& sub);
 
+/// Sums up what the other functions would find, cheaply enough to be asked of all subscriptions.
+/// It leaves out `is_at_limit`.
+[[nodiscard]] SubscriptionTroubles FindTroubles(MessageState& s, const SubscriptionState& sub);
+
 /// Applies the filter to more of the backlog, to learn whether any message matches. Does nothing
 /// once a message has matched. The findings go into SubscriptionState::filter_record, and the
 /// backlog does not change.

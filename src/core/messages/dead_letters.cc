@@ -12,7 +12,7 @@
 namespace sluice::core {
 namespace {
 
-constexpr std::size_t kRecentDeadLettersMax = 100;
+constexpr std::size_t kRecentMovesMax = 100;
 
 }  // namespace
 
@@ -42,9 +42,18 @@ void AppendDeadLetter(SubscriptionState& source, MessageSequence sequence, Topic
   if (target.readers.empty()) ++source.dead_lettered_unread;
   ReportUnreadDeadLetters(source.state, source);
   const MessageSequence copy = AppendMessages(source.state, target, std::move(letter));
-  auto& recent = source.recent_dead_letters;
-  recent.emplace_back(sequence, target.ids.IdOf(copy));
-  if (recent.size() > kRecentDeadLettersMax) recent.pop_front();
+  target.last_dead_letter = copy;
+  NoteMove(source, sequence,
+           {MessageWait::Reason::kDeadLettered, std::nullopt, target.ids.IdOf(copy)});
+}
+
+void NoteMove(SubscriptionState& sub, MessageSequence sequence, const MessageWait& move) {
+  sub.recent_moves.emplace_back(sequence, move);
+  if (sub.recent_moves.size() > kRecentMovesMax) sub.recent_moves.pop_front();
+}
+
+bool IsDeadLetter(const MessageView& message) {
+  return message.FindAttribute(kDeadLetterSubscriptionAttribute).has_value();
 }
 
 DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::int32_t attempts,

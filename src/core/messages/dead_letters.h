@@ -24,4 +24,9 @@ namespace sluice::core {
 void AppendDeadLetter(SubscriptionState& source, MessageSequence sequence, TopicState& target,
                       std::shared_ptr<const MessagePayload> letter);
 
+/// Remembers where a message of the subscription went, so that MessageMachine::Explain can say it.
+void NoteMove(SubscriptionState& sub, MessageSequence sequence, const MessageWait& move);
+
+[[nodiscard]] bool IsDeadLetter(const MessageView& message);
+
 }  // namespace sluice::core

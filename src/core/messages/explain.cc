@@ -5,6 +5,7 @@
 
 #include "core/cold_read.h"
 #include "core/messages/causes.h"
+#include "core/messages/dead_letters.h"
 #include "core/messages/lookup.h"
 #include "core/messages/machine.h"
 #include "core/messages/receivers.h"
@@ -20,39 +21,6 @@ using MessagePlace = SubscriptionMachine::MessageLocation::Place;
 constexpr std::size_t kReceiversListedMax = 100;
 /// Messages that one call of Peek reads, filtered ones included: it must not block other commands.
 constexpr int kPeekScanMax = 1000;
-
-SubscriptionStats StatsOf(const MessageState& s, const SubscriptionState& sub) {
-  const SubscriptionMachine& machine = *sub.machine;
-  SubscriptionStats stats;
-  stats.name = sub.resource.name;
-  stats.topic = sub.resource.topic;
-  if (const auto& policy = sub.resource.config.dead_letters)
-    stats.dead_letter_topic = policy->topic;
-  stats.backlog = machine.backlog();
-  stats.leased = machine.leased_count();
-  stats.held = machine.held_count();
-  const MessageSequence oldest = machine.done().NextMissing(1);
-  if (oldest <= machine.topic_end()) {
-    const MessageBatch* batch = s.ledger.FindBatch(sub.topic.incarnation, oldest);
-    if (batch != nullptr) {
-      stats.oldest_unacked = batch->publish_time;
-    } else {
-      stats.oldest_topic = sub.topic.incarnation;
-      stats.oldest_on_disk = oldest;
-    }
-  }
-  for (const Receiver* receiver : sub.receivers) stats.streams += receiver->is_stream ? 1 : 0;
-  const SubscriptionMachine::Stats counts = sub.stats();
-  stats.delivered = counts.delivered;
-  stats.redelivered = counts.redelivered;
-  stats.acknowledged = counts.acknowledged;
-  stats.failed = counts.failed;
-  stats.dead_lettered = counts.dead_lettered + sub.dead_lettered_by_clients;
-  stats.dead_lettered_unread = sub.dead_lettered_unread;
-  stats.incarnation = sub.resource.incarnation;
-  stats.published = machine.topic_end() - sub.redriven_to_others;
-  return stats;
-}
 
 ReceiverStats StatsOf(const MessageState& s, const Receiver& receiver) {
   ReceiverStats stats;
@@ -118,6 +86,52 @@ std::vector<MessageWait> WaitsOf(const MessageState& s, const SubscriptionState&
   return waits;
 }
 
+bool IsAtLimit(const MessageState& s, const SubscriptionState& sub) {
+  if (sub.machine->backlog() == 0) return false;  // spares most subscriptions the rest
+  return std::ranges::any_of(WaitsOf(s, sub), [](const MessageWait& wait) {
+    using enum MessageWait::Reason;
+    return wait.reason == kLeaseLimit || wait.reason == kNoCredit || wait.reason == kPushBusy;
+  });
+}
+
+SubscriptionStats StatsOf(MessageState& s, const SubscriptionState& sub) {
+  const SubscriptionMachine& machine = *sub.machine;
+  SubscriptionStats stats;
+  stats.name = sub.resource.name;
+  stats.topic = sub.resource.topic;
+  if (const auto& policy = sub.resource.config.dead_letters)
+    stats.dead_letter_topic = policy->topic;
+  stats.backlog = machine.backlog();
+  stats.leased = machine.leased_count();
+  stats.held = machine.held_count();
+  const MessageSequence oldest = machine.done().NextMissing(1);
+  if (oldest <= machine.topic_end()) {
+    const MessageBatch* batch = s.ledger.FindBatch(sub.topic.incarnation, oldest);
+    stats.has_dead_letters = oldest <= sub.topic.last_dead_letter ||
+                             (batch != nullptr && IsDeadLetter(batch->At(oldest)));
+    if (batch != nullptr) {
+      stats.oldest_unacked = batch->publish_time;
+    } else {
+      stats.is_oldest_unknown = !stats.has_dead_letters && oldest != sub.peeked_oldest;
+      stats.oldest_topic = sub.topic.incarnation;
+      stats.oldest_on_disk = oldest;
+    }
+  }
+  for (const Receiver* receiver : sub.receivers) stats.streams += receiver->is_stream ? 1 : 0;
+  const SubscriptionMachine::Stats counts = sub.stats();
+  stats.delivered = counts.delivered;
+  stats.redelivered = counts.redelivered;
+  stats.acknowledged = counts.acknowledged;
+  stats.failed = counts.failed;
+  stats.dead_lettered = counts.dead_lettered + sub.dead_lettered_by_clients;
+  stats.dead_lettered_unread = sub.dead_lettered_unread;
+  stats.incarnation = sub.resource.incarnation;
+  stats.published = machine.topic_end() - sub.redriven_to_others;
+  stats.troubles = FindTroubles(s, sub);
+  stats.troubles.is_at_limit = IsAtLimit(s, sub);
+  return stats;
+}
+
 /// Messages before this one that are not done.
 std::uint64_t CountAhead(const SubscriptionState& sub, MessageSequence sequence) {
   return sequence - 1 - sub.machine->done().CountBelow(sequence);
@@ -125,11 +139,8 @@ std::uint64_t CountAhead(const SubscriptionState& sub, MessageSequence sequence)
 
 /// What happened to a message that is done.
 MessageWait LastWait(const SubscriptionState& sub, const MessageExplanation& message) {
-  const auto dead_letter =
-      std::find_if(sub.recent_dead_letters.begin(), sub.recent_dead_letters.end(),
-                   [&message](const auto& each) { return each.first == message.sequence; });
-  if (dead_letter != sub.recent_dead_letters.end()) {
-    return {MessageReason::kDeadLettered, std::nullopt, dead_letter->second};
+  for (const auto& [sequence, move] : sub.recent_moves) {
+    if (sequence == message.sequence) return move;
   }
   if (message.sequence <= sub.earlier_messages) {
     const SequenceRange& alone = sub.topic.unsubscribed.latest;
@@ -248,6 +259,7 @@ StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, Message
   const MessageSequence start = ids.SequenceAtOrBefore(after);
   MessageSequence at = start;
   std::uint64_t ahead = CountAhead(*sub, start + 1);
+  if (ahead == 0) sub->peeked_oldest = sub->machine->done().NextMissing(1);
   for (int i = 0; i < kPeekScanMax && page.messages.size() < count_max; ++i) {
     const MessageSequence next = sub->machine->done().NextMissing(at + 1);
     if (next > sub->machine->topic_end()) return page;
@@ -261,7 +273,10 @@ StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, Message
     const bool is_wanted =
         message->batch &&
         (message->waits.empty() || message->waits.front().reason != MessageReason::kFiltered);
-    if (is_wanted) page.messages.push_back(*std::move(message));
+    if (!is_wanted) continue;
+    if (IsDeadLetter(message->batch->At(next)))
+      sub->topic.last_dead_letter = std::max(sub->topic.last_dead_letter, next);
+    page.messages.push_back(*std::move(message));
   }
   page.next_after = ids.IdOf(at);
   return page;
@@ -286,14 +301,13 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
   }
   SLUICE_RETURN_IF_ERROR(SampleFilter(s, *sub));
   e.filter = sub->filter_record;
-  if (const auto& damage = sub->topic.damage; damage && sub->load_needed_at == damage->first)
-    e.damage = std::string(damage->second.message());
   e.is_one_at_a_time = sub->machine->config().is_one_at_a_time;
   e.failing = FindFailingMessage(s, *sub);
   e.blocking = e.failing && e.failing->blocked > 0 ? e.failing : FindBlockingMessage(s, *sub);
   e.earlier_messages = sub->earlier_messages;
   e.resource = sub->resource;
   e.stats = StatsOf(s, *sub);
+  if (e.stats.troubles.is_damaged) e.damage = std::string(sub->topic.damage->second.message());
   e.retention = std::min(sub->resource.config.retention, s.limits.retention_max);
   e.waits = WaitsOf(s, *sub);
   e.receiver_count = sub->receivers.size();
@@ -308,7 +322,6 @@ StatusOr<SubscriptionExplanation> MessageMachine::Explain(const SubscriptionName
   e.push_failures = LatestPushFailures(s, *sub, std::nullopt);
   e.push_failure = sub->push_failure;
   if (!e.push_failures.empty()) e.push_failure = e.push_failures.front();  // with its response
-  e.pushes_failed_in_row = sub->pushes_failed_in_row;
   if (const auto& policy = sub->resource.config.dead_letters) {
     const auto topic = s.topics.find(policy->topic);
     e.is_dead_letter_topic_gone = topic == s.topics.end();

@@ -41,6 +41,7 @@ struct MessageWait {
     kDone,          // it was acknowledged, skipped by a seek, or predates the subscription
     kFiltered,      // it does not match the filter
     kDeadLettered,  // it was forwarded; `other` is its id in the dead letter topic
+    kRedriven,      // it was redriven as a dead letter; `other` is its new id in its first topic
     kNotStored,     // it is no longer on disk
     // Reasons that apply to a message that is not done.
     kExpired,     // it is older than the retention, and is about to be dropped
@@ -91,6 +92,23 @@ struct MessageExplanation {
   std::vector<PushFailure> push_failures;
 };
 
+/// What is wrong with a subscription, as far as it is known without reading from disk.
+struct SubscriptionTroubles {
+  bool is_detached = false;
+  bool is_damaged = false;  // its next message cannot be read
+  /// A message has failed repeatedly, or once if it may be too large for the client.
+  bool has_failing_message = false;
+  /// The last push failed, or that of the failing message did while others succeed.
+  bool are_pushes_failing = false;
+  /// Messages wait because the receivers, the endpoint or the subscription are at a limit.
+  bool is_at_limit = false;
+  /// A message that has failed holds up others with its ordering key. This is only determined if
+  /// `has_failing_message` is false.
+  bool is_key_blocked = false;
+  /// Messages have arrived, and the filter is not known to have matched any.
+  bool is_filter_unmatched = false;
+};
+
 /// The current state of a subscription, such as its backlog, and its counts since the process
 /// started.
 struct SubscriptionStats {
@@ -122,6 +140,12 @@ struct SubscriptionStats {
   /// created or the process started. Dead letters that this process has redriven to other
   /// subscriptions are left out. The number never decreases.
   std::uint64_t published = 0;
+  SubscriptionTroubles troubles;
+  /// Whether the backlog is known to have dead letters, whatever the policies say now.
+  bool has_dead_letters = false;
+  /// Whether the oldest message is on disk and has not been looked at, so that it may be a dead
+  /// letter from before a restart. MessageMachine::Peek finds out.
+  bool is_oldest_unknown = false;
 };
 
 /// A larger message, with its framing, can exceed the 4 MiB that gRPC clients accept by default.
@@ -139,6 +163,8 @@ struct FailingMessage {
   MessageId id = 0;
   /// The size of the message if no client has confirmed its last delivery, and otherwise zero.
   std::uint32_t unread_bytes = 0;
+  /// Whether the subscriber may be unable to receive the message at all.
+  bool may_be_too_large = false;
 };
 
 /// Whether a subscription's filter has matched any message since the process started, and what it
@@ -180,12 +206,11 @@ struct SubscriptionExplanation {
   /// The number of messages that were published to the topic before the subscription was created.
   /// It is zero if there are none, or if the number is unknown.
   MessageSequence earlier_messages = 0;
-  // The next five fields apply only to push subscriptions.
+  // The next four fields apply only to push subscriptions.
   int pushes_open = 0;
   int pushes_allowed = 0;
   std::optional<PushFailure> push_failure;  // the most recent failure
   std::vector<PushFailure> push_failures;   // recent failures, newest first
-  std::uint64_t pushes_failed_in_row = 0;
   // The next two fields apply only to subscriptions with a dead letter policy.
   bool is_dead_letter_topic_gone = false;
   std::size_t dead_letter_subscriptions = 0;

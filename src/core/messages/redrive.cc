@@ -118,8 +118,9 @@ void WriteOriginal(const MessageView& letter, MessageWriter* writer) {
 }
 
 // Appends the messages to the topic; all its other subscriptions are done with them at once.
-void AppendFor(MessageState& s, SubscriptionState& source,
-               std::shared_ptr<const MessagePayload> messages) {
+// Returns the first of them.
+MessageSequence AppendFor(MessageState& s, SubscriptionState& source,
+                          std::shared_ptr<const MessagePayload> messages) {
   const std::size_t count = messages->count();
   const MessageSequence first = AppendMessages(s, source.topic, std::move(messages));
   for (const auto& [incarnation, reader] : source.topic.readers) {
@@ -127,6 +128,19 @@ void AppendFor(MessageState& s, SubscriptionState& source,
     s.balance.accepted -= reader->machine->Drop({first, first + count - 1});
     reader->redriven_to_others += count;
   }
+  return first;
+}
+
+// Makes both the dead letter and the message that became it point to the new message `id`.
+void NoteRedrive(SubscriptionState& holder, MessageSequence letter, SubscriptionState& source,
+                 MessageId id) {
+  const MessageWait redrive{MessageWait::Reason::kRedriven, std::nullopt, id};
+  const MessageId letter_id = holder.topic.ids.IdOf(letter);
+  for (auto& [sequence, move] : source.recent_moves) {
+    if (move.reason == MessageWait::Reason::kDeadLettered && move.other == letter_id)
+      move = redrive;
+  }
+  NoteMove(holder, letter, redrive);
 }
 
 }  // namespace
@@ -155,7 +169,9 @@ StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> MessageMachine::Redrive
     }
   }
   if (removed.empty()) return report;
-  AppendFor(s, *source, originals.Take());
+  MessageSequence next = AppendFor(s, *source, originals.Take());
+  for (const MessageSequence letter : removed)
+    NoteRedrive(*holder, letter, *source, source->topic.ids.IdOf(next++));
   s.balance.completed += removed.size();
   report.leased = RemoveFromBacklog(s, *holder, removed);
   return report;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -93,7 +94,10 @@ TEST_F(Redrive, ReachesOnlyTheSourceAlsoAfterARestart) {
   FailForGood("a");
   FailForGood("b");
   harness_.PublishData("top", {"c"});
+  EXPECT_TRUE(harness_.Stats("letters").has_dead_letters);
   EXPECT_THAT(Send(AllLetters()).value(), ElementsAre(kRemoved, kRemoved));
+  EXPECT_FALSE(harness_.Stats("letters").has_dead_letters);
+  EXPECT_FALSE(harness_.Stats("sub").has_dead_letters);
   EXPECT_EQ(harness_.Stats("sub").published, 5u);
   EXPECT_EQ(harness_.Stats("other").published, 3u);
   harness_.PublishData("top", {"d"});
@@ -107,6 +111,25 @@ TEST_F(Redrive, ReachesOnlyTheSourceAlsoAfterARestart) {
   got[1].view().ForEachAttribute(
       [&names](std::string_view key, std::string_view) { names.emplace_back(key); });
   EXPECT_THAT(names, ElementsAre("kind"));
+}
+
+TEST_F(Redrive, TheMessageAndItsLetterBothNameTheNewMessage) {
+  Make();
+  FailForGood("a");
+  FailForGood("b");
+  const auto fate = [this](std::string_view subscription, MessageId id) {
+    const auto explanation =
+        harness_.machine().Explain(TestSubscription(subscription), id, harness_.now());
+    const MessageWait wait = explanation.value().message.value().waits.at(0);
+    return std::pair(wait.reason, wait.other);
+  };
+  RedriveRequest request = AllLetters();
+  request.letters.erase(request.letters.begin());
+  ASSERT_THAT(Send(request).value(), ElementsAre(kRemoved));
+  using enum MessageWait::Reason;
+  EXPECT_EQ(fate("sub", 1), std::pair(kDeadLettered, MessageId{1}));
+  EXPECT_EQ(fate("sub", 2), std::pair(kRedriven, MessageId{3}));
+  EXPECT_EQ(fate("letters", 2), fate("sub", 2));
 }
 
 TEST_F(Redrive, ALetterIsRedrivenOnce) {

@@ -79,7 +79,7 @@ void SubscriptionState::BeginDelivery(std::span<const SequenceRange> done, Remov
     machine->RestoreDone(range);
     journal.PutDone(range);
   }
-  recent_dead_letters.clear();
+  recent_moves.clear();
   state.ledger.PutSubscription(resource);
   ForgetLeases(*this);
   MarkDue(state, *this);

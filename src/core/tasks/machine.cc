@@ -370,6 +370,7 @@ StatusOr<QueueStats> TaskMachine::Stats(const QueueName& name, Time now) const {
   stats.user_agent = queue->options.user_agent;
   stats.keys.failing = queue->counters.failing_key_count;
   stats.keys.some_failing.assign(queue->failing_keys.begin(), queue->failing_keys.end());
+  AddTroubledKeys(*queue, now, &stats.keys);
   if (queue->takes_turns()) {
     AddFlowStats(impl_->state, *queue, now, &stats);
   } else if (const Window& window = queue->flows.first().window; !window.empty()) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "core/tasks/testing/flow_requests.h"
@@ -49,6 +50,38 @@ class KeyFigures : public ::testing::Test {
 
   testing::MachineHarness h_;
 };
+
+TEST(TroubledKeys, AreFoundWhetherOrNotTheyAreInMemory) {
+  using enum KeyTrouble;
+  using Found = std::vector<std::pair<KeyTrouble, std::string>>;
+  for (const std::size_t cache_bytes : {std::size_t{0}, std::size_t{1} << 20}) {
+    SCOPED_TRACE(cache_bytes);
+    testing::MachineHarness h({.flow_cache_bytes = cache_bytes});
+    const auto found = [&h] {
+      h.Settle();
+      return h.machine().Stats(testing::TestQueue("q"), h.now())->keys.some_troubled;
+    };
+    const auto attempt = [&h](const std::string& key, int status) {
+      ASSERT_TRUE(h.CreateTask("q", TaskWithKey(key)).ok());
+      h.Settle();
+      h.Finish(h.open().back().id, {.http_status = status});
+    };
+    ASSERT_TRUE(h.CreateQueue("q", WithFlowControl("on")).ok());
+    attempt("healthy", 200);
+    for (const char* key : {"paused", "paused-without-tasks"})
+      ASSERT_TRUE(h.UpdateKey("q", key, {.is_paused = true}).ok());
+    EXPECT_EQ(found(), Found());
+    ASSERT_TRUE(h.CreateTask("q", TaskWithKey("paused")).ok());
+    attempt("erring", 500);
+    EXPECT_EQ(found(), (Found{{kErrors, "erring"}, {kPaused, "paused"}}));
+    attempt("erring", 200);
+    EXPECT_EQ(found(), (Found{{kPaused, "paused"}}));
+    h.Restart();
+    EXPECT_EQ(found(), (Found{{kPaused, "paused"}}));
+    ASSERT_TRUE(h.PurgeQueue("q").ok());
+    EXPECT_EQ(found(), Found());
+  }
+}
 
 TEST_F(KeyFigures, AKeyAtItsRateIsLimitedButNotThrottled) {
   Configure("rate=1/s");

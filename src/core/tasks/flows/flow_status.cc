@@ -289,4 +289,16 @@ void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now
   }
 }
 
+void AddTroubledKeys(const QueueRuntime& queue, Time now, KeyStats* keys) {
+  std::vector<std::pair<KeyTrouble, std::string_view>> all;
+  queue.flows.ForEachTroubled(
+      now, [&all](KeyTrouble trouble, std::string_view key) { all.emplace_back(trouble, key); });
+  keys->troubled = all.size();
+  const auto end =
+      all.begin() + static_cast<std::ptrdiff_t>(std::min(all.size(), kFailingKeysShown));
+  std::ranges::partial_sort(all, end);
+  for (auto at = all.begin(); at != end; ++at)
+    keys->some_troubled.emplace_back(at->first, at->second);
+}
+
 }  // namespace sluice::core

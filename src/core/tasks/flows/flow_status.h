@@ -39,4 +39,7 @@ void AddFlowWaits(const MachineState& state, const QueueRuntime& queue, const Fl
 void AddFlowStats(const MachineState& state, const QueueRuntime& queue, Time now,
                   QueueStats* stats);
 
+/// Sets `troubled` and `some_troubled`.
+void AddTroubledKeys(const QueueRuntime& queue, Time now, KeyStats* keys);
+
 }  // namespace sluice::core

@@ -83,8 +83,16 @@ struct KeyPage {
 inline constexpr std::size_t kLimitedKeysShown = 5;
 inline constexpr std::size_t kFailingKeysShown = 10;
 
-/// Statistics about the keys of a queue. Only `count` and `failing` include keys that are not in
-/// memory.
+/// Why the tasks of a key do not get through, although the key is not reported as failing. The
+/// most urgent comes first.
+enum class KeyTrouble : std::uint8_t {
+  kBlocked,  // it is ordered, and its oldest task has failed
+  kErrors,   // its latest attempts have all failed
+  kPaused,
+};
+
+/// Statistics about the keys of a queue. Only `count`, `failing` and `troubled` include keys that
+/// are not in memory.
 struct KeyStats {
   std::uint64_t count = 0;
   std::uint64_t failing = 0;
@@ -103,6 +111,10 @@ struct KeyStats {
   std::optional<Time> ordered_due_since;
   std::vector<KeyStatus> most_limited;
   std::vector<std::pair<std::string, KeyHealth>> some_failing;
+  /// The keys with a KeyTrouble. Of those that are not in memory, it may count only some.
+  std::uint64_t troubled = 0;
+  /// Up to kFailingKeysShown of them, the most urgent first.
+  std::vector<std::pair<KeyTrouble, std::string>> some_troubled;
 };
 
 struct KeyUpdate {

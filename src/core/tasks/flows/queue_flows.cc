@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t kFlowWindowRowsMax = 256;
 constexpr std::size_t kMixedKeysMax = 256;
+constexpr std::size_t kEvictedTroublesMax = 100;
 
 }  // namespace
 
@@ -32,6 +33,7 @@ void QueueFlows::Restore(const FlowRecord& record) {
 Flow& QueueFlows::Cache(MachineState& state, FlowRecord record) {
   Flow& flow = state.flow_cache.Add(FlowFromRecord(state, queue_, std::move(record)));
   cached_.emplace(flow.record.key, &flow);
+  evicted_troubles_.erase(flow.record.key);
   return flow;
 }
 
@@ -206,6 +208,7 @@ void QueueFlows::TaskRemoved(Flow& flow) {
 void QueueFlows::TasksPurged() {
   queue_.counters.task_count = 0;
   queue_.counters.flow_task_count = 0;
+  evicted_troubles_.clear();
   ForEach([this](Flow& flow) {
     flow.window.Reset();
     flow.in_flight_entries.clear();
@@ -239,6 +242,9 @@ void QueueFlows::Erase(MachineState& state, Flow& flow) {
 
 void QueueFlows::Evict(MachineState& state, Flow& flow) {
   if (flow.is_stored) StoreForEviction(state, queue_, flow);
+  const std::optional<KeyTrouble> trouble = TroubleOf(flow, state.now);
+  if (trouble && evicted_troubles_.size() < kEvictedTroublesMax)
+    evicted_troubles_.emplace(flow.record.key, *trouble);
   QueueTurns::Remove(flow);
   cached_.erase(flow.record.key);
   state.flow_cache.Remove(flow);
@@ -291,6 +297,36 @@ void QueueFlows::ForEach(absl::FunctionRef<void(Flow&)> visit) {
 void QueueFlows::ForEach(absl::FunctionRef<void(const Flow&)> visit) const {
   visit(first_);
   for (const auto& [key, flow] : cached_) visit(*flow);
+}
+
+std::optional<KeyTrouble> QueueFlows::TroubleOf(const Flow& flow, Time now) const {
+  if (!flow.key_record || flow.key_record->is_reported() || TaskCount(flow) == 0)
+    return std::nullopt;
+  if (flow.settings().is_paused) return KeyTrouble::kPaused;
+  if (flow.block && TaskCount(flow) > 1) return KeyTrouble::kBlocked;
+  // One failure between successes is routine.
+  const bool is_routine =
+      flow.attempts.failures_in_row() < 2 && flow.attempts.HasRecentSuccess(now);
+  if (flow.key_record->health.failures_since && !is_routine) return KeyTrouble::kErrors;
+  return std::nullopt;
+}
+
+void QueueFlows::ForEachTroubled(
+    Time now, absl::FunctionRef<void(KeyTrouble, std::string_view)> visit) const {
+  if (queue_.counters.key_record_count == 0) return;
+  std::uint64_t tasks_on_disk = queue_.counters.task_count;
+  ForEach([&](const Flow& flow) {
+    tasks_on_disk -= TaskCount(flow);
+    if (const std::optional<KeyTrouble> trouble = TroubleOf(flow, now))
+      visit(*trouble, flow.record.key);
+  });
+  if (tasks_on_disk == 0) return;
+  for (const auto& [key, trouble] : evicted_troubles_) visit(trouble, key);
+  const absl::btree_set<Turn>& turns = queue_.turns.stored.entries();
+  for (auto at = turns.rbegin(); at != turns.rend() && TurnPlace::FromStored(*at).is_paused();
+       ++at) {
+    if (!evicted_troubles_.contains(at->key)) visit(KeyTrouble::kPaused, at->key);
+  }
 }
 
 bool QueueFlows::IsFirstListed(Time now) const {

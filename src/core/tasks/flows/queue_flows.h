@@ -20,6 +20,8 @@
 // Threading: one thread. Ownership: a reference to a flow is valid until Evict.
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -131,6 +133,10 @@ class QueueFlows {
   void ForEach(absl::FunctionRef<void(const Flow&)> visit) const;
   [[nodiscard]] std::size_t cached_count() const { return cached_.size(); }
 
+  /// Visits the keys that have tasks and a trouble. Of the keys on disk, it knows some that this
+  /// process has evicted, and the paused ones whose turns it has read.
+  void ForEachTroubled(Time now, absl::FunctionRef<void(KeyTrouble, std::string_view)> visit) const;
+
   /// Returns the number of keys that have tasks or a backoff.
   [[nodiscard]] std::uint64_t ListedCount(Time now) const;
   /// Visits the flows that belong on one page of a listing of keys, in any order. `records` are the
@@ -143,6 +149,7 @@ class QueueFlows {
   [[nodiscard]] bool IsFirst(const Flow& flow) const { return &flow == &first_; }
   [[nodiscard]] bool IsFirstFree(Time now) const;
   [[nodiscard]] bool IsFirstListed(Time now) const;
+  [[nodiscard]] std::optional<KeyTrouble> TroubleOf(const Flow& flow, Time now) const;
   void ReuseFirst(std::string key, Time now);
   void MixIntoFirst(MachineState& state, const std::string& key);
   Flow& Cache(MachineState& state, FlowRecord record);
@@ -155,6 +162,9 @@ class QueueFlows {
   /// keys are unknown or too many.
   std::optional<std::set<std::string>> mixed_keys_;
   absl::btree_map<std::string_view, Flow*> cached_;  // by the key in the record
+  /// Some of the keys that had a trouble when they were evicted, so that many healthy keys cannot
+  /// push them out of sight.
+  std::map<std::string, KeyTrouble, std::less<>> evicted_troubles_;
 };
 
 }  // namespace sluice::core
