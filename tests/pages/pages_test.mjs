@@ -17,5 +17,6 @@ import './jobs_suite.mjs';
 import './pointer_suite.mjs';
 import './forms_suite.mjs';
 import './updates_suite.mjs';
+import './status_suite.mjs';
 import './shards_suite.mjs';
 import './frame_suite.mjs';

@@ -122,7 +122,7 @@ test('with only the role support, an order from the outbox is found, its failed 
   await search(tab, 'order:4711');
   await tab.says('Found 2 tasks.');
   await tab.click(tab.row('Failed').getByRole('link').first());
-  await tab.heading('Not delivered');
+  await tab.heading('Redriven');
   assert.equal((await attemptsOf(tab)).length, 3);
   await tab.follow('Show what happened next');
   await tab.heading('Completed after 1 attempt');

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calls of the server, with the viewer's token: the public APIs and the admin API.
 
+import {live} from './live.js';
 import {Problem} from './text.js';
 
 /**
@@ -28,6 +29,8 @@ import {Problem} from './text.js';
 
 const TOKEN = 'sluice-token';
 const READ_TIMEOUT_MS = 30_000;
+/** A read that takes longer means that the page is no longer live. */
+const READ_LATE_MS = 3000;
 const WRITE_TIMEOUT_MS = 600_000; // a redrive responds when all dead letters are done
 
 export const token = {
@@ -85,13 +88,33 @@ export const tasksPath = (name) => `/v2/${pathOf(name)}`;
 export const pubsubPath = (name) => `/v1/${pathOf(name)}`;
 export const jobPath = pubsubPath;
 
+let lateReads = 0;
+/** Whether the server owes the response to a read for several seconds. */
+export const isServerLate = () => lateReads > 0;
+
+/** A call that changes nothing. @param {string} method @param {string} path @param {Json} [body] */
+async function read(method, path, body) {
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
+    lateReads += 1;
+    live.draw();
+  }, READ_LATE_MS);
+  try {
+    return await call(method, path, body, READ_TIMEOUT_MS);
+  } finally {
+    clearTimeout(timer);
+    if (isLate && --lateReads === 0) setTimeout(live.draw); // after the caller has seen the outcome
+  }
+}
+
 /** @param {string} path */
-export const get = (path) => call('GET', path, undefined, READ_TIMEOUT_MS);
+export const get = (path) => read('GET', path);
 /** @param {string} path @param {Json} [body] @returns {Promise<Json>} */
 export const post = (path, body = {}) => call('POST', path, body);
 /** A call of the admin API that reads. Empty members are left out.
  * @template {keyof Responses} M @param {M} method @param {Json} body @returns {Promise<Responses[M]>} */
-export const query = (method, body) => call('POST', `/admin/v1/${method}`, bodyOf(method, body), READ_TIMEOUT_MS);
+export const query = (method, body) => read('POST', `/admin/v1/${method}`, bodyOf(method, body));
 /** The shards that the last overview lacked. @type {Admin.UnavailableShard[]} */
 export let unavailableShards = [];
 /** Queues or subscriptions, of the shards that respond. @param {Json} body */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Chooses the page for the address, and keeps it up to date while it is visible.
 
-import {get, optional, token, unavailableShards} from './api.js';
+import {get, isServerLate, optional, token, unavailableShards} from './api.js';
 import {deadLetters, findLetters} from './dead_letters.js';
 import {errorView} from './dialogs.js';
 import {h, part, render} from './dom.js';
@@ -139,6 +139,7 @@ class Visit {
     if (!error || (this.isLoaded && error.status !== 403 && error.status !== 404)) {
       return [
         error && errorView(`${error.text} This page shows older data, and will keep trying to refresh.`),
+        !error && isServerLate() && errorView(`The server is not responding. ${this.isLoaded ? 'This page shows older data.' : 'This page is still waiting for its data.'}`),
         unavailableShards.map(({reason}) => errorView(`Lists and totals are incomplete: ${reason}.`)),
         this.isLoaded && page.view(),
       ];

@@ -4,10 +4,11 @@
 import {curlCommand} from './curl.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
+import {address} from './live.js';
 import {copy, payload} from './payload.js';
 import {secretsButton, shownRequest, shownUrl} from './secrets.js';
-import {counted, date, latency, parentOf, sentence} from './text.js';
-import {badge, button, card, clipped, facts, keyLink} from './widgets.js';
+import {counted, date, latency, parentOf, sentence, titleOf} from './text.js';
+import {badge, button, card, clipped, facts, keyLink, tooltipOf} from './widgets.js';
 
 /**
  * @typedef {Partial<Admin.FailedAttempt & Admin.FailedPush &
@@ -22,6 +23,13 @@ const UNSIGNED = 'The server signs each attempt. The curl command has no signatu
 
 /** @param {Record<string, string> | undefined} headers @param {string} name */
 export const headerOf = (headers, name) => Object.entries(headers ?? {}).find(([each]) => each.toLowerCase() === name.toLowerCase())?.[1];
+
+/** A name can occur several times, so the link says which dead letter or entry of the history is meant. @param {Admin.Task} task */
+export function taskLink(task) {
+  const {name, dead_letter: letter, history_id: entry, end_time: ended} = task;
+  const which = {letter: letter?.id ?? '', entry: entry ?? '', ended: entry ? ended : ''};
+  return h('a', {href: address('task', {name, ...which}), title: tooltipOf(titleOf(task))}, titleOf(task));
+}
 
 /** @param {number | undefined} status */
 export const httpBadge = (status) =>

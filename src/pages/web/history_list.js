@@ -2,15 +2,15 @@
 // The finished tasks of a queue by key, outcome and time, newest first.
 
 import {notLoaded, optional, query, rows} from './api.js';
-import {httpBadge} from './attempts.js';
+import {httpBadge, taskLink} from './attempts.js';
 import {bulkButton, OUTCOMES, rangeFields, rangeOf} from './bulk.js';
 import {Choice, Pager, Search, TimeRange} from './controls.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {KeySearch} from './key_search.js';
-import {count, counted, date, latency, parentOf, titleOf} from './text.js';
+import {count, counted, date, latency, parentOf} from './text.js';
 import {statusBadge} from './why.js';
-import {ago, button, clipped, empty, keyLink, link, refused, table} from './widgets.js';
+import {ago, button, clipped, empty, keyLink, refused, table} from './widgets.js';
 
 /** @param {boolean} showsKey */
 const columnsOf = (showsKey) => [
@@ -25,7 +25,7 @@ const columnsOf = (showsKey) => [
 
 /** @param {Admin.Task} task @param {string} now @param {boolean} showsKey or else its destination */
 const cellsOf = (task, now, showsKey) => [
-  task.purged_tasks ? counted(task.purged_tasks, 'task') : link('task', task.name, titleOf(task)),
+  task.purged_tasks ? counted(task.purged_tasks, 'task') : taskLink(task),
   statusBadge(task.state),
   !task.key ? '–' : showsKey ? keyLink(parentOf(task.name), task.key) : clipped(task.destination ?? ''),
   task.latency_seconds === undefined ? '–' : httpBadge(task.http_status),
@@ -78,7 +78,7 @@ export class HistoryList {
   nothing() {
     const {found} = this;
     if (found.refusal) return refused(found);
-    if (!found.enabled) return empty('info', 'This server keeps no history', 'The history is turned off, or this cluster has not been upgraded to format 5. The Tasks tab lists the last 100 completed tasks.');
+    if (!found.enabled) return empty('info', 'This server keeps no history', 'The history is turned off. The Tasks tab lists the last 100 completed tasks.');
     if (found.next_page_token) return empty('search', 'Searching…');
     const isFiltered = Object.values({...this.filter, key: this.search.value}).some(Boolean);
     return isFiltered ? empty('search', 'No finished task matches') : empty('clock', 'No finished tasks');

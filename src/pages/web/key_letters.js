@@ -22,7 +22,7 @@ export class KeyLetterList extends LetterList {
     const {now, keys} = await query('keys:list', {queue: source.name, idle: true, key});
     const page = await optional(source.list(filter, '', token, now));
     this.pager.loaded(token, page.next);
-    this.found = {...page, filter, total: keys[0]?.dead_letters ?? 0};
+    this.show({...page, token, filter, total: keys[0]?.dead_letters ?? 0});
   }
 
   view() {

@@ -157,7 +157,17 @@ export class LetterList {
     const {cause} = this;
     const page = grouped.refusal ? {letters: [], next: ''} : await source.list(filter, cause, token, now);
     this.pager.loaded(token, page.next);
-    this.found = {...grouped, ...page, filter, cause, now, total};
+    this.show({...grouped, ...page, token, filter, cause, now, total});
+  }
+
+  /** Takes a page that was loaded. What has left that page was redriven, edited or deleted, so it is no longer selected.
+   * @param {Json} found */
+  show(found) {
+    const before = this.found;
+    this.found = found;
+    if (['token', 'filter', 'cause'].some((name) => before[name] !== found[name])) return;
+    const present = new Set(rows(found.letters).map(({id}) => id));
+    for (const {id} of rows(before.letters)) if (!present.has(id)) this.selected.delete(id);
   }
 
   /** @param {Letter[]} letters @param {string} label */

@@ -108,7 +108,7 @@ export const queues = () =>
     dead_letters: 'Most dead letters first',
   });
 export const subscriptions = () =>
-  resourceList('subscription', {name: 'By name', backlog: 'Largest backlog first', oldest: 'Oldest message first'});
+  resourceList('subscription', {name: 'By name', status: 'Failing first', backlog: 'Largest backlog first', oldest: 'Oldest message first'});
 
 /** The resources of the projects shown, from Google's APIs, which can neither search them nor list several projects.
  * @param {Noun} noun */

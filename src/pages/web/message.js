@@ -25,6 +25,11 @@ import {action, badge, card, empty, facts, heading, link, messageLink, table} fr
  * @typedef {[string, import('./widgets.js').Tone]} State
  */
 
+/** The subscriptions of a dead letter topic in which a dead letter is looked for. */
+const HOLDERS_MAX = 5;
+const NO_LETTERS = 'None that has a subscription, so this message cannot be set aside.';
+const LETTER_GONE = 'Its dead letter has since been acknowledged, deleted or republished, or it has expired.';
+
 /** By the first reason of a message. @type {Record<string, State>} */
 const STATES = {
   DONE: ['Done', 'good'],
@@ -33,8 +38,10 @@ const STATES = {
   RETRIED: ['Retrying', 'warn'],
   FORWARDING: ['Dead letter', 'bad'],
   DEAD_LETTERED: ['Dead letter', 'bad'],
+  REDRIVEN: ['Redriven', 'calm'],
   FILTERED: ['Filtered', 'calm'],
   EXPIRED: ['Expired', 'calm'],
+  LETTER_GONE: ['Dead letter removed', 'calm'],
   NOT_STORED: ['Not stored', 'calm'],
   BEFORE_SUBSCRIPTION: ['Not received', 'calm'],
 };
@@ -47,6 +54,31 @@ function stateOf(subscription) {
   if (mayBeLetter(subscription)) return ['Done or dead letter', 'calm'];
   const {message} = subscription;
   return STATES[message.waits[0]?.reason] ?? (message.failures ? STATES.RETRIED : ['Waiting', 'info']);
+}
+
+/** Of a subscription that has not acknowledged the message, or given it up. @param {Admin.Subscription} subscription */
+const isInBacklog = (subscription) => ['info', 'warn'].includes(stateOf(subscription)[1]);
+
+/** The subscriptions in which a message may be under its new id. @param {Admin.Subscription} subscription @returns {Promise<string[]>} */
+async function destinationsOf({name, message, dead_letters: letters}) {
+  if (message.waits[0].reason === 'REDRIVEN') return [sourceOf(message), letters ? name : ''].filter(Boolean);
+  return letters ? rows((await optional(get(`${pubsubPath(letters.topic)}/subscriptions?pageSize=${HOLDERS_MAX + 1}`))).subscriptions) : [];
+}
+
+/** Follows a message that became a dead letter or was redriven. `isGone` means that no subscription holds it any more.
+ * @param {Admin.Subscription} subscription @returns {Promise<{successor?: Admin.Subscription, isGone?: boolean}>} */
+async function follow(subscription) {
+  const id = subscription.message.new_id;
+  const names = id ? await destinationsOf(subscription) : [];
+  const isRedriven = subscription.message.waits[0]?.reason === 'REDRIVEN';
+  const known = [];
+  for (const name of names.slice(0, HOLDERS_MAX)) {
+    const successor = await optional(explainSubscription(`${name}/messages/${id}`));
+    if (successor.refusal) continue;
+    if (isRedriven || isInBacklog(successor)) return {successor};
+    known.push(successor);
+  }
+  return {successor: known[0], isGone: known.length > 0 && known.length === names.length};
 }
 
 /** @param {Admin.Message} message @param {string} now @param {[string, import('./dom.js').Child][]} more */
@@ -90,6 +122,8 @@ function inSubscription(name, id) {
   let subscription;
   /** @type {Json} */
   let settings;
+  /** @type {Awaited<ReturnType<typeof follow>>} */
+  let fate;
   const letterActions = () => {
     const source = messageLetters(name, () => go('dead-letters', {name}));
     const selection = {which: {ids: [id]}, count: 1, names: [title]};
@@ -105,26 +139,31 @@ function inSubscription(name, id) {
     async load() {
       const found = await explainSubscription(`${name}/messages/${id}`);
       settings = found.push ? await optional(get(pubsubPath(name))) : {};
+      fate = await follow(found);
       subscription = found;
     },
     view() {
       const {now, dead_letters: letters} = subscription;
       const message = explained(subscription.message, subscription);
-      const [state, tone] = stateOf(subscription);
+      const {successor, isGone} = fate;
+      const [state, tone] = isGone ? STATES.LETTER_GONE : stateOf(subscription);
       const source = sourceOf(message);
-      const isInBacklog = ['info', 'warn'].includes(tone);
-      const isLetter = source && isInBacklog;
+      const isWaiting = isInBacklog(subscription);
+      const isLetter = source && isWaiting;
+      // The server forgets the failures of a message that has left the backlog, but a dead letter records them.
+      const letter = [successor?.message, !isWaiting || isLetter ? message : undefined].find((each) => each && sourceOf(each));
+      const failures = letter ? deliveriesOf(letter) : isWaiting ? message.failures : undefined;
       const isUncertain = mayBeLetter(subscription);
       const [cause, originalId] = [causeOf(message), originalIdOf(message)];
       const pushes = rows(message.push_failures).map((each, i, all) => ({
         ...each,
-        title: `Attempt ${Math.max(message.failures, all.length) - i}`,
+        title: `Attempt ${Math.max(failures ?? 0, all.length) - i}`,
       }));
       return [
         heading({
           title,
           badge: isLetter ? badge('Dead letter', 'bad') : badge(state, tone),
-          actions: isLetter ? letterActions() : isInBacklog && messageActions(subscription, subscription.message),
+          actions: isLetter ? letterActions() : isWaiting && messageActions(subscription, subscription.message),
           trail: [
             h('a', {href: address('subscriptions')}, 'Subscriptions'),
             link('subscription', name),
@@ -151,8 +190,15 @@ function inSubscription(name, id) {
               headline: waitOf(message, now),
               text: isUncertain
                 ? h('p', {}, 'It may have become a dead letter. If not, it was acknowledged, deleted or skipped, or it expired.')
-                : reasonsOf(message, now),
-              remedy: letters && (isUncertain || tone === 'bad') && lettersButton('Find its dead letter', name, letters.topic, id),
+                : isGone
+                  ? h('p', {}, LETTER_GONE)
+                  : reasonsOf(message, now),
+              remedy: [
+                letters && (isUncertain || tone === 'bad') && lettersButton('Find its dead letter', name, letters.topic, id),
+                state === 'Redriven' &&
+                  successor &&
+                  h('a', {class: 'button', href: address('message', {name: successor.name, id: message.new_id})}, 'Show what happened next'),
+              ],
               evidence: pushes.length > 0 && evidence('Last failure', failureText(pushes[0])),
             }),
         h(
@@ -173,7 +219,8 @@ function inSubscription(name, id) {
             {class: 'stack'},
             subscription.push && card('Responses', null, attemptsView(pushes, now, empty('check', 'No recent failure'))),
             detailsCard(message, now, [
-              ['Failed deliveries', count(message.failures)],
+              ['Failed deliveries', failures !== undefined && count(failures)],
+              ['Dead letter topic', isWaiting && !isLetter && !letters?.subscriptions && NO_LETTERS],
               ['Leased to', message.receiver && receiverName(message.receiver)],
               ['Topic', topicLink(subscription)],
               [
@@ -237,7 +284,7 @@ function inTopic(name, id) {
               messageLink(each.name, id, idOf(each.name)),
               badge(...stateOf(each)),
               waitOf(explained(each.message, each), now),
-              count(each.message.failures),
+              isInBacklog(each) ? count(each.message.failures) : '–',
             ],
           })),
           empty('subscription', 'No subscriptions to show', list.refusal),

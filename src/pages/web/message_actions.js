@@ -28,7 +28,7 @@ export function messageActions({name, dead_letters: letters}, {message_id: id, o
     ask({
       title: `Set message ${id} aside?`,
       action: 'Set aside',
-      text: `This makes the message a dead letter${letters ? ` in ${idOf(letters.topic)}` : ''} now. You can redrive it later.`,
+      text: `This makes the message a dead letter in ${idOf(letters.topic)} now. You can redrive it later.`,
       notes,
       submit: () => change('messages:set-aside', 'set aside', name, id),
     });
@@ -44,7 +44,8 @@ export function messageActions({name, dead_letters: letters}, {message_id: id, o
   return [
     reasons.includes('RETRIED') &&
       action(['pubsub.subscriptions.consume', name], 'Retry now', () => change('messages:retry', 'retried', name, id), {icon: 'play', style: 'primary'}),
-    action(['sluice.deadLetters.delete', name], 'Set aside', setAside, {icon: 'letter'}),
+    // Without a subscription, nothing holds the dead letter for a redrive.
+    letters?.subscriptions > 0 && action(['sluice.deadLetters.delete', name], 'Set aside', setAside, {icon: 'letter'}),
     action(['sluice.deadLetters.delete', name], 'Delete', remove, {style: 'danger'}),
   ];
 }

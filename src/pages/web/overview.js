@@ -7,7 +7,7 @@ import {Charts} from './charts.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {listTopics} from './lists.js';
-import {address, cache} from './live.js';
+import {address, cache, live} from './live.js';
 import {lossesCard, withoutRedriven} from './losses.js';
 import {lossBanners} from './nodes.js';
 import {may} from './permissions.js';
@@ -16,32 +16,41 @@ import {createQueue} from './queue_actions.js';
 import {session} from './session.js';
 import {spaceCard} from './space.js';
 import {DeliveryRates, queueTable, subscriptionTable} from './tables.js';
-import {count, counted, idOf, placeOf, sentence} from './text.js';
+import {count, counted, idOf, placeOf, Problem, sentence} from './text.js';
 import {welcome} from './welcome.js';
-import {failingKeyLinks, headlineOf, heldBanner, isHeld, statusBadge, statusOf} from './why.js';
-import {action, badge, card, clipped, empty, heading, keyLink, link} from './widgets.js';
+import {failingKeyLinks, headlineOf, heldBanner, isHeld, statusBadge, statusOf, troubledKeysLine} from './why.js';
+import {action, badge, button, card, clipped, empty, heading, keyLink, link} from './widgets.js';
 
 const ROWS_MAX = 8;
 const ATTENTION_MAX = 6;
-/** The server cannot order subscriptions by status. Those that fail have old messages. */
-const SUBSCRIPTIONS_READ = 50;
+/** The server puts those first that need attention. If they fill a page, the viewer can ask for the largest page. */
+const ROWS_READ = 25;
+const ROWS_READ_MAX = 500;
 const NODES_MS = 10_000;
-const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'THROTTLED', 'PAUSED', 'HEALTHY'];
+/** Dead letters come before a pause, which somebody has chosen. */
+const URGENCY = ['FAILING', 'STALLED', 'BLOCKED', 'ERRORS', 'THROTTLED', 'HEALTHY', 'PAUSED'];
 
 /** @typedef {Admin.Queue & Admin.Subscription} Row */
 
 /** @param {Row} row of a queue or subscription */
 const lettersOf = (row) => (row.topic ? row.dead_letters_of && row.backlog : row.dead_letters) || 0;
-/** The status that its badge shows. A held server holds everything, so that says nothing about urgency.
- * @param {Admin.Queue | Admin.Subscription} row */
-const conditionOf = (row) => (isHeld(row) ? row.status : statusOf(row));
-/** @param {Admin.Queue | Admin.Subscription} a @param {Admin.Queue | Admin.Subscription} b */
-const byUrgency = (a, b) => URGENCY.indexOf(conditionOf(a)) - URGENCY.indexOf(conditionOf(b));
+/** A held server holds everything, so that says nothing about one queue or subscription. @param {Row} row */
+const ownStatusOf = (row) => (!isHeld(row) ? statusOf(row) : row.state === 'RUNNING' ? 'HEALTHY' : row.status);
+/** The status of a queue or subscription or, if it is healthy, of its worst key. @param {Row} row */
+const conditionOf = (row) => (ownStatusOf(row) === 'HEALTHY' && rows(row.troubled_keys)[0]?.status) || ownStatusOf(row);
 /** @param {Row} row */
 const isTroubled = (row) =>
-  ['FAILING', 'STALLED', 'BLOCKED', 'THROTTLED'].includes(conditionOf(row)) ||
+  conditionOf(row) !== 'HEALTHY' ||
   Boolean(row.failing_key_count) ||
   rows(row.warnings).some((each) => each.reason === 'FILTER_DROPS_ALL');
+/** @param {Row} row */
+const needsAttention = (row) => isTroubled(row) || lettersOf(row) > 0;
+
+/** During a rolling upgrade, a shard may refuse a request that is new to it. @param {unknown} error */
+function unlessTooNew(error) {
+  if (!(error instanceof Problem && error.status === 400)) throw error;
+  return undefined;
+}
 
 /** @param {Row} row */
 function attentionItem(row) {
@@ -49,8 +58,10 @@ function attentionItem(row) {
   const letters = lettersOf(row);
   const push = rows(row.push_failures)[0];
   const failure = row.last_failure;
+  const isAboutKeys = conditionOf(row) !== ownStatusOf(row) && !row.failing_key_count;
   // A failure of another key would seem to be the cause.
-  const isRelated = !row.failing_key_count || rows(row.failing_keys).includes(failure?.key ?? '');
+  const keys = isAboutKeys ? rows(row.troubled_keys).map(({key}) => key) : row.failing_keys;
+  const isRelated = keys ? keys.includes(failure?.key ?? '') : conditionOf(row) !== 'PAUSED';
   const words = isRelated && (failure?.text ?? (push && failureText(push)));
   const sources = rows(row.dead_letters_of)
     .map((name) => idOf(String(name)))
@@ -59,13 +70,15 @@ function attentionItem(row) {
     'li',
     {key: row.name},
     h('div', {class: 'name'}, link(kind, row.name), h('small', {}, `${kind} in ${placeOf(row.name)}`)),
-    h('div', {}, isTroubled(row) ? statusBadge(statusOf(row)) : badge('Dead letters', 'bad')),
+    h('div', {}, isTroubled(row) ? statusBadge(conditionOf(row)) : badge('Dead letters', 'bad')),
     h(
       'div',
       {class: 'cause'},
-      isTroubled(row)
-        ? headlineOf(row)
-        : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried${words ? '. The last failure:' : ''}`,
+      isAboutKeys
+        ? troubledKeysLine(row)
+        : isTroubled(row)
+          ? headlineOf(row)
+          : `Some ${row.topic ? 'messages' : 'tasks'}${sources && ` of ${sources}`} have failed and are no longer retried${words ? '. The last failure:' : ''}`,
       row.failing_key_count
         ? [row.status === 'PAUSED' ? '. Failing: ' : ': ', failingKeyLinks(row)]
         : row.status === 'FAILING' && failure?.key && [', last for the key ', keyLink(row.name, failure.key)],
@@ -76,13 +89,13 @@ function attentionItem(row) {
 }
 
 /** @param {Admin.Job} job */
-const jobItem = ({name, summary, now}) =>
+const jobItem = ({name, status, summary, now}) =>
   h(
     'li',
     {key: name},
     h('div', {class: 'name'}, link('job', name), h('small', {}, `job in ${placeOf(name)}`)),
-    h('div', {}, badge('Failing', 'bad')),
-    h('div', {class: 'cause'}, sentence(summary, now)),
+    h('div', {}, statusBadge(status)),
+    h('div', {class: 'cause'}, status === 'PAUSED' ? 'The job does not run until it is resumed' : sentence(summary, now)),
     h('div', {}),
   );
 
@@ -95,10 +108,11 @@ class Overview {
   queues = notLoaded();
   /** @type {Admin.SubscriptionOverview} */
   subscriptions = notLoaded();
-  /** @type {Row[]} */
+  /** The most urgent first. @type {{status: string, view: () => import('./dom.js').Child}[]} */
   attention = [];
-  /** @type {Admin.Job[]} */
-  failingJobs = [];
+  /** The pages that list more of what needs attention than was read. @type {string[]} */
+  unread = [];
+  showsAll = false;
   isEmpty = false;
   isPartial = false;
   /** @type {Admin.NodeGroup[]} */
@@ -111,30 +125,72 @@ class Overview {
     this.groups = rows(groups);
   }
 
-  async load() {
+  /** `isOrdered` is false if some shard cannot order them by status. @param {import('./api.js').Json} request */
+  async loadSubscriptions(request) {
+    const ordered = await queryOverview({...request, kind: 'subscriptions'}).catch(unlessTooNew);
+    return {found: ordered ?? (await queryOverview({...request, kind: 'subscriptions', order_by: 'oldest'})), isOrdered: Boolean(ordered)};
+  }
+
+  /** The first failing jobs and the first paused ones, so that neither hide the others. */
+  async loadJobs() {
     const {project} = session;
-    const [queues, subscriptions] = await Promise.all([
-      queryOverview({project, order_by: 'status', page_size: ROWS_MAX}),
-      queryOverview({kind: 'subscriptions', project, order_by: 'oldest', page_size: SUBSCRIPTIONS_READ}),
+    if (!may(['cloudscheduler.jobs.list'])) return [];
+    return Promise.all([
+      optional(query('jobs:list', {project, failing: true})),
+      optional(query('jobs:list', {project, paused: true})).catch(unlessTooNew),
+    ]);
+  }
+
+  /** Whether there is neither a topic nor a job. */
+  async hasNothingElse() {
+    if (may(['pubsub.topics.list']) && (await optional(listTopics())).names?.length) return false;
+    return !may(['cloudscheduler.jobs.list']) || !(await optional(query('jobs:list', {project: session.project}))).jobs?.length;
+  }
+
+  async load() {
+    const request = {project: session.project, order_by: 'status', page_size: this.showsAll ? ROWS_READ_MAX : ROWS_READ};
+    const [queues, {found: subscriptions, isOrdered}, jobs] = await Promise.all([
+      queryOverview(request),
+      this.loadSubscriptions(request),
+      this.loadJobs(),
       session.viewer?.all_projects && this.charts.load(),
       session.viewer?.all_projects && may(['sluice.cluster.get']) && this.loadNodes(),
     ]);
-    const withLetters =
-      queues.dead_letters && queues.next_page_token
-        ? await queryOverview({project, has_dead_letters: true, order_by: 'dead_letters', page_size: ATTENTION_MAX})
-        : undefined;
-    this.isPartial = Boolean(queues.unavailable_shards || subscriptions.unavailable_shards);
-    this.isEmpty = !this.isPartial && queues.count + subscriptions.count === 0;
-    if (this.isEmpty && may(['pubsub.topics.list'])) this.isEmpty = !(await optional(listTopics())).names?.length;
-    const jobs = may(['cloudscheduler.jobs.list']) ? rows((await optional(query('jobs:list', {project, failing: !this.isEmpty}))).jobs) : [];
-    this.isEmpty &&= jobs.length === 0;
-    this.failingJobs = jobs.filter(({status}) => status === 'FAILING');
-    const lists = /** @type {Row[][]} */ ([queues.queues, withLetters?.queues, subscriptions.subscriptions]);
-    const candidates = new Map(lists.flatMap(rows).map((row) => [row.name, row]));
-    this.attention = [...candidates.values()].filter((row) => isTroubled(row) || lettersOf(row)).sort(byUrgency);
+    const isDown = Boolean(queues.unavailable_shards || subscriptions.unavailable_shards);
+    this.isEmpty = !isDown && queues.count + subscriptions.count === 0 && (await this.hasNothingElse());
+    this.isPartial = isDown || !isOrdered;
+    const lists = /** @type {Row[][]} */ ([queues.queues, subscriptions.subscriptions]);
+    this.attention = [
+      ...lists.flat().filter(needsAttention).map((row) => ({status: conditionOf(row), view: () => attentionItem(row)})),
+      ...jobs.flatMap((page) => rows(page?.jobs)).map((job) => ({status: job.status, view: () => jobItem(job)})),
+    ].sort((a, b) => URGENCY.indexOf(a.status) - URGENCY.indexOf(b.status));
+    this.unread = [
+      queues.next_page_token && lists[0].every(needsAttention) && 'queues',
+      subscriptions.next_page_token && lists[1].every(needsAttention) && 'subscriptions',
+      jobs.some((page) => page?.next_page_token) && 'jobs',
+    ].filter((page) => page !== undefined && page !== false);
     this.rates.measure(subscriptions.subscriptions);
     this.queues = queues;
     this.subscriptions = subscriptions;
+  }
+
+  attentionCard() {
+    const {attention, unread, showsAll} = this;
+    const shown = showsAll ? attention : attention.slice(0, ATTENTION_MAX);
+    const toggle = () => {
+      this.showsAll = !showsAll;
+      live.draw();
+      live.refresh();
+    };
+    const all = unread.length ? 'Show all' : `Show all ${count(attention.length)}`;
+    return card(
+      'Needs attention',
+      attention.length > ATTENTION_MAX && button(showsAll ? 'Show fewer' : all, toggle),
+      h('ul', {class: 'attention'}, shown.map((each) => each.view())),
+      showsAll &&
+        unread.length > 0 &&
+        h('div', {class: 'foot'}, 'There may be more than this page can list.', unread.map((page) => h('a', {href: address(page)}, `All ${page}`))),
+    );
   }
 
   view() {
@@ -146,8 +202,6 @@ class Overview {
     const areHeld = [queues.queues, subscriptions.subscriptions].some((list) => rows(/** @type {Row[]} */ (list)).some(isHeld));
     // Exhausted tasks need attention only for as long as their dead letters exist.
     const isFine = !this.isPartial && !areHeld && banners.length === 0 && losses.every((loss) => loss.reason === 'exhausted');
-    const troubles = attention.length + this.failingJobs.length;
-    const items = [...attention.slice(0, ATTENTION_MAX).map(attentionItem), ...this.failingJobs.slice(0, ATTENTION_MAX).map(jobItem)];
     /** @param {string} page @param {number} n */
     const all = (page, n) => n > 0 && h('a', {href: address(page)}, `All ${page} (${count(n)})`);
     return [
@@ -164,26 +218,14 @@ class Overview {
       }),
       banners,
       areHeld && heldBanner(),
-      troubles > 0
-        ? card(
-            'Needs attention',
-            troubles > items.length && h('span', {class: 'soft'}, `Showing the first ${items.length}`),
-            h('ul', {class: 'attention'}, items),
-          )
-        : isFine && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
+      attention.length > 0 ? this.attentionCard() : isFine && h('p', {class: 'banner good'}, icon('check'), 'Nothing needs attention.'),
       losses.length > 0 && lossesCard(losses, queues.now),
       session.viewer?.all_projects && this.charts.server(session.project && 'all projects'),
-      card('Queues', all('queues', queues.count), queueTable(queues.queues, empty('queue', 'No queues yet'))),
+      card('Queues', all('queues', queues.count), queueTable(queues.queues.slice(0, ROWS_MAX), empty('queue', 'No queues yet'))),
       card(
         'Subscriptions',
         all('subscriptions', subscriptions.count),
-        subscriptionTable(
-          rows(subscriptions.subscriptions)
-            .sort((a, b) => byUrgency(a, b) || a.name.localeCompare(b.name))
-            .slice(0, ROWS_MAX),
-          this.rates,
-          empty('subscription', 'No subscriptions yet'),
-        ),
+        subscriptionTable(subscriptions.subscriptions.slice(0, ROWS_MAX), this.rates, empty('subscription', 'No subscriptions yet')),
       ),
       space.length > 0 && spaceCard(space),
     ];

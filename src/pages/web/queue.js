@@ -15,7 +15,7 @@ import {settingsTab} from './settings.js';
 import {taskLetters} from './task_letters.js';
 import {TaskList} from './task_list.js';
 import {count, counted, idOf, placeOf, rate} from './text.js';
-import {causeList, evidence, failingKeyLinks, headlineOf, lacksEventsTopic, reasonLine, statusBadge, statusOf, toneOf, whyPanel} from './why.js';
+import {causeList, evidence, failingKeyLinks, headlineOf, lacksEventsTopic, reasonLine, statusBadge, statusOf, toneOf, troubledKeysLine, waitsForReceiver, whyPanel} from './why.js';
 import {action, ago, heading, keyLink, link, searchLink} from './widgets.js';
 
 /** @typedef {import('./api.js').Json} Json */
@@ -33,9 +33,11 @@ function failuresLine({name, recent_attempts: attempts, recent_failures: failure
 function causesOf(queue) {
   const isFailing = queue.status === 'FAILING';
   const harmless = rows(queue.limited_keys).filter(({status}) => isFailing && status === 'HEALTHY');
+  /** @type {import('./dom.js').Child[]} */
   const lines = [...queue.warnings, ...queue.waits]
     .filter((each) => !harmless.some(({key}) => key === each.key))
     .map((each) => [reasonLine(each, queue.now), each.reason === 'KEYS_FAILING' && [' Affected: ', failingKeyLinks(queue)]]);
+  if (queue.troubled_key_count && !isFailing) lines.unshift([troubledKeysLine(queue)]);
   if (isFailing && !queue.failing_key_count) return [failuresLine(queue), ...lines];
   return lines.length ? lines : ['The next task is about to be sent.'];
 }
@@ -81,7 +83,7 @@ class Queue {
     const isKeyInText = queue.status === 'FAILING' && !queue.failing_key_count;
     const isLimited =
       queue.status !== 'FAILING' && ['RATE', 'CONCURRENCY', 'KEY_RATE', 'KEY_CONCURRENCY'].includes(queue.waits[0]?.reason);
-    const hasOnlyWarning = statusOf(queue) === 'HEALTHY' && lacksEventsTopic(queue);
+    const hasOnlyWarning = statusOf(queue) === 'HEALTHY' && (lacksEventsTopic(queue) || (Boolean(queue.troubled_key_count) && !waitsForReceiver(queue)));
     return whyPanel({
       tone: hasOnlyWarning ? 'warn' : toneOf(statusOf(queue)),
       icon: hasOnlyWarning ? 'alert' : undefined,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The navigation, with the project, the search for a task, the viewer, and the switches for refreshing and the colour scheme.
 
-import {token} from './api.js';
+import {isServerLate, token} from './api.js';
 import {ask} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
@@ -136,8 +136,8 @@ export function sidebar({section, letters, isOffline, openProject, logOut}) {
         {class: 'line'},
         h(
           'span',
-          {class: `pulse ${isOffline ? 'bad' : live.isPaused ? 'calm' : 'good'}`, role: 'status'},
-          isOffline ? 'Offline' : live.isPaused ? 'Not refreshing' : 'Live',
+          {class: `pulse ${isOffline ? 'bad' : isServerLate() ? 'warn' : live.isPaused ? 'calm' : 'good'}`, role: 'status'},
+          isOffline ? 'Offline' : isServerLate() ? 'No response' : live.isPaused ? 'Not refreshing' : 'Live',
         ),
         button('', toggle, {
           icon: live.isPaused ? 'play' : 'pause',

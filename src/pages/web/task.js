@@ -18,7 +18,7 @@ import {action, card, empty, facts, heading, keyLink, link, refused} from './wid
 
 /** @typedef {import('./api.js').Json} Json */
 
-/** `isSuperseded`: a later task has the same name. @typedef {Admin.Task & Admin.DeadLetter & {isSuperseded?: boolean}} Details */
+/** `namesake`: the latest task with the same name, if that is another one. @typedef {Admin.Task & Admin.DeadLetter & {namesake?: Admin.Task}} Details */
 
 const REQUEST_MS = 60_000;
 /** How many of the latest failures the history keeps. */
@@ -29,6 +29,9 @@ const NOT_KEPT = "The headers and body were not kept, so this task cannot be rep
 
 /** Whether only a summary of the task is left. @param {Details} task */
 const isFinished = (task) => task.state === 'COMPLETED' || Boolean(task.history_id);
+
+/** Whether the task failed, and a redrive has since put it back into its queue. @param {Details} task */
+const isRedriven = (task) => Boolean(task.redriven_as ?? (['EXHAUSTED', 'EXPIRED'].includes(task.state) && task.namesake?.redriven_from));
 
 /** @param {string} url */
 const originOf = (url) => (URL.canParse(url) ? new URL(url).origin : url);
@@ -66,6 +69,8 @@ class Task {
   queue = parentOf(this.name);
   /** The explanation; of a dead letter, with the members of its row. @type {Details} */
   task = notLoaded();
+  /** The task that has taken its place, if any. @type {Partial<Admin.Task> | undefined} */
+  successor = undefined;
   /** @type {Json} */
   request = {};
   /** @type {ReturnType<typeof cache<Json>>} */
@@ -97,7 +102,7 @@ class Task {
     const range = isLatest ? undefined : {from: ended, before: later(ended, 0.002), page_size: 1000};
     const page = range && (await query('tasks:history', {queue: this.queue, ...range}));
     const entry = page?.tasks.find((each) => each.history_id === parameter('entry') && each.name === this.name);
-    return /** @type {Details} */ (entry ? {...entry, now: latest.now, isSuperseded: true} : {...latest, ...latest.dead_letter});
+    return /** @type {Details} */ (entry ? {...entry, now: latest.now, namesake: latest} : {...latest, ...latest.dead_letter});
   }
 
   /** The request as it was created. @param {Details} task @returns {Promise<Json>} */
@@ -133,6 +138,7 @@ class Task {
     this.request = isFinished(task)
       ? {...task.request}
       : await this.cached(`${task.id} ${task.create_time}`, () => optional(this.readRequest(task)));
+    this.successor = task.redriven_as ? await optional(explainTask(task.redriven_as)) : task.namesake;
     this.task = task;
     this.title = titleOf(task);
   }
@@ -140,11 +146,12 @@ class Task {
   actions() {
     const {name, queue, task} = this;
     const copies = h('a', {class: 'button', href: address('find-task', {find: originalId(idOf(name)), all: '1'})}, 'Find its copies');
-    if (task.isSuperseded) return h('a', {class: 'button', href: address('task', {name})}, 'Show what happened next');
+    const next = this.successor?.name;
+    if (next) return h('a', {class: 'button', href: address('task', {name: next})}, 'Show what happened next');
     if (isFinished(task)) {
       const isDeleted = task.state === 'DELETED';
       const needs = ['sluice.history.replay', ...(isDeleted ? ['cloudtasks.tasks.create'] : [])];
-      const style = isDeleted ? undefined : 'primary';
+      const style = isDeleted || isRedriven(task) ? undefined : 'primary';
       return [copies, task.replayable && action([needs, queue], 'Replay', () => replayTask(task), {icon: 'send', style})];
     }
     if (task.state !== 'DEAD_LETTER') {
@@ -177,7 +184,12 @@ class Task {
         text: h('p', {}, `The target responded with ${task.http_status} after ${latency(task.latency_seconds)}.`),
       });
     }
-    if (isFinished(task)) return whyPanel({tone, headline: 'Not delivered', text: h('p', {}, sentence(task.summary, task.now))});
+    if (isFinished(task)) {
+      const state = this.successor?.state;
+      const next = state && h('p', {}, isRedriven(task) ? 'The redriven task is now: ' : 'A later task with the same name is now: ', statusBadge(state));
+      const text = [h('p', {}, sentence(task.summary, task.now)), next];
+      return whyPanel(isRedriven(task) ? {tone: 'calm', icon: 'redrive', headline: 'Redriven', text} : {tone, headline: 'Not delivered', text});
+    }
     const failure = attempts.find((each) => !each.isInFlight);
     const words =
       failure &&
@@ -224,7 +236,7 @@ class Task {
         {class: 'body'},
         task.url && requestLine(task.method, task.url),
         isFinished(task)
-          ? h('p', {class: 'soft'}, task.isSuperseded ? SENT_AGAIN : task.replayable ? NOT_READABLE : NOT_KEPT)
+          ? h('p', {class: 'soft'}, task.namesake ? SENT_AGAIN : task.replayable ? NOT_READABLE : NOT_KEPT)
           : refused(request),
       ),
     );
@@ -241,7 +253,7 @@ class Task {
     return [
       heading({
         title: this.title,
-        badge: statusBadge(task.state),
+        badge: statusBadge(isRedriven(task) ? 'REDRIVEN' : task.state),
         actions: this.actions(),
         trail: [
           h('a', {href: address('queues')}, 'Queues'),
@@ -263,6 +275,7 @@ class Task {
             null,
             facts([
               ['Created', when(task.create_time)],
+              ['Redriven', task.redriven_from && (task.redriven_from === this.name ? 'From a dead letter with this name' : ['From ', link('task', task.redriven_from)])],
               ['Due', !task.end_time && when(task.schedule_time)],
               ['Ended', when(task.end_time)],
               ['Attempts', count(task.dispatch_count)],

@@ -56,6 +56,7 @@ const REASONS = {
   DONE: 'No longer in the backlog',
   FILTERED: 'Excluded by the filter',
   DEAD_LETTERED: 'Moved to the dead letter topic',
+  REDRIVEN: 'Redriven',
   BEFORE_SUBSCRIPTION: 'Published before the subscription existed',
 };
 /** One troubled receiver leaves its queue healthy, so the queue's headline says this instead. @type {Record<string, string>} */
@@ -63,7 +64,13 @@ const RECEIVER_TROUBLES = {
   KEY_THROTTLED: 'Running, with a key slowed down',
   KEY_UNRESPONSIVE: 'Running, with a key waiting for responses',
 };
-const FAILING_KEYS_SHOWN = 3;
+/** What is wrong with a key that is not yet reported as failing, by its status. @type {Record<string, string>} */
+const KEY_TROUBLES = {
+  BLOCKED: 'is blocked by a failed task',
+  ERRORS: 'fails every attempt',
+  PAUSED: 'is paused with tasks waiting',
+};
+const KEYS_SHOWN = 3;
 /** The reasons whose time is that of the next attempt. */
 const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED', 'KEY_RATE', 'KEY_THROTTLED']);
 
@@ -133,11 +140,10 @@ export const heldBanner = () =>
     h('span', {}, 'The server is holding all deliveries. To release them, restart it without ', h('code', {}, '--hold-deliveries'), '. During a hand-over, they continue when the next node has taken over.'),
   );
 
-/** Links to the first failing keys of a queue, and to the list of the others. @param {Admin.Queue} queue */
-export function failingKeyLinks({name, failing_keys: some, failing_key_count: total = 0}) {
-  const links = rows(some)
-    .slice(0, FAILING_KEYS_SHOWN)
-    .map((key) => keyLink(name, key));
+/** Links to the first of `total` keys of a queue, and to the list of the others.
+ * @param {string} name @param {string[]} some @param {number} total */
+function keyLinks(name, some, total) {
+  const links = some.slice(0, KEYS_SHOWN).map((key) => keyLink(name, key));
   const rest = total - links.length;
   if (rest > 0) links.push(h('a', {href: address('queue', {name, tab: 'keys'})}, links.length ? `${count(rest)} more` : counted(rest, 'key')));
   return h(
@@ -145,6 +151,18 @@ export function failingKeyLinks({name, failing_keys: some, failing_key_count: to
     {class: 'keys'},
     links.map((each, i) => [i > 0 && ', ', each]),
   );
+}
+
+/** @param {Admin.Queue} queue */
+export const failingKeyLinks = (queue) => keyLinks(queue.name, rows(queue.failing_keys), queue.failing_key_count ?? 0);
+
+/** Names the keys whose tasks do not get through, although they leave the status of their queue as it is.
+ * @param {Admin.Queue} queue @returns {Child} */
+export function troubledKeysLine({name, troubled_keys: some, troubled_key_count: total = 0}) {
+  const keys = rows(some);
+  if (!total) return null;
+  if (total === 1) return ['The key ', keyLinks(name, [keys[0].key], 1), ` ${KEY_TROUBLES[keys[0].status]}.`];
+  return [`Tasks of ${counted(total, 'key')} are not getting through: `, keyLinks(name, keys.map(({key}) => key), total)];
 }
 
 /** When the next attempt is due, such as `in 3 min`, if the reason tells. @param {Admin.Reason} reason @param {string} now */
@@ -159,7 +177,7 @@ export function waitOf(resource, now) {
 }
 
 /** What matters most about a queue or subscription, in a few words.
- * @param {(Admin.Queue | Admin.Subscription) & {topic?: string, failing_key_count?: number}} resource */
+ * @param {(Admin.Queue | Admin.Subscription) & {topic?: string} & Partial<Pick<Admin.Queue, 'failing_key_count' | 'troubled_keys'>>} resource */
 export function headlineOf(resource) {
   if (isHeld(resource)) return REASONS.HELD;
   const keys = resource.failing_key_count;
@@ -170,6 +188,8 @@ export function headlineOf(resource) {
   if (resource.status === 'THROTTLED' && !resource.topic) return REASONS.THROTTLED;
   if (resource.status === 'HEALTHY' && lacksEventsTopic(resource)) return 'The topic for events does not exist';
   if (resource.status === 'HEALTHY' && waitsForReceiver(resource)) return RECEIVER_TROUBLES[resource.waits[0].reason];
+  const [key, other] = resource.status === 'HEALTHY' ? rows(resource.troubled_keys) : [];
+  if (key) return other ? 'Running, but some keys are stuck' : `Running, but a key ${KEY_TROUBLES[key.status]}`;
   return waitOf(resource, resource.now);
 }
 
