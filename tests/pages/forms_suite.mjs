@@ -87,13 +87,20 @@ function findMisfits(root) {
   ];
 }
 
+// Runs in the page. Returns the state of the field before the change.
+function replaceValue(input, value) {
+  const before = {initial: input.value, isRefused: input.ariaInvalid && input === document.activeElement};
+  input.value = value;
+  return before;
+}
+
 const WRONG_VALUES = [['Headers', 'X Y: 1'], ['Headers', 'Host: shop.test'], ['Topic', 'a/b'], ['Name', 'a/b'], ['Name', 'a:publish'],
                       ['Delay', '1 5s'], ['Created from', '1 5s'], ['Ended before', '2030-02-31']];
 
 const RULES = {
   pages: {
     'each page fits a window of 375 px': ({page}) => page.locator('main').evaluate(findMisfits),
-    'no page shows the backticks of a sentence of the server': async ({page}) => (await page.locator('main').innerText()).match(/`.*/)?.[0],
+    'no page shows the backticks of a sentence of the server': async ({page}) => (await page.locator('main').textContent()).match(/`.*/)?.[0],
   },
   actions: {
     async 'a key that is pressed twice is one action'({page, opener}) {
@@ -103,7 +110,10 @@ const RULES = {
         const isAction = await opener.evaluate((button) => {
           window.clicks = 0;
           window.counting = new AbortController();
-          addEventListener('click', (event) => (window.clicks += 1) && event.stopPropagation(), {capture: true, signal: window.counting.signal});
+          addEventListener('click', (event) => {
+            window.clicks += 1;
+            event.stopPropagation();
+          }, {capture: true, signal: window.counting.signal});
           button.focus();
           dispatchEvent(new KeyboardEvent('keydown', {key: 'Tab'}));
           return 'action' in button.dataset;
@@ -151,10 +161,10 @@ const RULES = {
       const faults = [];
       for (const [label, text] of WRONG_VALUES.filter(([each]) => labels.includes(each))) {
         const field = dialog.getByLabel(label, {exact: true});
-        const initial = await field.evaluate((input, value) => [input.value, (input.value = value)][0], text);
+        const {initial} = await field.evaluate(replaceValue, text);
         await dialog.evaluate(submitInPage);
         if (!await field.count()) return `${label} accepts "${text}"`;
-        const isRefused = await field.evaluate((input, value) => [input.ariaInvalid && input === document.activeElement, (input.value = value)][0], initial);
+        const {isRefused} = await field.evaluate(replaceValue, initial);
         faults.push((!isRefused || writes.splice(0).length) && `${label} does not refuse "${text}"`);
       }
       return faults;
@@ -372,7 +382,7 @@ test('a key shows the body of its last failure, and points to Retry after Resume
   const {tab, pages, data, queue, key} = await startShop();
   await tab.go(pages.key);
   const panel = tab.page.getByRole('region', {name: 'Explanation'});
-  assert.match(await panel.innerText(), /Last failure.*HTTP 404: no such hook/s);
+  assert.match(await panel.textContent(), /Last failure.*HTTP 404: no such hook/s);
   await data.call('PATCH', `/v2/${queue}?updateMask=retryConfig`, {retryConfig: {maxAttempts: 9, minBackoff: '3000s'}});
   responses.set('closed', ({headers}) => ({status: 500, body: `${headers['x-cloudtasks-taskname']} is closed`}));
   const send = async (id, itsKey, route) => {
@@ -385,6 +395,6 @@ test('a key shows the body of its last failure, and points to Retry after Resume
   await tab.press('Pause');
   await tab.press('Resume');
   await panel.getByText('press Retry').waitFor();
-  assert.match(await panel.innerText(), /Last failure.*HTTP 500: first is closed/s);
+  assert.match(await panel.textContent(), /Last failure.*HTTP 500: first is closed/s);
   await tab.checkAccessibility();
 });
