@@ -88,6 +88,11 @@ for (const [trouble, line] of [['fails every attempt', 'Errors'], ['is paused wi
     await look(tab, `overview-key-${line.toLowerCase()}`);
     await tab.follow('hooks');
     await tab.heading(`Running, but a key ${trouble}`);
+    if (line !== 'Paused') return;
+    tab.expectErrors(/ERR_CONNECTION|ERR_EMPTY_RESPONSE|status of 503/);
+    await data.server.stop();
+    await data.server.start();
+    await data.until(queue, ({troubled_keys: keys}) => keys?.[0].key === 'acme');
   });
 }
 
@@ -120,8 +125,8 @@ test('dead letters are listed after their topic has left the policy, and after a
   for (const restarts of [false, true]) {
     if (restarts) await data.server.stop().then(() => data.server.start());
     const tab = await open('#/dead-letters', data.server.address);
-    tab.expectErrors(/ERR_CONNECTION/);
-    assert.match(await tab.text(), /kept[^]*1 dead letter/);
+    tab.expectErrors(/ERR_CONNECTION|ERR_EMPTY_RESPONSE|status of 503/);
+    assert.match(await tab.text(), /kept.*1 dead letter/s);
     await tab.go('#/');
     assert.match((await attentionOf(tab)).join(), /^kept .* 1 dead letter$/);
   }
@@ -152,7 +157,7 @@ test('a dead letter that was edited, or that somebody else has deleted, leaves t
   const {data, queue} = await startWithDeadTasks('a', 'b', 'c');
   const tab = await open(pageOf('dead-letters', queue), data.server.address);
   tab.expectErrors(/status of 409/);
-  const offered = () => tab.button(/^Delete \d+ selected/).innerText();
+  const offered = () => tab.button(/^Delete \d+ selected/).textContent();
   await tab.page.getByLabel('Select this page').check();
   await tab.press('Edit a');
   await tab.submit('Redrive', {URL: target.url});
@@ -175,7 +180,7 @@ test('a message is no longer called a dead letter once that is redriven or delet
     const {data, kept, messagePage, letterPage} = await startWithLetter();
     await admin(data, `messages:${method}`, {subscription: kept, all: true});
     const tab = await open(messagePage, data.server.address);
-    assert.equal(await tab.page.locator('main .badge').first().innerText(), state);
+    assert.equal(await tab.page.locator('main .badge').first().textContent(), state);
     if (method === 'delete') continue;
     await tab.follow('Show what happened next');
     await tab.heading('No receiver is connected');
@@ -207,7 +212,7 @@ test('the tail does not count what a filter had removed as skipped', async () =>
 
 test('a server that does not respond is not called live, and a page that waits for it says so', async () => {
   const tab = await open('#/queues');
-  const status = () => tab.page.locator('#sidebar .pulse').innerText();
+  const status = () => tab.page.locator('#sidebar .pulse').textContent();
   let thaw;
   const thawed = new Promise((resolve) => (thaw = resolve));
   await tab.page.route('**/admin/v1/**', (route) => thawed.then(() => route.fallback()));

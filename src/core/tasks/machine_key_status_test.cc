@@ -77,6 +77,7 @@ TEST(TroubledKeys, AreFoundWhetherOrNotTheyAreInMemory) {
     attempt("erring", 200);
     EXPECT_EQ(found(), (Found{{kPaused, "paused"}}));
     h.Restart();
+    h.RunFor(absl::Seconds(1));  // the queue starts without a token, and so reads no key at first
     EXPECT_EQ(found(), (Found{{kPaused, "paused"}}));
     ASSERT_TRUE(h.PurgeQueue("q").ok());
     EXPECT_EQ(found(), Found());
