@@ -27,7 +27,7 @@ sluice_test(runner_test
     json_text_test.cc key_wait_detector_test.cc not_json_test.cc option_defaults_test.cc option_parser_test.cc progress_test.cc
     record_mapper_test.cc run_metrics_test.cc sink_settings_test.cc table_column_test.cc
     taken_messages_test.cc template_checks_test.cc topic_doubt_test.cc topic_position_test.cc
-  DEPS sluice_runner sluice_env_sim
+  DEPS sluice_runner sluice_env_sim sluice_env_sync_watch
   DEFINITIONS SLUICE_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 if(NOT SLUICE_CORE_ONLY)

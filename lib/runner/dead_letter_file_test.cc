@@ -7,9 +7,12 @@
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <string>
+#include <vector>
 
 #include "env/posix/file_system.h"
 #include "env/sim/file_system.h"
+#include "env/sim/sync_watch.h"
 
 namespace sluice::runner {
 namespace {
@@ -123,6 +126,15 @@ TEST_F(DeadLetterRotationTest, ARenamedFileGetsNoMoreRecords) {
   Offer("after");
   EXPECT_EQ(RecordsIn(path_ + ".1"), "before ");
   EXPECT_EQ(RecordsIn(path_), "after ");
+}
+
+TEST_F(DeadLetterRotationTest, AFlushAlsoCoversTheRecordsInARenamedFile) {
+  const env::SyncWatch watch(folder_);
+  Offer("not yet synced");
+  std::filesystem::rename(path_, path_ + ".1");
+  Offer("after");
+  ASSERT_TRUE(letters_->Flush().ok());
+  EXPECT_EQ(watch.Unsynced(folder_), std::vector<std::string>());
 }
 
 TEST_F(DeadLetterRotationTest, ARecordWaitsUntilTheNewFileCanBeOpened) {

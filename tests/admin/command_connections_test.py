@@ -82,6 +82,13 @@ class Batches(ProxyCase):
             self.assertEqual((len(self.publish(100).stdout.split()), self.backlog("all") - before), (100, 100))
             self.assertIn("HTTP 413; raise its size limit", self.publish(0, code=1, end="x" * 20_000).stderr)
 
+    def test_the_last_part_of_a_split_batch_of_arguments_is_sent(self):
+        self.start()
+        self.proxy.answer = lambda request: (413, {}, b"") if len(request.body) > 10_000 else self.forward(request)
+        ids = self.sluice("publish", "events", *(f"{number:01000}" for number in range(10))).stdout.split()
+        self.assertEqual((len(ids), self.backlog("all")), (10, 10))
+        self.assertGreater(self.proxy.count(), 2)
+
     def test_the_ids_of_a_batch_are_printed_at_once(self):
         self.start()
         self.start_publisher().write(b"first\n")

@@ -81,6 +81,13 @@ class WorkTest(unittest.TestCase):
         self.assertEqual(self.work("depth"), "2003\n")
         self.assertEqual(self.work("depth", "--limit", "1500"), "1500\n")
 
+    def test_the_keys_before_an_unreadable_line_are_queued(self):
+        path = self.folder / "keys"
+        path.write_text("one\ntwo\n" + "k" * 100_000)
+        with path.open() as keys:  # A pipe would deliver the first lines early, and they would be stored at once.
+            run_program(BINARY, "work", "enqueue", "--store", self.store, "-", stdin=keys, code=2)
+        self.assertEqual(self.listed(), [("queued", "one"), ("queued", "two")])
+
     def test_keys_from_lines_are_trimmed_and_arguments_are_not(self):
         self.work("enqueue", "-", text="a b \n   \n\ta b\t\r\n")
         self.work("enqueue", " a b ")
