@@ -274,6 +274,8 @@ TEST_F(MachineRetry, ABackoffAboveTheQueuesMaximumIsRefusedAndNamesTheField) {
   Status refused = h.CreateTask("q", {.retry = own}).status();
   EXPECT_EQ(refused.code(), absl::StatusCode::kInvalidArgument);
   EXPECT_EQ(TakeField(&refused), "task.retry_config.min_backoff");
+  own.min_backoff = absl::Seconds(5);  // a fixed interval
+  EXPECT_EQ(h.CreateTask("q", {.retry = own}).status(), absl::OkStatus());
 }
 
 TEST_F(MachineRetry, ChangedSettingsApplyToLaterBackoffs) {
