@@ -122,6 +122,7 @@ TEST_F(RealEngineTest, AFullInboxIsUnavailableToSubscribers) {
   const SubscriptionName name{"p", "s"};
   EXPECT_TRUE(absl::IsUnavailable(Call(*engine, MessageCommand(Acknowledge{name, {}})).status()));
   EXPECT_TRUE(absl::IsUnavailable(Call(*engine, MessageCommand(Pull{name, 1, {}})).status()));
+  EXPECT_EQ(engine->Load().commands_refused, 3u);
   go.set_value();
 }
 

@@ -183,6 +183,7 @@ TEST_F(MemoryEngineTest, CommandsDuringAResetWaitForTheDeclarationsUpToALimit) {
     EXPECT_EQ(calls[i].get().code(),
               i < kInboxCommands ? absl::StatusCode::kOk : absl::StatusCode::kUnavailable);
   }
+  EXPECT_EQ(engine_->Load().commands_refused, 1U);
 }
 
 TEST_F(MemoryEngineTest, AStoppedEngineIsNotReset) {
