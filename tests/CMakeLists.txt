@@ -359,7 +359,7 @@ sluice_suite_on_shards(conformance_java SERVED CreateQueue=a,b,main StreamingPul
 
 # These have servers of their own and time limits, need root, or may compile the previous release.
 foreach(name network partition repair rotation slow_peers upgrade)
-  sluice_pytest(cluster_${name} cluster/soak/${name}_test.py LABELS soak-only TIMEOUT 7200)
+  sluice_pytest(cluster_${name} cluster/soak/${name}_test.py LABELS soak-only TIMEOUT 7200 PROGRAMS clock_shift)
   set_tests_properties(cluster_${name} PROPERTIES RUN_SERIAL ON)
 endforeach()
 
