@@ -62,7 +62,7 @@ const step = (tab, to) => tab.page.evaluate(async (where) => {
   const hasIdleBoxes = Boolean(main.querySelector('td input') && !main.querySelector('td button'));
   const hasControls = Boolean(main.querySelector('input[type=search], select, .foot button, .tab .segments'));
   const refusals = [...main.querySelectorAll('[role=alert], .tab .empty')].map((each) => each.textContent).join();
-  return {hash: location.hash, tabs: main.querySelectorAll('.tabs button').length, links, text: main.innerText, hasIdleBoxes, hasControls, refusals};
+  return {hash: location.hash, tabs: main.querySelectorAll('.tabs button').length, links, text: main.textContent, hasIdleBoxes, hasControls, refusals};
 }, to);
 
 // What each tab of a page shows.
@@ -185,7 +185,7 @@ test('every search box finds part of a name in any case, and one that searches c
   const main = tab.page.locator('main');
   await tab.go(pageOf('task', `${queue}/tasks/zed-later-0`));
   // A field turns the line breaks of a pasted text into spaces.
-  const pasted = (await main.locator('.payload pre').first().innerText()).replaceAll('\n', ' ').slice(3, -3);
+  const pasted = (await main.locator('.payload pre').first().textContent()).replaceAll('\n', ' ').slice(3, -3);
   assert.match(pasted, /"customer": "Zed Corp", +"items": \[ +1/);
   let [boxes, contents] = [0, 0];
   for (const view of views) {
@@ -283,7 +283,6 @@ test('every role sees what the APIs let it read, and is offered nothing that the
   ];
   const tab = await open('#/', server.address);
   tab.expectErrors(/status of 40[13]/);
-  const main = tab.page.locator('main');
   const faults = [];
   for (const [i, role] of roles.entries()) {
     const caller = new Data(server, 'shop', tokens[i]);
@@ -306,7 +305,7 @@ test('every role sees what the APIs let it read, and is offered nothing that the
       }
       if (role.startsWith('roles/') && text.includes('a private response')) faults.push(`${role} sees a response on ${hash}`);
     }
-    if (role === 'roles/cloudtasks.viewer') {
+    if (role === 'roles/cloudtasks.viewer' && !faults.length) {
       await tab.go(pageOf('queue', queue, '&tab=history'));
       await tab.press('Any time');
       await tab.submit('Apply', {'Ended from': '1h'});

@@ -16,6 +16,7 @@ import './pubsub_suite.mjs';
 import './jobs_suite.mjs';
 import './pointer_suite.mjs';
 import './forms_suite.mjs';
+import './lists_suite.mjs';
 import './updates_suite.mjs';
 import './status_suite.mjs';
 import './shards_suite.mjs';
