@@ -112,7 +112,7 @@ test('a failing key is noticed, paused, moved, retried and erased, and no other 
   await tab.press('Pause');
   await tab.heading('The key is paused');
   await tab.press('Edit');
-  await tab.submit('Save', {URL: target.url.replace('http', 'ftp')}, /^url/);
+  await tab.submit('Save', {URL: target.url.replace('http', 'ftp')}, /^URL: url/);
   await tab.submit('Save', {URL: `${target.url.replace('127.0.0.1', 'localhost')}/moved?token=hush`, Rate: 'fast'}, /write a rate as/);
   await look(tab, 'key-edit');
   await tab.submit('Save', {'Rate': '50/s', 'Signing secret': 'hooks/2', 'Burst': '7'});
