@@ -4,20 +4,20 @@
 // chooses the only queue, unless the parameter `all` is set. It also lists the keys whose names contain the text.
 
 import {notLoaded, optional, query, queryOverview, rows} from './api.js';
-import {KEY_COLUMN, keyCell} from './attempts.js';
+import {KEY_COLUMN, keyCell, taskLink} from './attempts.js';
 import {Portions, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
 import {KeySearch} from './key_search.js';
 import {listAll} from './lists.js';
-import {address, cache, live, parameter, remember} from './live.js';
+import {cache, live, parameter, remember} from './live.js';
 import {mayHere} from './permissions.js';
 import {shownUrl} from './secrets.js';
 import {session} from './session.js';
 import {LOOKUP_MS, TaskSearch} from './task_search.js';
-import {capitalised, count, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence, titleOf} from './text.js';
+import {capitalised, count, counted, dateAndAge, idOf, originalId, parentOf, placeOf, sentence} from './text.js';
 import {statusBadge} from './why.js';
-import {ago, button, card, clipped, empty, heading, keyLink, nameCell, table, tooltipOf} from './widgets.js';
+import {ago, button, card, clipped, empty, heading, keyLink, nameCell, table} from './widgets.js';
 
 const TEXT_BYTES_MAX = 1000;
 /** The busiest ones. The page of any other queue has a link that searches it. */
@@ -35,13 +35,6 @@ const MATCHES = {
   URL: 'Part of the URL',
   BODY: 'Part of the body',
 };
-
-/** A name can occur several times, so the link says which dead letter or entry of the history is meant. @param {Admin.Task} task */
-function taskLink(task) {
-  const {name, dead_letter: letter, history_id: entry, end_time: ended} = task;
-  const which = {letter: letter?.id ?? '', entry: entry ?? '', ended: entry ? ended : ''};
-  return h('a', {href: address('task', {name, ...which}), title: tooltipOf(titleOf(task))}, titleOf(task));
-}
 
 /** @param {Admin.Task} task */
 function matchCell({match, url, sent_url: sentUrl}) {
