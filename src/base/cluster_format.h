@@ -17,6 +17,9 @@ namespace sluice {
 
 /// The newest format that this build reads and writes.
 inline constexpr std::uint32_t kFormatNewest = 7;
+/// The oldest format that this build writes. A node raises an older cluster to this format with
+/// the claim that makes it the owner.
+inline constexpr std::uint32_t kFormatOldestWritten = 7;
 
 struct Feature {
   std::uint32_t first_format = 1;

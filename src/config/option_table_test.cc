@@ -135,10 +135,9 @@ constexpr const char* kJournal = "kafka://127.0.0.1:1/t";
 
 TEST(ServerOptions, SettingsOfANodeNeedAJournal) {
   const std::map<std::string, std::string> settings = {
-      {"journal_properties", "p"}, {"advertise", "localhost:1"},
-      {"cluster.name", "n"},       {"cluster.lease", "200ms"},
-      {"cluster.format", "1"},     {"cluster.adopt", "true"},
-      {"cluster.linger", "0s"},    {"cluster.skip_topic_check", "true"}};
+      {"journal_properties", "p"},         {"advertise", "localhost:1"}, {"cluster.name", "n"},
+      {"cluster.lease", "200ms"},          {"cluster.adopt", "true"},    {"cluster.linger", "0s"},
+      {"cluster.skip_topic_check", "true"}};
   for (const auto& [key, value] : settings) {
     EXPECT_THAT(RefusalOf({{key, value}}), HasSubstr(key + " is for a node"));
     EXPECT_EQ(RefusalOf({{key, value}, {"journal", kJournal}}), "");
@@ -156,8 +155,18 @@ TEST(ServerOptions, SettingsOfPostgresNeedAJournalInIt) {
   }
 }
 
-TEST(ServerOptions, TheDefaultFormatOfAnEarlierReleaseNeedsNoJournal) {
-  EXPECT_EQ(RefusalOf({{"cluster.format", "2"}}), "");
+TEST(ServerOptions, AFormatThatIsNoLongerWrittenIsRefusedWithTheRemedy) {
+  for (const char* journal : {"", kJournal}) {
+    const auto refusal = [journal](std::uint32_t format) {
+      return RefusalOf({{"cluster.format", std::to_string(format)}, {"journal", journal}});
+    };
+    for (std::uint32_t format = 1; format < kFormatOldestWritten; ++format)
+      EXPECT_THAT(refusal(format), HasSubstr("remove this setting"));
+    EXPECT_EQ(refusal(kFormatOldestWritten), "");
+    EXPECT_EQ(refusal(kFormatNewest), "");
+    EXPECT_NE(refusal(kFormatNewest + 1), "");
+    EXPECT_NE(refusal(0), "");
+  }
 }
 
 TEST(ServerOptions, AJournalRejectsSettingsThatWouldHaveNoEffect) {

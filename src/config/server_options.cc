@@ -24,7 +24,6 @@ std::string Unmapped(const std::string& host) {
 Status CheckAlone(const ServerOptions& options) {
   const ClusterOptions& cluster = options.cluster;
   const ClusterOptions defaults;
-  constexpr std::uint32_t kFirstDefaultFormat = 2;  // a file may list the defaults of any release
   const std::pair<bool, std::string_view> of_nodes[] = {
       {!cluster.journal_properties.empty(), "journal_properties"},
       {!cluster.journal_password_file.empty(), "journal_password_file"},
@@ -34,7 +33,6 @@ Status CheckAlone(const ServerOptions& options) {
       {cluster.name != defaults.name, "cluster.name"},
       {cluster.lease != defaults.lease, "cluster.lease"},
       {cluster.linger != defaults.linger, "cluster.linger"},
-      {cluster.format < kFirstDefaultFormat, "cluster.format"},
       {!cluster.ca.empty() && !options.shard.is_on(), "cluster.ca"},
       {cluster.allow_plaintext && !options.shard.is_on(), "cluster.allow_plaintext"},
       {cluster.skip_topic_check, "cluster.skip_topic_check"},

@@ -26,6 +26,7 @@ constexpr double kHeadStartOfSuccessor = 0.25;
 Member::Member(MemberOptions options, const Dependencies& dependencies)
     : options_(std::move(options)), deps_(dependencies) {
   SLUICE_CHECK(!options_.address.empty(), "an owner without an address looks as if it had left");
+  SLUICE_CHECK(options_.format_max >= kFormatOldestWritten, "a node reads what it writes");
 }
 
 Status Member::Start(const LocalData& data) {
@@ -108,7 +109,10 @@ ClusterConfig Member::ConfigFor(Kind kind) {
   }
   if (kind == Kind::kClaim) {
     ++config.epoch;
-    if (Supports(config.format, feature::kSecretPerOwner)) config.secret.clear();
+    // No frame of this node precedes its claim, so a node that cannot read the new format stops
+    // before it meets such a frame.
+    config.format = std::max(config.format, kFormatOldestWritten);
+    config.secret.clear();
     while (config.secret.size() < kSecretBytes) ByteWriter(&config.secret).U64(deps_.random.Bits());
   }
   config.format = std::max(config.format, next_format_);

@@ -23,6 +23,7 @@ struct MemberOptions {
   /// are cheaper, because a request costs a Kafka broker as much CPU time as 100 KiB of payload.
   Duration linger = absl::Milliseconds(25);
   /// The newest format that this node accepts. A cluster that this node founds gets this format.
+  /// It must be at least kFormatOldestWritten.
   std::uint32_t format_max = kFormatNewest;
   /// Whether the node may found a cluster with its existing data if the journal is empty.
   bool may_adopt = false;

@@ -2,6 +2,7 @@
 // Times and refusals. Random orders of events are for the simulator.
 #include "journal/member.h"
 
+#include <fmt/ranges.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -107,6 +108,28 @@ class MemberTest : public testing::Test {
     const std::string body = EncodeClusterConfig(end.config);
     return EncodeHeader({Kind::kClaim, end.cluster_id, 1000, end.link}, body) + body;
   }
+  /// Begins again with the journal of an earlier release, whose owner has died after the frame
+  /// "old" and a heartbeat. Returns the end.
+  Position WriteOldCluster(std::uint32_t format) {
+    nodes_.clear();
+    topic_.records.clear();
+    Position end{.cluster_id = topic_.Bits(),
+                 .config = {.format = format,
+                            .cluster = "sluice",
+                            .secret = std::string(32, 's'),
+                            .epoch = 1,
+                            .owner = "old",
+                            .lease = absl::Seconds(2)}};
+    for (const Kind kind : {Kind::kClaim, Kind::kFrame, Kind::kHeartbeat}) {
+      const std::string body = kind == Kind::kFrame ? "old" : EncodeClusterConfig(end.config);
+      const LinkName link{kind == Kind::kClaim ? end.cluster_id : topic_.Bits(),
+                          std::ssize(topic_.records)};
+      topic_.records.push_back(EncodeHeader({kind, end.cluster_id, link.id, end.link}, body) +
+                               body);
+      end.link = link;
+    }
+    return end;
+  }
   void Run(int milliseconds) {
     for (; milliseconds > 0; milliseconds -= 10) {
       for (Node& node : nodes_) node.Step();
@@ -201,47 +224,99 @@ TEST_F(MemberTest, SuccessorClaimsAtOnceAndOthersIfItDoesNot) {
   EXPECT_EQ(other.member.end().config.epoch, 3u);
 }
 
-TEST_F(MemberTest, FormatStaysUntilItIsRaised) {
-  Node& founder = Start({.format_max = 1});
-  Node& upgraded = Start();
-  const Node& old = Start({.format_max = 1});
-  EXPECT_TRUE(absl::IsInvalidArgument(founder.member.RaiseFormat(2)));
+TEST_F(MemberTest, AFormatThatIsStillWrittenStaysUntilItIsRaised) {
+  constexpr std::uint32_t kNext = kFormatNewest + 1;
+  Node& founder = Start();
+  Node& upgraded = Start({.format_max = kNext});
+  const Node& old = Start();
+  EXPECT_TRUE(absl::IsInvalidArgument(founder.member.RaiseFormat(kNext)));
   founder.member.Leave("node1");
   Run(5000);
   WriteAndConfirm(upgraded, "frame");
-  EXPECT_EQ(old.data.position.config.format, 1u);
-  ASSERT_TRUE(upgraded.member.RaiseFormat(2).ok());
-  Write(upgraded, "of format 2");
-  EXPECT_THAT(old.failure, HasSubstr("writes format 2"));
+  EXPECT_EQ(old.data.position.config.format, kFormatNewest);
+  ASSERT_TRUE(upgraded.member.RaiseFormat(kNext).ok());
+  Write(upgraded, "of the next format");
+  EXPECT_THAT(old.failure, HasSubstr(fmt::format("writes format {}", kNext)));
   EXPECT_THAT(old.frames, ElementsAre("frame"));
-  EXPECT_TRUE(absl::IsInvalidArgument(upgraded.member.RaiseFormat(1)));
+  EXPECT_TRUE(absl::IsInvalidArgument(upgraded.member.RaiseFormat(kFormatNewest)));
+
+  upgraded.member.Leave("");
+  Run(50);
+  const Node& next = Start({.format_max = kNext + 1}, upgraded.data);
+  Run(1000);
+  ASSERT_TRUE(next.is_owner());
+  EXPECT_EQ(next.member.end().config.format, kNext) << "a claim neither lowers nor raises it";
 }
 
-TEST_F(MemberTest, EachOwnerHasANewSecretOnceTheFormatIsRaised) {
-  Node& founder = Start({.format_max = 2});
+TEST_F(MemberTest, AStandbyLeavesAnOldFormatAsItIs) {
+  const Position old = WriteOldCluster(1);
+  const Node& standby = Add({}, {}, /*may_claim=*/false);
+  Run(10'000);
+  EXPECT_EQ(standby.member.end(), old);
+  EXPECT_THAT(standby.frames, ElementsAre("old"));
+}
+
+TEST_F(MemberTest, AClaimRaisesAnOldFormatAndRenewsTheSecretWhereverItsNodeIsKilled) {
+  // The node writes a probe, a claim and a frame. Each is lost, unconfirmed or confirmed.
+  constexpr int kSteps = 3;
+  for (std::uint32_t format = 1; format < kFormatOldestWritten; ++format) {
+    for (int kill = 0; kill < 3 * kSteps; ++kill) {
+      SCOPED_TRACE(fmt::format("format {}, kill {}", format, kill));
+      const Position old = WriteOldCluster(format);
+      const std::size_t old_records = topic_.records.size();
+      Node& first = Add({}, {});
+      for (int step = 0; step <= kill / 3; ++step) {
+        if (first.is_owner()) first.member.AppendFrame("new");
+        for (first.member.Tick(); first.unsent.empty(); first.member.Tick()) {
+          first.Step();
+          topic_.clock.Advance(absl::Milliseconds(10));
+        }
+        if (step < kill / 3 || kill % 3 == 2) {
+          first.Step();
+        } else if (kill % 3 == 1) {
+          topic_.records.push_back(first.unsent.front().second);
+        }
+      }
+      const bool is_frame_stored = topic_.records.size() == old_records + kSteps;
+      ASSERT_EQ(is_frame_stored, kill > 3 * (kSteps - 1));
+      const LocalData data = first.data;
+      nodes_.clear();
+
+      const Node& restarted = Add({}, data);
+      const Node& empty = Add({}, {}, /*may_claim=*/false);
+      Run(5000);
+      ASSERT_TRUE(restarted.is_owner()) << restarted.failure;
+      const ClusterConfig& config = empty.member.end().config;
+      EXPECT_EQ(config.format, kFormatOldestWritten);
+      EXPECT_EQ(config.secret.size(), old.config.secret.size());
+      EXPECT_NE(config.secret, old.config.secret);
+      EXPECT_EQ(fmt::format("{}", fmt::join(empty.frames, " ")),
+                is_frame_stored ? "old new" : "old");
+      EXPECT_EQ(restarted.data.position, empty.data.position);
+      // A node that cannot read the new frame must have met the new format before it.
+      EXPECT_EQ(empty.data.position.config.format, is_frame_stored ? kFormatOldestWritten : format);
+    }
+  }
+}
+
+TEST_F(MemberTest, EachOwnerHasANewSecret) {
+  Node& founder = Start();
   Node& second = Start();
-  Node& third = Start();
-  const Node& fourth = Start();
+  const Node& third = Start();
   const std::string first_secret = founder.member.end().config.secret;
   founder.member.Leave("node1");
-  Run(1000);
-  ASSERT_TRUE(second.member.RaiseFormat(feature::kSecretPerOwner.first_format).ok());
-  Run(1000);
-  EXPECT_EQ(second.member.end().config.secret, first_secret);
-
-  second.member.Leave("node2");
   Run(50);
-  const std::string third_secret = third.member.end().config.secret;
-  EXPECT_NE(third_secret, first_secret);
-  EXPECT_EQ(third_secret.size(), 32u);
+  const std::string second_secret = second.member.end().config.secret;
+  EXPECT_NE(second_secret, first_secret);
+  EXPECT_EQ(second_secret.size(), 32u);
   Run(5000);
-  EXPECT_EQ(fourth.member.end().config.secret, third_secret);
+  EXPECT_EQ(third.member.end().config.secret, second_secret);
 
-  third.is_cut_off = true;
+  second.is_cut_off = true;
   Run(5000);
-  ASSERT_TRUE(fourth.is_owner());
-  EXPECT_THAT(fourth.member.end().config.secret,
-              testing::Not(testing::AnyOf(first_secret, third_secret)));
+  ASSERT_TRUE(third.is_owner());
+  EXPECT_THAT(third.member.end().config.secret,
+              testing::Not(testing::AnyOf(first_secret, second_secret)));
 }
 
 TEST_F(MemberTest, FrameThatIsReadBackIsAcknowledgedOnlyWhenTheJournalConfirmsIt) {
@@ -532,9 +607,10 @@ TEST_F(MemberTest, DamagedRecordIsNotSkipped) {
 }
 
 TEST_F(MemberTest, DataIsCheckedAgainstTheNodesOwnSettings) {
-  const LocalData data = StoppedCluster();
+  LocalData data = StoppedCluster();
   EXPECT_THAT(Refusal({.cluster = "test"}, data), HasSubstr("two clusters"));
-  EXPECT_THAT(Refusal({.format_max = kFormatNewest - 1}, data), HasSubstr("writes format"));
+  data.position.config.format = kFormatNewest + 1;
+  EXPECT_THAT(Refusal({}, data), HasSubstr("writes format"));
 }
 
 TEST_F(MemberTest, DataOfAClusterFoundsANewOneOnlyIfItMayBeAdopted) {

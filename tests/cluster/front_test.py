@@ -349,38 +349,6 @@ class Changes(ClusterTest):
         for path in ("/reset", "/shutdown"):
             self.assertIn("data directory", standby.http("POST", path)[1])
 
-    def test_the_preset_leaves_out_jitter_below_format_7(self):
-        cluster = self.new_cluster(size=0)
-        node = cluster.add("--cluster-format", "6")
-        cluster.start()
-        create = ("queues", "create", "hooks", "--preset", "webhooks")
-        self.assertIn("jitter needs cluster format 7", self.sluice(node, *create, "--jitter", code=1))
-        self.sluice(node, *create)
-        shown = self.sluice(node, "queues", "show", "hooks")
-        self.assertIn("deadline=30s", shown)
-        self.assertNotIn("jitter", shown)
-
-    def test_a_raise_applies_the_declarations_that_the_old_format_refused(self):
-        cluster = self.new_cluster(size=0)
-        node = cluster.add("--cluster-format", "4")
-        cluster.start()
-        node.stop()
-        config = pathlib.Path(cluster.folder, "config.yaml")
-        config.write_text("queues: [{name: hooks, preset: webhooks}]\n"
-                          "jobs: [{name: yearly, schedule: '0 0 1 1 *', http_target: {uri: 'http://127.0.0.1:9/'}}]\n")
-        node.arguments[-2:] = "--config", str(config)
-        cluster.start()
-        node.process.send_signal(signal.SIGHUP)
-        wait_until(lambda: metric(node, "sluice_reload_failed", "config") == 1, SOON, node.output)
-        self.sluice(node, "queues", "show", "hooks", code=1)
-        self.sluice(node, "queues", "pause", "mail")
-
-        self.sluice(node, "cluster", "raise-format")
-        wait_until(lambda: metric(node, "sluice_reload_failed", "config") == 0, SOON, node.output)
-        self.assertIn("jitter", self.sluice(node, "queues", "show", "hooks"))
-        self.assertIn("yearly", self.sluice(node, "jobs", "list"))
-        self.assertIn("PAUSED", self.sluice(node, "queues", "show", "mail"))
-
     def test_a_raise_warns_if_an_old_owner_keeps_the_format_low(self):
         """An owner of this build never does that, so a mock responds like one of version 0.3.0."""
         old = {"address": "old:1", "state": "OWNER", "version": "0.3.0", "format_max": 6, "offset": 1}
@@ -397,10 +365,9 @@ class Changes(ClusterTest):
         new["format_max"] = 6
         self.assertEqual(run_program(*raising).stderr, "")
 
-    def test_a_rolling_upgrade_ends_with_a_new_format(self):
-        cluster = self.new_cluster(size=0)
-        old = cluster.add("--cluster-format", "1")
-        cluster.start()
+    def test_a_second_node_takes_over_with_its_own_declarations(self):
+        cluster = self.new_cluster(size=1).start()
+        old = cluster.owner()
         self.assertIn("no standby", self.sluice(old, "cluster", "hand-over", code=1))
         config = pathlib.Path(cluster.folder, "config.yaml")
         config.touch()
@@ -412,16 +379,6 @@ class Changes(ClusterTest):
         self.sluice(new, "cluster", "hand-over")
         cluster.settle()
         self.sluice(old, "queues", "show", "mail-reloaded")
-        self.assertIsNone(self.attempt(new).header("traceparent"))
-        self.assertNotIn("response", self.failed_attempt(new))
-        self.assertIn("keeps no history", self.sluice(new, "tasks", "history", "mail", code=1))
-        with self.assertRaisesRegex(exceptions.FailedPrecondition, "needs cluster format 5"):
-            self.attempt(new, headers={"Sluice-Sign": "hooks"})
-        self.assertIn(old.address, self.sluice(new, "cluster", "raise-format", code=1))
-
-        old.stop()
-        del old.arguments[-2:]
-        old.start()
         self.assertEqual(self.sluice(old, "cluster", "raise-format"), "the format is 7\n")
         self.assertEqual(self.attempt(old).header("traceparent"), TRACE)
         self.assertEqual(self.failed_attempt(old)["response"]["text"], "why")

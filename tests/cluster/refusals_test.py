@@ -26,7 +26,7 @@ class RefusalsTest(ClusterCase):
         self.assert_refused(self.start_cluster(0).add(), "records of another program", "new journal")
         self.assertEqual(len(self.brokers.records(self.topic)), 1)
 
-    def test_other_clusters_and_older_nodes(self):
+    def test_other_clusters_and_older_formats(self):
         other_topic = self.new_topic()
         other = self.stopped_node(other_topic)
         cluster = self.start_cluster(1)
@@ -35,7 +35,8 @@ class RefusalsTest(ClusterCase):
             clients.create_task(b"")
         self.assert_refused(self.add_copy(cluster, other), "belongs to another cluster", "--data-dir")
         self.assert_refused(cluster.add("--cluster-name", "test"), "two clusters cannot share a journal")
-        self.assert_refused(cluster.add("--cluster-format", "1"), "writes format 7", "upgrade")
+        for check in [], ["--check"]:
+            self.assert_refused(cluster.add("--cluster-format", "6", *check), "cannot write format 6", "remove this setting", code=2)
         self.brokers.produce(self.topic, [b"a slip of the hand"])
         clients.create_task(b"still works")
         self.assertIn(b"still works", clients.task_bodies())

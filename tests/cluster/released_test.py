@@ -1,39 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Topics and nodes of earlier versions can be continued (tests/released/README.md).
-
-An archive has the records of a topic, and two nodes: `behind` needs these records, `killed` has them in its log. The
-cluster has adopted the data of a single server, whose time is the year 2036. The nodes run at the date of the archive,
-so that nothing in it expires.
-"""
+"""Topics and nodes of earlier versions can be continued, and the first claim raises their format."""
 
 import os
 import pathlib
 import shutil
 import tarfile
-import tempfile
 
 from clock_shift import day_after
-from cluster_case import QUEUE, ClusterCase, NodeClients
+from cluster_case import QUEUE, NodeClients
+from journal_archive import (FORMAT_OLDEST_WRITTEN, MESSAGES, RELEASED, SUBSCRIPTION, TOPIC, ArchiveCase, claims_in, format_of,
+                             records_in)
 from options import CLOCK_SHIFT
-from pubsub import PROJECT
-
-RELEASED = pathlib.Path(__file__).resolve().parents[1] / "released"
-TOPIC, SUBSCRIPTION = f"{PROJECT}/topics/kept", f"{PROJECT}/subscriptions/kept"
-MESSAGES = [b"small", b"in parts " * 200_000]
 
 
-def format_of(archive):
-    return int(archive.name.removeprefix("journal-").partition(".")[0])
-
-
-class ReleasedTest(ClusterCase):
-    def unpack(self, archive):
-        folder = tempfile.TemporaryDirectory(prefix="sluice-released-")
-        self.addCleanup(folder.cleanup)
-        with tarfile.open(archive) as packed:
-            packed.extractall(folder.name)
-        return pathlib.Path(folder.name)
-
+class ReleasedTest(ArchiveCase):
     def make(self, archive):
         cluster = self.start_cluster(0)
         node = cluster.add("--cluster-adopt", "--cluster-format", str(format_of(archive)))
@@ -63,15 +43,14 @@ class ReleasedTest(ClusterCase):
         self.assertTrue(archives)
         for archive in archives:
             folder = self.unpack(archive)
+            records = records_in(folder)
             for name in ("behind", "killed"):
-                topic = self.new_topic()
-                self.brokers.produce(topic, [each.read_bytes() for each in sorted((folder / "topic").iterdir())])
-                cluster = self.start_cluster(0, topic)
-                shutil.copytree(folder / name, cluster.add().data_dir)
                 with day_after(archive, CLOCK_SHIFT):
-                    clients = NodeClients(cluster.start().owner())
-                self.assertEqual(clients.task_bodies(), [b"task"])
-                if format_of(archive) >= 7:
-                    self.assertRegex(self.command(cluster.owner(), "queues", "show", QUEUE).stdout, r"jitter +true")
-                self.assertTrue([each.message.data for each in clients.pull(SUBSCRIPTION, 2)] == MESSAGES)
-                self.assertTrue(list(clients.publisher.list_topics(project="projects/released")))
+                    cluster = self.continue_journal(records, folder / name)
+                self.assert_whole(archive, cluster.owner())
+                cluster.owner().kill()
+            old_formats, old_secrets = zip(*claims_in(records))
+            new_format, new_secret = claims_in(self.brokers.records(self.topic)[len(records):])[0]
+            self.assertEqual(old_formats[-1], format_of(archive))
+            self.assertEqual(new_format, max(format_of(archive), FORMAT_OLDEST_WRITTEN))
+            self.assertNotIn(new_secret, old_secrets)

@@ -79,18 +79,13 @@ class SecretTest(unittest.TestCase):
         self.cluster.owner().stop()
         self.cluster.start()
 
-    def test_secret_of_a_backup_ends_with_its_owner_once_the_format_is_raised(self):
-        founder = self.cluster.add("--cluster-format", "2")
+    def test_secret_of_a_backup_ends_with_its_owner(self):
+        founder = self.cluster.add()
         self.cluster.start()
         self.sluice("backup", "--server", founder.address, self.folder / "backup")
         secret = self.first_secret()
         self.assertTrue(any(secret in file.read_bytes() for file in self.folder.glob("backup/**/*") if file.is_file()))
-        del founder.arguments[-2:]
-        self.restart_owner()
         self.assertEqual(self.call_as_node(secret, REPORT)[0], grpc.StatusCode.OK)
-
-        wait_until(lambda: founder.http("POST", "/admin/v1/cluster:raise-format", {})[0] == 200, READY_SECONDS,
-                   founder.output)
         self.restart_owner()
         self.assertEqual(self.call_as_node(secret, REPORT)[0], grpc.StatusCode.PERMISSION_DENIED)
 

@@ -53,17 +53,6 @@ class ErasureTest(PostgresCase):
         items.server = cluster.owner()
         items.check_other_work()
 
-    def test_an_earlier_format_says_that_the_bytes_stay(self):
-        cluster = self.new_cluster(self.url, "--cluster-format", "6", size=1).start()
-        owner = cluster.owner()
-        self.assertIn("raise-format", " ".join(ErasedCustomer(self, owner).erase()["notes"]))
-        owner.stop()
-        del owner.arguments[-2:]
-        cluster.start()
-        self.command(owner, "cluster", "raise-format")
-        self.assertNotIn("raise-format", self.command(owner, "keys", "erase", "hooks", "acme", "--yes").stderr)
-        await_sweeps(owner, 1)
-
 
 class BlockedLogTest(PostgresCase):
     def test_a_standby_whose_log_is_blocked_takes_over_and_returns_as_a_standby(self):
