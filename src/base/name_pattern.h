@@ -25,7 +25,7 @@ struct IdRule {
   std::string_view reserved_prefix = "";
 };
 
-/// Not every server creates resources in a project with `_` (see server/project_ids.h).
+/// Strict mode creates no resources in a project with `_` (see server/project_ids.h).
 inline constexpr IdRule kProjectRule{"projects", "project id", "-_:.", 128};
 inline constexpr IdRule kLocationRule{"locations", "location id", "-", 63};
 

@@ -198,14 +198,7 @@ std::optional<Failure> CheckPortAndFiles(Context& context, PartObjects& /*object
 }
 
 std::optional<Failure> GuardProjectIds(Context& context, PartObjects& objects) {
-  const config::ClusterOptions& cluster = context.options.cluster;
-  if (cluster.adopt && context.store != nullptr) {
-    const Status status = CheckStoredProjectIds(*context.store);
-    if (absl::IsFailedPrecondition(status)) return SettingsFailure(status);
-    if (!status.ok()) return DataFailure(context.options.data_dir, status);
-  }
-  context.engine =
-      objects.Make<ProjectIdGuard>(context.engine, context.compatibility, cluster.is_on());
+  context.engine = objects.Make<ProjectIdGuard>(context.engine, context.compatibility);
   return std::nullopt;
 }
 

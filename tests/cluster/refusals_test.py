@@ -62,17 +62,16 @@ class RefusalsTest(ClusterCase):
         founder.stop()
         self.assertEqual(NodeClients(rebuilt.owner()).task_bodies(), [b"first", b"second"])
 
-    def test_a_project_id_with_an_underscore_stays_out_of_a_cluster(self):
-        cluster, why = self.start_cluster(0), "older version of Sluice"
-        node, topic = cluster.add("--cluster-adopt"), "/v1/projects/test_project/topics/orders"
+    def test_a_cluster_adopts_and_creates_resources_in_a_project_with_an_underscore(self):
+        cluster, topics = self.start_cluster(0), "/v1/projects/test_project/topics"
+        node = cluster.add("--cluster-adopt", "--project", "test_project", "--queues", "mail")
         alone = Server(self.binary, node.data_dir).start()
-        send_request(alone.address, "PUT", topic, {})
-        alone.kill()  # so the topic is only in the log
-        self.assert_refused(node, "projects/test_project/topics/orders", why, "without a journal", code=2)
-        send_request(alone.start().address, "DELETE", topic)
+        send_request(alone.address, "PUT", f"{topics}/adopted", {})
         alone.stop()
-        self.assertIn(why, send_request(cluster.start().owner().address, "PUT", topic, {}, status=400).text)
-        self.assert_refused(cluster.add("--project", "test_project", "--queues", "mail"), why, code=2)
+        cluster.start()
+        send_request(node.address, "PUT", f"{topics}/created", {})
+        for path in f"{topics}/adopted", f"{topics}/created", "/v2/projects/test_project/locations/local/queues/mail":
+            send_request(node.address, "GET", path)
 
     def test_node_runs_alone_only_on_request_and_cannot_return(self):
         node = self.stopped_node()
