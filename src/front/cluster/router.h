@@ -71,7 +71,7 @@ class Router final : private net::GrpcGuard {
   class RoutedMethod;
 
   bool Admit(std::string_view path, net::GrpcCall* call) override;
-  /// Makes the client for which another node calls the peer of the call.
+  /// Records the original client of a forwarded call as the call's peer.
   Status AdmitFromNode(std::string_view path, net::GrpcCall* call) const;
   [[nodiscard]] std::shared_ptr<const void> TokenOfNewCall(bool is_pull) const;
   void Note(const wire::ReportRequest& report);
