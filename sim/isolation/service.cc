@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
-#include "base/cluster_format.h"
 #include "core/messages/testing/message_machine_harness.h"
 #include "core/tasks/testing/flow_requests.h"
 #include "core/tasks/testing/machine_harness.h"
@@ -71,8 +70,7 @@ class TaskService final : public Service {
       outcome.kind = response.is_timeout ? Kind::kTimedOut : Kind::kConnectionFailed;
     if (sabotage_ == Sabotage::kBlameReceiver && response.status != 200)
       outcome = {.http_status = 503, .retry_after = absl::Seconds(1)};
-    if (sabotage_ == Sabotage::kHideFailures)
-      harness_.machine().SetFormat(feature::kKeyRecords.first_format - 1);
+    if (sabotage_ == Sabotage::kHideFailures && response.status != 200) outcome.is_local = true;
     in_flight_.erase(request.id);
     harness_.machine().AttemptFinished(request.id, outcome, harness_.now());
   }

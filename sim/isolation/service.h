@@ -24,7 +24,7 @@ enum class Sabotage : std::uint8_t {
   kHalveSlots,      // queues have half of their concurrency
   kReplayAsCreate,  // a replay is an ordinary create
   kDoubleBytes,     // the byte budget is twice as large
-  kHideFailures,    // the server may not store the health of keys
+  kHideFailures,    // failures count as the server's own, so no key becomes failing
   kOversleep,       // the machine's timer fires two seconds late
 };
 

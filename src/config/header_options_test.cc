@@ -56,7 +56,7 @@ StatusOr<Config> Entry(std::string_view keys) {
 
 std::string ErrorOf(std::string_view keys) { return std::string(Message(Entry(keys).status())); }
 
-TEST(HeaderOptions, EachWordThatTheServerAcceptsHasASettingAndNeedsAClusterFormat) {
+TEST(HeaderOptions, EachWordThatTheServerAcceptsHasASetting) {
   for (const std::string_view header : {kFlowControlHeader, kQueueOptionsHeader}) {
     const auto with = [header](const std::string& word) {
       return Overrides{{std::string(header), word}};
@@ -74,8 +74,6 @@ TEST(HeaderOptions, EachWordThatTheServerAcceptsHasASettingAndNeedsAClusterForma
     const std::vector<std::string> parts = absl::StrSplit(refusal, "the settings are ");
     const std::vector<std::string> accepted = absl::StrSplit(parts.back(), ", ");
     EXPECT_THAT(words, ::testing::UnorderedElementsAreArray(accepted));
-    for (const std::string& word : words)
-      EXPECT_TRUE(absl::IsFailedPrecondition(core::CheckFormatOfOptions(with(word), 1))) << word;
   }
 }
 

@@ -133,8 +133,9 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
   if (query.end == core::TaskEnd::kDone) query.end.reset();
   const auto on_page = [=, &api](const engine::HistoryPage& page) {
     if (!page.is_enabled) {
-      return respond(ErrorResponse(FailedPrecondition(
-          "this server keeps no history: it is turned off, or the cluster's format is below 5")));
+      return respond(
+          ErrorResponse(FailedPrecondition("this server keeps no history, because its setting "
+                                           "\"history.retention\" or \"history.bytes_max\" is 0")));
     }
     responses::SelectedTasks result = ReplayableIds(selection, page);
     if (replay_id.empty() || result.ids.empty()) return respond(OkResponse(result));

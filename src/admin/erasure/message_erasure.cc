@@ -15,7 +15,6 @@
 
 #include "admin/audit.h"
 #include "admin/erasure/erasure_handlers.h"
-#include "admin/erasure/sweep_check.h"
 #include "admin/messages/message_call.h"
 #include "base/dead_letter_attributes.h"
 #include "responses/messages.h"
@@ -129,20 +128,19 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
   responses::MessageErased result_;
 };
 
-StatusOr<core::TopicMessage> ParseMessageErasure(const Context& api, std::string_view body) {
+StatusOr<core::TopicMessage> ParseMessageErasure(std::string_view body) {
   requests::EraseMessage fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   core::TopicMessage message;
   SLUICE_ASSIGN_OR_RETURN(message.topic, TopicName::Parse(fields.topic));
   SLUICE_ASSIGN_OR_RETURN(message.id, ParseMessageId(fields.id));
-  SLUICE_RETURN_IF_ERROR(CheckSweepIsSupported(api, "erasing a message needs"));
   return message;
 }
 
 }  // namespace
 
 void EraseMessage(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<core::TopicMessage> message = ParseMessageErasure(api, request.body);
+  const StatusOr<core::TopicMessage> message = ParseMessageErasure(request.body);
   if (!message.ok()) return respond(ErrorResponse(message.status()));
   std::make_shared<MessageErasure>(api, request, respond)->Begin(*message);
 }

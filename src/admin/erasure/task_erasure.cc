@@ -12,7 +12,6 @@
 #include "admin/audit.h"
 #include "admin/dead_letters/dead_letter_scan.h"
 #include "admin/erasure/erasure_handlers.h"
-#include "admin/erasure/sweep_check.h"
 #include "core/tasks/lifecycle/copies.h"
 #include "responses/tasks.h"
 
@@ -197,20 +196,19 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   responses::TaskErased result_;
 };
 
-StatusOr<TaskName> ParseTaskErasure(const Context& api, std::string_view body) {
+StatusOr<TaskName> ParseTaskErasure(std::string_view body) {
   requests::EraseTask fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
   SLUICE_RETURN_IF_ERROR(QueueName::Parse(fields.queue).status());
   const StatusOr<TaskName> name = TaskName::Parse(fields.queue + "/tasks/" + fields.id);
   if (!name.ok()) return InvalidArgument("id: \"{}\" is not the id of a task", fields.id);
-  SLUICE_RETURN_IF_ERROR(CheckSweepIsSupported(api, "erasing a task needs"));
   return *name;
 }
 
 }  // namespace
 
 void EraseTask(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<TaskName> name = ParseTaskErasure(api, request.body);
+  const StatusOr<TaskName> name = ParseTaskErasure(request.body);
   if (!name.ok()) return respond(ErrorResponse(name.status()));
   std::make_shared<TaskErasure>(api, *name, respond)->BeginPass();
 }

@@ -10,7 +10,6 @@
 
 #include "access/act_as.h"
 #include "admin/audit.h"
-#include "admin/erasure/sweep_check.h"
 #include "admin/explain/key.h"
 #include "admin/keys/key_action_request.h"
 #include "admin/keys/key_handlers.h"
@@ -137,12 +136,7 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
   }
 
   void BeginPhases(const core::KeyUpdate& update) {
-    const Status sweep = CheckSweepIsSupported(api_, "removing them needs");
-    if (is_erasure() && !sweep.ok()) {
-      result_.notes.push_back(fmt::format(
-          "the erased bytes stay on the nodes' disks, because {}, and erase the key again",
-          Message(sweep)));
-    } else if (is_erasure()) {
+    if (is_erasure()) {
       result_.notes.emplace_back(
           "the erased bytes leave the disk in the background, within a day; a backup that begins "
           "before then may still contain them");

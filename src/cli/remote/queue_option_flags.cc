@@ -60,7 +60,7 @@ void AddPresetRetries(const config::QueuePreset& preset, SettingFlags* settings,
   }
 }
 
-void AddPresetOptions(const config::QueuePreset& preset, bool supports_jitter, QueueEdit* edit,
+void AddPresetOptions(const config::QueuePreset& preset, QueueEdit* edit,
                       std::vector<std::string>* chosen) {
   for (const auto& [option, value] :
        preset.OptionsToAdd(EditedOverrides(*edit, {}), edit->options)) {
@@ -69,7 +69,7 @@ void AddPresetOptions(const config::QueuePreset& preset, bool supports_jitter, Q
     const bool is_reset = std::ranges::any_of(edit->fields.headers, [name](const auto& header) {
       return header.first == name && header.second.empty();
     });
-    if (is_reset || (option->flag == "jitter" && !supports_jitter)) continue;
+    if (is_reset) continue;
     edit->options[option] = value;
     const bool is_switch = option->kind == config::HeaderOption::Kind::kSwitch;
     chosen->push_back(fmt::format("--{}{}", option->flag, is_switch ? "" : " " + value));
@@ -161,8 +161,7 @@ void QueueOptionFlags::Add(CLI::App* command, const config::HeaderOption& option
       ->group(kOptionGroup);
 }
 
-StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNames& names,
-                                           bool supports_jitter) const {
+StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNames& names) const {
   QueueEdit edit;
   for (const auto& [option, text] : given_) {
     StatusOr<std::string> value = config::ParseHeaderOption(*option, text);
@@ -179,7 +178,7 @@ StatusOr<QueueEdit> QueueOptionFlags::Edit(SettingFlags settings, const ShortNam
     SLUICE_ASSIGN_OR_RETURN(edit.fields, settings.Patch(names));
   }
   if (preset == nullptr) return edit;
-  AddPresetOptions(*preset, supports_jitter, &edit, &chosen);
+  AddPresetOptions(*preset, &edit, &chosen);
   if (chosen.empty()) chosen.emplace_back("nothing");
   edit.preset_note = fmt::format("the preset {} chose {}", preset_, fmt::join(chosen, " "));
   return edit;

@@ -39,10 +39,8 @@ class QueueOptionFlags {
   /// This must outlive the parser.
   void AddTo(CLI::App* create, CLI::App* update);
 
-  /// These flags together with the other `settings`. Without `supports_jitter`, the preset leaves
-  /// that option out.
-  [[nodiscard]] StatusOr<QueueEdit> Edit(SettingFlags settings, const ShortNames& names,
-                                         bool supports_jitter = true) const;
+  /// These flags together with the other `settings`.
+  [[nodiscard]] StatusOr<QueueEdit> Edit(SettingFlags settings, const ShortNames& names) const;
 
  private:
   void Add(CLI::App* command, const config::HeaderOption& option);

@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "admin/overview/overview.h"
-#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "base/names.h"
 #include "base/sluice_headers.h"
@@ -171,11 +170,6 @@ StatusOr<Json> CreateWithEdit(const PublicApi& service, const std::string& name,
   return service.Create(name.substr(0, name.rfind('/')), queue);
 }
 
-/// An older server calls an unknown option invalid, and a cluster asks for a newer format.
-bool MayLackAnOption(const Status& refusal) {
-  return absl::IsInvalidArgument(refusal) || absl::IsFailedPrecondition(refusal);
-}
-
 class QueueCommands {
  public:
   void AddTo(Registry& registry);
@@ -302,24 +296,14 @@ Status QueueCommands::RefuseKeyArguments(const std::vector<std::string>& queues,
 
 CommandResult QueueCommands::Create(const std::vector<std::string>& queues) const {
   SLUICE_ASSIGN_OR_RETURN(const QueueEdit edit, options_.Edit(settings_, names_));
-  SLUICE_ASSIGN_OR_RETURN(const QueueEdit fallback,
-                          options_.Edit(settings_, names_, /*supports_jitter=*/false));
   const PublicApi service(server_);
-  std::string printed_note;
+  std::string note = edit.preset_note;
   return ForEachName(queues, [&](const std::string& name) -> Status {
-    StatusOr<Json> created = CreateWithEdit(service, name, edit);
-    std::string note = edit.preset_note;
-    if (fallback.options != edit.options && MayLackAnOption(created.status())) {
-      created = CreateWithEdit(service, name, fallback);
-      note =
-          fmt::format("{}; it left out --jitter, which needs a newer server or cluster format {}",
-                      fallback.preset_note, feature::kJitter.first_format);
-    }
-    SLUICE_RETURN_IF_ERROR(created.status());
-    PrintName(*created, is_json_);
-    WarnOfMissingEventsTopic(server_, *created);
+    SLUICE_ASSIGN_OR_RETURN(const Json created, CreateWithEdit(service, name, edit));
+    PrintName(created, is_json_);
+    WarnOfMissingEventsTopic(server_, created);
     // Once, and on standard error, because scripts read the names.
-    if (std::exchange(printed_note, note) != note) PrintError("{}", note);
+    if (!note.empty()) PrintError("{}", std::exchange(note, {}));
     return absl::OkStatus();
   });
 }

@@ -2,7 +2,6 @@
 
 // `sluice tasks history|find|replay`: finished tasks, through the admin API of a running server.
 
-#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "base/names.h"
 #include "cli/common/display.h"
@@ -29,9 +28,8 @@ constexpr std::uint64_t kFoundTasksDefault = 50;
 
 Status NoHistory() {
   return FailedPrecondition(
-      "the server keeps no history: either its setting \"history.retention\" is 0s, or the "
-      "cluster's data format is below {} (raise it with `sluice cluster raise-format`)",
-      feature::kHistory.first_format);
+      "the server keeps no history, because its setting \"history.retention\" or "
+      "\"history.bytes_max\" is 0");
 }
 
 /// The sink's task names say nothing to a reader, so a search shows where the text is in the body.

@@ -70,10 +70,8 @@ Status AddCronItem(const CronField& field, std::string_view item, NumberSet* set
   }
   if (range == "*" && schedule->step_warning.empty())
     schedule->step_warning = StepWarning(field, item, step);
-  if (field.set == &CalendarSchedule::weekdays && last == 0 && first > 0) {  // such as SAT-SUN
+  if (field.set == &CalendarSchedule::weekdays && last == 0 && first > 0)  // such as SAT-SUN
     last = field.max;
-    schedule->is_of_format_6 = true;
-  }
   if (last < first)
     return InvalidArgument("the range \"{}\" descends; write two ranges with a comma", range);
   for (std::size_t number = first; number <= last; number += step) set->set(number);

@@ -93,8 +93,6 @@ struct Schedule {
   bool is_cron = false;
   /// Whether the schedule uses kRunOnceOption or a shortcut such as `@daily`. Google refuses both.
   bool is_extended = false;
-  /// Whether the schedule needs cluster format 6, because older nodes cannot parse it.
-  bool is_of_format_6 = false;
   /// A warning about a misleading step in a cron field, such as `*/90`, which does not mean every
   /// 90 minutes. It is empty if the schedule has no such step.
   std::string step_warning = {};

@@ -50,7 +50,6 @@ StatusOr<Schedule> Schedule::Parse(std::string_view text) {
                                              : ParseCron(words);
   if (!schedule.ok()) return schedule;
   schedule->is_extended = runs_once || is_shortcut;
-  schedule->is_of_format_6 |= schedule->is_extended;
   if (!runs_once) return schedule;
   auto* const calendar = std::get_if<CalendarSchedule>(&schedule->rule);
   if (calendar == nullptr || !schedule->has_fixed_hours()) {

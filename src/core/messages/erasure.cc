@@ -55,8 +55,6 @@ StatusOr<RemovalReport> MessageMachine::EraseMessages(std::span<const TopicMessa
                                                       Time now) {
   MessageState& s = *state_;
   s.Observe(now);
-  // Id blocks and released ranges belong to the same format.
-  if (s.next_id == 0) return FailedPrecondition("the cluster's format cannot erase messages");
   RemovalReport report;
   for (const TopicMessage& message : messages) EraseMessage(s, message, &report);
   return report;

@@ -196,7 +196,6 @@ class MessageMachine {
                                    std::span<const BatchedMessage> messages, Time now);
   /// Removes messages from all subscriptions, snapshots and retentions of their topics, in one
   /// atomic step. The outcome is kNotFound for a message that is no longer stored.
-  /// Errors: FAILED_PRECONDITION before BeginIds.
   StatusOr<RemovalReport> EraseMessages(std::span<const TopicMessage> messages, Time now);
   /// Ends the backoff of failed messages. `incarnation` is as for DeleteMessages.
   StatusOr<RetryReport> RetryMessages(const SubscriptionName& name, Incarnation incarnation,

@@ -102,8 +102,6 @@ void ReleasePrefix(MessageState& s, TopicState& topic) {
 }
 
 void ReleaseGaps(MessageState& s, TopicState& topic) {
-  // Id blocks and released ranges belong to the same format, which a cluster may not use yet.
-  if (s.next_id == 0) return;
   const MessageSequence first = topic.extent.first_kept;
   // This merges the ranges that the prefix has overtaken into one record.
   if (first > 1 && topic.released.range_count() > 1) Release(s, topic, {1, first - 1});

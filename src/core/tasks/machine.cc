@@ -131,8 +131,6 @@ std::uint64_t TaskMachine::CountDeadLetters() const {
 
 Time TaskMachine::tombstone_floor() const { return impl_->state.tombstones.floor(); }
 
-void TaskMachine::SetFormat(std::uint32_t format) { impl_->state.format = format; }
-
 // --- Queues ---
 
 StatusOr<Queue> TaskMachine::CreateQueue(const QueueName& name, const QueuePatch& settings,

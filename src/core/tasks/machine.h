@@ -76,10 +76,6 @@ class TaskMachine {
   [[nodiscard]] std::uint64_t CountDeadLetters() const;
   [[nodiscard]] Time tombstone_floor() const;
 
-  /// Limits the machine to the features of a cluster's format (base/cluster_format.h). By default,
-  /// it has all of them. The format can rise at any time, but can only be lowered before Start.
-  void SetFormat(std::uint32_t format);
-
   // --- Queues ---
   /// Errors: ALREADY_EXISTS; FAILED_PRECONDITION while the name is reserved;
   /// INVALID_ARGUMENT for a setting out of bounds; RESOURCE_EXHAUSTED at queues_max.
@@ -176,7 +172,7 @@ class TaskMachine {
   StatusOr<KeyPage> DescribeRecentKeys(Incarnation queue, std::vector<RecentKey> keys, Time now);
 
   // --- Actions on one key. These commands return NOT_FOUND if the queue does not exist, and
-  // FAILED_PRECONDITION if the queue ignores keys or the cluster format is below 6. ---
+  // FAILED_PRECONDITION if the queue ignores keys. ---
   /// Changes the settings of a key. Requires: the caller has validated the URL and the limits.
   /// Further errors: the errors of signing.h for a secret that the queue cannot use;
   /// RESOURCE_EXHAUSTED at configured_keys_max; ColdRead().

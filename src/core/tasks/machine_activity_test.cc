@@ -144,25 +144,22 @@ TEST(MachineActivity, ASuccessKeepsItsUrlOnlyIfTheDestinationDoesNotNameItsHost)
   }
 }
 
-TEST(MachineActivity, AnEarlierClusterFormatStoresNoDetailsOfAttempts) {
-  for (const bool is_allowed : {false, true}) {
-    MachineHarness h;
-    h.machine().SetFormat(is_allowed ? 7 : 6);
-    const QueuePatch settings = testing::WithFlowControl(
-        "history=full no-retry=410", {.min_backoff = absl::Seconds(1)}, kQueueOptionsHeader);
-    ASSERT_TRUE(h.CreateQueue("q", settings).ok());
-    for (const std::int32_t last_status : {410, 200}) {
-      ASSERT_TRUE(h.CreateTask("q").ok());
-      EndNextAttempt(h, {.kind = AttemptOutcome::Kind::kTimedOut, .message = "late"});
-      EndNextAttempt(h, {.http_status = last_status, .url = "http://h/new"});
-    }
-    const TaskProgress progress = h.ListDeadLetters("q", {})->letters.at(0).task.progress;
-    EXPECT_EQ(DetailBytesOf(progress) > 0, is_allowed);
-    EXPECT_EQ(progress.has_final_status, is_allowed);
-    EXPECT_EQ(h.history().at(0).has_final_status, is_allowed);
-    EXPECT_EQ(h.history().at(1).failures.size(), is_allowed ? 1U : 0U);
-    EXPECT_EQ(h.history().at(1).sent_url, is_allowed ? "http://h/new" : "");
+TEST(MachineActivity, DeadLettersAndTheHistoryKeepTheDetailsOfAttempts) {
+  MachineHarness h;
+  const QueuePatch settings = testing::WithFlowControl(
+      "history=full no-retry=410", {.min_backoff = absl::Seconds(1)}, kQueueOptionsHeader);
+  ASSERT_TRUE(h.CreateQueue("q", settings).ok());
+  for (const std::int32_t last_status : {410, 200}) {
+    ASSERT_TRUE(h.CreateTask("q").ok());
+    EndNextAttempt(h, {.kind = AttemptOutcome::Kind::kTimedOut, .message = "late"});
+    EndNextAttempt(h, {.http_status = last_status, .url = "http://h/new"});
   }
+  const TaskProgress progress = h.ListDeadLetters("q", {})->letters.at(0).task.progress;
+  EXPECT_GT(DetailBytesOf(progress), 0U);
+  EXPECT_TRUE(progress.has_final_status);
+  EXPECT_TRUE(h.history().at(0).has_final_status);
+  EXPECT_EQ(h.history().at(1).failures.size(), 1U);
+  EXPECT_EQ(h.history().at(1).sent_url, "http://h/new");
 }
 
 TEST(MachineActivity, AQueueRemembersItsLastCompletedTasksAndItsLastFailure) {

@@ -431,21 +431,6 @@ TEST(Flows, ExpiredTasksFreeTheirKeysAndAreRedrivenAtTheEnd) {
   for (const StartAttempt& attempt : h.open()) EXPECT_LE(attempt.task.body->sequence, newer);
 }
 
-TEST(Flows, AnOldClusterFormatStoresNothingNew) {
-  MachineHarness h;
-  h.machine().SetFormat(4);
-  EXPECT_TRUE(absl::IsFailedPrecondition(h.CreateQueue("q", WithFlowControl("on")).status()));
-  EXPECT_FALSE(h.CreateQueue("q", WithFlowControl("off"))->has_options);
-  ASSERT_TRUE(h.UpdateQueue("q", WithFlowControl("")).ok());
-  Add(h, "a");
-  Add(h, "b");
-  ASSERT_TRUE(h.ResumeQueue("q").ok());
-  ASSERT_TRUE(h.PurgeQueue("q").ok());
-  const auto& records = h.ledger().queues().begin()->second;
-  EXPECT_EQ(records.counters.last_ticket, 0u);
-  EXPECT_EQ(records.first_flow, FlowRecord{});
-}
-
 TEST(Flows, TheDeadlineOfTheQueueIsOnlyADefault) {
   MachineHarness h;
   EXPECT_FALSE(h.CreateQueue("q", WithFlowControl("deadline=14s", {}, kQueueOptionsHeader)).ok());

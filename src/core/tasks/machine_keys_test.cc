@@ -11,7 +11,6 @@
 #include <tuple>
 #include <vector>
 
-#include "base/cluster_format.h"
 #include "base/testing/rounds.h"
 #include "core/tasks/flows/queue_options.h"
 #include "core/tasks/flows/task_key.h"
@@ -237,10 +236,7 @@ TEST(KeyActions, EachIsRefusedWhereItCouldNotKeepItsPromise) {
     EXPECT_EQ(h.ForgetKey("q", key).code(), code);
   };
   MachineHarness h;
-  h.machine().SetFormat(feature::kKeyRecords.first_format - 1);
   ASSERT_TRUE(h.CreateQueue("q").ok());
-  expect(h, "a", absl::StatusCode::kFailedPrecondition);
-  h.machine().SetFormat(feature::kKeyRecords.first_format);
   expect(h, std::string(kFlowKeyBytesMax, 'a'), absl::StatusCode::kOk);
   for (const std::string& key : {std::string(), std::string(kFlowKeyBytesMax + 1, 'a'),
                                  std::string("a\n"), std::string("a\x7f")}) {

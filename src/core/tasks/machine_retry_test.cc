@@ -79,30 +79,12 @@ TEST_F(MachineRetry, JitterShortensEachBackoffByUpToAFifthButNoRetryAfter) {
   EXPECT_EQ(Stored().schedule_time, h.now() + absl::Seconds(100));
 }
 
-TEST_F(MachineRetry, JitterTakesNoValueAndNeedsItsClusterFormat) {
+TEST_F(MachineRetry, JitterTakesNoValue) {
   const auto create = [this](const char* options) {
     return h.CreateQueue("q", testing::WithFlowControl(options, {}, kQueueOptionsHeader)).status();
   };
   EXPECT_TRUE(absl::IsInvalidArgument(create("jitter=false")));
-  h.machine().SetFormat(6);
-  EXPECT_TRUE(testing::Mentions(create("jitter"), "cluster format 7"));
-  EXPECT_TRUE(create("history=full").ok());
-}
-
-TEST_F(MachineRetry, EachQueueOptionIsRefusedBelowItsClusterFormat) {
-  const std::pair<const char*, std::uint32_t> first_formats[] = {
-      {"deadline=20s", 5}, {"history=full", 5}, {"events=topic", 6},
-      {"no-retry=410", 6}, {"user-agent=a", 6}, {"jitter", 7}};
-  for (const auto& [option, first] : first_formats) {
-    const QueuePatch settings = testing::WithFlowControl(option, {}, kQueueOptionsHeader);
-    MachineHarness cluster;
-    cluster.machine().SetFormat(first - 1);
-    const Status refusal = cluster.CreateQueue("q", settings).status();
-    EXPECT_TRUE(absl::IsFailedPrecondition(refusal)) << option;
-    EXPECT_TRUE(testing::Mentions(refusal, fmt::format("cluster format {}; upgrade", first)));
-    cluster.machine().SetFormat(first);
-    EXPECT_TRUE(cluster.CreateQueue("q", settings).ok()) << option;
-  }
+  EXPECT_TRUE(create("jitter").ok());
 }
 
 TEST_F(MachineRetry, CountersFollowTheRecordedSequence) {

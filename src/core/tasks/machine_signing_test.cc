@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_format.h"
 #include "core/tasks/commands/sign_header.h"
 #include "core/tasks/commands/signing.h"
 #include "core/tasks/testing/flow_requests.h"
@@ -85,16 +84,6 @@ TEST_F(Signing, AMalformedValueIsRefusedWithoutBeingQuoted) {
   }
   ExpectEverywhere("ours/" + std::string(126, 'a') + "-_", absl::StatusCode::kOk);
   ExpectEverywhere("ours/" + std::string(129, 'a'), absl::StatusCode::kInvalidArgument);
-}
-
-TEST_F(Signing, NothingIsAcceptedThatAnOlderNodeWouldSendUnsigned) {
-  for (const bool is_supported : {false, true}) {
-    MachineHarness h(limits_);
-    h.machine().SetFormat(feature::kSignatures.first_format - (is_supported ? 0 : 1));
-    ASSERT_TRUE(h.CreateQueue("q").ok());
-    EXPECT_EQ(h.CreateTask("q", SignedTask("ours")).ok(), is_supported);
-    EXPECT_EQ(h.UpdateQueue("q", SignedQueue("ours")).ok(), is_supported);
-  }
 }
 
 TEST_F(Signing, ATaskMayNameARemovedSecretOnlyIfAValidOneReplacesIt) {

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster_format.h"
 #include "base/url_host.h"
 #include "core/jobs/timetable.h"
 #include "core/tasks/commands/signing.h"
@@ -91,7 +90,6 @@ class JobLane::CommandRunner {
   explicit CommandRunner(JobLane& lane) : lane_(lane), m_(lane.machine_), now_(lane.now()) {}
 
   Reply operator()(const CreateJob& c) {
-    SLUICE_RETURN_IF_ERROR(Require(feature::kJobs, "jobs need"));
     SLUICE_RETURN_IF_ERROR(Check(c.name, *c.definition));
     return Changed(m_.Create(c.name, c.definition, c.is_paused, now_, c.is_declared),
                    c.is_declared);
@@ -110,8 +108,6 @@ class JobLane::CommandRunner {
     return WithTime(m_.SetPaused(c.name, c.is_paused, now_));
   }
   Reply operator()(const RunJob& c) {
-    if (const auto job = m_.Get(c.name); c.ignores_pause && job.ok() && job->progress.is_paused)
-      SLUICE_RETURN_IF_ERROR(Require(feature::kJobSkips, "runs of paused jobs need"));
     // With the next occurrence's time, a handler would take that run for a duplicate.
     const bool has_own_time = !lane_.limits_.compatibility.is_strict();
     return WithTime(m_.Run(c.name, now_, c.ignores_pause, has_own_time));
@@ -137,16 +133,7 @@ class JobLane::CommandRunner {
   }
 
  private:
-  [[nodiscard]] Status Require(Feature wanted, std::string_view what_needs) const {
-    return RequireFeature(lane_.context_.host.format(), wanted, what_needs);
-  }
-
   [[nodiscard]] Status Check(const std::string& name, const core::JobDefinition& job) const {
-    if (job.schedule.is_of_format_6) {
-      SLUICE_RETURN_IF_ERROR(
-          Require(feature::kExtendedSchedules,
-                  "schedules with dst=once, a shortcut or a range that ends in SUN need"));
-    }
     return job.request() == nullptr ? Status()
                                     : core::CheckJobSigning(lane_.limits_, name, *job.request());
   }
@@ -177,10 +164,8 @@ void JobLane::PutSettings(const core::Job& job) {
 
 void JobLane::PutProgress(const core::Job& job) {
   has_progressed_ = true;
-  context_.overlay.Put(
-      store::NamedKey(store::Family::kJobProgress, job.name),
-      EncodeJobProgress(job.progress,
-                        Supports(context_.host.format(), feature::kJobSkips) ? 2 : 1));
+  context_.overlay.Put(store::NamedKey(store::Family::kJobProgress, job.name),
+                       EncodeJobProgress(job.progress));
 }
 
 void JobLane::Delete(const std::string& name) {

@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/cluster_format.h"
 #include "engine/command_traits.h"
 #include "engine/lane/late_work.h"
 #include "engine/records/id_blocks.h"
@@ -48,13 +47,8 @@ Status Lane::Recover(const Checkpoint& checkpoint, const env::ClockReading& cloc
   messages_.AddDowntime(time_.TakeDowntime());
   SLUICE_RETURN_IF_ERROR(jobs_.Recover(store_));
   closed_sequence_ = tasks_.machine().next_sequence();
-  if (checkpoint.next_id != 0) BeginIds(checkpoint.next_id, clock);
-  BeginIdsIfAllowed(clock);
+  BeginIds(checkpoint.next_id, clock);
   return absl::OkStatus();
-}
-
-void Lane::BeginIdsIfAllowed(const env::ClockReading& clock) {
-  if (!has_id_blocks() && Supports(host_.format(), feature::kIdBlocks)) BeginIds(0, clock);
 }
 
 void Lane::BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock) {
@@ -100,7 +94,6 @@ std::size_t Lane::frame_bytes_left() const {
 void Lane::Handle(Command&& command, Done&& done, const env::ClockReading& clock,
                   env::MonotonicTime steady_now) {
   Observe(clock);
-  BeginIdsIfAllowed(clock);
   ++command_count_;
   if (Status status = CheckNotTooLate(command, steady_now); !status.ok()) {
     ++(absl::IsResourceExhausted(status) ? late_stats_.refused : late_stats_.dropped);
@@ -150,7 +143,6 @@ void Lane::OnRead(ReadResult result, const env::ClockReading& clock) {
 void Lane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome& outcome,
                              const env::ClockReading& clock) {
   Observe(clock);
-  BeginIdsIfAllowed(clock);
   if (id >= core::kFirstJobAttempt)
     return jobs_.machine().AttemptFinished(id, outcome, jobs_.now());
   tasks_.OnAttemptFinished(id, outcome);
@@ -183,7 +175,7 @@ void Lane::FinishRound(const env::ClockReading& clock, bool may_close) {
 
 void Lane::CloseFrame() {
   const core::TaskMachine& tasks = tasks_.machine();
-  if (has_id_blocks() && tasks.next_sequence() != closed_sequence_) {
+  if (tasks.next_sequence() != closed_sequence_) {
     WriteIdBlock(kTaskIdOwner, tasks.id_numbers().blocks().back(), &overlay_);
   }
   closed_sequence_ = tasks.next_sequence();
@@ -204,7 +196,7 @@ Checkpoint Lane::CheckpointNow() const {
           .generated_id_key = generated_id_key_,
           .epoch = epoch_,
           .next_message_incarnation = messages_.next_incarnation(),
-          .next_id = has_id_blocks() ? next_id : 0,
+          .next_id = next_id,
           .data_format = std::max(data_format_, format > kLastUnstatedFormat ? format : 0)};
 }
 

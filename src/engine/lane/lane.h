@@ -192,11 +192,8 @@ class Lane {
   /// Whether the lane is stalled: nothing can leave it, because its node is not sure that it is
   /// still the cluster's owner, or because a commit takes too long.
   [[nodiscard]] bool IsStalled(const env::ClockReading& clock) const;
-  /// Starts this process's range of ids (records/id_blocks.h), unless that has already happened or
-  /// the cluster's format does not support id blocks yet.
-  void BeginIdsIfAllowed(const env::ClockReading& clock);
+  /// Starts this process's range of ids (records/id_blocks.h).
   void BeginIds(std::uint64_t stored_next_id, const env::ClockReading& clock);
-  [[nodiscard]] bool has_id_blocks() const { return messages_.machine().next_id() != 0; }
   bool IsRefusedForSpace(const Command& command, Status* status) const;
   [[nodiscard]] core::JobMachine::Room RoomForJobs() const;
   [[nodiscard]] Checkpoint CheckpointNow() const;

@@ -41,7 +41,7 @@ class LaneHost {
   /// env::ClockReading).
   [[nodiscard]] virtual bool HasLease(Duration /*passed*/) const { return true; }
   /// The newest data format that every node of the cluster can read, and that the lane may
-  /// therefore write. It can rise while the lane runs.
+  /// therefore write. It is at least kFormatOldestWritten, and can rise while the lane runs.
   [[nodiscard]] virtual std::uint32_t format() const { return kFormatNewest; }
 
   // The remaining methods notify the operator. The engine's behavior does not depend on them.

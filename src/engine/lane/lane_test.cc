@@ -134,20 +134,16 @@ TEST_F(LaneTest, LateWorkChangesNothingAndCountsAsDroppedOrRefused) {
   EXPECT_EQ(lane_->late_stats().refused, 1u);
 }
 
-TEST_F(LaneTest, ErasuresAreCountedAcrossRestartsOnceTheFormatAllowsIt) {
+TEST_F(LaneTest, ErasuresAreCountedAcrossRestarts) {
   MakeQueue();
-  const auto erase_in_format = [this](std::uint32_t format) {
-    host_.cluster_format = format;
+  for (const std::uint64_t count : {1U, 2U}) {
     lane_.emplace(LaneOptions{}, store_, host_);
-    EXPECT_TRUE(lane_->Recover(checkpoint_, now_).ok());
+    ASSERT_TRUE(lane_->Recover(checkpoint_, now_).ok());
     const auto reply = Send(ForgetKey{{kQueue, "acme"}});
     Settle();
     EXPECT_TRUE(reply->value().ok());
-    return ReadErasures(store_)->count;
-  };
-  EXPECT_EQ(erase_in_format(6), 0U);
-  EXPECT_EQ(erase_in_format(7), 1U);
-  EXPECT_EQ(erase_in_format(7), 2U);
+    EXPECT_EQ(ReadErasures(store_)->count, count);
+  }
 }
 
 TEST_F(LaneTest, AClusterStatesTheFormatOfItsDataOnlyAboveFormat7AndNeverLowersIt) {
@@ -162,7 +158,7 @@ TEST_F(LaneTest, AClusterStatesTheFormatOfItsDataOnlyAboveFormat7AndNeverLowersI
     return checkpoint_.data_format;
   };
   EXPECT_EQ(stated_after_restart(7, 0), 0U);
-  EXPECT_EQ(stated_after_restart(6, 7), 7U)
+  EXPECT_EQ(stated_after_restart(7, 7), 7U)
       << "the data of a single server has founded the cluster";
   EXPECT_EQ(stated_after_restart(8, 0), 8U);
 }
@@ -191,11 +187,10 @@ TEST_F(LaneTest, AReplayDoesNotCopyWhatWasErasedAfterItsRead) {
   EXPECT_EQ(lane_->task_stats().tasks_created, 2U);
 }
 
-TEST_F(LaneTest, DeadLettersKeepTheirKeysAcrossRestartsInEachFormat) {
+TEST_F(LaneTest, DeadLettersKeepTheirKeysAcrossRestartsAlsoIfTheirHeadsLackThem) {
   LaneOptions options;
   options.limits.dead_letters_max = 3;
-  const auto restart = [&](std::uint32_t format) {
-    host_.cluster_format = format;
+  const auto restart = [&] {
     lane_.emplace(options, store_, host_);
     ASSERT_TRUE(lane_->Recover(checkpoint_, now_).ok());
     Settle();
@@ -220,16 +215,24 @@ TEST_F(LaneTest, DeadLettersKeepTheirKeysAcrossRestartsInEachFormat) {
     }
     return keys;
   };
-  restart(5);
+  restart();
   Send(CreateQueue{kQueue, {.max_attempts = 1}});
   for (const char* host : {"small", "large", "large"}) exhaust(host);
+  store::Batch old_heads;  // as releases before 0.3.0 stored them
+  for (const auto& [key, value] : store::AllRows(store_)) {
+    if (!store::DecodeDeadHeadKey(key).ok()) continue;
+    core::DeadLetterHead head = DecodeDeadLetterHead(value).value();
+    head.key.clear();
+    old_heads.Put(key, EncodeDeadLetterHead(head));
+  }
+  ASSERT_TRUE(store_.Apply(old_heads).ok());
   EXPECT_EQ(stored_keys(), (std::vector<std::string>{"", "", ""}));
   for (int i = 0; i < 3; ++i) {
-    restart(6);
+    restart();
     exhaust("large");
   }
   EXPECT_EQ(stored_keys(), (std::vector<std::string>{"", "large:80", "large:80"}));
-  restart(6);
+  restart();
   exhaust("small");
   EXPECT_EQ(stored_keys(), (std::vector<std::string>{"large:80", "large:80", "small:80"}));
 }

@@ -7,7 +7,6 @@
 #include <utility>
 #include <variant>
 
-#include "base/cluster_format.h"
 #include "base/counted.h"
 #include "core/cold_read.h"
 #include "engine/lane/queue_events.h"
@@ -47,19 +46,10 @@ TaskLane::TaskLane(const core::TaskLimits& limits, StoreLedger& ledger, const La
       history_(limits, context.overlay) {}
 
 Status TaskLane::Recover(const store::Store& store, const Checkpoint& checkpoint) {
-  if (checkpoint.next_id != 0) machine_format_min_ = feature::kIdBlocks.first_format;
-  ObserveFormat();
   SLUICE_RETURN_IF_ERROR(RestoreTasks(store, checkpoint, now(), &machine_));
   SLUICE_ASSIGN_OR_RETURN(erasures_, ReadErasures(store));
   machine_.Start(now());
   return history_.Recover(store);
-}
-
-void TaskLane::ObserveFormat() {
-  const std::uint32_t format = context_.host.format();
-  history_.set_separates_requests(Supports(format, feature::kSeparateRequests));
-  ledger_.set_stores_dead_letter_keys(Supports(format, feature::kDeadLetterKeys));
-  machine_.SetFormat(std::max(format, machine_format_min_));
 }
 
 // --- Commands ---
@@ -187,7 +177,6 @@ class TaskLane::CommandRunner {
 };
 
 void TaskLane::Handle(Command&& command, Done&& done) {
-  ObserveFormat();
   if (const auto* list = std::get_if<ListTasks>(&command)) return BeginList(*list, std::move(done));
   if (const auto* list = std::get_if<ListKeys>(&command)) return BeginList(*list, std::move(done));
   if (const auto* scan = std::get_if<ScanKey>(&command)) return BeginList(*scan, std::move(done));
@@ -256,7 +245,6 @@ void TaskLane::DropCopiesOfErased(AddTasks& add) {
 }
 
 void TaskLane::CountErasure() {
-  if (!Supports(context_.host.format(), feature::kErasures)) return;
   erasures_ = {erasures_.count + 1, now()};
   context_.overlay.Put(std::string(store::kErasuresKey), EncodeErasures(erasures_));
 }
@@ -345,14 +333,10 @@ void TaskLane::ReplyWithRecentKeys(PendingRecentKeys& list, RecentKeyPage& found
       machine_.DescribeRecentKeys(list.queue, std::move(found.keys), now());
   if (page.ok()) {
     if (found.next) page->next_after = std::to_string(*found.next);
-    page->has_history = has_history();
+    page->has_history = history_.is_enabled();
     page->history_since = history_.KeptSince(sure_now());
   }
   ReplyWithKeys(std::move(page), std::move(list.done));
-}
-
-bool TaskLane::has_history() const {
-  return history_.is_enabled() && Supports(context_.host.format(), feature::kHistory);
 }
 
 // --- Reads and attempts ---
@@ -386,7 +370,7 @@ void TaskLane::OnRead(PendingTaskRead& pending, ReadResult& result) {
               if (search.erases) history_.Erase(row);
               if (search.notes_copies) machine_.NoteEarlierCopy(row.entry);
             }
-            page.is_enabled = has_history();
+            page.is_enabled = history_.is_enabled();
             page.kept_since = history_.KeptSince(sure_now());
             context_.outbox.AddReply(std::move(search.done), Result(std::move(page)));
           },
@@ -428,7 +412,6 @@ void TaskLane::OnAttemptFinished(core::AttemptId id, const core::AttemptOutcome&
 }
 
 void TaskLane::FinishRound() {
-  ObserveFormat();
   if (is_dispatching_) {
     machine_.Advance(now());
   } else {

@@ -84,7 +84,6 @@ class TaskLane {
   void ReplyWithPage(PendingList& list, ReadResult& result);
   void ReplyWithKeys(StatusOr<core::KeyPage> page, Done done);
   void ReplyWithRecentKeys(PendingRecentKeys& list, RecentKeyPage& found);
-  [[nodiscard]] bool has_history() const;
   /// Moves the task out of `create`, unless there is an error.
   StatusOr<core::Task> Create(CreateTask& create);
   StatusOr<core::BatchResult> Create(const CreateTasks& create);
@@ -98,8 +97,6 @@ class TaskLane {
   /// and the machine would request them forever.
   template <typename Work>
   void WithBlockingReads(const Work& work);
-  /// Enables the kinds of records that the cluster's current format allows.
-  void ObserveFormat();
   void DrainEffects();
   /// Writes the history and publishes the events of queues. These effects must go into the same
   /// frame as the change that caused them.
@@ -117,9 +114,6 @@ class TaskLane {
   Erasures erasures_;
   bool is_dispatching_ = true;
   bool is_stopping_ = false;
-  /// Data with id blocks keeps the features that came with them, even in a cluster of an earlier
-  /// format, since no earlier version can read that data anyway.
-  std::uint32_t machine_format_min_ = 0;
   TaskStats stats_;
   EndObserver end_observer_;
   EventPublisher publish_;

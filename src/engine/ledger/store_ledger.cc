@@ -263,9 +263,7 @@ void StoreLedger::PutDeadLetter(core::Incarnation queue, const core::DeadLetter&
 
 void StoreLedger::PutDeadLetterHead(core::Incarnation queue, core::Sequence sequence,
                                     const core::DeadLetterHead& head) {
-  core::DeadLetterHead stored = head;
-  if (!stores_dead_letter_keys_) stored.key.clear();
-  overlay_.Put(store::DeadHeadKey(queue, sequence), EncodeDeadLetterHead(stored));
+  overlay_.Put(store::DeadHeadKey(queue, sequence), EncodeDeadLetterHead(head));
 }
 
 void StoreLedger::EraseDeadLetter(core::Incarnation queue, core::Sequence sequence) {

@@ -29,8 +29,6 @@ class StoreLedger final : public core::Ledger {
   StoreLedger(const store::Store& store, std::size_t task_cache_bytes)
       : store_(store), cache_(task_cache_bytes) {}
 
-  void set_stores_dead_letter_keys(bool stores) { stores_dead_letter_keys_ = stores; }
-
   core::Lookup FindTask(core::Incarnation queue, core::Sequence sequence,
                         core::Task* task) override;
   core::Lookup FindName(core::Incarnation queue, std::string_view task_id,
@@ -108,7 +106,6 @@ class StoreLedger final : public core::Ledger {
   TaskCache cache_;
   absl::flat_hash_map<std::pair<core::Incarnation, core::Sequence>, Loading> loading_;
   store::ReadMode mode_ = store::ReadMode::kMemoryOnly;
-  bool stores_dead_letter_keys_ = false;
   std::vector<std::string> cold_keys_;
   std::string scratch_;
 };

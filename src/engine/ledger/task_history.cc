@@ -30,22 +30,16 @@ Status TaskHistory::Recover(const store::Store& store) {
 void TaskHistory::Append(std::span<const core::HistoryEntry> entries) {
   for (const core::HistoryEntry& entry : entries) {
     last_number_ = std::max(last_number_ + 1, HistoryNumberAt(entry.end_time));
-    std::string request = entry.body == nullptr ? std::string() : EncodeBody(*entry.body);
-    if (!separates_requests_) {
-      AppendEntry(entry, Kind::kCombined, request);
-      continue;
-    }
-    AppendEntry(entry, Kind::kEntries, {});
-    if (request.empty()) continue;
+    AppendEntry(entry);
+    if (entry.body == nullptr) continue;
     HistoryBucket& bucket =
         BucketFor(entry.is_copy() ? Kind::kRequestsOfCopies : Kind::kRequests, entry.end_time);
-    Put(bucket, RequestPrefix(bucket.first), entry.queue, std::move(request));
+    Put(bucket, RequestPrefix(bucket.first), entry.queue, EncodeBody(*entry.body));
     overlay_.Put(BucketKey(bucket), EncodeBucket(bucket));
   }
 }
 
 void TaskHistory::Append(std::span<const core::TaskCopy> copies) {
-  if (!separates_requests_) return;
   for (const core::TaskCopy& copy : copies) {
     last_number_ = std::max(last_number_ + 1, HistoryNumberAt(copy.time));
     HistoryBucket& bucket = BucketFor(Kind::kEntries, copy.time);
@@ -71,10 +65,10 @@ void TaskHistory::Erase(const HistoryRow& row) {
   }
 }
 
-void TaskHistory::AppendEntry(const core::HistoryEntry& entry, Kind kind,
-                              std::string_view request) {
-  HistoryBucket& bucket = BucketFor(kind, entry.end_time);
-  Put(bucket, EntryPrefix(bucket.first), entry.queue, EncodeHistoryEntry(entry, kind, request));
+void TaskHistory::AppendEntry(const core::HistoryEntry& entry) {
+  HistoryBucket& bucket = BucketFor(Kind::kEntries, entry.end_time);
+  Put(bucket, EntryPrefix(bucket.first), entry.queue,
+      EncodeHistoryEntry(entry, Kind::kEntries, {}));
   if (entry.end != core::TaskEnd::kPurged) {
     Put(bucket, KeyIndexPrefix(bucket.first, entry.key()), entry.queue, {});
     Put(bucket, NameIndexPrefix(bucket.first, entry.task_id), entry.queue, {});

@@ -14,7 +14,6 @@
 
 #include <span>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "core/tasks/types.h"
@@ -33,10 +32,6 @@ class TaskHistory {
 
   /// Loads the list of buckets. Errors: those of reading and decoding the records.
   Status Recover(const store::Store& store);
-
-  /// Sets whether requests go into separate buckets. While this is false, as in a cluster of an
-  /// earlier format, each entry contains its request.
-  void set_separates_requests(bool separates) { separates_requests_ = separates; }
 
   void Append(std::span<const core::HistoryEntry> entries);
   void Append(std::span<const core::TaskCopy> copies);
@@ -65,7 +60,7 @@ class TaskHistory {
   using Kind = HistoryBucket::Kind;
   using Buckets = std::vector<HistoryBucket>;
 
-  void AppendEntry(const core::HistoryEntry& entry, Kind kind, std::string_view request);
+  void AppendEntry(const core::HistoryEntry& entry);
   /// Returns the current bucket of this kind, or a new bucket, extended to `last_number_`.
   HistoryBucket& BucketFor(Kind kind, Time end_time);
   void Put(HistoryBucket& bucket, std::string prefix, core::Incarnation queue, std::string value);
@@ -76,7 +71,6 @@ class TaskHistory {
   const Duration retention_;
   const std::uint64_t bytes_max_;
   Overlay& overlay_;
-  bool separates_requests_ = false;
   Buckets buckets_;
   std::uint64_t bytes_ = 0;
   HistoryNumber last_number_ = 0;

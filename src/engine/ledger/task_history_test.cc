@@ -8,6 +8,7 @@
 #include "engine/ledger/history_reads.h"
 #include "engine/ledger/recent_keys.h"
 #include "engine/ledger/scan_family.h"
+#include "engine/records/task_records.h"
 #include "gtest/gtest.h"
 #include "store/model_store.h"
 
@@ -18,8 +19,6 @@ constexpr Time kEnd = absl::FromUnixSeconds(1'800'000'000);
 
 class TaskHistoryTest : public ::testing::Test {
  protected:
-  TaskHistoryTest() { history_.set_separates_requests(true); }
-
   /// Adds entries with requests of `request_bytes_`. Their ids are a number and the suffix.
   void AddRequests(int count, const std::string& suffix, core::Incarnation queue = 1) {
     auto body = std::make_shared<core::TaskBody>();
@@ -32,6 +31,37 @@ class TaskHistoryTest : public ::testing::Test {
                                                     .body = body}});
       history_.Trim(kEnd);
     }
+  }
+  /// Starts the history on buckets of version 1, whose entries contain their requests. Each bucket
+  /// is just over a sixteenth of the size limit, as earlier releases left them.
+  void RecoverCombinedBuckets(int count, const std::string& key) {
+    constexpr int kEntriesPerBucket = 13;
+    auto body = std::make_shared<core::TaskBody>();
+    body->request.body = std::string(request_bytes_, 'b');
+    HistoryBucket bucket;
+    for (int i = 0; i < count; ++i) {
+      const HistoryNumber number = HistoryNumberAt(kEnd) + i;
+      if (i % kEntriesPerBucket == 0)
+        bucket = {.first = number, .first_time = kEnd, .last_time = kEnd};
+      bucket.last = number;
+      const auto put = [&](std::string prefix, std::string value) {
+        std::string row = HistoryKey(std::move(prefix), {1, number});
+        bucket.bytes += row.size() + value.size();
+        overlay_.Put(std::move(row), std::move(value));
+      };
+      const core::HistoryEntry entry{.queue = 1,
+                                     .end_time = kEnd,
+                                     .task_id = std::to_string(i),
+                                     .destination = key,
+                                     .body = body};
+      put(EntryPrefix(bucket.first),
+          EncodeHistoryEntry(entry, HistoryBucket::Kind::kCombined, EncodeBody(*body)));
+      put(KeyIndexPrefix(bucket.first, key), {});
+      put(NameIndexPrefix(bucket.first, entry.task_id), {});
+      overlay_.Put(BucketKey(bucket), EncodeBucket(bucket));
+    }
+    Commit();
+    ASSERT_TRUE(history_.Recover(store_).ok());
   }
   int CountRequests(const std::string& suffix) {
     return static_cast<int>(
@@ -205,10 +235,8 @@ TEST_F(TaskHistoryTest, RequestsOfCopiesAreDroppedBeforeThoseOfOriginals) {
 }
 
 TEST_F(TaskHistoryTest, CombinedBucketsStayWholeUpToHalfOfTheSize) {
-  history_.set_separates_requests(false);
-  AddRequests(200, "old");
+  RecoverCombinedBuckets(200, "old");
   EXPECT_EQ(EncodeBucket(history_.buckets().back()).front(), 1);
-  history_.set_separates_requests(true);
   AddRequests(1, "new");
   EXPECT_EQ(CountRequests("old"), 200);
   AddRequests(500, "new");

@@ -40,7 +40,7 @@ struct Checkpoint {
   /// (id_blocks.h). Zero means that there are no id blocks, and that the checkpoint is written in
   /// the format of earlier releases.
   std::uint64_t next_id = 0;
-  /// The newest format (base/cluster_format.h) whose features the data may contain, or zero if that
+  /// The newest format (base/cluster_format.h) whose records the data may contain, or zero if that
   /// is not stated. It never decreases. A version refuses to open data of a format that it does not
   /// know, and versions before 0.5.0 refuse any data that states its format.
   std::uint32_t data_format = 0;

@@ -5,6 +5,8 @@
 
 namespace sluice::engine {
 
+constexpr std::uint8_t kJobProgressVersion = 2;
+
 template <typename Codec>
 static void Fields(Codec& c, FieldRef<Codec, core::JobSettings> job) {
   c.Bytes(job.description);
@@ -95,11 +97,11 @@ StatusOr<core::JobSettings> DecodeJobSettings(std::string_view value) {
   return DecodeRecord<core::JobSettings>("job", value);
 }
 
-std::string EncodeJobProgress(const core::JobProgress& progress, std::uint8_t version) {
-  return EncodeRecord(progress, 0, version);
+std::string EncodeJobProgress(const core::JobProgress& progress) {
+  return EncodeRecord(progress, 0, kJobProgressVersion);
 }
 StatusOr<core::JobProgress> DecodeJobProgress(std::string_view value) {
-  return DecodeRecord<core::JobProgress>("job progress", value, 2);
+  return DecodeRecord<core::JobProgress>("job progress", value, kJobProgressVersion);
 }
 
 }  // namespace sluice::engine

@@ -17,8 +17,7 @@ namespace sluice::engine {
 [[nodiscard]] std::string EncodeJobSettings(const core::JobSettings& settings);
 [[nodiscard]] StatusOr<core::JobSettings> DecodeJobSettings(std::string_view value);
 
-[[nodiscard]] std::string EncodeJobProgress(const core::JobProgress& progress,
-                                            std::uint8_t version);
+[[nodiscard]] std::string EncodeJobProgress(const core::JobProgress& progress);
 [[nodiscard]] StatusOr<core::JobProgress> DecodeJobProgress(std::string_view value);
 
 }  // namespace sluice::engine

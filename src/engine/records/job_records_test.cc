@@ -38,8 +38,7 @@ TEST(JobRecords, ProgressOfVersion1) {
   progress.last_response.emplace().body = "b";
   progress.last_response->is_truncated = true;
   const std::string record = "\1\1\2\1\4\1\6\0\7\4\2\1\1\7\2\4\6\4\2\1\1\2\4\0\6\1m\1\0\0\1b\2"s;
-  EXPECT_EQ(EncodeJobProgress(progress, 1), record);
-  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value(), 1), record);
+  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value()), EncodeJobProgress(progress));
 }
 
 TEST(JobRecords, ProgressOfVersion2) {
@@ -51,8 +50,8 @@ TEST(JobRecords, ProgressOfVersion2) {
   progress.skips.push_back({core::SkipReason::kPaused, {at(1), at(2), 9}});
   const std::string record =
       "\2\0\2\0\0\0\0\0\0\0\1\7\2\4\6\0\0\0\1\10\1\0\0\1\2\6\4\1\10\1\2\3\4\1\2\2\4\11\1"s;
-  EXPECT_EQ(EncodeJobProgress(progress, 2), record);
-  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value(), 2), record);
+  EXPECT_EQ(EncodeJobProgress(progress), record);
+  EXPECT_EQ(EncodeJobProgress(DecodeJobProgress(record).value()), record);
 }
 
 }  // namespace

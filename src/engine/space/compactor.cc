@@ -115,8 +115,8 @@ StatusOr<bool> Compactor::CountLiveBytes() {
     counted_ = meta.applied;
     live_ = census_.Totals();
   }
-  // Until a cluster uses id blocks, a node may return to a release that cannot open a log with
-  // gaps (cluster_format.h).
+  // A standby may follow an owner that writes no id blocks yet. It can then still return to a
+  // release that cannot open a log with gaps.
   allows_gaps_ = meta.checkpoint.next_id != 0;
   return true;
 }

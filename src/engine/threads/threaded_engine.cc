@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "base/cluster_format.h"
-#include "engine/cluster/cluster_format.h"
 #include "engine/command_traits.h"
 #include "engine/engine.h"
 #include "engine/lane/lane.h"
@@ -107,7 +106,6 @@ class ThreadedEngine final : public Engine, private LaneHost {
   }
 
   void Submit(Command command, Done done) override {
-    if (replication_ != nullptr) DropWhatFormatCannotStore(replication_->format(), &command);
     switch (inbox_.PutCommand(command, done)) {
       case Inbox::Refusal::kNone:
         return;
@@ -221,7 +219,6 @@ class ThreadedEngine final : public Engine, private LaneHost {
   void StartAttempt(core::StartAttempt attempt) override {
     const core::AttemptId id = attempt.id;
     dispatcher_.Start(std::move(attempt), [this, id](core::AttemptOutcome outcome) {
-      if (replication_ != nullptr) DropWhatFormatCannotStore(replication_->format(), &outcome);
       inbox_.PutEvent(AttemptFinished{id, std::move(outcome)});
     });
   }

@@ -121,11 +121,10 @@ Time NextScheduleTime(const RetryConfig& retry, bool has_jitter, const TaskProgr
 /// it.
 void KeepFailure(const MachineState& state, PastAttempt attempt, const AttemptOutcome& outcome,
                  TaskProgress* progress) {
-  const bool is_for_history =
-      state.limits.has_history() && state.Supports(feature::kAttemptDetails);
-  if (state.limits.dead_letters_max == 0 && !is_for_history && attempt.response == nullptr) return;
-  if (state.Supports(feature::kAttemptDetails))
-    SetUrlAndError(outcome.url, outcome.message, &attempt);
+  if (state.limits.dead_letters_max == 0 && !state.limits.has_history() &&
+      attempt.response == nullptr)
+    return;
+  SetUrlAndError(outcome.url, outcome.message, &attempt);
   AddPastAttempt(attempt, &progress->past);
 }
 
@@ -181,7 +180,7 @@ void AttemptFailed(MachineState& state, QueueRuntime& queue, InFlightTask& in_fl
   }
   const bool is_final = std::ranges::count(queue.options.final_statuses, attempt.http_status) > 0;
   if (is_final || IsExhausted(retry, progress, state.sure_now(progress))) {
-    progress.has_final_status = is_final && state.Supports(feature::kAttemptDetails);
+    progress.has_final_status = is_final;
     MoveToDeadLetters(state, queue, in_flight.task, progress, TaskEnd::kExhausted, now);
     return;
   }

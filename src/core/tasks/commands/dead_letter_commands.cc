@@ -217,8 +217,7 @@ Status PlanRedrives(MachineState& state, QueueRuntime& queue, std::vector<Select
 
 void RedriveLetter(MachineState& state, QueueRuntime& queue, const Redrive& redrive, Time now) {
   auto body = std::make_shared<TaskBody>(*redrive.old);
-  if (!body->origin && state.Supports(feature::kTaskOrigins))
-    body->origin = {body->task_id, body->create_time};
+  if (!body->origin) body->origin = {body->task_id, body->create_time};
   RecordCopy(state, queue, body->task_id, redrive.task_id);
   if (body->is_generated_id && OriginalId(*body) != body->task_id)
     RecordCopy(state, queue, OriginalId(*body), redrive.task_id);

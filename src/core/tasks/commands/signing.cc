@@ -31,7 +31,6 @@ Status CheckWebhookIdIn(const std::vector<Header>& headers) {
 
 Status CheckSignValue(const MachineState& state, const QueueName& queue, std::string_view value) {
   SLUICE_ASSIGN_OR_RETURN(const auto references, ParseSignHeader(value));
-  SLUICE_RETURN_IF_ERROR(RequireFeature(state.format, feature::kSignatures, "Sluice-Sign needs"));
   return CheckSecrets(state.limits, queue.ToString(), references);
 }
 

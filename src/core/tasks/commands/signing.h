@@ -4,8 +4,7 @@
 // Refuses tasks, queues and jobs that ask for a signature which the server could not compute.
 //
 // Threading: one thread.
-// Failure: INVALID_ARGUMENT for a malformed header. FAILED_PRECONDITION for an unknown secret, and
-// also while the cluster may have older nodes that would send the task unsigned.
+// Failure: INVALID_ARGUMENT for a malformed header. FAILED_PRECONDITION for an unknown secret.
 
 #include "core/tasks/state/state.h"
 

@@ -22,7 +22,7 @@ void ReportExtension(const MachineState& state) {
       "and sends these headers to the target"));
 }
 
-/// The checks of options that depend on the queue or the cluster.
+/// The checks of options that depend on the queue.
 Status CheckKeyOptions(const MachineState& state, const Queue& queue, const QueueOptions& options,
                        bool is_changed) {
   if (!is_changed) return {};
@@ -31,8 +31,6 @@ Status CheckKeyOptions(const MachineState& state, const Queue& queue, const Queu
     const auto topic = EventsTopicName(queue.name.location.project, options.events_topic);
     if (!topic.ok()) return InvalidArgument("queue {}: {}", name, Message(topic.status()));
   }
-  const Status storable = CheckFormatOfOptions(queue.config.targets.http().headers, state.format);
-  if (!storable.ok()) return FailedPrecondition("queue {}: {}", name, Message(storable));
   const QueueRuntime* const present = state.catalogue.Find(queue.name);
   if (options.flow_mode != FlowMode::kOff || present == nullptr || !present->has_key_settings())
     return {};
@@ -70,8 +68,6 @@ bool NeedsTurns(const QueueRuntime& queue, const TaskKey& key, const HttpRequest
 std::string_view WhyKeysAreIgnored(const MachineState& state, const QueueRuntime& queue) {
   if (queue.has_key_settings()) return {};
   if (state.limits.compatibility.is_strict()) return "the server runs with --strict";
-  if (!state.CanStoreFlows(queue))
-    return "the cluster's format is too old; run `sluice cluster raise-format`";
   if (queue.options.flow_mode == FlowMode::kOff) return "the queue has Sluice-Flow-Control: off";
   if (!queue.allows_flow_control())
     return "the queue's concurrency limit is 1; set Sluice-Flow-Control: on";
@@ -100,12 +96,6 @@ Status ActivateOptions(const MachineState& state, const QueueTargets& before, Qu
   const StatusOr<QueueOptions> options = ParseQueueOptions(overrides);
   if (!options.ok()) {
     return is_changed ? InvalidArgument("queue {}: {}", name, Message(options.status())) : Status();
-  }
-  if (!state.Supports(feature::kFlows)) {
-    if (!is_changed || *options == QueueOptions{.flow_mode = FlowMode::kOff}) return {};
-    return RequireFeature(
-        state.format, feature::kFlows,
-        fmt::format("queue {}: {} and {} need", name, kFlowControlHeader, kQueueOptionsHeader));
   }
   SLUICE_RETURN_IF_ERROR(CheckKeyOptions(state, *queue, *options, is_changed));
   ReportExtension(state);

@@ -13,8 +13,8 @@ namespace sluice::core {
 
 /// Checks the options in the header overrides of a created or updated queue, and marks them as
 /// active in `queue`. `before` has the overrides from before the update.
-/// Errors: INVALID_ARGUMENT for invalid options. FAILED_PRECONDITION if the cluster's format cannot
-/// store them, or if they turn flow control off while keys have settings.
+/// Errors: INVALID_ARGUMENT for invalid options. FAILED_PRECONDITION if they turn flow control off
+/// while keys have settings.
 Status ActivateOptions(const MachineState& state, const QueueTargets& before, Queue* queue);
 
 /// Returns the options that are in effect for a stored queue.

@@ -227,10 +227,8 @@ void QueueFlows::Save(MachineState& state, Flow& flow) {
   if (!IsFirst(flow)) {
     state.flow_cache.Touch(flow);
     StoreFlow(state, queue_, flow);
-  } else if (state.CanStoreFlows(queue_) && std::exchange(flow.is_changed, false)) {
-    FlowRecord stored = flow.record;
-    stored.is_attributed = stored.is_attributed && state.Supports(feature::kKeyRecords);
-    state.ledger.PutFirstFlow(flow.queue, stored);
+  } else if (std::exchange(flow.is_changed, false)) {
+    state.ledger.PutFirstFlow(flow.queue, flow.record);
   }
 }
 

@@ -9,7 +9,6 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
-#include "base/cluster_format.h"
 #include "base/duration_text.h"
 #include "base/http_headers.h"
 #include "base/nearest.h"
@@ -159,33 +158,32 @@ Status ApplyDeadline(const HeaderSetting& setting, QueueOptions* options) {
   return {};
 }
 
-/// A word of the header Sluice-Flow-Control or Sluice-Queue.
+/// A word of the header Sluice-Flow-Control or Sluice-Queue. A new word needs a new cluster format,
+/// because a node that meets an unknown word ignores all options of the queue.
 struct QueueOptionRule {
   std::string_view header;
   std::string_view name;
-  Feature needs;
   Status (*apply)(const HeaderSetting&, QueueOptions*);
 };
 
 constexpr QueueOptionRule kQueueOptionRules[] = {
-    {kFlowControlHeader, "on", feature::kFlows, ApplyFlowSetting},
-    {kFlowControlHeader, "off", feature::kFlows, ApplyFlowSetting},
-    {kFlowControlHeader, "rate", feature::kFlows, ApplyFlowSetting},
-    {kFlowControlHeader, "burst", feature::kFlows, ApplyFlowSetting},
-    {kFlowControlHeader, "concurrency", feature::kFlows, ApplyFlowSetting},
-    {kFlowControlHeader, "ordered", feature::kFlows, ApplyFlowSetting},
-    {kFlowControlHeader, "throttle", feature::kFlows, ApplyFlowSetting},
-    {kQueueOptionsHeader, "deadline", feature::kFlows, ApplyDeadline},
-    {kQueueOptionsHeader, "history", feature::kHistory, ApplyHistoryDetail},
-    {kQueueOptionsHeader, "events", feature::kQueueEvents, ApplyEventsTopic},
-    {kQueueOptionsHeader, "no-retry", feature::kNoRetry, ApplyFinalStatuses},
-    {kQueueOptionsHeader, "user-agent", feature::kUserAgent, ApplyUserAgent},
-    {kQueueOptionsHeader, "jitter", feature::kJitter, ApplyJitter},
+    {kFlowControlHeader, "on", ApplyFlowSetting},
+    {kFlowControlHeader, "off", ApplyFlowSetting},
+    {kFlowControlHeader, "rate", ApplyFlowSetting},
+    {kFlowControlHeader, "burst", ApplyFlowSetting},
+    {kFlowControlHeader, "concurrency", ApplyFlowSetting},
+    {kFlowControlHeader, "ordered", ApplyFlowSetting},
+    {kFlowControlHeader, "throttle", ApplyFlowSetting},
+    {kQueueOptionsHeader, "deadline", ApplyDeadline},
+    {kQueueOptionsHeader, "history", ApplyHistoryDetail},
+    {kQueueOptionsHeader, "events", ApplyEventsTopic},
+    {kQueueOptionsHeader, "no-retry", ApplyFinalStatuses},
+    {kQueueOptionsHeader, "user-agent", ApplyUserAgent},
+    {kQueueOptionsHeader, "jitter", ApplyJitter},
 };
 
-Status ForEachQueueOption(
-    const std::vector<Header>& overrides, std::string_view header_name,
-    absl::FunctionRef<Status(const QueueOptionRule&, const HeaderSetting&)> visit) {
+Status ApplyQueueOptions(const std::vector<Header>& overrides, std::string_view header_name,
+                         QueueOptions* options) {
   const Header* const header = FindHeader(overrides, header_name);
   if (header == nullptr) return {};
   std::vector<std::string_view> names;
@@ -196,7 +194,7 @@ Status ForEachQueueOption(
     const auto is_its_rule = [&each](const QueueOptionRule& rule) {
       return rule.header == each.header && rule.name == each.name();
     };
-    return visit(*std::ranges::find_if(kQueueOptionRules, is_its_rule), each);
+    return std::ranges::find_if(kQueueOptionRules, is_its_rule)->apply(each, options);
   });
 }
 
@@ -212,24 +210,13 @@ const Header* FindHeader(const std::vector<Header>& headers, std::string_view na
 
 StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides) {
   QueueOptions options;
-  const auto apply = [&options](const QueueOptionRule& rule, const HeaderSetting& setting) {
-    return rule.apply(setting, &options);
-  };
-  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, kFlowControlHeader, apply));
+  SLUICE_RETURN_IF_ERROR(ApplyQueueOptions(overrides, kFlowControlHeader, &options));
   if (options.is_ordered && options.key_limits.concurrency > 1) {
     return InvalidArgument("{}: ordered cannot be combined with a concurrency above 1",
                            kFlowControlHeader);
   }
-  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, kQueueOptionsHeader, apply));
+  SLUICE_RETURN_IF_ERROR(ApplyQueueOptions(overrides, kQueueOptionsHeader, &options));
   return options;
-}
-
-Status CheckFormatOfOptions(const std::vector<Header>& overrides, std::uint32_t format) {
-  const auto check = [format](const QueueOptionRule& rule, const HeaderSetting&) {
-    return RequireFeature(format, rule.needs, fmt::format("{} needs", rule.name));
-  };
-  SLUICE_RETURN_IF_ERROR(ForEachQueueOption(overrides, kFlowControlHeader, check));
-  return ForEachQueueOption(overrides, kQueueOptionsHeader, check);
 }
 
 StatusOr<TopicName> EventsTopicName(const std::string& project, std::string_view topic) {

@@ -58,10 +58,6 @@ struct QueueOptions {
 
 /// Reads the options from a queue's header overrides.
 [[nodiscard]] StatusOr<QueueOptions> ParseQueueOptions(const std::vector<Header>& overrides);
-/// Checks that a cluster of this `format` can store each option in `overrides`. A node that meets
-/// an unknown option would ignore all options of the queue.
-/// Errors: FAILED_PRECONDITION, and those of ParseQueueOptions.
-Status CheckFormatOfOptions(const std::vector<Header>& overrides, std::uint32_t format);
 
 /// Returns the topic that `events=` names, for a queue of `project`. Errors: INVALID_ARGUMENT.
 [[nodiscard]] StatusOr<TopicName> EventsTopicName(const std::string& project,

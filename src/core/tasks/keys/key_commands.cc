@@ -23,8 +23,6 @@ StatusOr<const QueueRuntime*> FindQueueOfKey(const MachineState& state, const Ke
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name.queue));
   if (const std::string_view why = WhyKeysAreIgnored(state, *queue); !why.empty())
     return FailedPrecondition("queue {} ignores keys, because {}", name.queue.ToString(), why);
-  SLUICE_RETURN_IF_ERROR(
-      RequireFeature(state.format, feature::kKeyRecords, "actions on keys need"));
   return queue;
 }
 

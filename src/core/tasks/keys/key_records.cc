@@ -89,9 +89,7 @@ void NoteKeySuccess(MachineState& state, QueueRuntime& queue, Flow& flow) {
 
 void NoteKeyFailure(MachineState& state, QueueRuntime& queue, Flow& flow, Time dispatch_time,
                     KeyError error) {
-  if (!state.Supports(feature::kKeyRecords) || !queue.allows_flow_control() ||
-      !queue.flows.IsAttributed(flow))
-    return;
+  if (!queue.allows_flow_control() || !queue.flows.IsAttributed(flow)) return;
   KeyRecord record = flow.key_record ? *flow.key_record : KeyRecord{.key = flow.record.key};
   KeyHealth& health = record.health;
   health.last_success = std::max(health.last_success, flow.attempts.last_success());

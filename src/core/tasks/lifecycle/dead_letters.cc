@@ -44,7 +44,6 @@ bool Store(MachineState& state, QueueRuntime& runtime, const DeadLetter& letter,
   // The new letter counts towards the use of its key, and may be the one to go.
   const Sequence sequence = letter.task.body->sequence;
   index.Insert(queue, sequence, head);
-  if (!state.Supports(feature::kDeadLetterKeys)) index.KeepOldHead(queue, sequence, head);
   bool is_kept = true;
   while (const std::optional<DeadLetterIndex::Position> evicted = index.FindExcess(queue)) {
     if (evicted->second == sequence) {

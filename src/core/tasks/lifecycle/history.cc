@@ -10,10 +10,6 @@
 namespace sluice::core {
 namespace {
 
-bool KeepsHistory(const MachineState& state) {
-  return state.limits.has_history() && state.Supports(feature::kHistory);
-}
-
 HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, const Task& task,
                               TaskEnd end) {
   const TaskBody& body = *task.body;
@@ -39,7 +35,7 @@ HistoryEntry& AddHistoryEntry(MachineState& state, const QueueRuntime& queue, co
                    .own_webhook_id = own_id == nullptr ? "" : own_id->value,
                    .is_signed = !key.sign.empty() || find_sent(kSignHeader) != nullptr,
                    .origin = body.origin});
-  if (state.Supports(feature::kAttemptDetails) && !task.progress.past.empty()) {
+  if (!task.progress.past.empty()) {
     entry.failures = FailuresForHistory(task.progress.past, queue.options.keeps_requests);
     entry.has_final_status = task.progress.has_final_status;
   }
@@ -79,15 +75,15 @@ PastAttempt LastKnownFailure(const TaskProgress& progress) {
 
 void RecordSuccess(MachineState& state, const QueueRuntime& queue, const Task& task,
                    const AttemptOutcome& outcome, Duration latency) {
-  if (!KeepsHistory(state)) return;
+  if (!state.limits.has_history()) return;
   HistoryEntry& entry = AddHistoryEntry(state, queue, task, TaskEnd::kDone);
   entry.http_status = outcome.http_status;
   entry.latency = latency;
-  if (state.Supports(feature::kAttemptDetails)) SetSentUrl(task.body->request, outcome.url, &entry);
+  SetSentUrl(task.body->request, outcome.url, &entry);
 }
 
 void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& task, TaskEnd end) {
-  if (!KeepsHistory(state)) return;
+  if (!state.limits.has_history()) return;
   const PastAttempt last = LastKnownFailure(task.progress);
   HistoryEntry& entry = AddHistoryEntry(state, queue, task, end);
   entry.http_status = last.http_status;
@@ -97,13 +93,13 @@ void RecordRemoval(MachineState& state, const QueueRuntime& queue, const Task& t
 
 void RecordCopy(MachineState& state, const QueueRuntime& queue, std::string_view original_id,
                 const std::string& copy_id) {
-  if (!KeepsHistory(state) || original_id == copy_id) return;
+  if (!state.limits.has_history() || original_id == copy_id) return;
   state.effects.copies.push_back(
       {queue.incarnation(), state.now, std::string(original_id), copy_id});
 }
 
 void RecordPurge(MachineState& state, const QueueRuntime& queue) {
-  if (!KeepsHistory(state) || queue.counters.task_count == 0) return;
+  if (!state.limits.has_history() || queue.counters.task_count == 0) return;
   state.effects.history.push_back({.queue = queue.incarnation(),
                                    .end = TaskEnd::kPurged,
                                    .end_time = state.now,

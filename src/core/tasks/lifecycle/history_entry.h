@@ -57,7 +57,7 @@ struct HistoryEntry {
   bool is_signed = false;
   std::optional<TaskOrigin> origin = std::nullopt;
 
-  // The remaining members are not set while the cluster's data format is older than version 7.
+  // The remaining members are not set in entries that were written before format 7.
   // Their URLs have a path only if the queue keeps requests.
   /// The first failed attempt and the latest ones, without their responses.
   std::vector<PastAttempt> failures = {};

@@ -127,8 +127,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
       .task = {std::move(sent), in_flight.task.progress},
       .log_sampling_ratio = queue.queue.config.log_sampling_ratio,
       .targets = queue.queue.config.targets,
-      .omits_key_headers = queue.has_key_settings() || (state.CanStoreFlows(queue) &&
-                                                        queue.options.flow_mode != FlowMode::kOff),
+      .omits_key_headers = queue.has_key_settings() || queue.options.flow_mode != FlowMode::kOff,
       .omits_option_headers = queue.queue.has_options && !state.limits.compatibility.is_strict(),
       .user_agent = queue.options.user_agent,
       .may_be_last = attempts_max >= 0 && in_flight.task.progress.dispatch_count >= attempts_max});

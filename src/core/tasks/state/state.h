@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "absl/container/btree_set.h"
-#include "base/cluster_format.h"
 #include "core/clock_doubt.h"
 #include "core/id_map.h"
 #include "core/tasks/attempts/open_attempts.h"
@@ -59,13 +58,6 @@ struct MachineState {
   /// Returns the time against which a task's max_retry_duration is checked.
   [[nodiscard]] Time sure_now(const TaskProgress& progress) const {
     return doubt.SureSince(progress.first_dispatch_time.value_or(now), now);
-  }
-
-  /// The cluster's format, which limits what may be stored (see TaskMachine::SetFormat).
-  std::uint32_t format = kFormatNewest;
-  [[nodiscard]] bool Supports(Feature wanted) const { return sluice::Supports(format, wanted); }
-  [[nodiscard]] bool CanStoreFlows(const QueueRuntime& queue) const {
-    return Supports(feature::kFlows) || queue.takes_turns();
   }
 
   /// Whether another node is about to take over, so that only quick attempts may start (see
