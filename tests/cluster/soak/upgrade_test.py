@@ -9,22 +9,23 @@ folder of this build, and is skipped if the clone lacks that commit.
 import base64
 import concurrent.futures
 import itertools
-import json
 import os
 import pathlib
+import shutil
 import subprocess
 import threading
 import time
 
 import pytest
 
-from calls import run_program
-from cluster_case import QUEUE, ClusterCase, NodeClients, PostgresCase
+from clock_shift import day_after
+from cluster_case import QUEUE, ClusterCase, NodeClients, PostgresCase, set_aside
 from commands import NOWHERE, CommandTest
-from options import BINARY
+from journal_archive import CLAIM, FORMAT_OLDEST_WRITTEN, FRAME, RELEASED, ArchiveCase, claims_in, kind_of, records_in
+from options import BINARY, CLOCK_SHIFT
 from server import READY_SECONDS, Server, Target, wait_until
 
-EARLIER_FORMAT = 6  # below this build's, so that there is a format to raise
+OLD_FORMATS = range(1, FORMAT_OLDEST_WRITTEN)
 BACKLOG_KEYS = 3000  # several times as many as the scheduler's wait lists hold
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -54,102 +55,111 @@ def previous_binary():
     return os.environ["SLUICE_PREVIOUS_BINARY"]
 
 
-class UpgradeTest(ClusterCase):
-    def install(self, node, binary):
-        node.binary = binary
-        node.arguments[2:] = ["--cluster-format", str(EARLIER_FORMAT)] if binary == previous_binary() else []
+class RaiseAfterKills(ArchiveCase):
+    def check_raise(self, archive):
+        """A kill can leave any prefix of the new owner's records in the journal, and none of its work on its disk."""
+        folder = self.unpack(archive)
+        old_records = records_in(folder)
+        first = self.continue_journal(old_records, folder / "killed").owner()
+        NodeClients(first).create_task(b"new")
+        first.kill()
+        records = self.brokers.records(self.topic)
+        ends = [end for end, record in enumerate(records, 1) if end > len(old_records) and kind_of(record) in (CLAIM, FRAME)]
+        self.assertGreaterEqual(len(ends), 3, "the claim, the frame of the start, and the frame of the task")
+        [task_end] = [end for end in ends if b"http://127.0.0.1:9/" in records[end - 1]]
 
-    def restart(self, node, binary):
-        node.stop()
-        self.install(node, binary)
-        self.cluster.start()
-        self.check_every_node()
+        for end, data in (*((end, folder / "killed") for end in ends), (len(records), first.data_dir)):
+            later_tasks = [b"new"] if end >= task_end else []
+            cluster = self.continue_journal(records[:end], data)
+            owner, standby = cluster.owner(), cluster.add()
+            self.assert_whole(archive, owner, later_tasks)
+            standby.binary = previous_binary()
+            shutil.copytree(folder / "behind", standby.data_dir)
+            cluster.start()
+            owner.kill()
+            self.assert_whole(archive, cluster.owner(), later_tasks)
+            standby.kill()
+            formats, secrets = zip(*claims_in(self.brokers.records(self.topic)[len(old_records):]))
+            self.assertEqual(set(formats), {FORMAT_OLDEST_WRITTEN})
+            self.assertFalse({secret for _, secret in claims_in(old_records)} & set(secrets))
 
-    def sluice(self, *arguments):
-        return run_program(self.binary, *arguments, "--server", self.cluster.owner().address, code=None, timeout=90)
+    def test_both_releases_continue_from_each_step_of_a_raise(self):
+        for number in OLD_FORMATS:
+            archive = RELEASED / f"journal-{number}.tar.xz"
+            with self.subTest(format=number), day_after(archive, CLOCK_SHIFT):
+                self.check_raise(archive)
 
-    def command(self, *arguments):
-        return self.sluice("cluster", *arguments)
 
+class RaiseBesideThePreviousRelease(ClusterCase):
     def hand_over(self, node):
-        done = self.command("hand-over", "--to", node.address)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.cluster.settle()
-        self.check_every_node()
+        self.command(node, "cluster", "hand-over", "--to", node.address)
+        wait_until(node.is_ready, READY_SECONDS, self.cluster.output)
 
-    def check_every_node(self):
+    def check(self, *nodes):
         """Each node forwards or serves gRPC and REST, and nothing is missing."""
-        for node in self.cluster.nodes:
+        self.cluster.settle()
+        for node in nodes:
             self.bodies.append(b"%04d" % len(self.bodies))
             clients = NodeClients(node)
-            clients.create_task(self.bodies[-1])
+            clients.tasks.create_task(parent=QUEUE, task={"http_request": {
+                "url": "http://paused.test", "body": self.bodies[-1], "headers": {"Sluice-Key": f"key-{len(self.bodies)}"}}})
+            self.message_ids += clients.publisher.publish(topic=TOPIC, messages=[{"data": b"x"}]).message_ids
             self.assertEqual(clients.task_bodies(), self.bodies)
             self.assertEqual(node.http("GET", f"/v2/{QUEUE}")[0], 200)
 
-    def add_two_keys(self):
-        """Returns the keys that the queue has afterwards."""
-        owner = self.cluster.owner()
-        for key in "ab":
-            self.bodies.append(b"%04d" % len(self.bodies))
-            NodeClients(owner).tasks.create_task(parent=QUEUE, task={"http_request": {
-                "url": "http://paused.test", "body": self.bodies[-1], "headers": {"Sluice-Key": key}}})
-        return {json.loads(line)["key"] for line in self.queues("keys", "--json").stdout.splitlines()}
-
-    def queues(self, verb, *flags):
-        return self.sluice("queues", verb, QUEUE, *flags)
-
-    def create_job(self):
-        return self.sluice("jobs", "create", "yearly", "--schedule", "0 0 1 1 *", "--topic", "ticks", "--message", "x")
-
-    def test_upgrade_with_a_way_back(self):
-        new, old = self.binary, previous_binary()
-        self.cluster, self.bodies = self.start_cluster(0), []
-        for _ in range(3):
-            self.install(self.cluster.add(), old)
-        first, (second, third) = self.cluster.start().owner(), self.cluster.standbys()
-        NodeClients(first).create_paused_queue()
-        self.check_every_node()
-        self.assertIn("left out --jitter", self.sluice("queues", "create", "hooks", "--preset", "webhooks").stderr)
-
-        self.restart(second, new)
-        self.hand_over(second)
-        NodeClients(third).tasks.purge_queue(name=QUEUE)
-        self.bodies.clear()
-        self.check_every_node()
-        self.assertRegex(self.command("raise-format").stderr, f"reads formats up to {EARLIER_FORMAT}")
-        self.assertLessEqual({"a", "b"}, self.add_two_keys())
-        self.assertIn("raise-format", self.queues("update", "--jitter").stderr)
-        self.assertEqual(self.create_job().returncode, 0)
-        second.kill()  # a node of the previous release continues what the new one wrote
-        self.cluster.owner()
-        self.cluster.start()
-        self.check_every_node()
-        self.restart(second, old)
-
-        for node in (*self.cluster.standbys(), self.cluster.owner()):
-            self.restart(node, new)
-        self.assertEqual(self.cluster.status()["format"], EARLIER_FORMAT)
-        clients = NodeClients(self.cluster.owner())
-        clients.publisher.create_topic(name=TOPIC)
-        clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
-        [old_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"old"}]).message_ids
-        self.assertEqual(self.command("raise-format").returncode, 0)
-        [new_id] = clients.publisher.publish(topic=TOPIC, messages=[{"data": b"new"}]).message_ids
-        self.assertEqual(self.queues("update", "--jitter").returncode, 0)
-        self.hand_over(self.cluster.standbys()[0])
-        clients = NodeClients(self.cluster.owner())
-        self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, 2)], [old_id, new_id])
+    def check_ids(self, owner):
+        clients = NodeClients(owner)
+        self.assertEqual([each.message.message_id for each in clients.pull(SUBSCRIPTION, len(self.message_ids))], self.message_ids)
         for task in clients.tasks.list_tasks(parent=QUEUE):
             self.assertEqual(clients.tasks.get_task(name=task.name).name, task.name)
 
-        late = self.cluster.standbys()[0]
-        late.stop()
-        self.binary = old
-        self.install(late, old)
-        self.assert_refused(late, "format")
-        self.install(late, new)
+    def check_raise(self, old_format):
+        self.topic = self.new_topic()
+        self.cluster, self.bodies, self.message_ids = self.start_cluster(0), [], []
+        capped = self.cluster.add("--cluster-format", str(old_format))
+        capped.binary = previous_binary()
+        clients = NodeClients(self.cluster.start().owner()).create_paused_queue()
+        clients.publisher.create_topic(name=TOPIC)
+        clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
+        config = pathlib.Path(self.cluster.folder, "config.yaml")
+        config.write_text("queues: [{name: hooks, preset: webhooks}]\n"
+                          "jobs: [{name: yearly, schedule: '@yearly', http_target: {uri: 'http://127.0.0.1:9/'}}]\n")
+        old, new = self.cluster.add(), self.cluster.add("--config", str(config))
+        old.binary = previous_binary()
         self.cluster.start()
-        self.check_every_node()
+        self.check(capped, old, new)
+        self.assertEqual(self.cluster.status()["format"], old_format, "a standby raises nothing")
+
+        self.hand_over(new)
+        self.assertEqual(capped.process.wait(READY_SECONDS), 4, capped.output())
+        self.assertIn(f"writes format 7, and this node reads formats up to {old_format}", capped.output())
+        self.check(old, new)
+        (_, old_secret), *_, (new_format, new_secret) = claims_in(self.brokers.records(self.topic))
+        self.assertEqual(new_format, FORMAT_OLDEST_WRITTEN)
+        self.assertNotEqual(new_secret, old_secret)
+        self.assertIn(f"key-{len(self.bodies)}", self.command(old, "keys", "list", QUEUE).stdout)
+
+        new.kill()  # a node of the previous release continues what the new one wrote
+        self.assertIs(self.cluster.owner(), old)
+        self.check(old)
+        self.check_ids(old)
+        self.assertRegex(self.command(old, "queues", "show", "hooks").stdout, "jitter +true")
+        self.assertIn("yearly", self.command(old, "jobs", "list").stdout)
+
+        del capped.arguments[-2:]
+        self.cluster.start()
+        for owner in capped, new:
+            self.hand_over(owner)
+            self.check(capped, old, new)
+            self.check_ids(owner)
+        self.assertFalse(set_aside(capped), "it has continued with its own data")
+
+    def test_an_uncapped_node_follows_a_raise_and_a_capped_one_exits_until_its_cap_is_removed(self):
+        for number in OLD_FORMATS:
+            with self.subTest(format=number):
+                self.check_raise(number)
+            for node in self.cluster.nodes:
+                node.close()
 
 
 class UpgradeUnderTraffic(PostgresCase):
