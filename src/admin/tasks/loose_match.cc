@@ -160,6 +160,10 @@ LooseText::LooseText(std::string_view text)
       std::ranges::none_of(text, IsJsonSpace)) {
     return;
   }
+  // White space at the ends may be indentation.
+  SkipJsonSpace(&text);
+  while (!text.empty() && IsJsonSpace(text.back())) text.remove_suffix(1);
+  if (text.empty()) return;
   folded_.push_back(FoldCharacters(text, TakeCharacter));
   std::string decoded = FoldCharacters(text, TakeJsonCharacter);
   if (decoded != folded_.front()) folded_.push_back(std::move(decoded));
