@@ -118,7 +118,7 @@ class Strict(BothModes):
     def test_project_id_with_an_underscore(self):
         """A queue in a project whose id has `_`
         Google: is refused.
-        Sluice: is accepted, except in a cluster.
+        Sluice: is accepted.
         """
         parent = "projects/test_project/locations/l"
         self.refused("project-id", lambda mode: mode.client.create_queue(parent=parent, queue={"name": f"{parent}/queues/q"}))
