@@ -58,10 +58,10 @@ async function withOpenRequest(data, queue, body) {
 }
 
 // The page gets no response to the next such call that takes effect.
-function loseResponse({page}, pattern) {
+function loseResponse({page}, pattern, method = 'POST') {
   let isLost = false;
   return page.route(pattern, async (route) => {
-    if (isLost) return route.continue();
+    if (isLost || route.request().method() !== method) return route.continue();
     const response = await route.fetch();
     isLost = response.ok();
     return isLost ? route.abort() : route.fulfill({response});
@@ -261,6 +261,25 @@ test('a refused subscription leaves no topics behind', async () => {
   assert.deepEqual(await names(), before);
   await tab.submit('Save', {'Dead letter topic': 'billing', 'Maximum attempts': '5'}, 'needs another name');
   assert.deepEqual(await names(), before);
+});
+
+test('a subscription whose response is lost keeps its new dead letter topic', async () => {
+  const {tab, pages, data} = await startShop();
+  await tab.go(pages.subscription);
+  await tab.press('Edit');
+  await loseResponse(tab, '**/subscriptions/billing', 'PATCH');
+  await tab.submit('Save', {'Dead letter topic': 'new-dead', 'Create missing topics': true}, 'cannot be reached');
+  assert.equal((await data.explain(data.subscription('billing'))).dead_letters.subscriptions, 1);
+});
+
+test('a task that had the name before is not taken for the one whose request was lost', async () => {
+  const {tab, pages, data, queue} = await startShop();
+  await data.call('POST', `/v2/${queue}/tasks`, {task: {name: `${queue}/tasks/taken`, scheduleTime: new Date(Date.now() + 3_600_000), httpRequest: {url: target.url}}});
+  await tab.go(pages.queue);
+  await tab.press('Create task');
+  await tab.page.route('**/tasks', (route) => route.abort(), {times: 1});
+  await tab.submit('Create task', {URL: target.url, Name: 'taken'}, 'cannot be reached');
+  await tab.submit('Create task', {}, 'exists');
 });
 
 test('a refused edit of a dead letter leaves its name reserved', async () => {
