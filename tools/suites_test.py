@@ -5,6 +5,7 @@
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import unittest
@@ -214,6 +215,16 @@ class MakeTest(FolderTest):
         for path in self.folder.glob("broken-*"):
             path.unlink()
         self.assertEqual(self.shell("make test"), (0, "server_a server_b tidy_a unit_a", []))
+
+    def test_the_colours_that_ctest_uses_in_a_terminal_do_not_change_the_summary(self):
+        self.assertEqual(self.shell("CLICOLOR_FORCE=1 make test", broken="server_b"), self.shell("make test"))
+
+    def test_ctrl_c_ends_the_run_without_a_traceback(self):
+        self.write("tools/run-suites", "#!/bin/sh\necho started\nkill -INT 0\n")
+        done = subprocess.run(["env", "--default-signal=INT", "make", "test"], cwd=self.folder, start_new_session=True,
+                              env={"PATH": f"{self.folder}/bin:{os.environ['PATH']}"}, capture_output=True, text=True, check=False)
+        self.assertEqual((done.returncode, done.stdout.count("started")), (-signal.SIGINT, 1))
+        self.assertNotIn("Traceback", done.stderr)
 
     def test_a_failed_build_leaves_out_only_its_own_tests(self):
         self.assertEqual(self.shell("make test", broken="server"), (2, "tidy_a unit_a", [
