@@ -253,7 +253,8 @@ class GitTest(FolderTest):
 
 
 class EnvironmentTest(FolderTest):
-    SETTINGS = dict.fromkeys("SLUICE_JOURNAL SLUICE_STRICT PUBSUB_EMULATOR_HOST AWS_REGION PGHOST GOOGLE_APPLICATION_CREDENTIALS".split(), "x")
+    SETTINGS = dict.fromkeys("SLUICE_JOURNAL SLUICE_STRICT PUBSUB_EMULATOR_HOST PUBSUB_PROJECT_ID PUBSUB_PROJECT1 AWS_REGION PGHOST "
+                             "PGCONNECT_TIMEOUT GOOGLE_APPLICATION_CREDENTIALS".split(), "x")
     PROXIES = dict.fromkeys("http_proxy HTTPS_PROXY all_proxy grpc_proxy".split(), "http://proxy.test")
 
     def test_ctest_removes_the_users_settings_but_not_those_of_a_test(self):

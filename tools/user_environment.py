@@ -12,7 +12,7 @@ import re
 from collections.abc import Mapping
 
 # What our programs and their libraries read. It would change their options, or send a test to the user's own servers.
-SETTINGS = re.compile(r"SLUICE_.*|.*_EMULATOR_HOST|AWS_.*|PG[A-Z]+|GRPC_(VERBOSITY|TRACE|DNS_RESOLVER)|TERM"
+SETTINGS = re.compile(r"SLUICE_.*|.*_EMULATOR_HOST|PUBSUB_.*|AWS_.*|PG[A-Z_]+|GRPC_(VERBOSITY|TRACE|DNS_RESOLVER)|TERM"
                       r"|K_SERVICE|K_REVISION|CLOUD_RUN_.*|FUNCTION_NAME|GAE_ENV")
 # Only the tests against the real service need these.
 GOOGLE_ACCOUNT = re.compile(r"GOOGLE_.*|GCE_METADATA_.*|CLOUDSDK_CONFIG")
