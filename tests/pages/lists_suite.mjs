@@ -311,6 +311,11 @@ test('every role sees what the APIs let it read, and is offered nothing that the
       await tab.submit('Apply', {'Ended from': '1h'});
       await look(tab, 'viewer-queue');
     }
+    if (role === 'roles/cloudscheduler.admin' && !faults.length) {
+      await step(tab, pageOf('job', job));
+      await tab.press('Run now');
+      await tab.says('Started a run');
+    }
     await tab.button('Log out').dispatchEvent('click');
   }
   assert.deepEqual(faults, []);

@@ -6,6 +6,7 @@ import {ask, askIfInDoubt} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
 import {go} from './live.js';
+import {mayExplain} from './permissions.js';
 import {defaultProject} from './session.js';
 import {applyChanges, checkName, DURATION, fieldsOf, idField, LOCATION_FIELD, notZero, PAIRS, projectField, TEXT, WHOLE} from './settings.js';
 import {capitalised, checkHeaders, fromBase64, idOf, placeOf, Problem, projectOf, toBase64} from './text.js';
@@ -128,13 +129,21 @@ export async function editJob(name) {
   });
 }
 
+/** A job's explanation or, if the viewer may not ask for that, its row in the list, which lacks the attempts. @param {string} name */
+export async function readJob(name) {
+  if (mayExplain(name)) return explainJob(name);
+  const found = (await query('jobs:list', {project: projectOf(name), filter: name})).jobs.find((each) => each.name === name);
+  if (!found) throw new Problem(`The job ${idOf(name)} does not exist.`, 404);
+  return found;
+}
+
 /** @param {string} name */
 export const runJob = (name) =>
   askIfInDoubt({
     title: `Run ${idOf(name)} now?`,
     action: 'Run job',
     async doubt() {
-      const {status} = await explainJob(name);
+      const {status} = await readJob(name);
       return status === 'RUNNING' ? 'An attempt of this job is still in flight. If you run it now, the receiver gets a second request.' : '';
     },
     async submit() {

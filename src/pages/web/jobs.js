@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of recurring jobs, and the page of one job.
 
-import {explainJob, notLoaded, query, rows} from './api.js';
+import {notLoaded, query, rows} from './api.js';
 import {attemptsView, requestLine} from './attempts.js';
 import {Choice, Pager, Search} from './controls.js';
 import {errorView} from './dialogs.js';
 import {h} from './dom.js';
 import {icon} from './icons.js';
-import {createJob, deleteJob, editJob, localTime, runJob, setJobPaused} from './job_actions.js';
+import {createJob, deleteJob, editJob, localTime, readJob, runJob, setJobPaused} from './job_actions.js';
 import {NO_MATCH} from './lists.js';
 import {address, parameter} from './live.js';
 import {mayExplain} from './permissions.js';
 import {session} from './session.js';
-import {capitalised, count, idOf, latency, placeOf, Problem, projectOf, sentence} from './text.js';
+import {capitalised, count, idOf, latency, placeOf, sentence} from './text.js';
 import {action, ago, badge, card, clipped, empty, facts, heading, link, nameCell, table} from './widgets.js';
 
 /** @type {Record<string, import('./widgets.js').Tone>} */
@@ -139,13 +139,6 @@ const jobView = (job) => [
   tableCard('Next runs', [`Time in ${job.time_zone}`, 'Due'], job.next_runs.map((time) => [localTime(time), ago(time, job.now)]), 'No run is scheduled'),
 ];
 
-/** A job without its attempts, for a viewer who may list jobs but not ask for their explanations. @param {string} name */
-async function lookUpJob(name) {
-  const found = (await query('jobs:list', {project: projectOf(name), filter: name})).jobs.find((each) => each.name === name);
-  if (!found) throw new Problem(`The job ${idOf(name)} does not exist.`, 404);
-  return found;
-}
-
 /** @returns {import('./live.js').Page} */
 export function job() {
   const name = parameter('name');
@@ -155,7 +148,7 @@ export function job() {
     title: idOf(name),
     section: 'jobs',
     async load() {
-      found = await (mayExplain(name) ? explainJob(name) : lookUpJob(name));
+      found = await readJob(name);
     },
     view: () => jobView(found),
   };
