@@ -23,7 +23,8 @@ SKIPPED = 77  # the SKIP_RETURN_CODE of ctest
 LONG_TESTS = ("cluster/soak", "crash/disk_space_test.py", "crash/flink_kill_test.py", "crash/ninety_days_test.py",
               "machine", "packaging/release_test.py", "terraform")
 # These may download something, so they keep the user's proxy.
-DOWNLOADING_TESTS = ("cluster/soak/upgrade_test.py", "machine", "manual", "package", "packaging", "terraform")
+DOWNLOADING_TESTS = ("cluster/soak/upgrade_test.py", "crash/flink_kill_test.py", "machine", "manual", "package", "packaging",
+                     "terraform")
 # After a case has reached its limit, each of its cleanups may hang too.
 CLEANUP_SECONDS_MAX = 60
 
@@ -64,7 +65,8 @@ def pytest_configure(config: pytest.Config) -> None:
 def needs_network(config: pytest.Config) -> bool:
     selected = [(config.invocation_params.dir / each.partition("::")[0]).resolve() for each in config.args]
     downloading = [options.ROOT / "tests" / each for each in DOWNLOADING_TESTS]
-    return options.GOOGLE or any(a.is_relative_to(b) or b.is_relative_to(a) for a in selected for b in downloading)
+    calls_google = options.GOOGLE or "SLUICE_GOOGLE_BUCKET" in os.environ
+    return calls_google or any(a.is_relative_to(b) or b.is_relative_to(a) for a in selected for b in downloading)
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
