@@ -132,6 +132,15 @@ test('dead letters are listed after their topic has left the policy, and after a
   }
 });
 
+test('a dead letter that a client publishes again to its first topic does not turn that backlog into dead letters', async () => {
+  const {data, billing, kept} = await startWithLetter();
+  const [{attributes}] = (await admin(data, 'messages:peek', {subscription: kept})).messages;
+  await data.publish('orders', [{data: base64('sale'), attributes}, {data: base64('refund')}]);
+  await admin(data, 'messages:peek', {subscription: billing});
+  const {subscriptions} = await admin(data, 'overview', {kind: 'subscriptions', has_dead_letters: true});
+  assert.deepEqual(subscriptions.map(({name}) => name), [kept]);
+});
+
 test('a task with a generated id says that it was redriven, and does not offer to send it again', async () => {
   const {data, queue} = await startWithDeadTasks('');
   const tab = await open(pageOf('task', await redriveAndDeliver(data, queue)), data.server.address);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Statistics of subscriptions, and explanations why a message was not delivered.
 #include <algorithm>
+#include <string>
 #include <utility>
 
+#include "base/dead_letter_attributes.h"
 #include "core/cold_read.h"
 #include "core/messages/causes.h"
 #include "core/messages/dead_letters.h"
@@ -94,6 +96,18 @@ bool IsAtLimit(const MessageState& s, const SubscriptionState& sub) {
   });
 }
 
+/// Whether a message of `sub` is a dead letter that still waits. One that a client has published
+/// again to the topic in which it failed is an ordinary message, even if it has kept its
+/// attributes.
+bool IsWaitingDeadLetter(const MessageState& s, const SubscriptionState& sub,
+                         const MessageView& message) {
+  if (!IsDeadLetter(message)) return false;
+  const auto source = s.subscriptions.find(SubscriptionName{
+      .project = std::string(message.FindAttribute(kDeadLetterProjectAttribute).value_or("")),
+      .id = std::string(message.FindAttribute(kDeadLetterSubscriptionAttribute).value_or(""))});
+  return source == s.subscriptions.end() || source->second->resource.topic != sub.resource.topic;
+}
+
 SubscriptionStats StatsOf(MessageState& s, const SubscriptionState& sub) {
   const SubscriptionMachine& machine = *sub.machine;
   SubscriptionStats stats;
@@ -108,7 +122,7 @@ SubscriptionStats StatsOf(MessageState& s, const SubscriptionState& sub) {
   if (oldest <= machine.topic_end()) {
     const MessageBatch* batch = s.ledger.FindBatch(sub.topic.incarnation, oldest);
     stats.has_dead_letters = oldest <= sub.topic.last_dead_letter ||
-                             (batch != nullptr && IsDeadLetter(batch->At(oldest)));
+                             (batch != nullptr && IsWaitingDeadLetter(s, sub, batch->At(oldest)));
     if (batch != nullptr) {
       stats.oldest_unacked = batch->publish_time;
     } else {
@@ -274,7 +288,7 @@ StatusOr<MessagePage> MessageMachine::Peek(const SubscriptionName& name, Message
         message->batch &&
         (message->waits.empty() || message->waits.front().reason != MessageReason::kFiltered);
     if (!is_wanted) continue;
-    if (IsDeadLetter(message->batch->At(next)))
+    if (IsWaitingDeadLetter(s, *sub, message->batch->At(next)))
       sub->topic.last_dead_letter = std::max(sub->topic.last_dead_letter, next);
     page.messages.push_back(*std::move(message));
   }
