@@ -272,10 +272,10 @@ class EnvironmentTest(FolderTest):
         kept = user_environment.without_settings({**self.SETTINGS, "SLUICE_GOOGLE_PROJECT": "p"})
         self.assertEqual(kept.keys() & self.SETTINGS, {"GOOGLE_APPLICATION_CREDENTIALS"})
 
-    def pytest(self, folder, text, **variables):
+    def pytest(self, folder, text, file="a_test.py", **variables):
         for name in "pytest.ini", "tests/conftest.py", "tests/support/options.py", "tests/support/calls.py", "tools/user_environment.py":
             self.write(name, (suites.ROOT / name).read_text())
-        test = self.write(f"tests/{folder}/a_test.py", text)
+        test = self.write(f"tests/{folder}/{file}", text)
         return subprocess.run([suites.ROOT / ".deps/venv/bin/python", "-B", "-m", "pytest", "-s", test, f"--deps={suites.ROOT}/.deps", "--server=/bin/true"],
                               env={"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", **variables}, capture_output=True, text=True, check=False, timeout=120).stdout
 
@@ -283,6 +283,11 @@ class EnvironmentTest(FolderTest):
         for folder, expected in ("admin", {}), ("packaging", self.PROXIES):
             output = self.pytest(folder, "import os\nprint('', *os.environ, '')\n", **self.SETTINGS, **self.PROXIES)
             self.assertEqual(set(output.split()) & {*self.SETTINGS, *self.PROXIES, user_environment.IS_CLEAN}, {*expected, user_environment.IS_CLEAN})
+
+    def test_the_download_of_flink_and_a_real_bucket_keep_the_proxy(self):
+        for name, variables in ("flink_kill_test.py", {}), ("a_test.py", {"SLUICE_GOOGLE_BUCKET": "b"}):
+            output = self.pytest("crash", "import os\nprint('', *os.environ, '')\n", name, **self.PROXIES, **variables)
+            self.assertLessEqual({*self.PROXIES}, set(output.split()), name)
 
     def test_a_case_that_waits_forever_fails_with_its_traceback(self):
         output = self.pytest("admin", "import calls, io, threading\ndef test_a():\n  calls.read_line(io.StringIO())\n  threading.Event().wait()\n",
