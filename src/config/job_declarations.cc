@@ -161,29 +161,22 @@ void ChangeJobs(const JobDeclarations& declared, const AppliedJobs& applied, eng
   JobChanges changes(engine, report);
   const auto predecessors = FindPredecessors(declared, applied, present);
   std::map<std::string, std::string> successors;
-  std::set<std::string> repeated;  // by a successor, at the same times
   for (JobDeclaration each : declared.list) {
     // An entry that has got another name keeps its pause and a run that it has missed.
     if (const auto found = predecessors.find(each.name.ToString()); found != predecessors.end()) {
       if (!each.is_paused) each.is_paused = found->second->progress.is_paused;
       successors[found->second->name] = found->first;
-      if (found->second->definition->settings.schedule == each.definition.settings.schedule)
-        repeated.insert(found->second->name);
     }
     changes.Declare(each, FindDeclaredJob(present, each));
   }
   if (!changes.Flush()) return;
+  const std::set<std::string> unlisted = UnlistedJobsToDelete(declared, applied, present);
   for (const core::Job& job : present) {
     // An entry of `jobs` may just have adopted a job of `cron`.
     const bool has_left_cron = job.definition->settings.is_from_cron_file && declared.cron_names &&
                                !declared.cron_names->contains(job.name) &&
                                !report->changes.contains(job.name);
-    // A paused job does no harm, and must still be paused if its entry returns.
-    const bool has_left_jobs = HasLeftJobList(job.name, job.progress, declared, applied) &&
-                               (!job.progress.is_paused || successors.contains(job.name));
-    const bool would_run_twice = repeated.contains(job.name) && !job.progress.is_paused &&
-                                 !job.definition->settings.is_from_cron_file;
-    if (has_left_cron || has_left_jobs || would_run_twice)
+    if (has_left_cron || unlisted.contains(job.name))
       changes.Delete(job.name, successors[job.name]);
   }
   changes.Flush();
@@ -215,10 +208,30 @@ AppliedJobs AppliedAfter(const JobDeclarations& declared, const AppliedJobs& bef
 
 }  // namespace
 
-bool HasLeftJobList(const std::string& name, const core::JobProgress& progress,
-                    const JobDeclarations& declared, const AppliedJobs& applied) {
-  return IsNoLongerListed(name, progress, declared, applied) &&
-         applied.at(name) == ToMicros(progress.user_update_time);
+std::set<std::string> UnlistedJobsToDelete(const JobDeclarations& declared,
+                                           const AppliedJobs& applied,
+                                           const std::vector<core::Job>& present) {
+  const auto predecessors = FindPredecessors(declared, applied, present);
+  std::set<std::string> replaced;
+  std::set<std::string> repeated;  // by a successor, at the same times
+  for (const JobDeclaration& each : declared.list) {
+    const auto found = predecessors.find(each.name.ToString());
+    if (found == predecessors.end()) continue;
+    replaced.insert(found->second->name);
+    if (found->second->definition->settings.schedule == each.definition.settings.schedule)
+      repeated.insert(found->second->name);
+  }
+  std::set<std::string> names;
+  for (const core::Job& job : present) {
+    const bool is_unchanged = IsNoLongerListed(job.name, job.progress, declared, applied) &&
+                              applied.at(job.name) == ToMicros(job.progress.user_update_time);
+    // A paused job does no harm, and must still be paused if its entry returns.
+    const bool has_left = is_unchanged && (!job.progress.is_paused || replaced.contains(job.name));
+    const bool would_run_twice = repeated.contains(job.name) && !job.progress.is_paused &&
+                                 !job.definition->settings.is_from_cron_file;
+    if (has_left || would_run_twice) names.insert(job.name);
+  }
+  return names;
 }
 
 StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options) {

@@ -39,11 +39,12 @@ struct JobDeclarations {
 /// microseconds. Any later change through the API gives the job another time.
 using AppliedJobs = std::map<std::string, std::int64_t>;
 
-/// Whether a job has left the list `jobs`, and nobody has changed it through the API. Applying
-/// `declared` deletes such a job, unless it is paused. No job leaves an empty list, because that
-/// may come from the wrong file.
-[[nodiscard]] bool HasLeftJobList(const std::string& name, const core::JobProgress& progress,
-                                  const JobDeclarations& declared, const AppliedJobs& applied);
+/// The jobs that have left the list `jobs`, and that applying `declared` deletes. A job that is
+/// paused or was changed through the API stays, unless a new entry replaces it. No job leaves an
+/// empty list, because that may come from the wrong file. `present` is sorted by name.
+[[nodiscard]] std::set<std::string> UnlistedJobsToDelete(const JobDeclarations& declared,
+                                                         const AppliedJobs& applied,
+                                                         const std::vector<core::Job>& present);
 
 /// Parses the JSON of a job. Its name and its topic may be short.
 StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options);

@@ -114,26 +114,34 @@ void WarnOfUndeclaredJobs(const Settings& settings, env::FileSystem& files,
                           .is_read_only = true});
   if (!store.ok()) return;  // there may be none yet, and a start reports a damaged one
   const config::AppliedJobs applied = PeekDeclaredJobs(settings.options, files, **store);
-  std::vector<core::JobWarning> warnings;
-  const auto warn = [&](std::string_view key, std::string_view value) -> Status {
-    const std::string name(key.substr(1));
-    SLUICE_ASSIGN_OR_RETURN(const core::JobSettings job, engine::DecodeJobSettings(value));
+  std::vector<core::Job> stored;
+  const auto read = [&](std::string_view key, std::string_view value) -> Status {
+    core::Job job;
+    job.name = key.substr(1);
+    auto definition = std::make_shared<core::JobDefinition>();
+    SLUICE_ASSIGN_OR_RETURN(definition->settings, engine::DecodeJobSettings(value));
+    job.definition = std::move(definition);
     SLUICE_ASSIGN_OR_RETURN(
-        const core::JobProgress progress,
-        engine::ReadOrDefault(**store, store::NamedKey(store::Family::kJobProgress, name),
+        job.progress,
+        engine::ReadOrDefault(**store, store::NamedKey(store::Family::kJobProgress, job.name),
                               engine::DecodeJobProgress));
-    const bool is_deleted_by_start = job.is_from_cron_file && declared.cron_names;
-    if (!progress.is_paused && config::HasLeftJobList(name, progress, declared, applied)) {
-      warnings.push_back({"job_undeclared", name,
-                          "the configuration file no longer declares this job, so the next start "
-                          "or reload deletes it"});
-    } else if (progress.was_declared && !names.contains(name) && !is_deleted_by_start) {
-      warnings.push_back(core::UndeclaredJobWarning(name));
-    }
+    stored.push_back(std::move(job));
     return {};
   };
-  IgnoreError(engine::ScanFamily(**store, store::Family::kJob, warn),
+  IgnoreError(engine::ScanFamily(**store, store::Family::kJob, read),
               "a running server may have replaced a file");
+  const std::set<std::string> deleted = config::UnlistedJobsToDelete(declared, applied, stored);
+  std::vector<core::JobWarning> warnings;
+  for (const core::Job& job : stored) {
+    const bool follows_cron = job.definition->settings.is_from_cron_file && declared.cron_names;
+    if (deleted.contains(job.name)) {
+      warnings.push_back({"job_undeclared", job.name,
+                          "the configuration file no longer declares this job, so the next start "
+                          "or reload deletes it"});
+    } else if (job.progress.was_declared && !names.contains(job.name) && !follows_cron) {
+      warnings.push_back(core::UndeclaredJobWarning(job.name));
+    }
+  }
   LogJobWarnings(warnings, log);
 }
 

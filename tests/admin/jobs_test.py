@@ -515,6 +515,16 @@ class Configuration(JobTest):
         self.rename("a", "a-new")
         self.assertEqual(self.states(), {"a-new": "ENABLED"})
 
+    def test_the_check_announces_that_a_renamed_job_is_deleted_although_it_was_changed(self):
+        self.serve(*self.declare("a"))
+        self.sluice("jobs", "update", "a", "--description", "mine")
+        self.server.stop()
+        self.server = None
+        checked = self.sluice("serve", "--check", *self.declare("a-new"), "--data-dir", self.folder / "data")
+        self.assertRegex(checked.stderr, r"job_undeclared \S*/jobs/a .*deletes it")
+        self.serve(*self.declare("a-new"))
+        self.assertEqual(self.states(), {"a-new": "ENABLED"})
+
     def test_a_reload_deletes_a_job_in_memory_also_after_a_reset(self):
         process = self.spawn("serve", "--in-memory", *self.declare("a"), "--listen", "127.0.0.1:0", "--port-file", "port")
         self.wait_for("\n", "port")
