@@ -61,9 +61,9 @@ class JobUpdates(CommandTest):
         job = json.loads(done.stdout)
         return job.get("httpTarget") or job["pubsubTarget"], done.stderr
 
-    def test_other_headers_stay_unless_an_empty_value_replaces_them(self):
-        def headers(*given):
-            target, warnings = self.update(*(word for each in given for word in ("--header", each)))
+    def test_other_headers_stay_unless_they_are_cleared(self):
+        def headers(*given, flags=()):
+            target, warnings = self.update(*flags, *(word for each in given for word in ("--header", each)))
             return {name.lower(): value for name, value in target["headers"].items() if name != "User-Agent"}, warnings
 
         self.serve()
@@ -72,7 +72,8 @@ class JobUpdates(CommandTest):
         kept = {"content-type": "application/json", "x-team": "billing"}
         self.assertEqual(headers("X-Team=billing"), ({"authorization": "old", **kept}, ""))
         self.assertEqual(headers("authorization=new"), ({"authorization": "new", **kept}, ""))
-        left, warnings = headers("", "x-team=billing", "content-type=application/json")
+        self.assertIn("expected NAME=VALUE", self.sluice("jobs", "update", "report", "--header", "", code=2).stderr)
+        left, warnings = headers("x-team=billing", "content-type=application/json", flags=["--clear-headers"])
         self.assertEqual(left, kept)
         self.assertRegex(warnings, r"(?i)also removed httpTarget.headers.authorization\n$")
 
@@ -80,7 +81,8 @@ class JobUpdates(CommandTest):
         self.serve("--topics", "ticks:clock")
         self.sluice("jobs", "create", "report", "--schedule", "0 0 1 1 *", "--topic", "ticks", "--message", "tick", "--attribute", "a=1")
         self.assertEqual(self.update("--attribute", "A=2")[0]["attributes"], {"a": "1", "A": "2"})
-        self.assertEqual(self.update("--attribute", "b=3", "--attribute", "")[0]["attributes"], {"b": "3"})
+        self.assertEqual(self.update("--attribute", "b=3", "--clear-attributes")[0]["attributes"], {"b": "3"})
+        self.assertNotIn("attributes", self.update("--clear-attributes")[0])
 
     def test_nothing_is_changed_if_the_other_headers_cannot_be_read(self):
         with Target(lambda _: (403, {}, b'{"error": {"status": "PERMISSION_DENIED", "message": "denied"}}')) as server:

@@ -133,7 +133,7 @@ class Api(JobTest):
         self.call("POST", f"/v1/{PARENT}/jobs", {"name": JOB, "schedule": "0 0 1 1 *", "httpTarget": {
             "uri": self.target.url, "oidcToken": {"serviceAccountEmail": "a@example.com", "audience": "us"}}})
         self.assertEqual(update("--header", "X-Token=secret", "--body", "x") + update("--body", ""), "")
-        self.assertEqual(update("--header", "", "--header", "X-Shop=a", "--header", "Content-Type=text/plain"), "httpTarget.headers.X-Token\n")
+        self.assertEqual(update("--clear-headers", "--header", "X-Shop=a", "--header", "Content-Type=text/plain"), "httpTarget.headers.X-Token\n")
         self.assertEqual(update("--service-account", ""), 'httpTarget.oidcToken.audience (was "us")\n')
         self.assertEqual(update("--topic", "ticks", "--message", "tick"),
                          f'httpTarget.headers, httpTarget.httpMethod (was "POST"), httpTarget.uri (was "{self.target.url}"), '

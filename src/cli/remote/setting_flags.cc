@@ -81,19 +81,14 @@ StatusOr<Json> DurationSetting(const SettingFlag& flag, const std::string& text)
 /// Null characters separate the pairs, because no argument can contain one.
 StatusOr<Json> PairsSetting(const SettingFlag& flag, const std::string& text) {
   Json map;
-  const std::vector<std::string> pairs = absl::StrSplit(text, '\0', absl::SkipEmpty());
+  const std::vector<std::string> pairs = absl::StrSplit(text, '\0');
   for (const std::string& pair : pairs) {
     const std::size_t end = pair.find_first_of("=:");
     if (end == std::string::npos)
-      return InvalidArgument("--{} {}: expected NAME=VALUE", flag.name, pair);
+      return InvalidArgument("--{} {}: expected NAME=VALUE", flag.name, pair.empty() ? "''" : pair);
     map[pair.substr(0, end)] = std::string(absl::StripLeadingAsciiWhitespace(pair.substr(end + 1)));
   }
   return map;
-}
-
-bool HasEmptyPair(const std::string& text) {
-  const std::vector<std::string> pairs = absl::StrSplit(text, '\0');
-  return std::ranges::any_of(pairs, &std::string::empty);
 }
 
 /// Null: the field is left out, which gives it its default.
@@ -203,8 +198,14 @@ StatusOr<ResourcePatch> SettingFlags::Patch(const ShortNames& names) const {
     }
     SLUICE_ASSIGN_OR_RETURN(Json value, SettingValue(*flag, text, names));
     std::string path = flag->path;
+    // A map is replaced if the user both clears it and gives entries, in either order.
+    const bool is_repeated = patch.Names(path);
     patch.named.push_back(path);
-    if (flag->kind == SettingKind::kPairs && !HasEmptyPair(text)) patch.merged_maps.push_back(path);
+    if (is_repeated) {
+      std::erase(patch.merged_maps, path);
+    } else if (flag->kind == SettingKind::kPairs) {
+      patch.merged_maps.push_back(path);
+    }
     if (flag->kind == SettingKind::kMainText && value.is_null()) {
       path.erase(path.rfind('.'));
       patch.clears_whole_message = true;
@@ -213,7 +214,7 @@ StatusOr<ResourcePatch> SettingFlags::Patch(const ShortNames& names) const {
       if (!IsInsidePath(path, other) && !IsInsidePath(other, path)) continue;
       return InvalidArgument("--{} contradicts --{}", flag->name, other_flag);
     }
-    patch.mask += patch.mask.empty() ? path : "," + path;
+    if (!is_repeated) patch.mask += patch.mask.empty() ? path : "," + path;
     paths.emplace_back(path, flag->name);
     std::ranges::replace(path, '.', '/');
     if (!value.is_null()) patch.resource[Json::json_pointer("/" + path)] = std::move(value);

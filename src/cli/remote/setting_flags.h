@@ -32,7 +32,7 @@ struct SettingFlag {
     kText,
     kMainText,  // an empty one clears the whole message that has the field
     kBytes,
-    kPairs,  // the entries of a map, each `NAME=VALUE` or `NAME: VALUE`; an empty one adds none
+    kPairs,  // the entries of a map, each `NAME=VALUE` or `NAME: VALUE`
     kTopic,
     kHeader,  // the value of a queue's header override, whose name is `path`; empty removes it
     kSwitch,  // `--NAME` and `--no-NAME`
@@ -64,7 +64,7 @@ struct ResourcePatch {
   /// The paths of the flags. They differ from the mask if an empty kMainText clears its message.
   std::vector<std::string> named;
   bool clears_whole_message = false;
-  /// The paths of the maps that keep their other entries, because no empty value was given.
+  /// The paths of the maps that keep their other entries, because no flag clears them.
   std::vector<std::string> merged_maps;
   /// The API replaces header overrides only as a whole, so the caller merges these into the others.
   std::vector<std::pair<std::string, std::string>> headers;
