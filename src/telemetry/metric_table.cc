@@ -136,7 +136,7 @@ const std::vector<MetricDescription>& MetricTable() {
       {"sluice_subscription_dead_lettered_total", kCounter, "messages", "subscription",
        "Messages forwarded to the dead letter topic."},
       {"sluice_subscription_dead_lettered_unread_total", kCounter, "messages", "subscription",
-       "Times that a message was due to go to a dead letter topic without a subscription."},
+       "Times that a message was due to go to a dead letter topic with no subscription for it."},
 
       // Queues.
       {"sluice_events_published_total", kCounter, "events", "",

@@ -60,12 +60,14 @@ DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::in
                                                std::string_view cause) {
   const auto target = state.topics.find(resource.config.dead_letters->topic);
   if (target == state.topics.end()) return DeadLetterResult::kNoTopic;
-  // Google forwards the message anyway, and so loses it.
-  if (!KeepsMessages(state, *target->second) && !state.limits.compatibility.is_strict()) {
+  // Google forwards a message that nothing would keep, and so loses it.
+  const bool may_lose = state.limits.compatibility.is_strict();
+  const auto keep_here = [this] {
     ++dead_lettered_unread;  // for the alert
     ReportUnreadDeadLetters(state, *this);
     return DeadLetterResult::kNoTopic;
-  }
+  };
+  if (!may_lose && !KeepsMessages(state, *target->second)) return keep_here();
   const MessageBatch* batch = Batch(sequence);
   if (batch == nullptr) {
     // One load at a time: RetryDeadLetters tries the others after it.
@@ -73,8 +75,9 @@ DeadLetterResult SubscriptionState::DeadLetter(MessageSequence sequence, std::in
     if (!first || sequence <= *first) RequestLoad(state, topic, sequence);
     return DeadLetterResult::kPending;
   }
-  AppendDeadLetter(*this, sequence, *target->second,
-                   DeadLetterOf(*this, *batch, sequence, attempts, cause));
+  auto letter = DeadLetterOf(*this, *batch, sequence, attempts, cause);
+  if (!may_lose && !WouldKeep(state, *target->second, letter->At(0))) return keep_here();
+  AppendDeadLetter(*this, sequence, *target->second, std::move(letter));
   return DeadLetterResult::kForwarded;
 }
 

@@ -409,5 +409,25 @@ TEST(UnreadDeadLetterTopic, GetsMessagesOnlyWithARetentionOrInStrictMode) {
   }
 }
 
+TEST(UnreadDeadLetterTopic, GetsAMessageThatNoFilterAcceptsOnlyInStrictMode) {
+  for (const bool is_strict : {false, true}) {
+    MessageMachineHarness h({.compatibility = Compatibility(is_strict)});
+    h.MakeTopic("top");
+    h.MakeTopic("dead");
+    h.MakeSubscription("picky", "dead", {.filter = "attributes:wanted"});
+    h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
+    h.Publish("top", {{"no"}, {"yes", "", {{"wanted", ""}}}});
+    for (int i = 0; i < 7; ++i) h.Nack("sub", h.Pull("sub"));
+    EXPECT_THAT(DataOf(h.Pull("picky")), ElementsAre("yes"));
+    EXPECT_EQ(h.Stats("sub").backlog, is_strict ? 0u : 1u);
+    EXPECT_EQ(h.Stats("sub").dead_lettered_unread, is_strict ? 0u : 3u);
+    h.MakeSubscription("sources", "dead",
+                       {.filter = "attributes:CloudPubSubDeadLetterSourceSubscription"});
+    h.Nack("sub", h.Pull("sub"));
+    EXPECT_EQ(h.Stats("sub").backlog, 0u);
+    EXPECT_EQ(h.Pull("sources").size(), is_strict ? 0u : 1u);
+  }
+}
+
 }  // namespace
 }  // namespace sluice::core::machine_delivery_test

@@ -80,12 +80,6 @@ StatusOr<TopicState*> FindKeepingTopic(MessageState& s, const SubscriptionState&
   return found->second;
 }
 
-bool WouldKeep(const MessageState& s, const TopicState& topic, const MessageView& message) {
-  return TopicRetention(s, topic) || std::ranges::any_of(topic.readers, [&](const auto& reader) {
-           return reader.second->IsWanted(message);
-         });
-}
-
 RetryOutcome RetryNow(SubscriptionState& sub, MessageSequence sequence) {
   if (!IsInBacklog(sub, sequence)) return RetryOutcome::kNotFound;
   const SubscriptionMachine::MessageLocation location = sub.machine->Locate(sequence);

@@ -31,6 +31,9 @@ void RequestLoad(MessageState& s, TopicState& topic, MessageSequence sequence);
 std::optional<Duration> TopicRetention(const MessageState& s, const TopicState& topic);
 /// Returns whether the topic has a subscription or a retention. Otherwise it keeps nothing.
 [[nodiscard]] bool KeepsMessages(const MessageState& s, const TopicState& topic);
+/// Returns whether the topic has a retention, or a subscription whose filter lets `message` pass.
+[[nodiscard]] bool WouldKeep(const MessageState& s, const TopicState& topic,
+                             const MessageView& message);
 /// Erases a deleted topic and its messages if no subscription or snapshot refers to it any more. In
 /// that case, `topic` is destroyed.
 void EraseTopicIfUnused(MessageState& s, TopicState& topic);
