@@ -228,10 +228,12 @@ class MakeTest(FolderTest):
 
     def test_a_failed_build_leaves_out_only_its_own_tests(self):
         self.assertEqual(self.shell("make test", broken="server"), (2, "tidy_a unit_a", [
-            "Failed step: build of the server", "Not run, because the build of the server failed: tests of the server"]))
+            "Failed step: build of the server", "Not run, because the build of the server failed: tests of the server",
+            "To see the errors of the build of the server again, run: tools/run-suites build server"]))
         (self.folder / "broken-server").unlink()
         self.assertEqual(self.shell("make test", broken="unit"), (2, "server_a server_b tidy_a", [
-            "Failed step: build of the unit tests", "Not run, because the build of the unit tests failed: unit tests"]))
+            "Failed step: build of the unit tests", "Not run, because the build of the unit tests failed: unit tests",
+            "To see the errors of the build of the unit tests again, run: tools/run-suites build unit"]))
 
     def test_nothing_runs_after_a_failed_installation(self):
         self.assertEqual(self.shell("make test", broken="installation"), (2, "", ["Failed step: installation"]))
