@@ -214,3 +214,20 @@ test('among many queues, the failing one comes first, and the others have pages'
   await tab.choice('Order').selectOption('backlog');
   await tab.page.locator('tbody tr:first-child').getByText('100,000').waitFor();
 });
+
+test('the edit of a dead letter refuses a change that its queue would override, and takes any other', async () => {
+  responses.set('overridden', () => ({status: 404}));
+  const httpTarget = {httpMethod: 'PUT', uriOverride: {scheme: 'HTTP', pathOverride: {path: '/overridden'}}};
+  const queue = await data.addQueue('overriding', {retryConfig: {maxAttempts: 1}, httpTarget});
+  await data.addTasks(queue, 1, () => ({name: `${queue}/tasks/dead`, httpRequest: {url: `${target.url}/own`}}));
+  await data.until(queue, ({dead_letters: letters}) => letters === 1);
+  const tab = await open(pageOf('dead-letters', queue));
+  tab.expectErrors(/status of 40[49]/);
+  await tab.press('Edit dead');
+  await tab.submit('Redrive', {URL: `${target.url}/edited`}, /^URL: The queue replaces the path/);
+  await tab.choice('Method').selectOption('PATCH');
+  await tab.submit('Redrive', {URL: `${target.url}/own?edited`}, /^Method: The queue replaces the method/);
+  await tab.choice('Method').selectOption('POST');
+  await tab.submit('Redrive');
+  await waitUntil(() => target.to('/overridden?edited').length, () => 'the edited query is not sent');
+});

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Dead letters of a queue (docs/reference/admin-api.md).
 
-import {command, explainQueue, optional, query, rows} from './api.js';
+import {command, explainQueue, get, optional, query, rows, tasksPath} from './api.js';
 import {KEY_COLUMN, keyCell, responseCell, targetLine} from './attempts.js';
 import {ask} from './dialogs.js';
 import {readKey} from './key_actions.js';
@@ -32,6 +32,25 @@ async function createSuccessor(creation, letter, httpRequest) {
   return (await createIfFree()) ?? create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit-${letter.id}`);
 }
 
+/** Refuses an edit of the URL or method that would have no effect, because the key or the queue replaces what was edited.
+ * @param {string} queue @param {Admin.DeadLetter} letter @param {import('./dialogs.js').Values} values */
+async function refuseOverridden(queue, letter, {url, method}) {
+  if (letter.key && url !== letter.url && (await optional(readKey(queue, letter.key)))?.settings?.url) {
+    throw fieldProblem('url', `The key ${letter.key} has a URL, which replaces this one. Change it on the key's page.`);
+  }
+  const {httpMethod, uriOverride: uri} = (await optional(get(tasksPath(queue)))).httpTarget ?? {};
+  /** @param {string} field @param {string} part */
+  const problem = (field, part) => fieldProblem(field, `The queue replaces the ${part} of every task. Change the queue's HTTP target instead.`);
+  if (httpMethod && method !== letter.method && method !== httpMethod) throw problem('method', 'method');
+  if (!uri || uri.uriOverrideEnforceMode === 'IF_NOT_EXISTS' || !URL.canParse(letter.url)) return;
+  const [before, after] = [new URL(letter.url), new URL(url)];
+  if (uri.scheme && after.protocol !== before.protocol) throw problem('url', 'scheme');
+  if (uri.host && after.hostname !== before.hostname) throw problem('url', 'host');
+  if (uri.port && after.port !== before.port) throw problem('url', 'port');
+  if (uri.pathOverride?.path && after.pathname !== before.pathname) throw problem('url', 'path');
+  if (uri.queryOverride?.queryParams && after.search !== before.search) throw problem('url', 'query');
+}
+
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
 async function edit(queue, id, then) {
   const [letter] = (await query('dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters;
@@ -49,9 +68,7 @@ async function edit(queue, id, then) {
     text: 'This replaces the dead letter with a new task. It keeps a name that its sender chose, and otherwise gets a new one.',
     fields: requestFields({...letter, text}),
     async submit(values) {
-      if (!created && letter.key && values.url !== letter.url && (await optional(readKey(queue, letter.key)))?.settings?.url) {
-        throw fieldProblem('url', `The key ${letter.key} has a URL, which replaces this one. Change it on the key's page.`);
-      }
+      if (!created) await refuseOverridden(queue, letter, values);
       // A form changes line breaks, so a body that was not edited keeps its bytes.
       const httpRequest = {...requestOf(values), ...(values.body === text && {body: letter.body})};
       // In this order, a failure in between leaves a duplicate rather than nothing.
