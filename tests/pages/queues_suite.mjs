@@ -231,3 +231,13 @@ test('the edit of a dead letter refuses a change that its queue would override, 
   await tab.submit('Redrive');
   await waitUntil(() => target.to('/overridden?edited').length, () => 'the edited query is not sent');
 });
+
+test('a later page of the backlog that has emptied does not say that no task waits', async () => {
+  const queue = await data.addQueue('shrinking', {}, true);
+  await data.addTasks(queue, 51, (i) => ({name: `${queue}/tasks/t${100 + i}`, httpRequest: {url: target.url}}));
+  const tab = await open(pageOf('queue', queue));
+  await tab.press('Next');
+  await tab.press('Delete t150');
+  await tab.submit('Delete task');
+  await tab.says('No more tasks');
+});

@@ -125,7 +125,9 @@ export class TaskList {
     const {found} = this;
     if (found.refusal) return refused(found);
     if (found.state === 'COMPLETED') return this.noCompletedTask();
-    if (found.state || found.page_token || found.next_page_token) return empty('search', found.next_page_token ? 'No task matches so far' : 'No waiting task matches');
+    if (found.next_page_token) return empty('search', 'No task matches so far');
+    if (found.page_token) return empty('search', 'No more tasks');
+    if (found.state) return empty('search', 'No waiting task matches');
     return this.hasRun()
       ? empty(
           'check',
