@@ -2,10 +2,13 @@
 """Signed deliveries, as judged by the reference verifier of Standard Webhooks."""
 
 import base64
+import socket
 
 from standardwebhooks import Webhook, WebhookVerificationError
 
+from calls import run_program
 from commands import QUEUES, CommandTest
+from options import BINARY
 from pubsub import SOON, http_call, metric
 from server import Target, wait_until
 
@@ -54,6 +57,14 @@ class Signatures(CommandTest):
         verify(OLD, request)
         self.assertEqual(request.header("webhook-id"), "event-7")
         self.assertEqual(self.deliver(None, webhook_signature="own").header("webhook-signature"), "own")
+
+    def test_derive_reads_standard_input_that_is_a_socket(self):
+        ours, theirs = socket.socketpair()  # as Node.js gives to its child processes
+        with ours, theirs:
+            ours.sendall(self.file.read_bytes())
+            ours.shutdown(socket.SHUT_WR)
+            derived = run_program(BINARY, "secret", "derive", "-", "hooks/a", stdin=theirs)
+        self.assertEqual(derived.stdout.strip(), self.derive("a"))
 
     def test_a_retry_keeps_its_id_across_a_restart_and_has_the_real_time(self):
         self.serve(*self.flags, "--virtual-time")

@@ -7,7 +7,9 @@
 #include <CLI/CLI.hpp>
 #include <string>
 
+#include "base/text_encoding.h"
 #include "cli/common/exit_code.h"
+#include "cli/common/input_data.h"
 #include "cli/common/terminal.h"
 #include "cli/serve/commands.h"
 #include "dispatch/signing_secrets.h"
@@ -25,6 +27,19 @@ StatusOr<std::string> RandomSecret() {
   return Internal("cannot generate random bytes");
 }
 
+StatusOr<std::string> ReadSecretsFile(const std::string& path) {
+  if (path == "-") {
+    // /dev/stdin cannot be opened if it is a socket, or another user's pipe.
+    SLUICE_ASSIGN_OR_RETURN(const std::string bytes,
+                            ReadInputData(path, dispatch::kSigningFileBytesMax));
+    StatusOr<std::string> text = TextFileToUtf8(bytes);
+    if (!text.ok()) return InvalidArgument("standard input {}", kIsOtherWideText);
+    return text;
+  }
+  env::PosixFileSystem files;
+  return env::ReadTextFile(files, path, dispatch::kSigningFileBytesMax);
+}
+
 StatusOr<std::string> DerivedSecret(const std::string& file, const std::string& reference) {
   // Without a label, this would print the secret from which all others are derived.
   const auto parsed = core::ParseSignHeader(reference);
@@ -34,9 +49,7 @@ StatusOr<std::string> DerivedSecret(const std::string& file, const std::string& 
         "hooks/customer-42");
   }
   const auto [name, label] = parsed->front();
-  env::PosixFileSystem files;
-  const StatusOr<std::string> text =
-      env::ReadTextFile(files, file == "-" ? "/dev/stdin" : file, dispatch::kSigningFileBytesMax);
+  const StatusOr<std::string> text = ReadSecretsFile(file);
   if (!text.ok()) return InvalidArgument("{}", Message(text.status()));
   const StatusOr<dispatch::SecretTable> table = dispatch::ParseSecretTable(*text);
   if (!table.ok()) return InvalidArgument("{}: {}", file, Message(table.status()));
