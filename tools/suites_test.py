@@ -188,6 +188,7 @@ class MakeTest(FolderTest):
         for name, script in {
             "tools/bootstrap": "[ ! -e broken-installation ]",
             "bin/cmake": "true",
+            "bin/chrt": 'shift 2; exec "$@"',  # At idle priority, a busy machine would starve the stubs.
             "tools/run-suites": 'if [ "$1" = build ]; then [ ! -e "broken-$2" ]; else tools/test-report ctest "$2" --test-dir build -L "$2"; fi',
         }.items():
             self.write(name, f"#!/bin/sh\n{script}\n").chmod(0o755)
@@ -205,7 +206,7 @@ class MakeTest(FolderTest):
         for path in ran:
             path.unlink()
         return (done.returncode, " ".join(path.name.removeprefix("ran-") for path in ran),
-                re.findall(r"^(?:Failed |Not run|  ctest ).*", done.stdout, re.M))
+                re.findall(r"^(?:Failed |Not run|To see|  ctest ).*", done.stdout, re.M))
 
     def test_all_steps_run_and_the_summary_has_a_command_that_repeats_the_failed_tests(self):
         code, ran, (*summary, command) = self.shell("make test", broken="tidy_a server_b")
