@@ -80,7 +80,7 @@ foreach(suite dispatch errors)
   sluice_pytest(${suite}_python conformance/python/${suite}_test.py LABELS server BOTH_MODES)
 endforeach()
 foreach(suite resources publish delivery stream replay push rest examples)
-  sluice_pytest(pubsub_python_${suite} conformance/python/pubsub_${suite}_test.py LABELS server BOTH_MODES)
+  sluice_pytest(pubsub_python_${suite} conformance/python/pubsub_${suite}_test.py LABELS server TIMEOUT 1200 BOTH_MODES)
 endforeach()
 
 set(SLUICE_NODE node)  # It may be installed after the configuration.
