@@ -25,8 +25,12 @@ std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
   if (!policy || e.is_dead_letter_topic_gone) {
     return "without a dead letter topic it is redelivered until it expires";
   }
-  if (e.dead_letter_subscriptions == 0 && e.failing->failures >= policy->delivery_attempts_max)
-    return "it is redelivered until its dead letter topic has a subscription";
+  if (e.failing->failures >= policy->delivery_attempts_max) {
+    return e.dead_letter_subscriptions == 0
+               ? "it is redelivered until its dead letter topic has a subscription"
+               : "it becomes a dead letter at its next failure, unless the filters of all "
+                 "subscriptions of the dead letter topic reject it";
+  }
   return fmt::format("it becomes a dead letter after {} attempts", policy->delivery_attempts_max);
 }
 

@@ -97,6 +97,10 @@ TEST_F(ExplainMessages, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSay
   for (int i = 0; i < 5; ++i) world().Nack("sub", world().Pull("sub"));
   EXPECT_THAT(Warning(Explain("projects/p/subscriptions/sub"), "MESSAGE_FAILING"),
               HasSubstr("until its dead letter topic has a subscription"));
+  world().MakeSubscription("picky", "dead", {.filter = "attributes:never"});
+  world().Nack("sub", world().Pull("sub"));
+  EXPECT_THAT(Warning(Explain("projects/p/subscriptions/sub"), "MESSAGE_FAILING"),
+              HasSubstr("unless the filters"));
 }
 
 TEST_F(ExplainMessages, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
