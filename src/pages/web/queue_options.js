@@ -55,7 +55,12 @@ const valued = (key, name, usual) =>
 const switched = (key, name) =>
   option(name, key, {owns: (word) => word === name, show: (word) => word && 'on', write: () => name, type: 'checkbox'});
 
-const EVENTS = valued(QUEUE, 'events');
+const EVENTS = {
+  ...valued(QUEUE, 'events'),
+  label: 'Topic for events',
+  placeholder: 'None',
+  hint: 'This topic gets a message when a key starts failing or a task becomes a dead letter.',
+};
 /** An id, a full name, or nothing. @param {import('./api.js').Json} queue */
 export const eventsTopicOf = (queue) => EVENTS.kind.show(queue.httpTarget?.headerOverrides ?? []);
 
@@ -101,5 +106,5 @@ export const QUEUE_OPTIONS = [
     choices: {'': 'Basic', 'full': 'Full, with requests'},
     hint: 'Choose Full to replay finished tasks and to search their bodies.',
   },
-  {...EVENTS, label: 'Topic for events', placeholder: 'None', hint: 'This topic gets a message when a key starts failing or a task becomes a dead letter.'},
+  EVENTS,
 ];
