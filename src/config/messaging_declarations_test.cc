@@ -59,10 +59,10 @@ TEST(MessagingDeclarations, ZeroMeansTheDefaultAsInTheApi) {
   front::testing::MessageEngine engine;
   for (const std::string_view nothing : {" 0", ""}) {
     const std::string text = fmt::format(
-        "topics:\n- name: projects/p/topics/top\nsubscriptions:\n"
+        "topics:\n- name: projects/p/topics/top\n- name: projects/p/topics/dead\nsubscriptions:\n"
         "- name: projects/p/subscriptions/sub\n  topic: projects/p/topics/top\n"
         "  ackDeadlineSeconds:{0}\n  retainAckedMessages: no\n  filter:\n  labels: {{a: }}\n"
-        "  deadLetterPolicy:\n    deadLetterTopic: projects/p/topics/top\n"
+        "  deadLetterPolicy:\n    deadLetterTopic: projects/p/topics/dead\n"
         "    maxDeliveryAttempts:{0}\n",
         nothing);
     const StatusOr<Config> config = ParseConfig(text, "f");
@@ -72,7 +72,7 @@ TEST(MessagingDeclarations, ZeroMeansTheDefaultAsInTheApi) {
     EXPECT_EQ(sub.dead_letters->delivery_attempts_max, 5);
     ApplyMessaging(config->messaging, engine);
     const MessagingReport again = ApplyMessaging(config->messaging, engine);
-    EXPECT_EQ(again.unchanged, 2u);
+    EXPECT_EQ(again.unchanged, 3u);
     EXPECT_THAT(again.updated, IsEmpty());
   }
 }
