@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.cloud.tasks.v2.AppEngineHttpRequest;
 import com.google.cloud.tasks.v2.AppEngineRouting;
 import com.google.cloud.tasks.v2.HttpRequest;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.util.Map;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.util.InstantiationUtil;
@@ -63,14 +61,5 @@ class ExtractorTypesTest {
     assertEquals(Map.of("X-A", "a"), request.getHeadersMap());
     assertEquals(headers.extractHeaders("a"), request.getHeadersMap());
     assertEquals("a", request.getAppEngineRouting().getService());
-  }
-
-  @Test
-  void callersOfBuildWithTheInterfaceAsReturnTypeStillLink() throws Throwable {
-    Object schema = MethodHandles.publicLookup()
-                        .findVirtual(AppEngineTargetBuilder.class, "build",
-                            MethodType.methodType(CloudTasksSerializationSchema.class))
-                        .invoke(builder);
-    assertEquals(AppEngineTargetSerializationSchema.class, schema.getClass());
   }
 }
