@@ -9,7 +9,7 @@ import {look, open, overriding, pageOf, responses, startServer, target} from './
 
 const ALL_CLEAR = 'Nothing needs attention';
 const HOURLY = {retryConfig: {minBackoff: '3600s', maxBackoff: '3600s'}};
-const REFUSING = '/refusing';
+const REFUSING = '/gone-receiver'; // The suites share the target, so each needs its own paths.
 responses.set(REFUSING.slice(1), () => ({status: 410}));
 
 const times = (count, make) => Promise.all(Array.from({length: count}, (_, i) => make(i)));
@@ -46,10 +46,10 @@ async function startWithDeadTasks(...ids) {
 // Redrives the only dead letter to a URL that accepts it.
 async function redriveAndDeliver(data, queue) {
   const [{name, key}] = (await admin(data, 'dead-letters:list', {queue})).dead_letters;
-  responses.set('refusing', () => ({status: 200}));
+  responses.set(REFUSING.slice(1), () => ({status: 200}));
   const {tasks: [successor]} = await admin(data, 'dead-letters:redrive', {queue, key});
   await data.until(successor.name, ({state}) => state === 'COMPLETED');
-  responses.set('refusing', () => ({status: 410}));
+  responses.set(REFUSING.slice(1), () => ({status: 410}));
   return name;
 }
 
