@@ -98,7 +98,7 @@ function fill(choice, fields) {
  * the details of the error or only in its message. A message can name several fields, so those that were edited come first.
  * @param {unknown} error @param {Field[]} fields @param {Values} values */
 function blamedField(error, fields, values) {
-  if (!(error instanceof Problem) || ![400, 409].includes(error.status)) return undefined;
+  if (!(error instanceof Problem) || ![400, 404, 409].includes(error.status)) return undefined;
   /** @param {string} text @param {Field[]} among */
   const firstNamed = (text, among) =>
     text
