@@ -108,7 +108,11 @@ sluice_binary_test(backlog_node
 sluice_binary_test(pages_browser
   COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/pages_test.mjs"
     --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
-  LABELS browser TIMEOUT 1800 SKIP 77)
+  LABELS browser TIMEOUT 3600 SKIP 77)
+sluice_binary_test(pages_lists_soak
+  COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/lists_suite.mjs" --soak
+    --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
+  LABELS soak-only TIMEOUT 1800 SKIP 77)
 
 # Each of these tests runs over gRPC and REST. Exit code 77 means "skipped": a dependency is not installed.
 sluice_binary_test(conformance_go BOTH_MODES

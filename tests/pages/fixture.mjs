@@ -14,7 +14,8 @@ import {Server} from '../conformance/node/server.mjs';
 import {Browser, LAPTOP} from './browser.mjs';
 import {Data, HOSTILE, Target} from './data.mjs';
 
-export const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, screenshots: {type: 'string'}}});
+export const {values: options} = parseArgs({options: {server: {type: 'string'}, modules: {type: 'string'}, screenshots: {type: 'string'},
+  soak: {type: 'boolean'}}});
 process.env.SLUICE_BINARY = options.server;
 
 if (!Browser.isInstalled()) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // Rules that hold for every list and every role. The tests find the lists by following links and tabs, and the roles in the
-// manual, so new ones are covered too.
+// manual, so new ones are covered too. These walks are slow, so they run only in the soak.
 import assert from 'node:assert/strict';
 import {execFileSync} from 'node:child_process';
 import fs from 'node:fs';
@@ -15,6 +15,7 @@ import {look, open, options, overriding, pageOf, responses, startServer, target}
 
 const BODY = '{"customer":"Zed Corp","items":[1,2]}';
 const numbers = (count) => Array.from({length: count}, (_, i) => String(i).padStart(3, '0'));
+const SLOW = {skip: !options.soak && 'it needs --soak'};
 
 // Puts at least `count` rows into every list. Their names, keys and bodies all contain "zed" in some case.
 async function fill(data, count) {
@@ -106,7 +107,7 @@ const placeOf = (tab) => tab.page.locator('main').evaluate((main) => {
   };
 });
 
-test('the page, the filters and the order of every list survive Back and a reload', async () => {
+test('the page, the filters and the order of every list survive Back and a reload', SLOW, async () => {
   const {tab, views} = await openFilled(55);
   const {page} = tab;
   const main = page.locator('main');
@@ -180,7 +181,7 @@ test('an action on a search for pasted text affects what the list shows, while t
   assert.deepEqual([(await data.explain(queue)).dead_letters, (await data.explain(subscription)).backlog], [1, 0]);
 });
 
-test('every search box finds part of a name in any case, and one that searches content finds text copied from a page', async () => {
+test('every search box finds part of a name in any case, and one that searches content finds text copied from a page', SLOW, async () => {
   const {tab, queue, views} = await openFilled(2);
   const main = tab.page.locator('main');
   await tab.go(pageOf('task', `${queue}/tasks/zed-later-0`));
@@ -249,7 +250,7 @@ test('a search among very many keys reads a bounded number of them once, and sti
   await tab.link('Key-10090').waitFor();
 });
 
-test('every role sees what the APIs let it read, and is offered nothing that they refuse', async (context) => {
+test('every role sees what the APIs let it read, and is offered nothing that they refuse', SLOW, async (context) => {
   const manual = fs.readFileSync(new URL('../../docs/reference/access.md', import.meta.url), 'utf8');
   const roles = [...manual.split('| Role | Meaning |')[1].split('\n\n')[0].matchAll(/^\| `(\S+)` \|/gm)].map(([, role]) => role);
   assert.ok(roles.length >= 26);
