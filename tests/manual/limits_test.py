@@ -4,6 +4,7 @@
 import base64
 import datetime
 import itertools
+import json
 import pathlib
 import re
 
@@ -71,6 +72,19 @@ class Limits(CommandTest):
         def subscription(**fields):
             return post(f"/v1/projects/local/subscriptions/sub{next(numbers)}", {"topic": TOPIC, **fields}, "PUT")
 
+        def avro(definition, message=None):
+            schema = {"schema": {"type": "AVRO", "definition": definition}}
+            if message is None:
+                return post("/v1/projects/local/schemas:validate", schema)
+            return post("/v1/projects/local/schemas:validateMessage",
+                        {**schema, "encoding": "BINARY", "message": base64.b64encode(message).decode()})
+
+        def record(*types, name="R"):
+            return json.dumps({"type": "record", "name": name, "fields": [{"name": f"f{i}", "type": each} for i, each in enumerate(types)]})
+
+        def nested(levels):
+            return record(json.loads(nested(levels - 1)) if levels > 1 else "int", name=f"R{levels}")
+
         def ahead(seconds):
             return (datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds)).isoformat()
 
@@ -89,4 +103,8 @@ class Limits(CommandTest):
             "Size of an attribute's value": (lambda n: publish(attributes={"a": "x" * n}), 0),
             "Size of an ordering key": (lambda n: publish(orderingKey="x" * n), 0),
             "Longest `message_retention_duration`": (lambda n: subscription(messageRetentionDuration=f"{n}s"), 0),
+            "Size of a definition": (lambda n: avro(record("int").ljust(n)), 0),
+            "Levels of nested records or messages in a definition": (lambda n: avro(nested(n)), 0),
+            "Types in an Avro definition, counting each use": (lambda n: avro(record(*["int"] * (n - 1))), 0),
+            "Levels of nested values in a message that has a schema": (lambda n: avro(record(["null", "R"]), b"\2" * (n // 2 - 1) + b"\0"), 3),
             "Longest acknowledgement deadline": (lambda n: subscription(ackDeadlineSeconds=n), 0)}
