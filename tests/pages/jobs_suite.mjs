@@ -19,7 +19,7 @@ test('a job is run, shows its failure, and is paused, resumed and deleted', asyn
   await tab.follow('report');
   await tab.press('Run now');
   for (const text of ['HTTP 500: no database', 'The last run failed', 'Time in Europe/Berlin']) await tab.says(text);
-  assert.match(await tab.page.locator('.payload pre').innerText(), /^no database\n.*\nthe last line$/s);
+  assert.match(await tab.page.locator('.payload pre').textContent(), /^no database\n.*\nthe last line$/s);
   await tab.checkAccessibility();
   await tab.go('#/');
   for (const text of ['Needs attention', 'The last run failed']) await tab.says(text);
