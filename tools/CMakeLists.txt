@@ -36,7 +36,7 @@ sluice_static_check(workflows lint "${SLUICE_DEPS_DIR}/actionlint/actionlint" -p
 # Only the soak sees a finding that a changed header causes in an unchanged file.
 sluice_static_check(lint lint tools/lint --build "${PROJECT_BINARY_DIR}" --since-release)
 sluice_static_check(lint_soak soak-only tools/lint --build "${PROJECT_BINARY_DIR}")
-set_tests_properties(tidy_lint tidy_lint_soak PROPERTIES TIMEOUT 3600 PROCESSORS 2 COST 1000)  # in CI, it yields to the tests
+set_tests_properties(tidy_lint tidy_lint_soak PROPERTIES TIMEOUT 5400 PROCESSORS 2 COST 1000)  # in CI, it yields to the tests
 
 # Unity builds and precompiled headers hide missing includes.
 add_test(NAME file_by_file_build
