@@ -10,7 +10,7 @@ import subprocess
 from collections.abc import Callable
 from typing import Any
 
-MEASURE = pathlib.Path(__file__).resolve().parents[1] / "tests/pages/measure.mjs"
+MEASURE = pathlib.Path(__file__).resolve().parents[1] / "tests/console/measure.mjs"
 QUEUES = 10_000
 TASKS = 1_000_000
 

@@ -64,7 +64,7 @@ target_compile_options(sluice_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=g
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(sluice_flags INTERFACE -fsigned-char)  # as on x86-64, where the tests run
 endif()
-target_include_directories(sluice_flags INTERFACE "${PROJECT_SOURCE_DIR}/src")
+target_include_directories(sluice_flags INTERFACE "${PROJECT_SOURCE_DIR}/src" "${PROJECT_SOURCE_DIR}/include")
 if(SLUICE_SANITIZE)
   target_compile_options(sluice_flags INTERFACE
     "-fsanitize=${SLUICE_SANITIZE}" -fno-omit-frame-pointer -fno-sanitize-recover=all

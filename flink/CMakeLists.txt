@@ -49,7 +49,7 @@ if(NOT SLUICE_SANITIZE)
   sluice_flink_test(flink_1_20_consumer 1.20 soak-only consumer)
 endif()
 
-sluice_pytest(flink_client_identity admin/client_identity_test.py -k for_flink --soak LABELS soak-only TIMEOUT 900)
+sluice_pytest(flink_client_identity server/client_identity_test.py -k for_flink --soak LABELS soak-only TIMEOUT 900)
 
 # SLUICE_SOAK_ROUNDS sets the number of kills.
 sluice_pytest(flink_kill_rounds crash/flink_kill_test.py -k native LABELS soak-only TIMEOUT 7200)

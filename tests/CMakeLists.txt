@@ -104,13 +104,13 @@ sluice_binary_test(backlog_node
     "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules"
   LABELS soak-only TIMEOUT 900)
 
-# The web pages in a browser. pages/screenshots.mjs takes the pictures of the manual.
+# The web pages in a browser. console/screenshots.mjs takes the pictures of the manual.
 sluice_binary_test(pages_browser
-  COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/pages_test.mjs"
+  COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/console/pages_test.mjs"
     --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
   LABELS browser TIMEOUT 3600 SKIP 77)
 sluice_binary_test(pages_lists_soak
-  COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/pages/lists_suite.mjs" --soak
+  COMMAND "${SLUICE_NODE}" "${CMAKE_CURRENT_SOURCE_DIR}/console/lists_suite.mjs" --soak
     --server "$<TARGET_FILE:sluice>" --modules "${SLUICE_DEPS_DIR}/pages/node_modules"
   LABELS soak-only TIMEOUT 1800 SKIP 77)
 
@@ -176,22 +176,22 @@ foreach(suite access access_methods access_roles audit client_identity commands 
     connection_reuse failing_batch flow_control help history http_in_practice https jobs keys openapi operations parser_limits project_hints pubsub_explain pubsub_faults
     pubsub_settings queue_faults queue_options removals reset restarts scheduled_backups signatures tls_clients unique_ids
     wrong_server)
-  sluice_pytest(${suite} admin/${suite}_test.py LABELS server)
+  sluice_pytest(${suite} server/${suite}_test.py LABELS server)
 endforeach()
-sluice_pytest(blocked_log admin/blocked_log_test.py LABELS server)
-sluice_pytest(transfer_commands admin/transfer_commands_test.py LABELS server)
-sluice_pytest(command_connections admin/command_connections_test.py LABELS server)
-sluice_pytest(reverse_proxy admin/reverse_proxy_test.py LABELS browser)
-sluice_pytest(reset_soak admin/reset_test.py::Reset::test_memory_does_not_grow --size=10000 LABELS soak-only TIMEOUT 900)
+sluice_pytest(blocked_log server/blocked_log_test.py LABELS server)
+sluice_pytest(transfer_commands server/transfer_commands_test.py LABELS server)
+sluice_pytest(command_connections server/command_connections_test.py LABELS server)
+sluice_pytest(reverse_proxy server/reverse_proxy_test.py LABELS browser)
+sluice_pytest(reset_soak server/reset_test.py::Reset::test_memory_does_not_grow --size=10000 LABELS soak-only TIMEOUT 900)
 
 # Changes the time of day of a server.
 add_library(clock_shift MODULE support/clock_shift.cc)
-sluice_pytest(clock admin/clock_test.py LABELS server PROGRAMS clock_shift)
+sluice_pytest(clock server/clock_test.py LABELS server PROGRAMS clock_shift)
 
 # Shows a server less memory, more cores or a slower disk.
 add_library(other_machine MODULE support/other_machine.cc)
-sluice_pytest(small_memory admin/small_memory_test.py LABELS server PROGRAMS other_machine)
-sluice_pytest(stalls admin/stalls_test.py LABELS server PROGRAMS other_machine)
+sluice_pytest(small_memory server/small_memory_test.py LABELS server PROGRAMS other_machine)
+sluice_pytest(stalls server/stalls_test.py LABELS server PROGRAMS other_machine)
 
 sluice_pytest(messaging_combinations messaging LABELS server TIMEOUT 600 PROGRAMS other_machine)
 sluice_pytest(messaging_combinations_soak messaging --soak LABELS soak-only TIMEOUT 7200)
@@ -216,7 +216,7 @@ endforeach()
 sluice_pytest(kill_rounds crash/kill_test.py LABELS server soak TIMEOUT 1800 PROGRAMS other_machine)
 sluice_pytest(pubsub_kill_rounds crash/pubsub_kill_test.py LABELS server soak TIMEOUT 1800 PROGRAMS other_machine)
 sluice_pytest(sink_kill_rounds crash/sink_kill_test.py LABELS server soak TIMEOUT 1800 PROGRAMS other_machine)
-sluice_pytest(dead_letter_safety admin/dead_letter_safety_test.py LABELS server)
+sluice_pytest(dead_letter_safety server/dead_letter_safety_test.py LABELS server)
 sluice_pytest(stop_rounds crash/stop_test.py LABELS server soak TIMEOUT 600 PROGRAMS other_machine)
 sluice_pytest(quickstart_kill crash/quickstart_test.py LABELS clients soak ENVIRONMENT METADATA_SERVER_DETECTION=none)
 
@@ -261,19 +261,19 @@ foreach(target workqueue_cloud_test workqueue_cloud_server)
     PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/lib/workqueue/src")
 endforeach()
 # Only the soak has the longest cases about takeovers and old backups, because server_test checks the same rules on a fake bucket.
-sluice_pytest(bucket_backups admin/bucket_backups_test.py
+sluice_pytest(bucket_backups server/bucket_backups_test.py
   -k "not (survives_30_moves or old_backups_thin_out or keeps_the_daily_backups or outlive_their_manifest)"
   LABELS libraries TIMEOUT 1800 PROGRAMS other_machine)
-sluice_pytest(bucket_backups_soak admin/bucket_backups_test.py LABELS soak-only TIMEOUT 1800 PROGRAMS other_machine)
+sluice_pytest(bucket_backups_soak server/bucket_backups_test.py LABELS soak-only TIMEOUT 1800 PROGRAMS other_machine)
 # These join two network namespaces by a link with a delay, which needs root.
-sluice_pytest(slow_link admin/slow_link_test.py LABELS soak-only TIMEOUT 1200)
+sluice_pytest(slow_link server/slow_link_test.py LABELS soak-only TIMEOUT 1200)
 sluice_binary_test(distance
   COMMAND "${PROJECT_SOURCE_DIR}/bench/run" --build "${PROJECT_BINARY_DIR}" --only distance
   LABELS soak-only TIMEOUT 1800)
 set_tests_properties(distance PROPERTIES RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "network namespaces: absent")
-sluice_pytest(s3_signatures admin/s3_signatures_test.py LABELS server)
-sluice_pytest(s3_signatures_soak admin/s3_signatures_test.py --size=1000 LABELS soak-only TIMEOUT 1800)
-sluice_pytest(disposable_disk admin/disposable_disk_test.py LABELS server TIMEOUT 1200)
+sluice_pytest(s3_signatures server/s3_signatures_test.py LABELS server)
+sluice_pytest(s3_signatures_soak server/s3_signatures_test.py --size=1000 LABELS soak-only TIMEOUT 1800)
+sluice_pytest(disposable_disk server/disposable_disk_test.py LABELS server TIMEOUT 1200)
 sluice_pytest(damage crash/damage_test.py LABELS server)
 sluice_pytest(failed_start crash/failed_start_test.py LABELS server)
 sluice_pytest(refused_start crash/refused_start_test.py LABELS server)
@@ -371,7 +371,7 @@ endforeach()
 foreach(run "installed;packages" "fetched_headers;packages" "snippets;packages"
     "subdirectory;soak-only" "fetched;soak-only" "installed_alone;soak-only")
   list(POP_FRONT run way label)
-  sluice_pytest(package_${way} package/package_test.py::Package::test_${way} LABELS ${label} TIMEOUT 1800)
+  sluice_pytest(package_${way} cmake_package/package_test.py::Package::test_${way} LABELS ${label} TIMEOUT 1800)
 endforeach()
 
 # These run alone and leave most of the CPU free. They start first, while `make test-rest` still has lint to run beside them.

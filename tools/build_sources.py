@@ -11,7 +11,7 @@ import pathlib
 import re
 import subprocess
 
-SOURCE_FOLDERS = ("src/", "lib/", "sim/", "bench/", "tests/", "fuzz/", "proto/", "docs/", "cmake/")
+SOURCE_FOLDERS = ("src/", "include/", "lib/", "sim/", "bench/", "tests/", "fuzz/", "proto/", "docs/", "cmake/")
 # A separate file takes about ten seconds whenever a header changes, so many would cost more than they save.
 EDITED_FILES_MAX = 16
 
@@ -62,9 +62,9 @@ def includes(root: pathlib.Path, target: Target, source: str) -> set[str]:
 
 
 def module_of(name: str) -> str:
-    """For example src/log, lib/sink or tests/admin; for other files, the top folder."""
+    """For example src/log, lib/sink or tests/server; for other files, the top folder."""
     parts = name.split("/")
-    if parts[:2] == ["src", "sluice"]:  # the installed headers of src/env and src/base
+    if parts[:2] == ["include", "sluice"]:  # the installed headers of src/env and src/base
         return f"src/{parts[2]}" if len(parts) > 3 else "src/base"
     return "/".join(parts[:2] if parts[0] in ("src", "lib", "tests") and len(parts) > 2 else parts[:1])
 

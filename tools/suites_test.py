@@ -55,9 +55,9 @@ class TableTest(unittest.TestCase):
             print(Test("something_new", "server", "tests", []).rule)
 
     def test_a_python_file_that_no_test_runs_is_an_error(self):
-        named = {"tests/admin/jobs_test.py", "tests/cluster"}
-        suites.check_registered(["tests/admin/jobs_test.py", "tests/cluster/new_test.py"], named)
-        for file in ("tests/admin/new_test.py", "tests/cluster/soak/new_test.py"):
+        named = {"tests/server/jobs_test.py", "tests/cluster"}
+        suites.check_registered(["tests/server/jobs_test.py", "tests/cluster/new_test.py"], named)
+        for file in ("tests/server/new_test.py", "tests/cluster/soak/new_test.py"):
             with self.assertRaisesRegex(SystemExit, f"no test runs {file}"):
                 suites.check_registered([file], named)
 
@@ -90,7 +90,7 @@ class CheckTest(unittest.TestCase):
         targets = [Target("worker", "", ["tests/workqueue/worker.cc"])]
         for file, expected in {
             "src/log/format.h": "log_test simulation_of_tasks",
-            "src/sluice/env/clock.h": "env_test simulation_of_tasks commands errors_python",
+            "include/sluice/env/clock.h": "env_test simulation_of_tasks commands errors_python",
             "src/front/sharding/shard_router.cc": "shards_routing errors_python",
             "src/journal/member.cc": "cluster",
             "src/postgres/connection.cc": "cluster",
@@ -142,7 +142,7 @@ class ReportTest(FolderTest):
 
     def test_a_case_that_lacks_minio_fails_if_skips_are_forbidden(self):
         (self.folder / "venv").symlink_to(suites.ROOT / ".deps/venv")
-        command = [self.folder / "venv/bin/python", "-B", "-m", "pytest", "tests/admin/bucket_backups_test.py::ObjectLock",
+        command = [self.folder / "venv/bin/python", "-B", "-m", "pytest", "tests/server/bucket_backups_test.py::ObjectLock",
                    f"--deps={self.folder}", "--server=/bin/true"]
         done = subprocess.run(command, cwd=suites.ROOT, env={**os.environ, "TEST_ALLOWED_SKIPS": suites.ALLOWED_REASONS},
                               capture_output=True, text=True, check=False)

@@ -44,13 +44,13 @@ class TidyTest(unittest.TestCase):
     def test_a_public_header_belongs_to_its_module(self):
         self.assert_found({"src/core/a.cc": '#include "sluice/env/clock.h"\n'}, "include-direction",
                           "core may not include env")
-        self.assert_found({"src/sluice/a.h": '#include "sluice/env/clock.h"\n'}, "include-direction",
+        self.assert_found({"include/sluice/a.h": '#include "sluice/env/clock.h"\n'}, "include-direction",
                           "base includes env")
         self.assert_clean({"src/core/a.cc": '#include "sluice/status.h"\n',
-                           "src/sluice/env/a.h": '#include "sluice/time.h"\n'}, "include-direction")
+                           "include/sluice/env/a.h": '#include "sluice/time.h"\n'}, "include-direction")
 
     def test_a_public_header_includes_installed_headers_only(self):
-        for name in ("src/sluice/a.h", "lib/sink/include/sluice/sink/a.h"):
+        for name in ("include/sluice/a.h", "lib/sink/include/sluice/sink/a.h"):
             self.assert_found({name: '#include "base/text.h"\n'}, "public-header", "not installed")
             self.assert_clean({name: '#include <string>\n#include "absl/time/time.h"\n#include "sluice/time.h"\n'},
                               "public-header")

@@ -28,7 +28,7 @@ std::set<std::string> PermissionsOf(std::string_view role) {
 
 /// The permissions of each role in the section [roles] of the record of a release.
 std::map<std::string, std::set<std::string>> ReleasedRoles() {
-  std::ifstream in(std::string(SLUICE_SOURCE_DIR) + "/tests/admin/released_roles.ini");
+  std::ifstream in(std::string(SLUICE_SOURCE_DIR) + "/tests/server/released_roles.ini");
   std::map<std::string, std::set<std::string>> roles;
   std::string role;
   for (std::string line; std::getline(in, line) && line != "[calls]";) {

@@ -28,7 +28,7 @@ std::span<const Route> Routes() {
       {{"GET",    "/.well-known/openid-configuration"}},  // by IssuerApi
       {{"GET",    "/jwks"}},
       {{"GET",    "/certs"}},
-      {{"GET",    "/ui*"}},                               // and by pages::Pages
+      {{"GET",    "/ui*"}},                               // and by console::Pages
       {{"GET",    "/healthz"}, &GetHealth, kNodeLocal | kAnyPhase},
       {{"GET",    "/readyz"},  &GetReadiness, kNodeLocal | kAnyPhase},
 

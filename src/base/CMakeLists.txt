@@ -15,7 +15,7 @@ find_package(OpenSSL REQUIRED GLOBAL)
 sluice_library(sluice_rs256 SOURCES rs256.cc DEPS sluice_base OpenSSL::Crypto)
 sluice_library(sluice_hmac SOURCES aws_signature.cc hmac.cc sha256.cc DEPS sluice_base OpenSSL::Crypto)
 sluice_package_libraries(sluice_base sluice_hmac sluice_rs256)
-sluice_package_headers("${PROJECT_SOURCE_DIR}/src")
+sluice_package_headers("${PROJECT_SOURCE_DIR}/include")
 
 sluice_test(base_test
   SOURCES aws_signature_test.cc codec_test.cc crc32c_test.cc duration_text_test.cc http_headers_test.cc message_names_test.cc

@@ -28,7 +28,7 @@ std::size_t LongestMatch(const std::vector<std::string_view>& secrets, std::stri
 }  // namespace
 
 bool IsCredentialHeader(std::string_view name) {
-  // src/pages/web/secrets.js has the same words.
+  // src/console/web/secrets.js has the same words.
   constexpr std::array kWords{"auth",       "cookie", "token", "secret", "password",
                               "credential", "apikey", "-key",  "_key"};
   const std::string lower = absl::AsciiStrToLower(std::string(name));

@@ -79,7 +79,7 @@ TEST(HeaderOptions, EachWordThatTheServerAcceptsHasASetting) {
 
 TEST(HeaderOptions, TheConsoleOffersEachOption) {
   std::ostringstream console;
-  console << std::ifstream(SLUICE_SOURCE_DIR "/src/pages/web/queue_options.js").rdbuf();
+  console << std::ifstream(SLUICE_SOURCE_DIR "/src/console/web/queue_options.js").rdbuf();
   for (const HeaderOption& option : HeaderOptions()) {
     const std::string setting =
         option.word.empty()

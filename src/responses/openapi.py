@@ -4,7 +4,7 @@
 Usage: openapi.py OUTPUT VERSION
 
 The schemas and their descriptions are derived from the structs in this folder.
-tests/admin/openapi_test.py compares the document with a running server.
+tests/server/openapi_test.py compares the document with a running server.
 """
 
 from __future__ import annotations

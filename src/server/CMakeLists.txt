@@ -47,7 +47,7 @@ sluice_library(sluice_server
     upkeep.cc
   DEPS
     sluice_access sluice_admin sluice_config sluice_telemetry sluice_dispatch sluice_env sluice_front_services sluice_journal_kafka
-    sluice_gcp_rest sluice_hmac sluice_journal_postgres sluice_pages sluice_store_rocksdb)
+    sluice_gcp_rest sluice_hmac sluice_journal_postgres sluice_console sluice_store_rocksdb)
 
 sluice_test(server_test
   SOURCES backup/archive_test.cc backup/aws_credentials_test.cc backup/bucket_pruner_test.cc backup/bucket_target_test.cc

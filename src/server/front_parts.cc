@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "admin/issuer_api.h"
+#include "console/pages.h"
 #include "env/executor.h"
 #include "front/jobs/service.h"
 #include "front/pubsub/grpc.h"
@@ -24,7 +25,6 @@
 #include "front/tasks/locations.h"
 #include "front/tasks/operations.h"
 #include "front/tasks/service.h"
-#include "pages/pages.h"
 #include "server/certificate_log.h"
 #include "server/memory_plan.h"
 #include "server/parts.h"
@@ -265,9 +265,10 @@ std::optional<Failure> MakeApis(Context& context, PartObjects& objects) {
     };
   }
   auto* issuer_api = objects.Make<admin::IssuerApi>(context.issuer, context.worker, read_shared);
-  const pages::Pages* ui = nullptr;
+  const console::Pages* ui = nullptr;
   if (options.ui != config::UiMode::kOff) {
-    ui = objects.Make<pages::Pages>(context.host.version, options.ui == config::UiMode::kReadOnly);
+    ui =
+        objects.Make<console::Pages>(context.host.version, options.ui == config::UiMode::kReadOnly);
   }
   context.routes = objects.Make<HttpRoutes>(
       options.web,

@@ -29,11 +29,11 @@
 #include "admin/json_response.h"
 #include "admin/routes.h"
 #include "base/text.h"
+#include "console/pages.h"
 #include "front/access/entry_guard.h"
 #include "front/cluster/router.h"
 #include "front/rest/rest_api.h"
 #include "listener/web_access.h"
-#include "pages/pages.h"
 #include "server/shard_member.h"
 
 namespace sluice::server {
@@ -46,7 +46,7 @@ class HttpRoutes final : public net::HttpHandler {
   /// `guard` without access control, `pages` if the console is disabled, `router` outside a
   /// cluster, and `shard` if the server is not a shard.
   HttpRoutes(listener::WebAccessOptions access, MakeRest make_rest, admin::IssuerApi* issuer,
-             admin::HttpApi* admin, front::EntryGuard* guard, const pages::Pages* pages,
+             admin::HttpApi* admin, front::EntryGuard* guard, const console::Pages* pages,
              front::cluster::Router* router, ShardMember* shard)
       : access_(std::move(access)),
         guard_(guard),
@@ -106,7 +106,7 @@ class HttpRoutes final : public net::HttpHandler {
   };
 
   [[nodiscard]] bool IsForPages(const net::HttpRequest& request) const {
-    return pages_ != nullptr && pages::Pages::Owns(request.path);
+    return pages_ != nullptr && console::Pages::Owns(request.path);
   }
 
   /// Whether the request reads only health or public data, and so skips the check of host name and
@@ -190,8 +190,8 @@ class HttpRoutes final : public net::HttpHandler {
     if (IsForPages(request)) {
       responder.Send(pages_->Respond(request));
     } else if (request.path == "/" && request.method == "GET") {
-      if (pages_ != nullptr && pages::Pages::IsBrowser(request)) {
-        return responder.Send(pages::Pages::RedirectToPages());
+      if (pages_ != nullptr && console::Pages::IsBrowser(request)) {
+        return responder.Send(console::Pages::RedirectToPages());
       }
       // Clients of the Pub/Sub emulator use this to detect it.
       responder.Send({.status = 200, .content_type = "text/plain", .headers = {}, .body = "Ok"});
@@ -221,7 +221,7 @@ class HttpRoutes final : public net::HttpHandler {
   std::unique_ptr<front::RestApi> rest_;
   admin::IssuerApi* const issuer_;
   admin::HttpApi* const admin_;
-  const pages::Pages* const pages_;
+  const console::Pages* const pages_;
   front::cluster::Router* const router_;
   ShardMember* const shard_;
 };

@@ -2,7 +2,7 @@
 //
 // Tests the permissions and the bounds of a search, with a fake engine. No predefined role may list
 // tasks without reading their bodies, so a running server cannot show that case.
-// tests/admin/history_test.py tests what a search finds.
+// tests/server/history_test.py tests what a search finds.
 #include "admin/tasks/queue_search.h"
 
 #include <gmock/gmock.h>

@@ -100,7 +100,7 @@ class CredentialMask {
   }
 
  private:
-  // src/pages/web/secrets.js has the same two rules.
+  // src/console/web/secrets.js has the same two rules.
   static bool LooksRandom(const std::string& text) {
     const auto has = [&text](bool (*kind)(unsigned char)) {
       return std::ranges::any_of(text, kind);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From files only. tests/admin/client_identity_test.py presents credentials to a server. */
+/** From files only. tests/server/client_identity_test.py presents credentials to a server. */
 @Timeout(120)
 class CredentialsTest {
   @TempDir Path folder;

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Write the files of the web pages, compressed, as C++ source for pages/files.h.
+"""Write the files of the web pages, compressed, as C++ source for console/files.h.
 
 Usage: embed.py OUTPUT FILE...
 """
@@ -33,9 +33,9 @@ def entry(path: pathlib.Path) -> str:
 
 def main() -> int:
     output, files = pathlib.Path(sys.argv[1]), [pathlib.Path(name) for name in sys.argv[2:]]
-    text = ('#include "pages/files.h"\n\nnamespace sluice::pages {\nnamespace {\n\n'
+    text = ('#include "console/files.h"\n\nnamespace sluice::console {\nnamespace {\n\n'
             "constexpr File kFiles[] = {\n" + "".join(entry(path) for path in sorted(files)) +
-            "};\n\n}  // namespace\n\nstd::span<const File> Files() { return kFiles; }\n\n}  // namespace sluice::pages\n")
+            "};\n\n}  // namespace\n\nstd::span<const File> Files() { return kFiles; }\n\n}  // namespace sluice::console\n")
     output.write_text(text, encoding="ascii")
     return 0
 

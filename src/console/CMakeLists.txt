@@ -13,12 +13,12 @@ add_custom_command(
   DEPENDS embed.py ${web_files}
   COMMENT "Embedding the web pages"
   VERBATIM)
-sluice_library(sluice_pages_files SOURCES "${embedded}")
+sluice_library(sluice_console_files SOURCES "${embedded}")
 
-sluice_library(sluice_pages
+sluice_library(sluice_console
   SOURCES pages.cc
-  DEPS sluice_pages_files sluice_net sluice_base)
+  DEPS sluice_console_files sluice_net sluice_base)
 
 sluice_test(pages_test
   SOURCES pages_test.cc
-  DEPS sluice_pages)
+  DEPS sluice_console)

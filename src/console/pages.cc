@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "pages/pages.h"
+#include "console/pages.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
 
+#include "console/files.h"
 #include "net/gzip.h"
-#include "pages/files.h"
 #include "sluice/status.h"
 
-namespace sluice::pages {
+namespace sluice::console {
 namespace {
 
 using net::HttpRequest;
@@ -89,4 +89,4 @@ HttpResponse Pages::Respond(const HttpRequest& request) const {
   return FileResponse(*file, request);
 }
 
-}  // namespace sluice::pages
+}  // namespace sluice::console

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "pages/pages.h"
+#include "console/pages.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
+#include "console/files.h"
 #include "net/gzip.h"
-#include "pages/files.h"
 
-namespace sluice::pages {
+namespace sluice::console {
 namespace {
 
 using ::testing::HasSubstr;
@@ -84,4 +84,4 @@ TEST_F(PagesTest, OtherPathsAndMethodsAreRefused) {
 }
 
 }  // namespace
-}  // namespace sluice::pages
+}  // namespace sluice::console

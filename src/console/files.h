@@ -7,7 +7,7 @@
 #include <span>
 #include <string_view>
 
-namespace sluice::pages {
+namespace sluice::console {
 
 struct File {
   std::string_view path;  // of the request: `/ui/app.js`; that of index.html is `/ui/`
@@ -19,4 +19,4 @@ struct File {
 
 [[nodiscard]] std::span<const File> Files();
 
-}  // namespace sluice::pages
+}  // namespace sluice::console

@@ -13,7 +13,7 @@
 
 #include "net/http.h"
 
-namespace sluice::pages {
+namespace sluice::console {
 
 class Pages {
  public:
@@ -37,4 +37,4 @@ class Pages {
   const bool is_read_only_;
 };
 
-}  // namespace sluice::pages
+}  // namespace sluice::console
