@@ -224,7 +224,9 @@ class MakeTest(FolderTest):
         self.write("tools/run-suites", "#!/bin/sh\necho started\nkill -INT 0\n")
         done = subprocess.run(["env", "--default-signal=INT", "make", "test"], cwd=self.folder, start_new_session=True,
                               env={"PATH": f"{self.folder}/bin:{os.environ['PATH']}"}, capture_output=True, text=True, check=False)
-        self.assertEqual((done.returncode, done.stdout.count("started")), (-signal.SIGINT, 1))
+        # If the signal arrives just as make collects its child, make exits with code 2 instead of dying of the signal.
+        self.assertIn(done.returncode, (-signal.SIGINT, 2))
+        self.assertEqual(done.stdout.count("started"), 1)
         self.assertNotIn("Traceback", done.stderr)
 
     def test_a_failed_build_leaves_out_only_its_own_tests(self):
