@@ -92,7 +92,7 @@ class OptionFlattener {
         const auto name = entry.first.as<std::string>();
         const std::string inner = key.empty() ? name : fmt::format("{}.{}", key, name);
         const Occurrence inner_at = {values_, entry.first.Mark()};
-        WarnIfMeantAsText(entry.second, inner, inner_at.mark);
+        SLUICE_RETURN_IF_ERROR(CheckMeantAsText(entry.second, inner, inner_at.mark));
         SLUICE_RETURN_IF_ERROR(Add(entry.second, inner, inner_at, depth + 1));
       }
       return {};
@@ -103,19 +103,23 @@ class OptionFlattener {
   }
 
   /// YAML reads `X-Id: {id}` as the empty header `X-Id.id`, and `task-id: {}` as no option at all.
-  void WarnIfMeantAsText(const YAML::Node& node, const std::string& written_key,
-                         const YAML::Mark& mark) {
-    if (!node.IsMap() && !node.IsSequence()) return;
+  /// An empty map or list gets only a warning, because it may be meant as "none".
+  Status CheckMeantAsText(const YAML::Node& node, const std::string& written_key,
+                          const YAML::Mark& mark) {
+    if (!node.IsMap() && !node.IsSequence()) return {};
     const std::string key = KnownKey(written_key);
     const bool is_header = key.starts_with(kHttpHeaders) || key.starts_with(kAppEngineHeaders);
     const bool is_lost = node.size() == 0
                              ? is_header || TakesOneValue(key)
                              : is_header && node.IsMap() && !node.begin()->second.IsMap();
-    if (!is_lost) return;
-    warn_(AtLine(mark,
-                 fmt::format("{}: is not set, because its value is a map or a list; put text that "
-                             "begins with {{ or [ in quotes, and write a field as ${{field}}",
-                             key)));
+    if (!is_lost) return {};
+    const std::string text = AtLine(
+        mark, fmt::format("{}: is not set, because its value is a map or a list; put text that "
+                          "begins with {{ or [ in quotes, and write a field as ${{field}}",
+                          key));
+    if (node.size() > 0) return InvalidArgument("{}", text);
+    warn_(text);
+    return {};
   }
 
   Status AddValue(const std::string& key, const std::string& value, const Occurrence& at) {
@@ -169,7 +173,7 @@ StatusOr<GivenOptions> ReadOptionsFile(const std::string& text, const WarnOfFile
   }
   for (const yaml::Mistake& warning : document.warnings) warn(AtLine(warning.mark, warning.text));
   if (const auto& second = document.second_document; second.has_value()) {
-    warn(AtLine(second->mark, "the rest of the file is ignored, because " + second->text));
+    return InvalidArgument("{}", AtLine(second->mark, second->text));
   }
   if (!document.root.IsMap()) return InvalidArgument("the file is not a map of options");
   try {

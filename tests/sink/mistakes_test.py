@@ -251,6 +251,10 @@ class OptionFiles(SinkTest):
         self.assertIn("line 1: option task-id takes one value", self.run_with('task-id: ["${id}", "${event}"]\n', code=2))
         self.assertRegex(self.run_with('checkpoint_dir: "state\ntask-id: ${id}\n', code=2),
                          'line 1: .*closing quote is missing.*data may be under the misread name, "state"')
+        for options, cause in (("http.method: PUT\n---\ntask-id: ${id}\n", "line 2: a second document begins here"),
+                               (" http.method: PUT\ntask-id: ${id}\n", "line 2: a second document begins here"),
+                               ("http.method: PUT\nhttp.headers.X-Id: {id}\n", "line 2: http.headers.X-Id: is not set")):
+            self.assertIn(cause, self.run_with(options, code=2))
         self.assertEqual(self.tasks("q"), [])
 
     def test_an_open_quote_in_the_last_line_keeps_its_directory(self):
@@ -258,13 +262,10 @@ class OptionFiles(SinkTest):
         self.assertTrue((self.folder / "state ").is_dir())
 
     def test_options_that_are_ignored_get_one_warning(self):
-        for options, cause in (("http.method: PUT\n---\nhttp.method: PATCH\n", "line 2: the rest of the file is ignored"),
-                               (" http.method: PUT\nhttp.method: PATCH\n", "line 2: the rest of the file is ignored"),
-                               ("http.method: PUT\nhttp.headers.X-Id: {id}\n", "line 2: http.headers.X-Id: is not set"),
-                               ("http.method: PUT\ntask-id: []\n", "line 2: task-id: is not set"),
+        for options, cause in (("http.method: PUT\ntask-id: []\n---\n", "line 2: task-id: is not set"),
                                ("http.method: PATCH\nhttp: {method: PUT}\n", "line 2: http.method: replaces the value in line 1")):
             self.assertEqual(self.run_with(options).count(cause), 1)
-        self.assertEqual([task["httpRequest"]["httpMethod"] for task in self.tasks("q")], ["PUT"] * 5)
+        self.assertEqual([task["httpRequest"]["httpMethod"] for task in self.tasks("q")], ["PUT"] * 2)
 
     def test_escapes_give_their_characters(self):
         options = 'http.headers.Content-Type: text/plain\nbody: {format: template, template: "${id}\\_EUR\\N"}\n'
