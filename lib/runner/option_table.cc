@@ -328,7 +328,9 @@ std::vector<Option> LibraryOptions() {
   guard.default_value = "true";
   std::ranges::find(table, sink::KeyOf(&sink::WriterOptions::Builder::set_recovery_max_attempts),
                     &Option::key)
-      ->help = "Attempts for each create; unless set, unlimited for a table without --until-empty";
+      ->help =
+      "Attempts for each create; unless set, unlimited for a table without --until-empty, and for "
+      "a pipe with at-least-once after its first task";
   return table;
 }
 

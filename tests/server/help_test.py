@@ -48,7 +48,7 @@ class Help(CommandTest):
             self.assertLessEqual({"65", "75", *variables}, set(re.findall(r"\w+", self.sluice(*runner, "--help").stdout)))
 
     def test_the_help_names_side_effects(self):
-        for command, effect in (("queues update", "resets the burst size"), ("subscriptions update", "the token and noWrapper"),
+        for command, effect in (("queues update", "changes the burst size"), ("subscriptions update", "the token and noWrapper"),
                                 ("jobs update", "the token and its audience"), ("restore", "zeros in place of missing data")):
             text = " ".join(self.sluice(*command.split(), "--help").stdout.split())
             self.assertIn(effect, text)

@@ -31,7 +31,7 @@ StatusOr<std::string> OnlySubscriptionOf(const PublicApi& service, const std::st
   if (holders.size() == 1) return holders.front();
   if (holders.empty()) {
     return FailedPrecondition(
-        "dead letter topic {} has no subscription, so nothing keeps its messages; add one with "
+        "dead letter topic {} has no subscription from which to read dead letters; add one with "
         "`sluice subscriptions create`",
         topic);
   }

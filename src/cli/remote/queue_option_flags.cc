@@ -133,7 +133,7 @@ void QueueOptionFlags::AddTo(CLI::App* create, CLI::App* update) {
     Add(update, option);
   }
   update->footer(
-      "A new rate limit also resets the burst size, unless you pass --max-burst-size with it.\n"
+      "A new rate limit also changes the burst size, unless you have chosen that size.\n"
       "--flow-control and --options replace all their options.\n"
       "\"default\" resets a setting; --no-ordered, --no-jitter and --no-sign reset those.");
 }
