@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "access/act_as.h"
+
 namespace sluice::access {
 
 Grants::Grants(const std::vector<Binding>& bindings, const Identity& identity) {
@@ -29,7 +31,6 @@ bool Grants::Allow(Permission permission, std::string_view resource) const {
 
 Grants::Projects Grants::projects() const {
   constexpr std::string_view kPrefix = "projects/";
-  constexpr PermissionSet kOnlyActAs{"iam.serviceAccounts.actAs"};
   Projects found;
   for (const Grant& grant : grants_) {
     if (grant.permissions == kOnlyActAs) continue;

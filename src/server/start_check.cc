@@ -156,8 +156,7 @@ void WarnOfMissingActAs(const Settings& settings, telemetry::Logger& log) {
     return binding.permissions.Has(kCreate) && !binding.permissions.Has(access::kActAs);
   };
   const auto only_acts_as = [](const access::Binding& binding) {
-    constexpr access::PermissionSet kOnlyActAs{"iam.serviceAccounts.actAs"};
-    return binding.permissions == kOnlyActAs;
+    return binding.permissions == access::kOnlyActAs;
   };
   const config::Config& declared = settings.config;
   const bool uses_tokens = !settings.options.tokens_service_accounts.empty() ||
