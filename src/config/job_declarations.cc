@@ -112,10 +112,11 @@ const core::Job* FindDeclaredJob(const std::vector<core::Job>& present, const Jo
   return found.empty() ? nullptr : &found.front();
 }
 
-/// Returns the job that each new entry replaces, by the name of the entry.
-std::map<std::string, const core::Job*> FindPredecessors(const JobDeclarations& declared,
-                                                         const AppliedJobs& applied,
-                                                         const std::vector<core::Job>& present) {
+/// The job that each new entry replaces, by the name of the entry.
+using Predecessors = std::map<std::string, const core::Job*>;
+
+Predecessors FindPredecessors(const JobDeclarations& declared, const AppliedJobs& applied,
+                              const std::vector<core::Job>& present) {
   std::multimap<std::string, const core::Job*> left_cron;  // by their handler
   std::vector<const core::Job*> left_jobs;
   for (const core::Job& job : present) {
@@ -126,7 +127,7 @@ std::map<std::string, const core::Job*> FindPredecessors(const JobDeclarations& 
       left_cron.emplace(HandlerOf(*job.definition), &job);
     }
   }
-  std::map<std::string, const core::Job*> predecessors;
+  Predecessors predecessors;
   // A renamed entry of `jobs` is known by its target. If several jobs share it, schedules decide.
   for (const bool needs_same_schedule : {true, false}) {
     for (const JobDeclaration& each : declared.list) {
@@ -151,6 +152,32 @@ std::map<std::string, const core::Job*> FindPredecessors(const JobDeclarations& 
   return predecessors;
 }
 
+/// UnlistedJobsToDelete, for a caller that already has the predecessors.
+std::set<std::string> FindUnlistedJobs(const JobDeclarations& declared, const AppliedJobs& applied,
+                                       const std::vector<core::Job>& present,
+                                       const Predecessors& predecessors) {
+  std::set<std::string> replaced;
+  std::set<std::string> repeated;  // by a successor, at the same times
+  for (const JobDeclaration& each : declared.list) {
+    const auto found = predecessors.find(each.name.ToString());
+    if (found == predecessors.end()) continue;
+    replaced.insert(found->second->name);
+    if (found->second->definition->settings.schedule == each.definition.settings.schedule)
+      repeated.insert(found->second->name);
+  }
+  std::set<std::string> names;
+  for (const core::Job& job : present) {
+    const bool is_unchanged = IsNoLongerListed(job.name, job.progress, declared, applied) &&
+                              applied.at(job.name) == ToMicros(job.progress.user_update_time);
+    // A paused job does no harm, and must still be paused if its entry returns.
+    const bool has_left = is_unchanged && (!job.progress.is_paused || replaced.contains(job.name));
+    const bool would_run_twice = repeated.contains(job.name) && !job.progress.is_paused &&
+                                 !job.definition->settings.is_from_cron_file;
+    if (has_left || would_run_twice) names.insert(job.name);
+  }
+  return names;
+}
+
 void ChangeJobs(const JobDeclarations& declared, const AppliedJobs& applied, engine::Engine& engine,
                 MessagingReport* report) {
   if (declared.list.empty() && !declared.cron_names && applied.empty()) return;
@@ -170,7 +197,7 @@ void ChangeJobs(const JobDeclarations& declared, const AppliedJobs& applied, eng
     changes.Declare(each, FindDeclaredJob(present, each));
   }
   if (!changes.Flush()) return;
-  const std::set<std::string> unlisted = UnlistedJobsToDelete(declared, applied, present);
+  const std::set<std::string> unlisted = FindUnlistedJobs(declared, applied, present, predecessors);
   for (const core::Job& job : present) {
     // An entry of `jobs` may just have adopted a job of `cron`.
     const bool has_left_cron = job.definition->settings.is_from_cron_file && declared.cron_names &&
@@ -211,27 +238,7 @@ AppliedJobs AppliedAfter(const JobDeclarations& declared, const AppliedJobs& bef
 std::set<std::string> UnlistedJobsToDelete(const JobDeclarations& declared,
                                            const AppliedJobs& applied,
                                            const std::vector<core::Job>& present) {
-  const auto predecessors = FindPredecessors(declared, applied, present);
-  std::set<std::string> replaced;
-  std::set<std::string> repeated;  // by a successor, at the same times
-  for (const JobDeclaration& each : declared.list) {
-    const auto found = predecessors.find(each.name.ToString());
-    if (found == predecessors.end()) continue;
-    replaced.insert(found->second->name);
-    if (found->second->definition->settings.schedule == each.definition.settings.schedule)
-      repeated.insert(found->second->name);
-  }
-  std::set<std::string> names;
-  for (const core::Job& job : present) {
-    const bool is_unchanged = IsNoLongerListed(job.name, job.progress, declared, applied) &&
-                              applied.at(job.name) == ToMicros(job.progress.user_update_time);
-    // A paused job does no harm, and must still be paused if its entry returns.
-    const bool has_left = is_unchanged && (!job.progress.is_paused || replaced.contains(job.name));
-    const bool would_run_twice = repeated.contains(job.name) && !job.progress.is_paused &&
-                                 !job.definition->settings.is_from_cron_file;
-    if (has_left || would_run_twice) names.insert(job.name);
-  }
-  return names;
+  return FindUnlistedJobs(declared, applied, present, FindPredecessors(declared, applied, present));
 }
 
 StatusOr<JobDeclaration> ReadJob(std::string_view json, const ServerOptions& options) {
