@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/codec.h"
-#include "sink/src/client/order_check.h"
 #include "sluice/sink/staged/envelope_codec.h"
 #include "sluice/sink/staged/staged_committer.h"
 
@@ -41,7 +40,7 @@ StatusOr<std::unique_ptr<Session>> CommitterSession::Open(const SinkOptions& opt
       sink::OpenStagedCommitter({.queue = *options.queue,
                                  .writer = options.settings.writer_options,
                                  .staged = options.staged_options(),
-                                 .keeps_order = sink::MakeOrderCheck(options.settings)},
+                                 .keeps_order = client.keeps_order},
                                 client.make_reader, client.make_creator, services.host));
   return session;
 }

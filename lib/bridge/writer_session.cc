@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "bridge/encoded_records.h"
-#include "sink/src/client/order_check.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/staged/staged_writer.h"
 
@@ -49,14 +48,13 @@ StatusOr<std::unique_ptr<Session>> WriterSession::Open(SinkOptions options,
     return session;
   }
   const sink::SinkClient client = services.MakeClient(options);
-  SLUICE_ASSIGN_OR_RETURN(
-      session->writer_,
-      sink::OpenEagerWriter({.mapper = std::move(mapper),
-                             .handler = std::make_unique<ReportToHost>(output),
-                             .make_creator = client.make_creator,
-                             .options = options.settings.writer_options,
-                             .host = services.host,
-                             .hooks = {.keeps_order = sink::MakeOrderCheck(options.settings)}}));
+  SLUICE_ASSIGN_OR_RETURN(session->writer_,
+                          sink::OpenEagerWriter({.mapper = std::move(mapper),
+                                                 .handler = std::make_unique<ReportToHost>(output),
+                                                 .make_creator = client.make_creator,
+                                                 .options = options.settings.writer_options,
+                                                 .host = services.host,
+                                                 .hooks = {.keeps_order = client.keeps_order}}));
   return session;
 }
 

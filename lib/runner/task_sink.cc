@@ -16,7 +16,6 @@
 #include "runner/record_mapper.h"
 #include "runner/sink_settings.h"
 #include "runner/text_input.h"
-#include "sink/src/client/order_check.h"
 #include "sink/src/sink_option_table.h"
 #include "sluice/env/system.h"
 #include "sluice/sink/client.h"
@@ -296,10 +295,10 @@ class TaskSink : public SinkPort {
       // A wrong address must still end the run, and so must a signal.
       parts.hooks.keeps_retrying = [this] { return has_task() && !is_stopped_(); };
     }
-    parts.hooks.keeps_order = sink::MakeOrderCheck(settings);
+    const sink::SinkClient client = sink::MakeClient(settings, std::move(warn));
+    parts.hooks.keeps_order = client.keeps_order;
     parts.mapper = std::move(mapping);
-    parts.make_creator =
-        RecordResults(sink::MakeClient(settings, std::move(warn)).make_creator, results_);
+    parts.make_creator = RecordResults(client.make_creator, results_);
     parts.options = settings.writer_options;
     parts.host = HostWith(writer_metrics_.get());
     writer_mailbox_ = parts.host.mailbox;
@@ -318,13 +317,13 @@ class TaskSink : public SinkPort {
     auto committer = sink::OpenStagedCommitter({.queue = *mapping->fixed_queue(),
                                                 .writer = settings.writer_options,
                                                 .staged = staged,
-                                                .keeps_order = sink::MakeOrderCheck(settings)},
+                                                .keeps_order = client.keeps_order},
                                                RecordResults(client.make_reader, results_),
                                                RecordResults(client.make_creator, results_),
                                                HostWith(committer_metrics_.get()));
     if (!committer.ok()) return results_->Explain(committer.status());
     committer_ = *std::move(committer);
-    if (sink::MakeOrderCheck(settings)(*mapping->fixed_queue())) {
+    if (client.keeps_order(*mapping->fixed_queue())) {
       fill_.tasks_max = std::min(fill_.tasks_max, kOrderedBatchTasksMax);
     }
     sink::StagedWriterParts parts;

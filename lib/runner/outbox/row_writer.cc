@@ -5,7 +5,6 @@
 
 #include "runner/create_results.h"
 #include "runner/sink_settings.h"
-#include "sink/src/client/order_check.h"
 #include "sluice/sink/client.h"
 #include "sluice/sink/eager_writer.h"
 
@@ -52,13 +51,14 @@ StatusOr<std::unique_ptr<RowWriter>> RowWriter::Open(const RunnerOptions& option
   std::unique_ptr<RowWriter> self(new RowWriter);
   self->max_in_flight_ = settings.writer_options.max_in_flight_tasks();
   self->metrics_ = metrics->Group("writer");
+  const sink::SinkClient client = sink::MakeClient(settings, warn);
   sink::EagerWriterParts parts;
-  parts.hooks.keeps_order = sink::MakeOrderCheck(settings);
+  parts.hooks.keeps_order = client.keeps_order;
   parts.hooks.keeps_order(queue);  // asks the server now, while no row is locked
   parts.mapper = std::make_unique<Handover>(std::move(queue), self.get());
   parts.handler = sink::FailJob();
   parts.make_creator =
-      RecordResults(sink::MakeClient(settings, warn).make_creator,
+      RecordResults(client.make_creator,
                     std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated), warn));
   parts.options = settings.writer_options;
   parts.host = {.mailbox = self->mailbox_, .metrics = self->metrics_.get()};

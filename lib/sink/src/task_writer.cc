@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sluice/sink/task_writer.h"
 
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <optional>
 #include <string>
 
 #include "base/counted.h"
+#include "sluice/env/system.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/serializer.h"
 
 namespace sluice::sink {
 namespace {
+
+/// How late a wait may send a retry. A response ends the wait at once.
+constexpr std::chrono::milliseconds kPollInterval{10};
 
 /// Makes an exception from the functions for a record's URL, headers or id fail that record.
 class CatchingMapper final : public RecordMapper {
@@ -56,7 +61,8 @@ StatusOr<std::unique_ptr<HostedWriter>> HostedWriter::Open(const SinkSettings& s
   parts.handler = settings.make_handler();
   parts.make_creator = client.make_creator;
   parts.options = settings.writer_options;
-  parts.host = {.mailbox = std::make_shared<ThreadMailbox>(), .metrics = &hosted->metrics_};
+  parts.host = {.mailbox = hosted->mailbox_, .metrics = &hosted->metrics_};
+  parts.hooks.keeps_order = client.keeps_order;
   SLUICE_ASSIGN_OR_RETURN(hosted->writer_, OpenEagerWriter(std::move(parts)));
   return hosted;
 }
@@ -76,9 +82,22 @@ Status HostedWriter::Remember(Status status) {
   return status;
 }
 
+Status HostedWriter::PollUntil(const std::function<bool()>& is_done) {
+  while (true) {
+    SLUICE_RETURN_IF_ERROR(writer_->Poll());
+    if (is_done()) return {};
+    mailbox_->RunOneUntil(env::SteadyClock().Now() + kPollInterval);
+  }
+}
+
 Status HostedWriter::Write(const AnyRecord& record) {
-  Status polled = writer_->Poll();
-  return Remember(polled.ok() ? writer_->Write(record) : std::move(polled));
+  Status status = writer_->Poll();
+  if (status.ok()) status = writer_->Write(record);
+  // A task that waits for its key would not be sent before the program's next call.
+  if (status.ok() && writer_->waiting_for_key() > 0) {
+    status = PollUntil([this] { return writer_->waiting_for_key() == 0; });
+  }
+  return Remember(std::move(status));
 }
 
 Status HostedWriter::Flush() { return Remember(writer_->Flush(/*end_of_input=*/false)); }

@@ -40,6 +40,7 @@ class TaskWriterTest : public ::testing::Test {
     client.make_creator = [this]() -> StatusOr<std::unique_ptr<TaskCreator>> {
       return std::make_unique<testing::ScriptedCreator>(script_);
     };
+    client.keeps_order = [this](const QueueDestination& /*queue*/) { return is_ordered_; };
     return CloudTasksSink<std::string>::Builder()
         .queue(testing::QueueNamed("q"))
         .serializer(target)
@@ -49,6 +50,7 @@ class TaskWriterTest : public ::testing::Test {
   }
 
   std::shared_ptr<testing::CreatorScript> script_ = std::make_shared<testing::CreatorScript>();
+  bool is_ordered_ = false;
 };
 
 TEST_F(TaskWriterTest, CloseWaitsForARetry) {
@@ -60,6 +62,16 @@ TEST_F(TaskWriterTest, CloseWaitsForARetry) {
   EXPECT_EQ(script_->requests[1].task().http_request().body(), "<a>");
   EXPECT_FALSE(writer.Write("late").ok());
   EXPECT_TRUE(writer.Close().ok());
+}
+
+TEST_F(TaskWriterTest, InAnOrderedQueueWriteSendsItsTaskAfterTheRetryOfThePreviousOne) {
+  is_ordered_ = true;
+  script_->Fail(absl::StatusCode::kUnavailable);
+  auto writer = Open().value();
+  EXPECT_TRUE(writer.Write("a").ok() && writer.Write("b").ok());
+  ASSERT_EQ(script_->requests.size(), 3u);
+  EXPECT_EQ(script_->requests[1].task().http_request().body(), "<a>");
+  EXPECT_EQ(script_->requests[2].task().http_request().body(), "<b>");
 }
 
 TEST_F(TaskWriterTest, TheNextWriteAndCloseBothReturnARefusal) {

@@ -8,6 +8,7 @@
 #include "base/codec.h"
 #include "base/printable.h"
 #include "client/client_address.h"
+#include "client/order_check.h"
 #include "env/backoff.h"
 #include "env/sleep.h"
 #include "host_with_defaults.h"
@@ -171,6 +172,7 @@ SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock, W
   const bool has_retention = !settings.emulator_endpoint;
   SinkClient client;
   client.is_google = UsesGoogle(settings);
+  client.keeps_order = MakeOrderCheck(settings);
   const auto pool = std::make_shared<LazyPool>(std::move(settings));
   client.make_creator = [pool, &clock,
                          warn = std::move(warn)]() -> StatusOr<std::unique_ptr<TaskCreator>> {

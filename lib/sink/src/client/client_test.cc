@@ -12,6 +12,7 @@
 #include <condition_variable>
 #include <future>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -43,6 +44,11 @@ class Tasks : public cloudtasks::CloudTasks::Service {
     Arrive();
     const std::lock_guard lock(mutex);
     --at_once;  // waiting for the lock counts as concurrent
+    if (request->task().http_request().body() == fails_once) {
+      fails_once.reset();
+      return {grpc::StatusCode::UNAVAILABLE, "soon"};
+    }
+    order += request->task().http_request().body();
     bodies.insert(request->task().http_request().body());
     names.insert(request->task().name());
     parents.insert(request->parent());
@@ -63,6 +69,8 @@ class Tasks : public cloudtasks::CloudTasks::Service {
   std::atomic<int> at_once{0};
   std::atomic<int> most_at_once{0};
   std::mutex mutex;
+  std::optional<std::string> fails_once;  // a body
+  std::string order;                      // the bodies, as their tasks were created
   std::multiset<std::string> bodies;
   std::multiset<std::string> names;
   std::set<std::string> parents;
@@ -75,8 +83,14 @@ class Queues : public v2beta3::CloudTasks::Service {
                         v2beta3::Queue* queue) override {
     if (++reads <= failures) return {failure, "soon"};
     queue->mutable_tombstone_ttl()->set_seconds(tombstone_seconds);
+    if (is_ordered) {
+      auto* const header = queue->mutable_http_target()->add_header_overrides()->mutable_header();
+      header->set_key("Sluice-Flow-Control");
+      header->set_value("ordered");
+    }
     return {};
   }
+  bool is_ordered = false;
   int reads = 0;
   int failures = 0;  // number of initial reads that fail
   grpc::StatusCode failure = grpc::StatusCode::UNAVAILABLE;
@@ -130,7 +144,35 @@ TEST_F(ClientTest, RecordsBecomeTasksOfAnEndpoint) {
   EXPECT_EQ(WriteAll(*builder.endpoint(address).Build(), {"a", "b"}), Status());
   EXPECT_EQ(tasks.bodies, (std::multiset<std::string>{"a", "b"}));
   EXPECT_EQ(tasks.peers.size(), 1U) << "one channel by default";
-  EXPECT_EQ(queues.reads, 0);
+  EXPECT_EQ(queues.reads, 1) << "whether the queue is ordered";
+}
+
+TEST_F(ClientTest, EachWriterAndTheCommitterKeepTheOrderOfAnOrderedQueue) {
+  queues.is_ordered = true;
+  const std::vector<std::string> records = {"a", "b", "c"};
+  const auto expect_order = [this](const char* who, const std::function<Status()>& create) {
+    tasks.order.clear();
+    tasks.fails_once = "a";
+    EXPECT_EQ(create(), Status()) << who;
+    EXPECT_EQ(tasks.order, "abc") << who;
+  };
+  const Sink eager = *builder.endpoint(address).Build();
+  expect_order("OpenWriter", [&] { return WriteAll(eager, records); });
+  expect_order("Open", [&]() -> Status {
+    SLUICE_ASSIGN_OR_RETURN(auto writer, eager.Open());
+    for (const std::string& record : records) SLUICE_RETURN_IF_ERROR(writer.Write(record));
+    return writer.Close();
+  });
+  const Sink staged = *builder.delivery_guarantee(DeliveryGuarantee::kExactlyOnce).Build();
+  expect_order("OpenCommitter", [&]() -> Status {
+    const SinkClient client = MakeClient(staged.settings(), steady);
+    SLUICE_ASSIGN_OR_RETURN(const auto writer, staged.OpenWriter(Host(), client));
+    SLUICE_ASSIGN_OR_RETURN(const auto committer, staged.OpenCommitter(Host(), client));
+    for (const std::string& record : records) {
+      SLUICE_RETURN_IF_ERROR(writer->Write(Sink::Erase(record)));
+    }
+    return CommitBatch(*writer->PrepareCommit(), *committer);
+  });
 }
 
 TEST_F(ClientTest, ThePoolHasTheChannelsAskedFor) {

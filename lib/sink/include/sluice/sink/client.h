@@ -23,6 +23,7 @@
 #include <string_view>
 
 #include "sluice/env/monotonic_clock.h"
+#include "sluice/sink/order_key.h"
 #include "sluice/sink/sink_settings.h"
 #include "sluice/sink/staged/retention.h"
 #include "sluice/sink/task_creator.h"
@@ -39,6 +40,10 @@ struct SinkClient {
   /// Whether the service is Google's. If it is, opening a writer also checks the serializer's
   /// settings against Google's stricter rules.
   bool is_google = false;
+  /// Tells writers and committers whether a queue is ordered (see order_key.h). Each has its own
+  /// copy. The check from MakeClient asks a Sluice server once about each queue, which can block
+  /// for two seconds. If it is null, all tasks are created concurrently.
+  OrderCheck keeps_order = nullptr;
 };
 
 /// Makes a client from the settings of a sink. Everything that you open with the client shares one

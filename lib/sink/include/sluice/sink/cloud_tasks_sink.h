@@ -75,6 +75,8 @@ class CloudTasksSink {
   /// Opens a writer for a host. With at-least-once delivery, the writer creates tasks through
   /// `client`, which is usually MakeClient(settings()). With exactly-once delivery, the writer
   /// makes no calls: it only prepares (stages) the tasks, and a committer creates them later.
+  /// While there are no records, call SinkWriter::Poll, which sends retries and the tasks that wait
+  /// for their key.
   [[nodiscard]] StatusOr<std::unique_ptr<SinkWriter>> OpenWriter(const HostServices& host,
                                                                  const SinkClient& client) const {
     if (client.is_google) SLUICE_RETURN_IF_ERROR(serializer_->CheckForGoogle());
@@ -89,7 +91,8 @@ class CloudTasksSink {
                             .handler = settings_.make_handler(),
                             .make_creator = client.make_creator,
                             .options = settings_.writer_options,
-                            .host = host});
+                            .host = host,
+                            .hooks = {.keeps_order = client.keeps_order}});
   }
 
   /// Opens the committer, which creates the tasks that an exactly-once writer has staged. It first
@@ -105,7 +108,8 @@ class CloudTasksSink {
     }
     return OpenStagedCommitter({.queue = *fixed_queue(),
                                 .writer = settings_.writer_options,
-                                .staged = StagedOptionsOrDefault()},
+                                .staged = StagedOptionsOrDefault(),
+                                .keeps_order = client.keeps_order},
                                client.make_reader, client.make_creator, host);
   }
 

@@ -12,10 +12,12 @@
 // successful Flush may lack its task. Open a new writer and repeat those records, because a writer
 // that could not create a task stays failed.
 
+#include <functional>
 #include <memory>
 #include <utility>
 
 #include "sluice/sink/client.h"
+#include "sluice/sink/mailbox.h"
 #include "sluice/sink/metrics.h"
 #include "sluice/sink/sink_writer.h"
 #include "sluice/status.h"
@@ -38,8 +40,11 @@ class HostedWriter {
  private:
   HostedWriter() = default;
   Status Remember(Status status);
+  /// Handles responses and sends what is due, until `is_done` returns true or the writer fails.
+  Status PollUntil(const std::function<bool()>& is_done);
 
   MetricRegistry metrics_;
+  const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<ThreadMailbox>();
   std::unique_ptr<SinkWriter> writer_;
   Status first_error_;
   bool is_closed_ = false;
@@ -50,8 +55,9 @@ class TaskWriter {
  public:
   explicit TaskWriter(std::unique_ptr<HostedWriter> writer) : writer_(std::move(writer)) {}
 
-  /// Starts to create the record's task, and waits only if too many tasks are in flight. An error
-  /// may belong to an earlier record.
+  /// Starts to create the record's task. It waits only if too many tasks are in flight, or, in an
+  /// ordered queue, for the previous task of the same key. An error may belong to an earlier
+  /// record.
   [[nodiscard]] Status Write(const T& record) {
     return writer_->Write({.value = std::addressof(record), .context = {}});
   }
