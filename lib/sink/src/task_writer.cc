@@ -2,12 +2,12 @@
 #include "sluice/sink/task_writer.h"
 
 #include <chrono>
-#include <cstdint>
 #include <cstdio>
 #include <optional>
 #include <string>
 
 #include "base/counted.h"
+#include "base/printable.h"
 #include "sluice/env/system.h"
 #include "sluice/sink/eager_writer.h"
 #include "sluice/sink/serializer.h"
@@ -17,6 +17,7 @@ namespace {
 
 /// How late a wait may send a retry. A response ends the wait at once.
 constexpr std::chrono::milliseconds kPollInterval{10};
+constexpr std::chrono::seconds kDestructorWaitMax{30};
 
 /// Makes an exception from the functions for a record's URL, headers or id fail that record.
 class CatchingMapper final : public RecordMapper {
@@ -68,13 +69,27 @@ StatusOr<std::unique_ptr<HostedWriter>> HostedWriter::Open(const SinkSettings& s
 }
 
 HostedWriter::~HostedWriter() {
-  if (is_closed_) return;
-  std::int64_t unconfirmed = 0;
-  for (const char* gauge : {"inFlightTasks", "parkedTasks", "heldTasks"})
-    unconfirmed += metrics_.Sample(gauge).value_or(0);
-  if (unconfirmed == 0) return;
-  std::fprintf(stderr, "warning: a TaskWriter was destroyed without Close, so %s may be lost\n",
-               Counted(unconfirmed, "unconfirmed task").c_str());
+  if (is_closed_ || writer_ == nullptr) return;
+  Status flushed;
+  // The failed-task handler may throw.
+  flushed.Update(CatchRecordError([&] { flushed = FlushInLimitedTime(); }));
+  if (flushed.ok()) return;
+  std::fprintf(stderr,
+               "warning: a TaskWriter was destroyed without Close, and tasks may be lost: %s\n",
+               Printable(Message(flushed)).c_str());
+}
+
+Status HostedWriter::FlushInLimitedTime() {
+  const auto unconfirmed = [this] {
+    return metrics_.Sample("inFlightTasks").value_or(0) +
+           metrics_.Sample("parkedTasks").value_or(0);
+  };
+  const env::MonotonicTime end = env::SteadyClock().Now() + kDestructorWaitMax;
+  SLUICE_RETURN_IF_ERROR(
+      PollUntil([&] { return unconfirmed() == 0 || env::SteadyClock().Now() >= end; }));
+  if (unconfirmed() == 0) return writer_->Flush(/*end_of_input=*/true);
+  return DeadlineExceeded("no confirmation of {} after {} seconds", Counted(unconfirmed(), "task"),
+                          kDestructorWaitMax.count());
 }
 
 Status HostedWriter::Remember(Status status) {

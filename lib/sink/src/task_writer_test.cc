@@ -102,15 +102,26 @@ TEST_F(TaskWriterTest, ExactlyOnceIsRefusedWithTheNameOfItsExample) {
               HasSubstr("send_orders_once.cc"));
 }
 
-TEST_F(TaskWriterTest, TheDestructorWarnsOnlyOfUnconfirmedTasks) {
-  for (const bool flushes : {false, true}) {
+TEST_F(TaskWriterTest, TheDestructorWaitsForARetry) {
+  script_->Fail(absl::StatusCode::kUnavailable);
+  ::testing::internal::CaptureStderr();
+  EXPECT_TRUE(Open().value().Write("a").ok());
+  EXPECT_EQ(::testing::internal::GetCapturedStderr(), "");
+  EXPECT_EQ(script_->requests.size(), 2u);
+  EXPECT_EQ(script_->closed, 1);
+}
+
+TEST_F(TaskWriterTest, TheDestructorWarnsOfAFailureUnlessCloseHasReturnedIt) {
+  for (const bool closes : {false, true}) {
+    script_->Fail(absl::StatusCode::kPermissionDenied);
     ::testing::internal::CaptureStderr();
     {
       auto writer = Open().value();
-      EXPECT_TRUE(writer.Write("a").ok() && (!flushes || writer.Flush().ok()));
+      EXPECT_TRUE(writer.Write("a").ok());
+      EXPECT_FALSE(closes && writer.Close().ok());
     }
     EXPECT_THAT(::testing::internal::GetCapturedStderr(),
-                ::testing::MatchesRegex(flushes ? "" : ".* 1 unconfirmed task .*"));
+                ::testing::MatchesRegex(closes ? "" : ".* may be lost: .*scripted.*"));
   }
 }
 

@@ -7,7 +7,8 @@
 // Threading: call a writer from one thread at a time. It handles responses and retries only during
 // your calls, so call Flush before your program pauses.
 // Ownership: the writer needs neither its sink nor a record after the call that took it. Its
-// destructor does not flush, and logs to standard error how many tasks are unconfirmed.
+// destructor flushes, and may call the failed-task handler. It stops retrying after 30 seconds, and
+// can report a failure only on standard error, so prefer Close.
 // Failure: Close returns the first error of any call. After an error, any record since the last
 // successful Flush may lack its task. Open a new writer and repeat those records, because a writer
 // that could not create a task stays failed.
@@ -42,6 +43,7 @@ class HostedWriter {
   Status Remember(Status status);
   /// Handles responses and sends what is due, until `is_done` returns true or the writer fails.
   Status PollUntil(const std::function<bool()>& is_done);
+  Status FlushInLimitedTime();
 
   MetricRegistry metrics_;
   const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<ThreadMailbox>();
