@@ -36,6 +36,8 @@ const std::string& LocalBroker::project() const { return impl_->project; }
 
 Timers& LocalBroker::timers() { return impl_->timers; }
 
+bool LocalBroker::CanCallerWait() { return !impl_->context.callbacks.IsCurrent(); }
+
 Status LocalBroker::Connect() { return absl::OkStatus(); }
 
 StatusOr<pubsub::Topic> LocalBroker::GetTopic(const std::string& name) {

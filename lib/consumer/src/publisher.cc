@@ -43,9 +43,10 @@ Publisher::Publisher(std::shared_ptr<Broker> broker, PublisherOptions options)
                 .total_timeout = options.timeout}) {}
 
 Publisher::~Publisher() {
-  const std::size_t unconfirmed = batches_.Abandon();
+  const std::size_t unconfirmed =
+      batches_.Abandon(broker_->CanCallerWait() ? kCloseLimit : absl::ZeroDuration());
   if (unconfirmed == 0) return;
-  std::fprintf(stderr, "warning: a Publisher was destroyed without Close, so %s may be lost\n",
+  std::fprintf(stderr, "warning: a Publisher was destroyed without Close, and %s may be lost\n",
                Counted(unconfirmed, "unconfirmed message").c_str());
 }
 

@@ -192,6 +192,12 @@ class PubSubBroker final : public Broker {
 
   [[nodiscard]] Timers& timers() override { return timers_; }
 
+  [[nodiscard]] bool CanCallerWait() override {
+    const env::MutexLock lock(mutex_);
+    return !timers_.IsCurrent() &&
+           (connection_ == nullptr || !connection_->pool->loop().IsOwnThread());
+  }
+
  private:
   /// Connects at the first call. After a failure, the next call tries again.
   StatusOr<Connection*> EnsureConnection() {

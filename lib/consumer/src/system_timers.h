@@ -23,6 +23,9 @@ class SystemTimers final : public Timers {
     });
   }
 
+  /// Whether the caller is a timer function.
+  [[nodiscard]] bool IsCurrent() const { return thread_.IsCurrent(); }
+
  private:
   env::ThreadPool thread_{{.name = "consumer-timer"}};
 };

@@ -15,6 +15,8 @@
 #include <mutex>
 
 #include "net/testing/test_server.h"
+#include "sluice/consumer/local_broker.h"
+#include "sluice/consumer/publisher.h"
 #include "strict_service.h"
 
 namespace sluice::consumer {
@@ -130,6 +132,53 @@ TEST_F(PubSubTest, TheLastCallbackMayDestroyTheBroker) {
   });
   destroyed.get_future().wait();
   EXPECT_EQ(broker, nullptr);
+}
+
+TEST_F(PubSubTest, APublishersDestructorSendsRetriesAndWarnsOnlyOfFailures) {
+  std::atomic<int> calls = 0;
+  server.Add("/google.pubsub.v1.Publisher/Publish", [&](TestCall& call) {
+    if (++calls == 1) return call.Fail({absl::StatusCode::kUnavailable, "not now"});
+    if (calls == 3) return call.Fail({absl::StatusCode::kNotFound, "no such topic"});
+    pubsub::PublishResponse response;
+    response.add_message_ids("17");
+    call.Reply(response.SerializeAsString());
+  });
+  const std::shared_ptr<Broker> broker = Start();
+  for (const bool fails : {false, true}) {
+    ::testing::internal::CaptureStderr();
+    auto id = Publisher(broker, {.wait = absl::Hours(1)}).Publish("orders", "text");
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+                ::testing::MatchesRegex(fails ? ".* 1 unconfirmed message .*" : ""));
+    EXPECT_EQ(std::move(id).Get().status().code(),
+              fails ? absl::StatusCode::kNotFound : absl::StatusCode::kOk);
+  }
+}
+
+TEST_F(PubSubTest, APublishersDestructorSendsNothingOnAThreadOfItsBroker) {
+  server.Add("/google.pubsub.v1.Publisher/Publish", [](TestCall& call) { call.Reply(""); });
+  const auto local = std::make_shared<LocalBroker>();
+  ASSERT_TRUE(local->Subscribe("worker", "orders").ok());
+  for (const std::shared_ptr<Broker>& broker : {Start(), std::shared_ptr<Broker>(local)}) {
+    for (const bool is_timer : {false, true}) {
+      const auto ended = std::make_shared<std::promise<Status>>();
+      const auto publish = [&used = broker, ended](const auto&... /*result*/) {
+        EXPECT_FALSE(used->CanCallerWait());
+        auto id = Publisher(used, {.wait = absl::Hours(1)}).Publish("orders", "text");
+        ended->set_value(std::move(id).Get().status());
+      };
+      if (is_timer) {
+        broker->timers().At(broker->timers().Now(), publish);
+      } else {
+        pubsub::PublishRequest request;
+        request.set_topic(kTopic);
+        broker->Publish(request, absl::Seconds(20), publish);
+      }
+      EXPECT_TRUE(absl::IsUnavailable(ended->get_future().get()));
+    }
+  }
+  EXPECT_THAT(local->Messages("orders"), ::testing::IsEmpty());
+  auto id = Publisher(local, {.wait = absl::Hours(1)}).Publish("orders", "text");
+  EXPECT_EQ(std::move(id).Get().status(), absl::OkStatus()) << "on another thread";
 }
 
 TEST(PubSubReceiver, MessagesAreTakenAndSettled) {

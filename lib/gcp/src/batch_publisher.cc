@@ -71,12 +71,7 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
   }
 
   Status Flush(Duration timeout) {
-    env::MutexLock lock(mutex_);
-    const std::uint64_t last = queue_.last_number();
-    Requests ready;
-    queue_.MakeAllDue(&ready);
-    lock.Unlock();
-    SendAll(ready);
+    const std::uint64_t last = SendIncompleteBatches();
     // The timeout is in the transport's time, which may be simulated.
     const auto is_expired = std::make_shared<bool>(timeout <= absl::ZeroDuration());
     if (!*is_expired && timeout != absl::InfiniteDuration()) {
@@ -86,32 +81,64 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
         self.completed_.NotifyAll();
       });
     }
-    lock.Lock();
+    const env::MutexLock lock(mutex_);
     while (!*is_expired && queue_.HasUpTo(last)) completed_.Wait(mutex_);
     if (!queue_.HasUpTo(last)) return absl::OkStatus();
     return DeadlineExceeded("{} bytes of messages are still unconfirmed after {}", queue_.bytes(),
                             absl::FormatDuration(timeout));
   }
 
-  /// `failed` gets the number of messages that had no result.
-  Status Close(Duration timeout, std::size_t* failed = nullptr) {
-    env::MutexLock lock(mutex_);
-    is_closed_ = true;
-    lock.Unlock();
-    has_room_.NotifyAll();
+  Status Close(Duration timeout) {
+    RejectNewMessages();
     Status status = timeout > absl::ZeroDuration() ? Flush(timeout) : absl::OkStatus();
-    lock.Lock();
-    PublishQueue::Callbacks left = queue_.TakeAll();
-    lock.Unlock();
-    if (failed != nullptr) *failed = left.size();
-    FailMessages(std::move(left),
-                 Unavailable("the publisher was closed before the service responded"));
+    FailRemainingMessages();
     return status;
+  }
+
+  std::size_t Abandon(Duration wait) {
+    if (!RejectNewMessages()) return 0;
+    if (wait > absl::ZeroDuration()) {
+      const std::uint64_t last = SendIncompleteBatches();
+      const env::MutexLock lock(mutex_);
+      completed_.WaitFor(mutex_, wait, [&]() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+        return !queue_.HasUpTo(last);
+      });
+    }
+    return FailRemainingMessages();
   }
 
  private:
   using Request = PublishQueue::Request;
   using Requests = PublishQueue::Requests;
+
+  /// Returns false if the publisher was already closed.
+  bool RejectNewMessages() {
+    const env::MutexLock lock(mutex_);
+    has_room_.NotifyAll();
+    return !std::exchange(is_closed_, true);
+  }
+
+  /// Returns the number of the last request.
+  std::uint64_t SendIncompleteBatches() {
+    env::MutexLock lock(mutex_);
+    const std::uint64_t last = queue_.last_number();
+    Requests ready;
+    queue_.MakeAllDue(&ready);
+    lock.Unlock();
+    SendAll(ready);
+    return last;
+  }
+
+  /// Returns how many messages have failed since the publisher was closed, including these.
+  std::size_t FailRemainingMessages() {
+    env::MutexLock lock(mutex_);
+    PublishQueue::Callbacks left = queue_.TakeAll();
+    const std::size_t failed = failed_since_close_ + left.size();
+    lock.Unlock();
+    FailMessages(std::move(left),
+                 Unavailable("the publisher was closed before the service responded"));
+    return failed;
+  }
 
   /// Calls `function` with this object, unless that is destroyed first.
   template <typename F>
@@ -190,6 +217,7 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
     env::MutexLock lock(mutex_);
     PublishQueue::Callbacks callbacks = queue_.TakeCallbacks(request, !result.ok(), &behind);
     if (callbacks.empty()) return;  // Close has failed them
+    if (is_closed_ && !result.ok()) failed_since_close_ += callbacks.size() + behind.size();
     lock.Unlock();
     has_room_.NotifyAll();
     if (!behind.empty()) {
@@ -220,6 +248,7 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
   PublishQueue queue_ ABSL_GUARDED_BY(mutex_){options_};
   env::SystemRandom random_ ABSL_GUARDED_BY(mutex_);
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
+  std::size_t failed_since_close_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
 BatchPublisher::BatchPublisher(std::shared_ptr<PublishTransport> transport,
@@ -228,11 +257,7 @@ BatchPublisher::BatchPublisher(std::shared_ptr<PublishTransport> transport,
 
 BatchPublisher::~BatchPublisher() { Abandon(); }
 
-std::size_t BatchPublisher::Abandon() {
-  std::size_t failed = 0;
-  IgnoreError(state_->Close(absl::ZeroDuration(), &failed), "it does not flush");
-  return failed;
-}
+std::size_t BatchPublisher::Abandon(Duration wait) { return state_->Abandon(wait); }
 
 void BatchPublisher::Publish(const std::string& topic, google::pubsub::v1::PubsubMessage message,
                              PublishCallback published) {

@@ -26,6 +26,8 @@ class CallbackThread {
   /// Runs the callbacks that are due and discards the rest. A callback may call it, and may then
   /// destroy this object.
   void Stop() { thread_.Stop(); }
+  /// Whether the caller is a callback.
+  [[nodiscard]] bool IsCurrent() const { return thread_.IsCurrent(); }
 
   /// Adds to the number of functions that run on other threads.
   void AddWork(int count);

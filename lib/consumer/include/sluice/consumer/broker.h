@@ -174,6 +174,9 @@ class Broker {
   virtual std::unique_ptr<Receiver> Receive(ReceiverOptions options) = 0;
 
   [[nodiscard]] virtual Timers& timers() = 0;
+  /// Returns whether callbacks and timers go on while the calling thread blocks, which they do not
+  /// on the broker's own threads. A Publisher's destructor waits for its messages only if they do.
+  [[nodiscard]] virtual bool CanCallerWait() { return false; }
 };
 
 /// These functions return the full name of a topic or subscription. `text` is either a full name or

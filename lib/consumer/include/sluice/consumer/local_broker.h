@@ -89,6 +89,7 @@ class LocalBroker final : public Broker {
                Published published) override;
   std::unique_ptr<Receiver> Receive(ReceiverOptions options) override;
   [[nodiscard]] Timers& timers() override;
+  [[nodiscard]] bool CanCallerWait() override;
 
   // --- Functions for tests. Names may be bare ids such as "orders", except in CreateSchema. ---
 

@@ -17,8 +17,9 @@
 // Threading: any thread may publish. Publish blocks while too many bytes are unconfirmed (see
 // PublisherOptions::pending_bytes_max), so do not publish from a callback that runs on the broker's
 // thread, such as one passed to Future::Then.
-// Ownership: the publisher shares ownership of the broker. The destructor does not wait for pending
-// messages, so call Close first. Otherwise it logs their number to standard error.
+// Ownership: the publisher shares ownership of the broker. Unless you have called Close, the
+// destructor sends pending messages, waits up to 30 seconds for them, and logs to standard error
+// how many it could not publish. On the broker's thread it cannot wait, so they fail at once.
 // Failure: a message fails immediately with INVALID_ARGUMENT if it is empty or too long, or if its
 // headers or ordering key are not UTF-8. After Close, messages fail with FAILED_PRECONDITION. Other
 // errors come from the service.
@@ -42,6 +43,7 @@ namespace sluice::consumer {
 class Publisher {
  public:
   using MessageId = std::string;
+  static constexpr Duration kCloseLimit = absl::Seconds(30);
 
   explicit Publisher(std::shared_ptr<Broker> broker, PublisherOptions options = {});
   Publisher(const Publisher&) = delete;
@@ -94,7 +96,7 @@ class Publisher {
   /// Rejects new messages, and then flushes. Messages that have no result after `limit` fail with
   /// UNAVAILABLE. OK does not mean that all were published: only its future says if a message
   /// failed.
-  Status Close(Duration limit = absl::Seconds(30)) { return batches_.Close(limit); }
+  Status Close(Duration limit = kCloseLimit) { return batches_.Close(limit); }
 
  private:
   static Future<StatusOr<MessageId>> Refused(const Status& status);

@@ -46,8 +46,10 @@ class BatchPublisher {
   /// Rejects new messages from now on, then flushes. Messages that have no result after `timeout`
   /// fail with UNAVAILABLE.
   Status Close(Duration timeout);
-  /// Closes without waiting, as the destructor does. Returns how many messages had no result.
-  std::size_t Abandon();
+  /// Closes for an owner that is being destroyed, and returns how many messages failed meanwhile.
+  /// Unless the publisher was closed before, it first flushes for up to `wait`. That is real time,
+  /// so the wait ends even if the transport's timers are blocked or simulated.
+  std::size_t Abandon(Duration wait = absl::ZeroDuration());
 
  private:
   class State;
