@@ -49,10 +49,10 @@ test('jobs are created and edited with a preview of their runs', async () => {
   await tab.says('Time in Europe/Berlin');
   await tab.press('Edit');
   await tab.says('Next runs in Europe/Berlin');
-  await tab.submit('Save', {Schedule: '30 2,14 * * *', 'Retries of a run': '2'});
+  await tab.submit('Save', {Schedule: '30 1-3 * * *', 'Retries of a run': '2'});
   await tab.says('dst=once');
   const saved = await data.call('GET', `${jobs}/digest`);
-  assert.deepEqual([saved.schedule, saved.retryConfig.retryCount, atob(saved.httpTarget.body)], ['30 2,14 * * *', 2, 'all']);
+  assert.deepEqual([saved.schedule, saved.retryConfig.retryCount, atob(saved.httpTarget.body)], ['30 1-3 * * *', 2, 'all']);
 
   await tab.go('#/jobs');
   await tab.press('Schedule a message');

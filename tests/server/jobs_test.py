@@ -161,10 +161,10 @@ class Runs(JobTest):
         self.target.answer = lambda _: (500, {}, b"no database")
         self.advance_to_fixed_date()  # so that the clocks do not change during the next five runs
         created = self.create("--time-zone", "Europe/Berlin", "--max-retry-attempts", 1, "--body", "all", "--header", "X-A: b=c",
-                              "--header", "X-CloudScheduler-JobName=other", schedule="30 2,14 * * *")
+                              "--header", "X-CloudScheduler-JobName=other", schedule="30 1-3 * * *")
         self.assertRegex(created.stderr, "warning: .*02:30")
         runs = self.explain()["next_runs"]
-        self.assertEqual({time[11:16] for time in runs}, {"02:30", "14:30"})
+        self.assertEqual({time[11:16] for time in runs}, {"01:30", "02:30", "03:30"})
         self.advance(to=runs[0])
         self.assertIn(JOB, self.sluice("wait", "--project", "local", "--timeout", "0s", code=1).stdout)
         self.advance(by="6s")
@@ -182,10 +182,10 @@ class Runs(JobTest):
         self.advance(by="40d")
         self.assertEqual((self.target.count(), self.rows("jobs", "list", "--failing")), (3, []))
 
-    def test_a_job_with_one_time_of_day_runs_once_when_the_clocks_change_unless_strict(self):
+    def test_a_job_with_fixed_times_of_day_runs_once_when_the_clocks_change_unless_strict(self):
         year = datetime.date.today().year + 2
         spring, autumn = (max(week[calendar.SUNDAY] for week in calendar.monthcalendar(year, month)) for month in (3, 10))
-        schedules = {"spring": f"30 2 {spring} 3 *", "autumn": f"{autumn} of oct 02:30"}
+        schedules = {"spring": f"30 2,14 {spring} 3 *", "autumn": f"{autumn} of oct 02:30"}
 
         def runs():
             shown = [self.explain(name)["next_runs"] for name in schedules]
@@ -197,14 +197,14 @@ class Runs(JobTest):
         self.advance(to=f"{year}-01-01T00:00:00Z")
         for name, schedule in schedules.items():
             self.create("--time-zone", "Europe/Berlin", name=name, schedule=schedule)
-        self.assertEqual(runs(), ["02:30:00+02:00", "02:30:00+01:00"])
+        self.assertEqual(runs(), ["14:30:00+02:00", "02:30:00+02:00", "02:30:00+01:00"])
         self.serve("--virtual-time")
         self.advance(to=f"{year}-01-02T00:00:00Z")
-        self.assertEqual(runs(), ["03:00:00+02:00", "02:30:00+02:00"])
-        self.assertEqual(self.create("--time-zone", "Europe/Berlin", name="new", schedule=schedules["autumn"]).stderr, "")
-        for time in f"03-{spring}T01:00", f"10-{autumn}T00:30", f"10-{autumn}T01:30":
+        self.assertEqual(runs(), ["03:00:00+02:00", "14:30:00+02:00", "02:30:00+02:00"])
+        self.assertEqual(self.create("--time-zone", "Europe/Berlin", name="new", schedule=f"30 2,14 {autumn} 10 *").stderr, "")
+        for time in f"03-{spring}T01:00", f"03-{spring}T12:30", f"10-{autumn}T00:30", f"10-{autumn}T01:30":
             self.advance(to=f"{year}-{time}:00Z")
-        self.assertEqual(sorted(each.header("X-CloudScheduler-JobName") for each in self.target.requests), ["autumn", "new", "spring"])
+        self.assertEqual(sorted(each.header("X-CloudScheduler-JobName") for each in self.target.requests), ["autumn", "new", "spring", "spring"])
 
     def test_a_hanging_run_blocks_no_other_job_and_is_repeated_after_its_deadline(self):
         self.serve("--virtual-time")

@@ -135,12 +135,21 @@ void VisitClockChanges(Time after, Time through, const absl::TimeZone& zone, Vis
   }
 }
 
+/// Whether three runs in a row are at most an hour apart, as in `*/5 1-4 * * *` or `0 0-6 * * *`.
+/// Such a schedule describes a pace, which running each local time only once would break.
+bool KeepsPace(const CalendarSchedule& rule) {
+  constexpr std::size_t kRunsInRow = 3;
+  std::size_t runs = 0;
+  for (int hour = 0; hour < 2 * 24 && runs < kRunsInRow; ++hour)  // a row may cross midnight
+    runs = IsIn(rule.hours, hour % 24) ? runs + rule.minutes.count() : 0;
+  return runs >= kRunsInRow;
+}
+
 }  // namespace
 
-void Schedule::RunOnceIfDaily() {
+void Schedule::RunOnceIfFixedTimes() {
   auto* const calendar = std::get_if<CalendarSchedule>(&rule);
-  if (calendar != nullptr && calendar->minutes.count() == 1 && calendar->hours.count() == 1)
-    calendar->runs_once = true;
+  if (calendar != nullptr && !KeepsPace(*calendar)) calendar->runs_once = true;
 }
 
 std::optional<Time> Schedule::Next(Time after, const absl::TimeZone& zone) const {

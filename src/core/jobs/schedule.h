@@ -67,8 +67,9 @@ struct Schedule {
   /// Errors: INVALID_ARGUMENT with the reason.
   static StatusOr<Schedule> Parse(std::string_view text);
 
-  /// Turns on CalendarSchedule::runs_once if the schedule names a single time of the day.
-  void RunOnceIfDaily();
+  /// Turns on CalendarSchedule::runs_once unless the schedule is really an interval, with three
+  /// runs in a row that are at most an hour apart.
+  void RunOnceIfFixedTimes();
 
   /// Returns the first due time strictly after `after`, or nothing if there is none within
   /// 40 years.

@@ -40,6 +40,40 @@ TEST(Schedule, CountsAsManyOccurrencesAsItFindsOneByOne) {
   }
 }
 
+TEST(Schedule, FixedTimesRunOnceWhenTheClocksChangeAndIntervalsKeepTheirPace) {
+  absl::TimeZone zone;
+  ASSERT_TRUE(absl::LoadTimeZone("Europe/Berlin", &zone));
+  struct Case {
+    const char* text;
+    std::uint64_t in_spring;  // runs on the day that has no hour 2
+    std::uint64_t in_autumn;  // runs on the day that has it twice
+    bool warns = false;
+  };
+  for (const Case& each : {Case{"30 2 * * *", 1, 1},
+                           {"30 2,14 * * *", 2, 2},
+                           {"0 */2 * * *", 12, 12},
+                           {"30 1,2 * * *", 2, 2},
+                           {"0,30 2,14 * * *", 3, 4},
+                           {"0 2,3 * * *", 1, 2},
+                           {"0 * * * *", 23, 25},
+                           {"*/15 0-23 * * *", 92, 100},
+                           {"*/5 1-4 * * *", 36, 60, true},
+                           {"*/30 1-2 * * *", 2, 6, true},
+                           {"30 1-3 * * *", 2, 4, true},
+                           {"0 0,2,22,23 * * *", 3, 5, true},
+                           {"*/5 1-4 * * * dst=once", 36, 48}}) {
+    Schedule schedule = Schedule::Parse(each.text).value();
+    schedule.RunOnceIfFixedTimes();
+    const auto runs_on = [&](absl::CivilDay day) {
+      const Time first = *schedule.Next(absl::FromCivil(day, zone) - absl::Seconds(1), zone);
+      return schedule.From(first, absl::FromCivil(day + 1, zone) - absl::Seconds(1), zone).count;
+    };
+    EXPECT_EQ(runs_on(absl::CivilDay(2027, 3, 28)), each.in_spring) << each.text;
+    EXPECT_EQ(runs_on(absl::CivilDay(2027, 10, 31)), each.in_autumn) << each.text;
+    EXPECT_EQ(!schedule.ClockChangeWarning(kStart, zone).empty(), each.warns) << each.text;
+  }
+}
+
 TEST(Schedule, AcceptsTheSpellingsOfACrontab) {
   for (const auto& [text, plain] : {std::pair("0 9 * * SAT-SUN", "0 9 * * 6-7"),
                                     {"0 9 * * 5-0", "0 9 * * 0,5,6"},

@@ -21,7 +21,7 @@ Status JobLane::Recover(const store::Store& store) {
     SLUICE_ASSIGN_OR_RETURN(definition.settings, DecodeJobSettings(value));
     SLUICE_ASSIGN_OR_RETURN(definition.schedule,
                             core::Schedule::Parse(definition.settings.schedule));
-    if (!limits_.compatibility.is_strict()) definition.schedule.RunOnceIfDaily();
+    if (!limits_.compatibility.is_strict()) definition.schedule.RunOnceIfFixedTimes();
     definition.zone = env::LoadTimeZone(definition.settings.time_zone);
     job.definition = std::make_shared<const core::JobDefinition>(std::move(definition));
     SLUICE_ASSIGN_OR_RETURN(
