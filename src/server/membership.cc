@@ -183,7 +183,7 @@ Status Membership::CheckFounding() const {
   };
   if (!backup.ok()) return warn(Message(backup.status()));
   if (backup->empty()) {
-    // A backup in a folder does not say which shard has written it.
+    // In a folder, the backups of earlier releases do not say which shard has written them.
     const bool is_shard = shard && !shard->empty();
     const std::string unknown = is_shard ? archive->FindCluster(name, "").value_or("") : "";
     return unknown.empty() ? Status() : warn(unknown + " may be a backup of this shard");

@@ -217,6 +217,24 @@ class HandOver(PostgresCase):
         for suffix, place in ("d", self.folder / "unmounted/backups"), ("e", "s3://no-such-bucket/prefix"):
             self.await_output(new_node(suffix, "--cluster-name", "shop").start(), "cluster_may_exist")
 
+    def test_a_shard_with_the_default_name_knows_its_own_backups_in_a_folder(self):
+        secret = self.folder / "secret"
+        secret.write_text("x" * 32)
+
+        def new_node(suffix, shard):
+            config = self.folder / f"{suffix}.yaml"
+            node = self.new_cluster(self.database.journal_url(f"{self.table}_{suffix}"), "--backup-to", str(self.folder / "backups"),
+                                    "--shard", shard, "--config", str(config), size=1).nodes[0]
+            shards = {"version": 1, "secret_file": str(secret), "list": [{"name": shard, "addresses": [node.address]}]}
+            config.write_text(json.dumps({"shards": shards}))
+            return node
+        self.await_output(new_node("a", "east").start(), "backup_written")
+        with self.assertRaisesRegex(AssertionError, '(?s)ended with 2.*cluster named "sluice"'):
+            new_node("b", "east").start()
+        other = new_node("c", "west").start()
+        self.await_output(other, "backup_written")
+        self.assertNotIn("cluster_may_exist", other.output())
+
     def test_detaching_and_adopting_keep_the_current_keys(self):
         owner, standby = self.pair()
         keys = self.call(owner, "GET", "/jwks")

@@ -86,6 +86,13 @@ Status CopyFile(CopySource& source, std::size_t index, env::FileSystem& files,
   return files.SyncDirectory(env::ParentPath(path));
 }
 
+/// Empty if no shard has written the backup, or if it is in a folder and from an earlier release.
+std::string ShardOfBackup(env::FileSystem& files, const StoredBackup& backup) {
+  if (!backup.manifest.empty()) return BackupWriter::Of(backup.series).shard;
+  return env::ReadFile(files, env::JoinPath(backup.place, kShardNameFile), kObjectBytesMax)
+      .value_or("");
+}
+
 }  // namespace
 
 std::string GenerationSuffixOf(std::uint64_t cluster_id) {
@@ -218,7 +225,7 @@ StatusOr<std::string> BackupArchive::FindCluster(const std::string& name,
   std::map<std::string, const StoredBackup*> newest;
   for (const StoredBackup& each : backups) newest[each.series] = &each;
   for (const auto& [series, backup] : newest) {
-    if (shard && BackupWriter::Of(series).shard != *shard) continue;
+    if (shard && ShardOfBackup(files_, *backup) != *shard) continue;
     if (ClusterNameOf(*backup).value_or("") == name) return backup->place;
   }
   return "";

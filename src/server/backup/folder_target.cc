@@ -55,10 +55,7 @@ class FolderTarget final : public BackupTarget {
       return verified;
     }
     SLUICE_RETURN_IF_ERROR(WriteClusterMark(files_, partial, mark));
-    if (mark.cluster_id != 0) {
-      SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(
-          files_, env::JoinPath(partial, kClusterNameFile), parts_.context.options.cluster.name));
-    }
+    if (mark.cluster_id != 0) SLUICE_RETURN_IF_ERROR(WriteNames(partial));
     if (!backups_.empty() && backups_.back().path == path) {  // it is unusable, and of this second
       SLUICE_RETURN_IF_ERROR(env::RemoveTree(files_, path));
       backups_.pop_back();
@@ -85,6 +82,16 @@ class FolderTarget final : public BackupTarget {
     std::string path;
     bool is_partial = false;
   };
+
+  /// Records whose backup this is, so that a node of that cluster can refuse an empty journal.
+  Status WriteNames(const std::string& path) const {
+    const config::ServerOptions& options = parts_.context.options;
+    SLUICE_RETURN_IF_ERROR(env::WriteFileAtomically(files_, env::JoinPath(path, kClusterNameFile),
+                                                    options.cluster.name));
+    if (options.shard.name.empty()) return {};
+    return env::WriteFileAtomically(files_, env::JoinPath(path, kShardNameFile),
+                                    options.shard.name);
+  }
 
   [[nodiscard]] std::uint64_t BytesIn(const std::string& path) const {
     std::uint64_t bytes = 0;

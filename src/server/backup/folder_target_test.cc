@@ -49,6 +49,16 @@ TEST_F(FolderBackups, ABackupIsDurableBeforeItGetsItsNameAndTheNameBeforeItIsRep
   EXPECT_EQ(RestoredTasks(folder_), "a");
 }
 
+TEST_F(FolderBackups, AShardCanTellItsOwnClusterFromAnotherWithTheSameName) {
+  server_->options.cluster.name = "sluice";
+  server_->options.shard.name = "east";
+  ASSERT_EQ(BackUp(kClusterMark), Status());
+  EXPECT_EQ(Archive(folder_).FindCluster("sluice", "east").value(), Backup(1));
+  EXPECT_EQ(Archive(folder_).FindCluster("sluice", "west").value(), "");
+  EXPECT_EQ(Archive(folder_).FindCluster("sluice", "").value(), "");
+  EXPECT_EQ(RestoredTasks(folder_), "a");
+}
+
 TEST_F(FolderBackups, ABackupWhoseNameCannotBeSyncedIsNotReported) {
   disk_.SetHook([this] { return !Exists(Backup(1)); });
   EXPECT_FALSE(BackUp().ok());

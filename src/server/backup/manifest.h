@@ -26,6 +26,8 @@ inline constexpr std::uint64_t kPieceBytes = 4u << 20;
 inline constexpr char kBackupTimeFormat[] = "%E4Y%m%dT%H%M%SZ";
 /// The file in which a backup in a folder keeps the name of its cluster.
 inline constexpr char kClusterNameFile[] = "cluster-name";
+/// The file in which such a backup keeps the name of its shard, if the cluster is one.
+inline constexpr char kShardNameFile[] = "shard-name";
 /// The subfolders of a generation, which is the folder that holds one server's backups
 /// (generation.h).
 inline constexpr char kManifestsFolder[] = "/backups/";
