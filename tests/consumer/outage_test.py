@@ -140,6 +140,21 @@ class RunningConsumer(CommandTest):
         self.wait_for("moved to")
         self.assertIn("cannot check", self.read("out"))
 
+    def test_it_keeps_a_message_if_it_may_not_check_a_topic_that_would_discard_it(self):
+        """The subscription lacks the policy that the consumer assumes, so only the consumer can move the message."""
+        self.serve_with_tokens("roles/pubsub.subscriber", "roles/pubsub.publisher")
+        self.sluice("topics", "create", "jobs", "dead")
+        self.sluice("subscriptions", "create", "jobs", "--topic", "jobs", "--enable-message-ordering")
+        self.sluice("publish", "jobs", "--ordering-key", "key", "bad")
+        self.environment["SLUICE_TOKEN_FILE"] = "worker"
+        self.spawn("consume", "jobs", "--dead-letter", "dead", "--max-attempts", 5, "--backoff", "100ms", "--", "sh", "-c", "exit 65")
+        self.wait_for("exit code 65")
+        self.assertIn("would discard a dead letter", self.read("out"))
+        self.environment["SLUICE_TOKEN_FILE"] = "admin"
+        self.sluice("subscriptions", "create", "dead", "--topic", "dead")
+        self.wait_for("moved to")
+        self.assertIn("bad", self.sluice("pull", "dead", "--ack").stdout)
+
     def test_until_empty_relies_on_silence_if_it_may_not_ask_for_the_backlog(self):
         self.serve_with_tokens("roles/pubsub.subscriber")
         self.subscription(["failed", "a"], "--min-retry-delay", "600s")

@@ -1,25 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/messages/dead_letter_counts.h"
 
+#include <optional>
+
 #include "base/dead_letter_attributes.h"
+#include "base/text.h"
+#include "core/messages/lookup.h"
 
 namespace sluice::core {
+namespace {
+
+// Returns the subscription that the attributes of a dead letter name as its origin.
+std::optional<SubscriptionName> SourceNameOf(const MessageView& message) {
+  const auto id = message.FindAttribute(kDeadLetterSubscriptionAttribute);
+  const auto project = id ? message.FindAttribute(kDeadLetterProjectAttribute) : std::nullopt;
+  if (!project) return std::nullopt;
+  SubscriptionName name;
+  name.project = *project;
+  name.id = *id;
+  return name;
+}
+
+bool IsDeadLetterTopicOf(const SubscriptionState& source, const TopicName& topic) {
+  const auto& policy = source.resource.config.dead_letters;
+  return policy && policy->topic == topic;
+}
+
+}  // namespace
+
+bool ReplacesMessage(MessageState& s, const TopicName& topic, const MessageView& letter) {
+  if (!letter.FindAttribute(kDeadLetterReasonAttribute)) return false;
+  const std::optional<SubscriptionName> name = SourceNameOf(letter);
+  const SubscriptionState* source = name ? FindAttached(s, *name).value_or(nullptr) : nullptr;
+  if (source == nullptr) return false;
+  const auto id =
+      ParseNumber<MessageId>(letter.FindAttribute(kDeadLetterMessageIdAttribute).value_or(""));
+  // The policy is only a fallback, because a consumer that cannot read it may assume another one.
+  if (!id) return IsDeadLetterTopicOf(*source, topic);
+  const auto original = source->topic.ids.Find(*id, source->topic.extent.end);
+  return original && IsInBacklog(*source, *original);
+}
 
 void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,
                                const MessagePayload& messages) {
   for (std::size_t i = 0; i < messages.count(); ++i) {
-    const MessageView message = messages.At(i);
-    const auto id = message.FindAttribute(kDeadLetterSubscriptionAttribute);
-    const auto project = id ? message.FindAttribute(kDeadLetterProjectAttribute) : std::nullopt;
-    if (!project) continue;
-    SubscriptionName name;
-    name.project = *project;
-    name.id = *id;
-    const auto found = s.subscriptions.find(name);
+    const std::optional<SubscriptionName> name = SourceNameOf(messages.At(i));
+    if (!name) continue;
+    const auto found = s.subscriptions.find(*name);
     if (found == s.subscriptions.end()) continue;
     SubscriptionState& source = *found->second;
-    const auto& policy = source.resource.config.dead_letters;
-    if (!policy || policy->topic != topic) continue;
+    if (!IsDeadLetterTopicOf(source, topic)) continue;
     ++source.dead_lettered_by_clients;
     if (s.topics.at(topic)->readers.empty()) ++source.dead_lettered_unread;
     ReportUnreadDeadLetters(s, source);

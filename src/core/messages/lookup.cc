@@ -37,4 +37,11 @@ StatusOr<Schema*> FindSchema(MessageState& s, const SchemaName& name) {
   return &found->second;
 }
 
+bool IsInBacklog(const SubscriptionState& sub, MessageSequence sequence) {
+  using Place = SubscriptionMachine::MessageLocation::Place;
+  if (sequence == 0 || sequence > sub.machine->topic_end()) return false;
+  const Place place = sub.machine->Locate(sequence).place;
+  return place != Place::kDone && place != Place::kAcknowledged;
+}
+
 }  // namespace sluice::core

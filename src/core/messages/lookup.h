@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Finds and lists resources by name.
+// Finds and lists resources by name, and finds a message in a backlog.
 
 #include <cstddef>
 #include <vector>
@@ -18,6 +18,9 @@ StatusOr<SubscriptionState*> FindSubscription(MessageState& s, const Subscriptio
 StatusOr<SubscriptionState*> FindAttached(MessageState& s, const SubscriptionName& name);
 StatusOr<Snapshot*> FindSnapshot(MessageState& s, const SnapshotName& name);
 StatusOr<Schema*> FindSchema(MessageState& s, const SchemaName& name);
+
+/// Requires: the subscription is attached.
+[[nodiscard]] bool IsInBacklog(const SubscriptionState& sub, MessageSequence sequence);
 
 /// Returns up to `count_max` resources that follow `after` in name order and belong to the same
 /// project. `show` converts each value of the map to a Resource.

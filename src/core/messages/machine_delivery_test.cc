@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/dead_letter_attributes.h"
 #include "core/messages/machine.h"
 #include "core/messages/testing/message_machine_harness.h"
 
@@ -427,6 +428,56 @@ TEST(UnreadDeadLetterTopic, GetsAMessageThatNoFilterAcceptsOnlyInStrictMode) {
     EXPECT_EQ(h.Stats("sub").backlog, 0u);
     EXPECT_EQ(h.Pull("sources").size(), is_strict ? 0u : 1u);
   }
+}
+
+// The dead letter that a consumer of `source` publishes for the message `id`, if that is not empty.
+testing::TestMessage ConsumersLetter(const std::string& id, const std::string& source = "sub") {
+  testing::TestMessage letter{"a",
+                              "",
+                              {{std::string(kDeadLetterSubscriptionAttribute), source},
+                               {std::string(kDeadLetterProjectAttribute), "p"},
+                               {std::string(kDeadLetterReasonAttribute), "exit code 65"}}};
+  if (!id.empty()) letter.attributes.emplace_back(kDeadLetterMessageIdAttribute, id);
+  return letter;
+}
+
+bool IsRefused(MessageMachineHarness& h, const char* topic, const testing::TestMessage& message) {
+  const auto payload = testing::TestPayload({{"plain"}, message});
+  const Status status = h.machine().Publish(TestTopic(topic), payload, {}, h.now()).status();
+  EXPECT_TRUE(status.ok() || absl::IsFailedPrecondition(status)) << status;
+  return !status.ok();
+}
+
+TEST(UnreadDeadLetterTopic, TakesALetterFromAConsumerOnlyInStrictMode) {
+  for (const bool is_strict : {false, true}) {
+    MessageMachineHarness h({.compatibility = Compatibility(is_strict)});
+    for (const char* topic : {"top", "dead", "assumed"}) h.MakeTopic(topic);
+    h.MakeTopic("retaining", {.retention = absl::Hours(1)});
+    h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
+    h.PublishData("top", {"a"});
+    ASSERT_THAT(h.Pull("sub"), SizeIs(1));
+    EXPECT_EQ(IsRefused(h, "dead", ConsumersLetter("1")), !is_strict);
+    EXPECT_EQ(IsRefused(h, "dead", ConsumersLetter("")), !is_strict);
+    EXPECT_EQ(IsRefused(h, "assumed", ConsumersLetter("1")), !is_strict);
+    EXPECT_FALSE(IsRefused(h, "retaining", ConsumersLetter("1")));
+    h.MakeSubscription("picky", "dead", {.filter = "attributes:wanted"});
+    EXPECT_EQ(IsRefused(h, "dead", ConsumersLetter("1")), !is_strict);
+    h.MakeSubscription("reasons", "dead", {.filter = "attributes:dead-letter-reason"});
+    EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("1")));
+    EXPECT_THAT(DataOf(h.Pull("reasons")), ElementsAre("a"));
+  }
+}
+
+TEST(UnreadDeadLetterTopic, TakesTheCopiesThatOtherProgramsPassOn) {
+  MessageMachineHarness h;
+  for (const char* topic : {"top", "dead", "other"}) h.MakeTopic(topic);
+  h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
+  h.PublishData("top", {"a"});
+  EXPECT_FALSE(IsRefused(h, "other", ConsumersLetter("")));
+  EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("2"))) << "no such message";
+  EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("1", "elsewhere")));
+  h.Acknowledge("sub", h.Pull("sub"));
+  EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("1")));
 }
 
 }  // namespace

@@ -35,13 +35,6 @@ StatusOr<SubscriptionState*> FindSource(MessageState& s, const SubscriptionName&
                             name.ToString());
 }
 
-bool IsInBacklog(const SubscriptionState& sub, MessageSequence sequence) {
-  using Place = SubscriptionMachine::MessageLocation::Place;
-  if (sequence == 0 || sequence > sub.machine->topic_end()) return false;
-  const Place place = sub.machine->Locate(sequence).place;
-  return place != Place::kDone && place != Place::kAcknowledged;
-}
-
 // Returns how many of the messages were leased.
 std::size_t RemoveFromBacklog(MessageState& s, SubscriptionState& sub,
                               const std::vector<MessageSequence>& sequences) {
