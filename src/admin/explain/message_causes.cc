@@ -26,10 +26,13 @@ std::string FateOfFailingMessage(const core::SubscriptionExplanation& e) {
     return "without a dead letter topic it is redelivered until it expires";
   }
   if (e.failing->failures >= policy->delivery_attempts_max) {
-    return e.dead_letter_subscriptions == 0
-               ? "it is redelivered until its dead letter topic has a subscription"
-               : "it becomes a dead letter at its next failure, unless the filters of all "
-                 "subscriptions of the dead letter topic reject it";
+    if (e.dead_letter_subscriptions == 0)
+      return "it is redelivered until its dead letter topic has a subscription";
+    return fmt::format(
+        "it becomes a dead letter at its next failure, unless the filters of all subscriptions of "
+        "dead letter topic {} reject it; in that case it is redelivered until you give that topic "
+        "a subscription without a filter",
+        policy->topic.ToString());
   }
   return fmt::format("it becomes a dead letter after {} attempts", policy->delivery_attempts_max);
 }

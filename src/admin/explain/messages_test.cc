@@ -99,8 +99,14 @@ TEST_F(ExplainMessages, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSay
               HasSubstr("until its dead letter topic has a subscription"));
   world().MakeSubscription("picky", "dead", {.filter = "attributes:never"});
   world().Nack("sub", world().Pull("sub"));
-  EXPECT_THAT(Warning(Explain("projects/p/subscriptions/sub"), "MESSAGE_FAILING"),
-              HasSubstr("unless the filters"));
+  EXPECT_THAT(
+      Warning(Explain("projects/p/subscriptions/sub"), "MESSAGE_FAILING"),
+      ::testing::AllOf(
+          HasSubstr("filters of all subscriptions of dead letter topic projects/p/topics/dead"),
+          HasSubstr("a subscription without a filter")));
+  world().MakeSubscription("all", "dead");
+  world().Nack("sub", world().Pull("sub"));
+  EXPECT_EQ(Explain("projects/p/subscriptions/all")["backlog"], 1) << "the advice works";
 }
 
 TEST_F(ExplainMessages, AFailingMessageIsNamedAndItsKeyOnlyToThoseWhoMayPeek) {
