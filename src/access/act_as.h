@@ -19,8 +19,6 @@
 namespace sluice::access {
 
 inline constexpr Permission kActAs("iam.serviceAccounts.actAs");
-/// The permissions of a role that does nothing but let its members use service accounts.
-inline constexpr PermissionSet kOnlyActAs{"iam.serviceAccounts.actAs"};
 inline constexpr std::string_view kAnyProject = "-";
 /// In place of an address: all accounts of a project.
 inline constexpr std::string_view kAllAccounts = "*";

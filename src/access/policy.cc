@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "access/act_as.h"
-
 namespace sluice::access {
 
 Grants::Grants(const std::vector<Binding>& bindings, const Identity& identity) {

@@ -16,6 +16,9 @@
 
 namespace sluice::access {
 
+/// The permissions of a role that does nothing but let its members use service accounts.
+inline constexpr PermissionSet kOnlyActAs{"iam.serviceAccounts.actAs"};
+
 struct Binding {
   PermissionSet permissions;
   std::vector<std::string> members;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "access/act_as.h"
+#include "access/policy.h"
 #include "config/messaging_declarations.h"
 #include "config/messaging_rules.h"
 #include "config/queue_apply.h"
