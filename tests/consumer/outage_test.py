@@ -155,6 +155,18 @@ class RunningConsumer(CommandTest):
         self.wait_for("moved to")
         self.assertIn("bad", self.sluice("pull", "dead", "--ack").stdout)
 
+    def test_a_refused_dead_letter_does_not_fail_the_others_in_its_batch(self):
+        self.serve()
+        self.sluice("topics", "create", "jobs", "dead")
+        self.sluice("subscriptions", "create", "dead", "--topic", "dead", "--message-filter", "attributes:wanted")
+        self.sluice("subscriptions", "create", "jobs", "--topic", "jobs", "--dead-letter-topic", "dead")
+        self.sluice("publish", "jobs", "other")
+        self.sluice("publish", "jobs", "--attribute", "wanted=1", "wanted")
+        self.spawn("consume", "jobs", "--workers", 2, "--backoff", "100ms", "--", "sh", "-c", "cat >>runs; exit 65")
+        self.wait_for("would discard a dead letter")
+        wait_until(lambda: self.backlog("dead") == 1, SOON, lambda: self.read("out"))
+        self.assertEqual(self.read("runs").count("wanted"), 1)
+
     def test_until_empty_relies_on_silence_if_it_may_not_ask_for_the_backlog(self):
         self.serve_with_tokens("roles/pubsub.subscriber")
         self.subscription(["failed", "a"], "--min-retry-delay", "600s")

@@ -183,8 +183,11 @@ class BatchPublisher::State : public std::enable_shared_from_this<State> {
           std::min(2 * request->attempt_timeout, options_.attempt_timeout_max);
     }
     if (IsTransient(code) && ScheduleRetry(request)) return;
-    // One message that does not match the topic's schema must not fail the others.
-    if (code == absl::StatusCode::kInvalidArgument && request->message.messages_size() > 1) {
+    // One message must not fail the others, whether it does not match the topic's schema or is a
+    // dead letter that no filter accepts.
+    const bool is_refused =
+        code == absl::StatusCode::kInvalidArgument || code == absl::StatusCode::kFailedPrecondition;
+    if (is_refused && request->message.messages_size() > 1) {
       Requests ready;
       env::MutexLock lock(mutex_);
       queue_.Split(request, &ready);
