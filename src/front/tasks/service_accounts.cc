@@ -120,8 +120,8 @@ Status ServiceAccounts::CheckTaskInQueue(const Context& context, const core::Htt
     return absl::OkStatus();
   }
   return CheckActAs(context, account,
-                    "The queue sends this account's token, and its uri_override lets the task "
-                    "choose the scheme, host or port.");
+                    "The queue sends this account's token, and the task can choose where it "
+                    "goes, because no uri_override fixes the scheme, host and port.");
 }
 
 Status ServiceAccounts::CheckQueueChange(const Context& context, const QueueName& queue,
