@@ -6,6 +6,7 @@
 
 #include "close_error.h"
 #include "refusal.h"
+#include "sluice/sink/serializer.h"
 #include "sluice/sink/sink_settings.h"
 
 namespace sluice::sink {
@@ -317,7 +318,9 @@ Status EagerWriter::HandleFailedRecord(const QueueDestination& queue,
                                        std::string message, std::optional<Failure> cause) {
   send_errors_.Add();
   if (options_.per_destination_metrics()) CountersOf(queue).send_errors->Add();
-  Status handled = handler_->Handle(FailedTask(queue, task, std::move(message), std::move(cause)));
+  const FailedTask failed(queue, task, std::move(message), std::move(cause));
+  Status handled;
+  handled.Update(CatchRecordError([&] { handled = handler_->Handle(failed); }));
   // Unless the handler fails the job on purpose, the handler itself has failed, and records that it
   // accepted before may be lost.
   if (!handled.ok() && !handler_->fails_job()) Fail(handled);

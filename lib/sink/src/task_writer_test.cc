@@ -41,8 +41,7 @@ class TaskWriterTest : public ::testing::Test {
       return std::make_unique<testing::ScriptedCreator>(script_);
     };
     client.keeps_order = [this](const QueueDestination& /*queue*/) { return is_ordered_; };
-    return CloudTasksSink<std::string>::Builder()
-        .queue(testing::QueueNamed("q"))
+    return builder_.queue(testing::QueueNamed("q"))
         .serializer(target)
         .delivery_guarantee(guarantee)
         .Build()
@@ -50,6 +49,7 @@ class TaskWriterTest : public ::testing::Test {
   }
 
   std::shared_ptr<testing::CreatorScript> script_ = std::make_shared<testing::CreatorScript>();
+  CloudTasksSink<std::string>::Builder builder_;
   bool is_ordered_ = false;
 };
 
@@ -95,6 +95,20 @@ TEST_F(TaskWriterTest, AnExceptionFailsItsRecordAndClose) {
   testing::Task task;
   EXPECT_FALSE(
       AppEngineTarget::To("/").WithBody(Body).Build().value()->Serialize("bad body", task).ok());
+}
+
+TEST_F(TaskWriterTest, AHandlerThatThrowsFailsTheWriter) {
+  struct Throwing final : FailedTaskHandler {
+    Status Handle(const FailedTask& /*failed*/) override { throw std::runtime_error("no disk"); }
+  };
+  builder_.failed_task_handler([] { return std::make_unique<Throwing>(); });
+  is_ordered_ = true;
+  auto writer = Open().value();
+  EXPECT_TRUE(writer.Write("a").ok() && writer.Flush().ok());  // satisfies the startup guard
+  script_->Fail(absl::StatusCode::kInvalidArgument);
+  EXPECT_TRUE(writer.Write("refused").ok());
+  EXPECT_THAT(writer.Write("b").ToString(), HasSubstr("no disk"));
+  EXPECT_THAT(writer.Close().ToString(), HasSubstr("no disk"));
 }
 
 TEST_F(TaskWriterTest, ExactlyOnceIsRefusedWithTheNameOfItsExample) {
