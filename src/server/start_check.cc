@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "access/act_as.h"
+#include "access/identity.h"
 #include "access/policy.h"
 #include "config/messaging_declarations.h"
 #include "config/messaging_rules.h"
@@ -146,32 +147,58 @@ void WarnOfUndeclaredJobs(const Settings& settings, env::FileSystem& files,
   LogJobWarnings(warnings, log);
 }
 
-/// Warns if the settings show that tasks have tokens, but no binding lets a sender ask for one.
+/// A client that `member` stands for, and that belongs to no other group.
+access::Identity SomeoneIn(const std::string& member) {
+  const std::string name = member.substr(member.find(':') + 1);
+  if (member.starts_with("group:")) return {.member = "user:", .groups = {name}};
+  return {.member = member.starts_with("domain:") ? "user:@" + name : member, .groups = {}};
+}
+
+/// The account whose token `queue` sends to a host that the task chooses, or else empty.
+std::string AccountThatSendersUse(const config::QueueDeclaration& queue) {
+  const auto& targets = queue.settings.targets;
+  if (targets == nullptr) return "";
+  if (targets->host && *targets->host && targets->mode != core::UriEnforceMode::kIfNotExists)
+    return "";
+  return targets->oidc_email.value_or("") + targets->oauth_email.value_or("");  // at most one
+}
+
+/// Warns of senders that need a token, but may not use its service account.
 void WarnOfMissingActAs(const Settings& settings, telemetry::Logger& log) {
-  const auto has_token = [](const config::QueueDeclaration& queue) {
-    const auto& targets = queue.settings.targets;
-    return targets != nullptr && (targets->oidc_email || targets->oauth_email);
+  if (!settings.options.access.require_act_as) return;
+  constexpr access::Permission kCreate("cloudtasks.tasks.create");
+  const auto warn = [&log](const std::string& reason) {
+    log.Warn("act_as_missing",
+             {{"reason", reason},
+              {"advice", "bind roles/iam.serviceAccountUser to each client that needs tokens"}});
   };
-  const auto only_sends = [](const access::Binding& binding) {
-    constexpr access::Permission kCreate("cloudtasks.tasks.create");
-    return binding.permissions.Has(kCreate) && !binding.permissions.Has(access::kActAs);
-  };
+  const config::Config& declared = settings.config;
+  std::set<std::string> members;
+  for (const access::Binding& each : declared.bindings)
+    members.insert(each.members.begin(), each.members.end());
+  bool has_plain_sender = false;
+  for (const std::string& member : members) {
+    const access::Grants grants(declared.bindings, SomeoneIn(member));
+    has_plain_sender |= grants.AllowSomewhere(kCreate) && !grants.AllowSomewhere(access::kActAs);
+    for (const config::QueueDeclaration& queue : declared.queues) {
+      const std::string account = AccountThatSendersUse(queue);
+      if (account.empty() || !grants.Allow(kCreate, queue.name.ToString()) ||
+          access::MayActAs(grants, account)) {
+        continue;
+      }
+      warn(fmt::format("{} gets status 403 from {}, because that queue sends a token of {}", member,
+                       queue.name.ToString(), account));
+      break;
+    }
+  }
+  // The settings do not show which senders ask for the tokens of these accounts.
   const auto only_acts_as = [](const access::Binding& binding) {
     return binding.permissions == access::kOnlyActAs;
   };
-  const config::Config& declared = settings.config;
-  const bool uses_tokens = !settings.options.tokens_service_accounts.empty() ||
-                           std::ranges::any_of(declared.queues, has_token);
-  if (!settings.options.access.require_act_as || !uses_tokens ||
-      std::ranges::none_of(declared.bindings, only_sends) ||
-      std::ranges::any_of(declared.bindings, only_acts_as)) {
-    return;
+  if (has_plain_sender && !settings.options.tokens_service_accounts.empty() &&
+      std::ranges::none_of(declared.bindings, only_acts_as)) {
+    warn("a sender gets status 403 if its task has a token");
   }
-  log.Warn("act_as_missing",
-           {{"reason",
-             "a sender gets status 403 if its task has a token, or if the queue adds a token and "
-             "lets the task choose the destination"},
-            {"advice", "bind roles/iam.serviceAccountUser to each client that needs tokens"}});
 }
 
 void WarnOfUnlistedHosts(const config::ServerOptions& options, telemetry::Logger& log) {

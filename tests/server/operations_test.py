@@ -107,17 +107,29 @@ class Check(Case):
 
     def test_warns_of_clients_that_the_settings_would_refuse(self):
         def bound(*roles):
-            bindings = [{"role": role, "members": ["allUsers"]} for role in roles]
-            return {"access": {"bindings": bindings}}
+            bindings = [{"role": role, "members": [f"user:{role[:3]}@shop.example"]} for role in roles]
+            return {"access": {"bindings": bindings, "tokens": str(tokens)}}
 
+        def sender_and_user(sender, user, account="mail@shop.example"):
+            return {"access": {"tokens": str(tokens), "bindings": [
+                {"role": "sender", "members": [sender]},
+                {"role": "roles/iam.serviceAccountUser", "members": [user], "resources": [f"projects/-/serviceAccounts/{account}"]}]}}
+
+        tokens = self.write("tokens", "")
         accounts = {"tokens": {"service_accounts": ["mail@shop.example"]}}
         queue = {"queues": [{"name": "mail", "http_target": {"oidc_token": {"service_account_email": "mail@shop.example"}}}]}
+        fixed_host = {"queues": [{"name": "mail", "http_target": {
+            **queue["queues"][0]["http_target"], "uri_override": {"scheme": "HTTPS", "host": "mail.example"}}}]}
         public = {"listen": "0.0.0.0:0", "allow_plaintext_remote": True}
         for events, settings, *flags in (
                 (["act_as_missing"], bound("sender", "operator") | accounts),
                 (["act_as_missing"], bound("sender") | queue),
                 ([], bound("sender") | queue, "--access-require-act-as=false"),
-                ([], bound("sender", "roles/iam.serviceAccountUser") | queue),
+                *(([], sender_and_user(each, each) | queue) for each in ("user:a@shop.example", "group:apps", "domain:shop.example")),
+                ([], sender_and_user("user:a@shop.example", "domain:shop.example") | queue | accounts),
+                (["act_as_missing"], sender_and_user("user:a@shop.example", "user:b@shop.example") | queue),
+                (["act_as_missing"], sender_and_user("group:apps", "group:apps", "other@shop.example") | queue),
+                ([], bound("sender") | fixed_host),
                 ([], bound("operator") | queue),
                 ([], bound("sender")),
                 (["allowed_hosts_missing"], public),
