@@ -6,9 +6,9 @@
 //
 // Each ordering key has at most one request in flight. When that request fails permanently, the
 // messages queued behind it fail too, since they would otherwise overtake it. If the service
-// rejects a request as invalid, the publisher splits it in half repeatedly, so that the valid
-// messages do not fail with the invalid ones. An invalid message still fails the later messages of
-// its own key.
+// refuses a request with INVALID_ARGUMENT or FAILED_PRECONDITION, the publisher splits it in half
+// repeatedly, so that the good messages do not fail with the refused ones. A refused message still
+// fails the later messages of its own key.
 //
 // Threading: any thread may call the publisher. Your callbacks run without a lock held. They run
 // inside a callback of the transport, inside Close, or inside a Publish that rejects the message.
