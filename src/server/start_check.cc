@@ -149,17 +149,18 @@ void WarnOfUndeclaredJobs(const Settings& settings, env::FileSystem& files,
 
 /// A client that `member` stands for, and that belongs to no other group.
 access::Identity SomeoneIn(const std::string& member) {
+  if (member == access::kAllUsers) return {};
   const std::string name = member.substr(member.find(':') + 1);
   if (member.starts_with("group:")) return {.member = "user:", .groups = {name}};
   return {.member = member.starts_with("domain:") ? "user:@" + name : member, .groups = {}};
 }
 
-/// The account whose token `queue` sends to a host that the task chooses, or else empty.
+/// The account whose token `queue` sends, unless its uri_override fixes the scheme and host.
 std::string AccountThatSendersUse(const config::QueueDeclaration& queue) {
   const auto& targets = queue.settings.targets;
   if (targets == nullptr) return "";
-  if (targets->host && *targets->host && targets->mode != core::UriEnforceMode::kIfNotExists)
-    return "";
+  const bool names_origin = targets->host && *targets->host && targets->scheme && *targets->scheme;
+  if (names_origin && targets->mode != core::UriEnforceMode::kIfNotExists) return "";
   return targets->oidc_email.value_or("") + targets->oauth_email.value_or("");  // at most one
 }
 
@@ -186,8 +187,8 @@ void WarnOfMissingActAs(const Settings& settings, telemetry::Logger& log) {
           access::MayActAs(grants, account)) {
         continue;
       }
-      warn(fmt::format("{} gets status 403 from {}, because that queue sends a token of {}", member,
-                       queue.name.ToString(), account));
+      warn(fmt::format("{} may get status 403 from {}, because that queue sends a token of {}",
+                       member, queue.name.ToString(), account));
       break;
     }
   }

@@ -118,8 +118,9 @@ class Check(Case):
         tokens = self.write("tokens", "")
         accounts = {"tokens": {"service_accounts": ["mail@shop.example"]}}
         queue = {"queues": [{"name": "mail", "http_target": {"oidc_token": {"service_account_email": "mail@shop.example"}}}]}
-        fixed_host = {"queues": [{"name": "mail", "http_target": {
-            **queue["queues"][0]["http_target"], "uri_override": {"scheme": "HTTPS", "host": "mail.example"}}}]}
+        only_host, host_and_scheme = (
+            {"queues": [{"name": "mail", "http_target": {**queue["queues"][0]["http_target"], "uri_override": uri}}]}
+            for uri in ({"host": "mail.example"}, {"scheme": "HTTPS", "host": "mail.example"}))
         public = {"listen": "0.0.0.0:0", "allow_plaintext_remote": True}
         for events, settings, *flags in (
                 (["act_as_missing"], bound("sender", "operator") | accounts),
@@ -129,7 +130,9 @@ class Check(Case):
                 ([], sender_and_user("user:a@shop.example", "domain:shop.example") | queue | accounts),
                 (["act_as_missing"], sender_and_user("user:a@shop.example", "user:b@shop.example") | queue),
                 (["act_as_missing"], sender_and_user("group:apps", "group:apps", "other@shop.example") | queue),
-                ([], bound("sender") | fixed_host),
+                (["act_as_missing"], sender_and_user("allUsers", "allAuthenticatedUsers") | queue),
+                (["act_as_missing"], bound("sender") | only_host),
+                ([], bound("sender") | host_and_scheme),
                 ([], bound("operator") | queue),
                 ([], bound("sender")),
                 (["allowed_hosts_missing"], public),
