@@ -144,6 +144,7 @@ TEST_F(ClientTest, RecordsBecomeTasksOfAnEndpoint) {
   EXPECT_EQ(WriteAll(*builder.endpoint(address).Build(), {"a", "b"}), Status());
   EXPECT_EQ(tasks.bodies, (std::multiset<std::string>{"a", "b"}));
   EXPECT_EQ(tasks.peers.size(), 1U) << "one channel by default";
+  EXPECT_GE(queues.reads, 1) << "whether the queue is ordered";
 }
 
 TEST_F(ClientTest, EachWriterAndTheCommitterKeepTheOrderOfAnOrderedQueue) {
