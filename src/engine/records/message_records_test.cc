@@ -109,9 +109,13 @@ TEST(MessageRecords, ASubscriptionHasOnlyTheFieldsAndFlagsThatOlderNodesKnow) {
            "0361406203617564027631066c6162656c7306706f6c696379048089d389e5c5b2060180b0d7bb500c80f9b"
            "5a0cac5b206";
   };
-  EXPECT_EQ(absl::BytesToHexString(EncodeSubscription(full)), hex_with("1f", "07"));
+  std::string bytes = EncodeSubscription(full);
+  ASSERT_EQ(absl::BytesToHexString(bytes), hex_with("1f", "07"));
   // This finds a new flag even if SomeSubscription does not set it.
-  const auto with_all_bits = DecodeSubscription(absl::HexStringToBytes(hex_with("ff", "ff")));
+  const std::string marked = hex_with("**", "**");
+  bytes[marked.find("**") / 2] = '\xff';
+  bytes[marked.rfind("**") / 2] = '\xff';
+  const auto with_all_bits = DecodeSubscription(bytes);
   ASSERT_TRUE(with_all_bits.ok()) << with_all_bits.status();
   EXPECT_EQ(*with_all_bits, full);
 }
