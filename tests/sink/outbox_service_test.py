@@ -16,7 +16,7 @@ import time
 import unittest
 
 import sink
-from calls import send_request
+from calls import run_program, send_request
 from outbox_case import ROUNDS, OutboxTestCase
 from server import READY_SECONDS, wait_until
 
@@ -235,11 +235,13 @@ class RandomTest(OutboxTestCase):
         """Reads in the order in which rows move, so that a row that moves meanwhile is not missed."""
         committed, waiting = set(self.sql("TABLE @_committed").split()), set(self.sql("SELECT body FROM @").split())
         tasks = set(sink.bodies(sink.client(self.server), self.queue))
-        rows = [json.loads(letter["record"]) for letter in self.letters()]
+        causes = {letter["record"]: letter["cause"] for letter in self.letters()}
+        rows = [json.loads(record) for record in causes]
         self.assertTrue(all({"seq", "id", "body", "sign"} <= set(row) for row in rows), rows)
         letters = {row["body"] for row in rows}
         self.assertEqual(committed - waiting - tasks - letters, set(), self.log())
-        self.assertEqual({token for token in tasks if not token.startswith("good")} | {token for token in letters if not token.startswith("bad")}, set())
+        self.assertEqual({token for token in tasks if not token.startswith("good")}, set())
+        self.assertEqual({record: cause for record, cause in causes.items() if "bad-" not in record}, {})
         self.assertEqual((tasks | letters) - committed, set())
 
     @contextlib.contextmanager
@@ -289,6 +291,8 @@ class RandomTest(OutboxTestCase):
         options = [{"http.headers.Sluice-Sign": "${sign}", "postgres.batch-rows": rng.choice([7, 50, 1000]), "postgres.poll-interval": "5ms",
                     "sink.recovery.max-backoff": "200ms", **self.dead_letters, "dead-letter-file": f"{self.folder}/letters{n}", "task-id": task_id}
                    for n, task_id in enumerate([rng.choice([None, "${seq}"])] * 2)]
+        if rng.random() < 0.5:
+            run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
         runs = [self.start(each) for each in options]
 
         def restart_killed_runs():

@@ -207,6 +207,14 @@ class OutboxTest(OutboxTestCase):
         exported = run_program(sink.BINARY, "tasks", "export", self.queue, "--server", self.server.address).stdout.splitlines()
         self.assertEqual([int(base64.b64decode(json.loads(line)["httpRequest"]["body"])) for line in exported], list(range(1, 101)))
 
+    def test_a_refused_row_of_an_ordered_queue_takes_no_later_row_with_it(self):
+        run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
+        self.sql("ALTER TABLE @ ADD sign text; INSERT INTO @ (body, sign) "
+                 "VALUES ('a', 'hooks'), ('no such secret', 'removed'), ('b', 'hooks'), ('invalid label', 'hooks/a.b'), ('c', 'hooks')")
+        self.drain({**self.dead_letters, "http.headers.Sluice-Sign": "${sign}"})
+        self.assert_each_once(["a", "b", "c"])
+        self.assertEqual([json.loads(letter["record"])["body"] for letter in self.letters()], ["no such secret", "invalid label"])
+
     def test_rows_that_cannot_be_deleted_end_the_run_and_are_not_duplicated(self):
         self.sql("INSERT INTO @ (body) VALUES ('once')")
         for action, cause in ("RETURN NULL", "affected 0 rows instead of 1"), ("RAISE 'append only'", "append only"):

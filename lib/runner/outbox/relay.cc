@@ -55,9 +55,10 @@ StatusOr<std::unique_ptr<OutboxRelay>> OutboxRelay::Open(const RunnerOptions& op
     SLUICE_ASSIGN_OR_RETURN(relay->failed_rows_,
                             FailedRows::Open(options, metrics, warn, std::move(check_topic)));
   }
-  SLUICE_ASSIGN_OR_RETURN(relay->writer_,
-                          RowWriter::Open(options, metrics, warn,
-                                          std::bind_front(&OutboxRelay::OnResult, relay.get())));
+  SLUICE_ASSIGN_OR_RETURN(
+      relay->writer_,
+      RowWriter::Open(options, metrics, warn, std::bind_front(&OutboxRelay::IsRefusal, relay.get()),
+                      std::bind_front(&OutboxRelay::OnResult, relay.get())));
   const std::shared_ptr<Gauges> gauges = relay->gauges_;
   metrics->SetGauge(kRecordsCreating, [gauges] { return gauges->creating.load(); });
   metrics->SetGauge(kRecordsHeld, [gauges] { return gauges->held.load(); });
@@ -254,6 +255,12 @@ void OutboxRelay::Start(OutboxRow& read) {
   writer_->Add(read.key, *std::move(task));
 }
 
+bool OutboxRelay::IsRefusal(const sink::Failure& failure) const {
+  // A task with an unknown secret is valid once the secret exists, so it is never dropped.
+  return sink::IsInvalidTask(failure) ||
+         (options_.keeps_dead_letters() && mapper_->records().IsUnknownSecretOfRecord(failure));
+}
+
 void OutboxRelay::OnResult(const std::string& key, const RecordMapper::Task& task,
                            const sink::CreateOutcome& outcome) {
   last_result_ = now_;
@@ -269,10 +276,7 @@ void OutboxRelay::OnFailed(const std::string& key, const RecordMapper::Task* tas
   KnownRows::Row& row = known_.at(key);
   const std::string error = fmt::format(
       "{}: {}", row.record.place, task != nullptr ? cause.ToString() : cause.links()[0].message);
-  // A task with an unknown secret is valid once the secret exists, so it is never dropped.
-  const bool is_of_the_row =
-      task == nullptr || sink::IsInvalidTask(cause) ||
-      (options_.keeps_dead_letters() && mapper_->records().IsUnknownSecretOfRecord(cause));
+  const bool is_of_the_row = task == nullptr || IsRefusal(cause);
   if (failed_rows_ == nullptr || !is_of_the_row) {
     known_.Set(row, State::kDue);
     return Fail(Status(cause.code().value_or(absl::StatusCode::kUnknown), error));

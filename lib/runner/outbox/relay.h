@@ -72,6 +72,7 @@ class OutboxRelay {
   StatusOr<bool> ContinueTransaction();
   void TakeKnownRows(const RowSelection& selection, OutboxBatch batch);
   void Start(OutboxRow& read);
+  [[nodiscard]] bool IsRefusal(const sink::Failure& failure) const;
   void OnResult(const std::string& key, const RecordMapper::Task& task,
                 const sink::CreateOutcome& outcome);
   void OnFailed(const std::string& key, const RecordMapper::Task* task, const sink::Failure& cause);

@@ -44,7 +44,7 @@ class RowWriter::Handover final : public sink::RecordMapper {
 StatusOr<std::unique_ptr<RowWriter>> RowWriter::Open(const RunnerOptions& options,
                                                      sink::MetricRegistry* metrics,
                                                      const env::Warnings::Receiver& warn,
-                                                     OnResult on_result) {
+                                                     IsRefusal is_refusal, OnResult on_result) {
   SLUICE_ASSIGN_OR_RETURN(sink::QueueDestination queue,
                           sink::QueueDestination::Parse(options.queue));
   SLUICE_ASSIGN_OR_RETURN(const sink::SinkSettings settings, ToSinkSettings(options));
@@ -62,6 +62,7 @@ StatusOr<std::unique_ptr<RowWriter>> RowWriter::Open(const RunnerOptions& option
                     std::make_shared<CreateResults>(&metrics->GetCounter(kTasksCreated), warn));
   parts.options = settings.writer_options;
   parts.host = {.mailbox = self->mailbox_, .metrics = self->metrics_.get()};
+  parts.hooks.is_refusal = std::move(is_refusal);
   parts.hooks.on_result = [row_keys = &self->row_keys_, report = std::move(on_result)](
                               const RecordMapper::Task* task, const sink::CreateOutcome& outcome) {
     report(row_keys->at(task), *task, outcome);

@@ -28,11 +28,13 @@ class RowWriter {
   /// The outcome is empty if the task exists, and otherwise a failure that is no longer retried.
   using OnResult = std::function<void(const std::string& row_key, const RecordMapper::Task& task,
                                       const sink::CreateOutcome& outcome)>;
+  /// Whether a failure concerns only its row, so that the later rows of its key can proceed.
+  using IsRefusal = std::function<bool(const sink::Failure& failure)>;
 
   static StatusOr<std::unique_ptr<RowWriter>> Open(const RunnerOptions& options,
                                                    sink::MetricRegistry* metrics,
                                                    const env::Warnings::Receiver& warn,
-                                                   OnResult on_result);
+                                                   IsRefusal is_refusal, OnResult on_result);
 
   void Add(std::string row_key, RowTask task) {
     unsent_.emplace_back(std::move(row_key), std::move(task));

@@ -248,10 +248,13 @@ void EagerWriter::OnRefused(const EntryRef& entry, const Failure& refusal) {
 
 void EagerWriter::OnGivenUp(const EntryRef& entry, const Failure& failure) {
   // The host will write this record again, so the later ones of its key must not overtake it.
+  // They get a failure of their own, because a host may decide by the cause that a record is bad.
+  const Failure unsent(absl::StatusCode::kAborted,
+                       "the task was not sent, because an earlier task of its key failed");
   for (EntryRef each = entry; each != nullptr;) {
     EntryRef next = FinishTurn(*each);
     if (hooks_.on_result) {
-      hooks_.on_result(each->request.ParsedTask(), failure);
+      hooks_.on_result(each->request.ParsedTask(), each == entry ? failure : unsent);
     } else {
       Fail(failure.ToStatus());
     }

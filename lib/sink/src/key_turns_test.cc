@@ -202,10 +202,10 @@ TEST_F(KeyTurnsTest, TasksOfAQueueThatIsNotOrderedDoNotWait) {
 }
 
 TEST_F(KeyTurnsTest, TasksThatWaitForOneThatIsGivenUpAreReportedAndNotSent) {
-  std::map<std::string, bool> is_created;
+  std::map<std::string, std::optional<Code>> codes;
   StartWith({.on_result =
                  [&](const Task* task, const CreateOutcome& outcome) {
-                   is_created[task->http_request().body()] = !outcome;
+                   codes[task->http_request().body()] = outcome ? outcome->code() : Code::kOk;
                  },
              .keeps_order = Always});
   creator->Fail(Code::kPermissionDenied);
@@ -214,9 +214,11 @@ TEST_F(KeyTurnsTest, TasksThatWaitForOneThatIsGivenUpAreReportedAndNotSent) {
   EXPECT_EQ(writer->waiting_for_key(), 3);
   ASSERT_EQ(Flush(), Status());
   EXPECT_EQ(sent(), 3U);
-  EXPECT_EQ(is_created,
-            (std::map<std::string, bool>{
-                {"a1", false}, {"a2", false}, {"a3", false}, {"b1", false}, {"b2", true}}));
+  EXPECT_EQ(codes, (decltype(codes){{"a1", Code::kPermissionDenied},
+                                    {"a2", Code::kAborted},
+                                    {"a3", Code::kAborted},
+                                    {"b1", Code::kInvalidArgument},
+                                    {"b2", Code::kOk}}));
 }
 
 }  // namespace

@@ -42,7 +42,8 @@ struct ResultHooks {
   std::function<bool()> keeps_retrying = nullptr;
   /// Called for each task. If it returns true, the task is created only after the earlier tasks of
   /// its key. A refused task does not hold up its key. After any other final failure, the tasks
-  /// that wait for it fail too. They advance only during calls of the writer, such as Poll.
+  /// that wait for it are not sent, and fail with ABORTED. Waiting tasks advance only during calls
+  /// of the writer, such as Poll.
   OrderCheck keeps_order = nullptr;
 };
 
