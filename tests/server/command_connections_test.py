@@ -2,8 +2,6 @@
 """How commands use their connections, how `publish -` forms its batches, and when `pull` prints. A proxy records the requests."""
 
 import base64
-import datetime
-import itertools
 import json
 import socket
 import ssl
@@ -104,8 +102,6 @@ class PlainPull(ProxyCase):
         looks = [self.rows("pull", "jobs") for _ in range(6)]
         received = self.rows("pull", "jobs", "--ack")
         self.assertEqual([each["deliveryAttempt"] for each in received], [1, 1])
-        for each in itertools.chain(received, *looks):  # A look omits the trailing zeros of a time.
-            each["message"]["publishTime"] = datetime.datetime.fromisoformat(each["message"]["publishTime"])
         self.assertEqual(looks, [[{"message": each["message"]} for each in received]] * 6)
 
     def test_without_peeking_it_receives_only_where_a_return_is_harmless(self):

@@ -17,6 +17,7 @@
 #include "base/json_codec.h"
 #include "base/message_names.h"
 #include "base/printable.h"
+#include "base/value_text.h"
 #include "cli/common/admin_client.h"
 #include "cli/common/display.h"
 #include "cli/common/exit_code.h"
@@ -173,7 +174,9 @@ Json AsPulled(const responses::Message& peeked) {
   const auto add = [&message](const char* name, const auto& value) {
     if (value && !value->empty()) message[name] = *value;
   };
-  add("publishTime", peeked.publish_time);
+  if (const StatusOr<Time> time = ParseTime(peeked.publish_time.value_or("")); time.ok()) {
+    message["publishTime"] = PortableTimeText(*time);
+  }
   add("data", peeked.data);
   add("orderingKey", peeked.ordering_key);
   add("attributes", peeked.attributes);
