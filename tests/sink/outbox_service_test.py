@@ -119,6 +119,16 @@ class ServiceTest(OutboxTestCase):
         self.assertIn("UNAVAILABLE", self.log())
         self.assertIsNone(run.poll())
 
+    def test_an_outage_at_the_start_keeps_no_row_locked_however_many_wait_for_their_key(self):
+        with self.without_server():  # The sink treats the queue as ordered until it can ask.
+            self.sql("INSERT INTO @ (body) SELECT generate_series(1, 500)")
+            self.start_listening({**self.dead_letters, "sink.recovery.max-backoff": "100ms"})
+            self.await_metric("failed_attempts_total", lambda failed: failed > 0)
+            self.sql(IMPATIENT + "ALTER TABLE @ ADD note text")
+        self.await_rows(0)
+        self.assert_each_once(map(str, range(1, 501)))
+        self.assertNotIn("idle-in-transaction", self.log())
+
     def test_a_second_run_repeats_no_row_after_a_column_is_added_or_renamed(self):
         with self.without_server():
             self.sql("INSERT INTO @ (body) VALUES ('a'), ('b')")

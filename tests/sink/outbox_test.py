@@ -196,19 +196,32 @@ class OutboxTest(OutboxTestCase):
         self.assertEqual(code, 0, output)
         self.assertIn("all records will become one task", output)
 
-    def test_an_ordered_queue_gets_the_rows_in_the_order_of_their_primary_key(self):
+    def order_the_queue(self):
         run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
+
+    def assert_in_order(self, count):
+        exported = run_program(sink.BINARY, "tasks", "export", self.queue, "--server", self.server.address).stdout.splitlines()
+        self.assertEqual([int(base64.b64decode(json.loads(line)["httpRequest"]["body"])) for line in exported], list(range(1, count + 1)))
+
+    def test_an_ordered_queue_gets_the_rows_in_the_order_of_their_primary_key(self):
+        self.order_the_queue()
         self.sql("INSERT INTO @ (body) SELECT n FROM generate_series(1, 100) n")
         sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail", count=1)
         self.drain({"sink.recovery.max-attempts": 1}, code=1)
         self.assertEqual(self.tasks(), [])
         sink.add_fault(self.server, method="CreateTask", when="before_commit", action="fail", count=2)
         self.drain({"postgres.batch-rows": 30})
-        exported = run_program(sink.BINARY, "tasks", "export", self.queue, "--server", self.server.address).stdout.splitlines()
-        self.assertEqual([int(base64.b64decode(json.loads(line)["httpRequest"]["body"])) for line in exported], list(range(1, 101)))
+        self.assert_in_order(100)
+
+    def test_no_row_overtakes_one_that_ends_the_run_however_many_wait(self):
+        self.order_the_queue()
+        self.sql("ALTER TABLE @ ADD sign text; INSERT INTO @ (body, sign) SELECT n, 'hooks' FROM generate_series(1, 200) n;"
+                 "UPDATE @ SET sign = 'removed' WHERE seq = 10")
+        self.assertIn("seq 10: creating a task", self.drain({"http.headers.Sluice-Sign": "${sign}"}, code=1))
+        self.assert_in_order(9)
 
     def test_a_refused_row_of_an_ordered_queue_takes_no_later_row_with_it(self):
-        run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
+        self.order_the_queue()
         self.sql("ALTER TABLE @ ADD sign text; INSERT INTO @ (body, sign) "
                  "VALUES ('a', 'hooks'), ('no such secret', 'removed'), ('b', 'hooks'), ('invalid label', 'hooks/a.b'), ('c', 'hooks')")
         self.drain({**self.dead_letters, "http.headers.Sluice-Sign": "${sign}"})

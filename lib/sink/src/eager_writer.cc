@@ -135,7 +135,9 @@ Status EagerWriter::Prepare(const AnyRecord& record, Entry& entry, bool& send) {
 
 bool EagerWriter::is_full() const {
   const int unfinished = in_flight_ + parked() + turns_.waiting();
-  return unfinished >= options_.max_in_flight_tasks() || turns_.has_full_line() ||
+  // A host that gets each result counts its open tasks itself, and relies on Write not to block.
+  const bool has_full_line = turns_.has_full_line() && !hooks_.on_result;
+  return unfinished >= options_.max_in_flight_tasks() || has_full_line ||
          (is_guarding_ && unfinished + held() >= kHeldTasksMax);
 }
 
