@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include "sink/src/refusal.h"
+
 namespace sluice::runner {
 namespace {
 
@@ -15,9 +17,16 @@ std::string LineOf(const Origin& origin, std::string_view fate, const sink::Fail
 
 class DropHandler : public sink::FailedTaskHandler {
  public:
-  DropHandler(OriginOf origin, Warn warn) : origin_(std::move(origin)), warn_(std::move(warn)) {}
+  DropHandler(OriginOf origin, Warn warn,
+              std::unique_ptr<sink::FailedTaskHandler> on_unknown_secret)
+      : origin_(std::move(origin)),
+        warn_(std::move(warn)),
+        on_unknown_secret_(std::move(on_unknown_secret)) {}
 
   Status Handle(const sink::FailedTask& failed) override {
+    if (failed.cause() && sink::IsUnknownSecret(*failed.cause())) {
+      return on_unknown_secret_->Handle(failed);
+    }
     warn_(LineOf(origin_(failed), "a record was dropped", failed));
     return {};
   }
@@ -25,6 +34,7 @@ class DropHandler : public sink::FailedTaskHandler {
  private:
   const OriginOf origin_;
   const Warn warn_;
+  const std::unique_ptr<sink::FailedTaskHandler> on_unknown_secret_;
 };
 
 class LoggingDeadLetterQueue : public sink::DeadLetterQueue {
@@ -48,8 +58,10 @@ class LoggingDeadLetterQueue : public sink::DeadLetterQueue {
 
 }  // namespace
 
-std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn) {
-  return std::make_unique<DropHandler>(std::move(origin), std::move(warn));
+std::unique_ptr<sink::FailedTaskHandler> DropRecords(
+    OriginOf origin, Warn warn, std::unique_ptr<sink::FailedTaskHandler> on_unknown_secret) {
+  return std::make_unique<DropHandler>(std::move(origin), std::move(warn),
+                                       std::move(on_unknown_secret));
 }
 
 std::string NoTaskCreated(std::uint64_t records, std::string_view singular,

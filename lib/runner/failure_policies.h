@@ -26,8 +26,11 @@ struct Origin {
 using OriginOf = std::function<Origin(const sink::FailedTask&)>;
 using Warn = std::function<void(std::string_view)>;
 
-/// Logs the position and the error of each record and continues.
-std::unique_ptr<sink::FailedTaskHandler> DropRecords(OriginOf origin, Warn warn);
+/// Logs the position and the error of each record and continues. A task with an unknown secret is
+/// valid once the secret exists, so it goes to `on_unknown_secret` instead.
+std::unique_ptr<sink::FailedTaskHandler> DropRecords(
+    OriginOf origin, Warn warn,
+    std::unique_ptr<sink::FailedTaskHandler> on_unknown_secret = sink::FailJob());
 
 /// Describes a run in which all records had the same outcome, such as "all 2 records were dropped,
 /// and none became a task". The outcome is given in both grammatical numbers.

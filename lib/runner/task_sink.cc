@@ -285,12 +285,9 @@ class TaskSink : public SinkPort {
     fails_job_ = parts.handler->fails_job();
     drops_ = options.failure_policy == "drop";
     if (has_startup_guard_ && !fails_job_) guard_mapper_ = mapping->mapper();
-    // A task with an unknown secret is valid once the secret exists, so it is never dropped.
-    if (!drops_) {
-      parts.hooks.is_refusal = [mapper = &mapping->mapper()](const sink::Failure& failure) {
-        return mapper->IsUnknownSecretOfRecord(failure);
-      };
-    }
+    parts.hooks.is_refusal = [mapper = &mapping->mapper()](const sink::Failure& failure) {
+      return mapper->IsUnknownSecretOfRecord(failure);
+    };
     if (OutlastsOutages(options)) {
       // A wrong address must still end the run, and so must a signal.
       parts.hooks.keeps_retrying = [this] { return has_task() && !is_stopped_(); };
@@ -388,7 +385,7 @@ class TaskSink : public SinkPort {
       const Record& record = current_->parsed.record;
       return Origin{.begin = record.begin, .place = record.place};
     };
-    if (options.failure_policy != "fail") {
+    if (options.keeps_dead_letters()) {
       return MakeHandler(
           options, files_, origin, [this]() -> const Record& { return current_->parsed.record; },
           warn);
@@ -396,6 +393,7 @@ class TaskSink : public SinkPort {
     auto refusals = std::make_unique<DeferredFailure>(
         origin, [this] { return current_ != nullptr && !current_->failure.ok(); });
     refusals_ = refusals.get();
+    if (options.failure_policy == "drop") return DropRecords(origin, warn, std::move(refusals));
     return refusals;
   }
 
@@ -409,7 +407,7 @@ class TaskSink : public SinkPort {
   const std::shared_ptr<Gauges> gauges_ = std::make_shared<Gauges>();
   const Mapping* mapping_ = nullptr;  // owned by the exactly-once writer; for the size of each task
   const Item* current_ = nullptr;     // set during Write
-  /// Owned by the at-least-once writer; null unless a failed record ends the run.
+  /// Owned by the at-least-once writer; null if failed records become dead letters.
   DeferredFailure* refusals_ = nullptr;
   /// The origin of each record, by the address of its task in the writer, which reuses the address
   /// after the task is settled.

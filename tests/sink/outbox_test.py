@@ -182,6 +182,13 @@ class OutboxTest(OutboxTestCase):
         self.assertEqual(self.run_sink(*flags, *(f"--{key}={value}" for key, value in self.dead_letters.items()))[0], 0)
         self.assertEqual([letter["place"] for letter in self.letters()], [f"{self.input}:2"])
 
+    def test_an_unknown_secret_that_ends_the_run_abandons_no_earlier_record_of_another_key(self):
+        self.order_the_queue()
+        pathlib.Path(self.input).write_text('{"key":"a","sign":"hooks"}\n' * 50 + '{"key":"b","sign":"removed"}\n')
+        code, output = self.run_sink("--http.headers.Sluice-Key", "${key}", "--http.headers.Sluice-Sign", "${sign}", "--on-failure", "drop")
+        self.assertEqual((code, len(self.tasks())), (1, 50), output)
+        self.assertRegex(output, f'{self.input}:51: .*no secret "removed"')
+
     def test_warnings_about_types_and_a_constant_task_id(self):
         self.sql("""INSERT INTO @ (body) VALUES ('{"a": 1}'), ('[2]')""")
         self.assertEqual(self.drain().count("has no Content-Type"), 1)
