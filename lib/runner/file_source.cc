@@ -394,6 +394,7 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
       if (has_half_written_line_) Return(record->begin);
       return Outcome::kRecord;
     }
+    if (is_draining_) return Outcome::kEnd;
     if (input_->is_end()) {
       SLUICE_RETURN_IF_ERROR(CheckEnd());
       // Keeps the position in the last source, so that a later run can read appended text.
@@ -415,7 +416,14 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
   return Outcome::kEnd;
 }
 
+bool FileSource::Drain() {
+  const bool has_pipe = bytes_before_.empty();
+  is_draining_ = has_pipe && !options_.is_resumable && input_ != nullptr;
+  return is_draining_;
+}
+
 bool FileSource::AbandonsRecord() {
+  is_draining_ = false;
   Record record;
   const StatusOr<Outcome> outcome = Next(absl::ZeroDuration(), &record);
   if (!outcome.ok() || *outcome != Outcome::kRecord) return !outcome.ok();

@@ -56,6 +56,9 @@ class FileSource final : public RecordSource {
   /// Includes blank lines after the last record.
   [[nodiscard]] SourcePosition position() override;
   void Return(const SourcePosition& begin) override;
+  /// Without checkpoints, nobody sends the text of a pipe again, so a stop includes the complete
+  /// records in the buffer.
+  bool Drain() override;
   bool AbandonsRecord() override;
   [[nodiscard]] std::uint64_t blank_lines() const override { return blank_lines_; }
   [[nodiscard]] InputBytes input_bytes() const override { return input_bytes_; }
@@ -114,6 +117,7 @@ class FileSource final : public RecordSource {
   std::vector<std::uint64_t> bytes_before_ = {0};
   InputBytes input_bytes_;
   bool has_begun_ = false;
+  bool is_draining_ = false;  // no more input is read
   SourcePosition position_;
   std::uint64_t next_offset_ = 0;    // the beginning of the next record
   std::uint64_t record_offset_ = 0;  // the end of the last returned record

@@ -17,6 +17,8 @@ struct InputOptions {
   bool has_windows_1252 = false;
   /// Failed records do not end the run, so JSON lines may follow other text, as in a log.
   bool skips_failures = false;
+  /// The run has checkpoints, so that the next run can continue in the same input.
+  bool is_resumable = false;
 };
 
 }  // namespace sluice::runner

@@ -199,6 +199,7 @@ StatusOr<RunnerOptions> ParseOptions(const GivenOptions& given) {
   const auto is_body_format = [](const auto& option) { return option.first == "body.format"; };
   options.mapping.is_body_format_given = std::ranges::any_of(given, is_body_format);
   options.input.skips_failures = options.failure_policy != "fail";
+  options.input.is_resumable = !options.checkpoint_dir.empty();
   const auto is_retry_limit = [](const auto& option) {
     return option.first == sink::KeyOf(&sink::WriterOptions::Builder::set_recovery_max_attempts);
   };
