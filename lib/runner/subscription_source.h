@@ -61,6 +61,7 @@ class SubscriptionSource final : public RecordSource {
   [[nodiscard]] bool is_rationed() const override { return ration_.has_value(); }
   void RequestAnother() override;
   void EndRationing() override;
+  [[nodiscard]] bool counts_attempts() const override { return counts_attempts_; }
   bool Drain() override;
   void Stop() override;
   Status Close() override;

@@ -287,6 +287,23 @@ class Subscriptions(SinkTest):
         self.sink(*self.SOURCE, "--checkpoint-dir", "state", "--sink.delivery-guarantee", "exactly-once", path="/${idd}", code=1)
         self.assertEqual(self.retried(), 1)
 
+    def assert_only_it_loses_an_attempt(self, bad, *flags):
+        self.sluice("queues", "update", "q", "--ordered")  # so that the sink holds more messages than it has begun
+        good = [json.dumps({"id": number, "at": 0}) for number in range(300)]
+        self.subscription([*good[:20], bad, *good[20:]])
+        self.assertIn("subscriptions/jobs message", self.sink(*self.SOURCE, "--schedule-time", "${at}", *flags, code=1))
+        self.assertEqual(self.backlog("jobs") + len(self.tasks("q")), 301)
+        self.assertEqual(self.retried(), 1)
+
+    def test_an_invalid_message_that_ends_the_run_costs_no_other_an_attempt(self):
+        self.assert_only_it_loses_an_attempt("text")
+
+    def test_an_invalid_message_costs_no_other_an_attempt_with_exactly_once(self):
+        self.assert_only_it_loses_an_attempt("text", "--checkpoint-dir", "state", "--sink.delivery-guarantee", "exactly-once")
+
+    def test_a_refused_task_that_ends_the_run_costs_no_other_message_an_attempt(self):
+        self.assert_only_it_loses_an_attempt('{"at":250000000000}')  # Only the server refuses this time.
+
     def test_a_template_that_would_lose_the_data_touches_no_message(self):
         self.subscription(records(3))
         body = "--body.format", "template", "--body.template"
