@@ -423,7 +423,9 @@ bool FileSource::Drain() {
 }
 
 bool FileSource::AbandonsRecord() {
-  is_draining_ = false;
+  if (position_.source + 1 < names_.size()) return true;
+  if (input_ != nullptr && input_->has_waiting_bytes()) return true;
+  is_draining_ = false;  // Next also finds records in the text that is yet to be decoded
   Record record;
   const StatusOr<Outcome> outcome = Next(absl::ZeroDuration(), &record);
   if (!outcome.ok() || *outcome != Outcome::kRecord) return !outcome.ok();

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -109,6 +110,11 @@ StatusOr<bool> TextInput::Read(Duration timeout, std::string* out) {
   }
   is_end_ = n == 0 && out->size() == begin;
   return true;
+}
+
+bool TextInput::has_waiting_bytes() const {
+  int bytes = 0;
+  return ioctl(descriptor_, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
 std::uint64_t TextInput::FileOffset(std::uint64_t offset, std::uint64_t text_bytes) const {

@@ -52,6 +52,8 @@ class TextInput {
   /// Appends available text to `out`, waiting for it up to `timeout`. Returns false after a
   /// timeout. At the end of the input it appends nothing, returns true, and `is_end` is set.
   StatusOr<bool> Read(Duration timeout, std::string* out);
+  /// Whether input is waiting to be read. Unlike Read, this takes nothing out of a pipe.
+  [[nodiscard]] bool has_waiting_bytes() const;
   [[nodiscard]] bool is_end() const { return is_end_; }
   [[nodiscard]] bool is_decoded() const { return decoder_ != nullptr; }
   /// Returns the offset in the file that belongs to an offset in the text. For decoded input, it is
