@@ -417,8 +417,8 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
 }
 
 bool FileSource::Drain() {
-  const bool has_pipe = bytes_before_.empty();
-  is_draining_ = has_pipe && !options_.is_resumable && input_ != nullptr;
+  is_draining_ =
+      !options_.is_resumable && input_ != nullptr && !IsRegularFile(names_[position_.source]);
   return is_draining_;
 }
 
@@ -428,7 +428,8 @@ bool FileSource::AbandonsRecord() {
   is_draining_ = false;  // Next also finds records in the text that is yet to be decoded
   Record record;
   const StatusOr<Outcome> outcome = Next(absl::ZeroDuration(), &record);
-  if (!outcome.ok() || *outcome != Outcome::kRecord) return !outcome.ok();
+  if (!outcome.ok()) return true;
+  if (*outcome != Outcome::kRecord) return !IsBlank(std::string_view(buffer_).substr(begin_));
   Return(record.begin);
   return true;
 }
