@@ -41,6 +41,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "runner/checkpoint_store.h"
 #include "runner/record_source.h"
@@ -62,6 +63,7 @@ struct HostParts {
   std::chrono::milliseconds interval{10'000};
   std::function<SteadyTime()> now;
   std::function<void()> on_poll;  // called often, between records; may call Stop
+  std::function<void(std::string_view)> warn = [](std::string_view /*text*/) {};
 };
 
 /// The progress of a run. May be read from any thread.

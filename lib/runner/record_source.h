@@ -93,7 +93,7 @@ class RecordSource {
   [[nodiscard]] virtual SourcePosition position() = 0;
   /// Returns the unprocessed record at `begin` to the source. The position of a file
   /// moves back before it, so that a later run reads it again; a message is redelivered. Nothing is
-  /// read after this, unless the source counts attempts.
+  /// read after this, unless the source drains after a refusal.
   virtual void Return(const SourcePosition& begin) = 0;
   /// Bytes on disk, as of the last returned record. They are zero if the total is unknown.
   struct InputBytes {
@@ -114,8 +114,6 @@ class RecordSource {
   /// Whether further records may not arrive until some are settled.
   [[nodiscard]] virtual bool is_full() const { return false; }
 
-  /// Whether each record that the source holds at the end of a run loses a delivery attempt.
-  [[nodiscard]] virtual bool counts_attempts() const { return false; }
   /// Whether the source leases only as many records as the host asks for. It does so until the
   /// first task exists, because a run that fails uses up a delivery attempt of all that it holds.
   [[nodiscard]] virtual bool is_rationed() const { return false; }
@@ -126,7 +124,9 @@ class RecordSource {
   /// Begins a clean stop. If this returns true, `Next` returns the records that the source still
   /// holds, and then kEnd.
   virtual bool Drain() { return false; }
-  /// Returns whether a source without an end, such as a pipe, has a record that the stop leaves
+  /// Whether a run that a bad record ends should first finish the other records, as at a stop.
+  [[nodiscard]] virtual bool drains_after_refusal() const { return false; }
+  /// Returns whether a source without an end, such as a pipe, has input that the stop leaves
   /// unread, and that nobody will deliver again. Nothing is read after this.
   virtual bool AbandonsRecord() { return false; }
   /// No more records will be read.

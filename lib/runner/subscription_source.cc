@@ -90,13 +90,13 @@ Status SubscriptionSource::Seek(const SourcePosition& position) {
 void SubscriptionSource::StartSubscriber() {
   gcp::SubscriberSettings settings = options_.subscriber;
   const auto found = client_->GetSubscription();  // receiving needs no permission to read it
-  const bool may_be_ordered = !found.ok() || found->enable_message_ordering();
-  if (may_be_ordered && !IsAtGoogle(options_.address.target))
+  may_be_ordered_ = !found.ok() || found->enable_message_ordering();
+  if (may_be_ordered_ && !IsAtGoogle(options_.address.target))
     key_waits_.emplace(found.ok() && HasOneAtATimeLabel(*found));
   // Without a policy, there are no attempts to use up. While the guard holds a message, the service
   // delivers no later ones of its ordering key.
   if (!found.ok() || found->has_dead_letter_policy())
-    ration_ = may_be_ordered && options_.holds_failures ? kRationMax : 1;
+    ration_ = may_be_ordered_ && options_.holds_failures ? kRationMax : 1;
   counts_attempts_ = ration_.has_value();
   if (ration_) settings.flow = ExactFlow(*ration_);
   client_->Start(std::move(settings));
@@ -122,6 +122,12 @@ bool SubscriptionSource::Drain() {
   is_draining_ = true;
   active_at_ = client_->MonotonicNow();
   return true;
+}
+
+bool SubscriptionSource::drains_after_refusal() const {
+  // The later messages of an ordering key would come back with the bad one, and get a second task.
+  const bool keeps_order = may_be_ordered_ && last_with_key_ > 0;
+  return counts_attempts_ && !keeps_order;
 }
 
 bool SubscriptionSource::IsDrained() const {

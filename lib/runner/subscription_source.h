@@ -61,8 +61,8 @@ class SubscriptionSource final : public RecordSource {
   [[nodiscard]] bool is_rationed() const override { return ration_.has_value(); }
   void RequestAnother() override;
   void EndRationing() override;
-  [[nodiscard]] bool counts_attempts() const override { return counts_attempts_; }
   bool Drain() override;
+  [[nodiscard]] bool drains_after_refusal() const override;
   void Stop() override;
   Status Close() override;
 
@@ -106,6 +106,7 @@ class SubscriptionSource final : public RecordSource {
   bool has_checked_guarantee_ = false;
   std::optional<std::int64_t> ration_;  // how many messages may be leased, until a task exists
   bool counts_attempts_ = false;  // the subscription has a dead letter policy, or may have one
+  bool may_be_ordered_ = false;
   bool is_draining_ = false;
   bool expects_more_ = false;  // the last answer of the option
   Status error_;

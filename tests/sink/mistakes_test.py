@@ -291,7 +291,7 @@ class Subscriptions(SinkTest):
         self.sluice("queues", "update", "q", "--ordered")  # so that the sink holds more messages than it has begun
         good = [json.dumps({"id": number, "at": 0}) for number in range(300)]
         self.subscription([*good[:20], bad, *good[20:]])
-        self.assertIn("subscriptions/jobs message", self.sink(*self.SOURCE, "--schedule-time", "${at}", *flags, code=1))
+        self.assertRegex(self.sink(*self.SOURCE, "--schedule-time", "${at}", *flags, code=1), "jobs message .*; finishing the other messages")
         self.assertEqual(self.backlog("jobs") + len(self.tasks("q")), 301)
         self.assertEqual(self.retried(), 1)
 
@@ -303,6 +303,15 @@ class Subscriptions(SinkTest):
 
     def test_a_refused_task_that_ends_the_run_costs_no_other_message_an_attempt(self):
         self.assert_only_it_loses_an_attempt('{"at":250000000000}')  # Only the server refuses this time.
+
+    def test_a_bad_message_with_an_ordering_key_ends_the_run_at_once(self):
+        """Its successors come back with it, so their tasks would be created twice."""
+        self.sluice("queues", "update", "q", "--ordered")
+        good = [json.dumps({"id": number, "at": 0}) for number in range(500)]
+        self.subscription([], "--enable-message-ordering")
+        self.sluice("publish", "jobs", "--ordering-key", "key", "-", text=lines([*good[:20], '{"at":250000000000}', *good[20:]]))
+        self.assertNotIn("finishing", self.sink(*self.SOURCE, "--schedule-time", "${at}", code=1))
+        self.assertLess(len(self.tasks("q")), 500)
 
     def test_a_template_that_would_lose_the_data_touches_no_message(self):
         self.subscription(records(3))

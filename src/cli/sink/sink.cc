@@ -350,7 +350,8 @@ ExitCode RunOnSource(const runner::RunnerOptions& options) {
        .on_poll =
            [&] {
              if (signals->stop_requested()) host.Stop();
-           }});
+           },
+       .warn = WarnOfSink});
   return RunAndReport(options, metrics, host.stats(), &backlog,
                       [&](const env::SignalHandler& handler) {
                         signals = &handler;
