@@ -26,12 +26,14 @@ constexpr Count Rounds(Count all) {
   return kIsSanitized ? (all + 9) / 10 : all;
 }
 
-/// The seeds of a test with random histories: from `first` to before `end`.
+/// The seeds of a test with random histories: from `first` to before `end`. A test whose histories
+/// are long gives their `cost`, and runs that many times fewer than SLUICE_SOAK_SEEDS.
 struct SeedRange {
-  explicit SeedRange(std::uint64_t count_default) {
+  explicit SeedRange(std::uint64_t count_default, std::uint64_t cost = 1) {
     const std::uint64_t only = Setting("SLUICE_SEED", 0);
     first = only != 0 ? only : 1;
-    end = first + (only != 0 ? 1 : Setting("SLUICE_SOAK_SEEDS", Rounds(count_default)));
+    const std::uint64_t total = Setting("SLUICE_SOAK_SEEDS", Rounds(count_default) * cost);
+    end = first + (only != 0 ? 1 : (total + cost - 1) / cost);
   }
 
   [[nodiscard]] std::uint64_t count() const { return end - first; }

@@ -202,7 +202,7 @@ TEST(ReleasePasses, APassContinuesAfterItsTopicAndSubscriptionAreDeleted) {
 }
 
 TEST(ReleasePasses, RandomChangesBetweenRoundsReleaseNothingEarlyAndKeepNothingForGood) {
-  const SeedRange seeds(6);
+  const SeedRange seeds(6, /*cost=*/20);
   for (std::uint64_t seed = seeds.first; seed < seeds.end; ++seed) {
     std::mt19937_64 random(seed);
     Gaps gaps;
