@@ -123,6 +123,12 @@ std::optional<std::int64_t> SubscriberState::NextStreamLimit() const {
 
 SubscriberState::When SubscriberState::ReplaceAt() const {
   if (!stream_ || stream_->is_closing) return When::max();
+  // Unparked messages can take the room that the stream was opened for. What it still brings would
+  // then stay unread until its lease has ended, whereas a closing stream is read to its end.
+  if (settings_.flow && leases_.held().messages >= settings_.messages_max &&
+      leases_.on_stream() < stream_->limit) {
+    return stream_->opened_at;
+  }
   const LeaseTable::Load& delayed = leases_.delayed_on_stream();
   const bool wants_more = HasRoom() && leases_.behind() < kBehindMax;
   const bool is_crowded = delayed.messages > 0 && (delayed.messages * 2 >= stream_->limit ||

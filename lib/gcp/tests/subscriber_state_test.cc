@@ -131,6 +131,24 @@ TEST_F(SubscriberStateTest, ANewStreamNeverBringsMoreThanThereIsRoomFor) {
   EXPECT_EQ(Open(), 750);
 }
 
+TEST_F(SubscriberStateTest, AStreamClosesOnceUnparkedMessagesHaveTakenItsRoom) {
+  state.SetFlow({.messages = 1000, .messages_min = 4, .is_strict = false});
+  Open();
+  Deliver({"a"});
+  Take();
+  ASSERT_TRUE(state.leases().Park(leases.at("a"), now));
+  state.OnStreamEnd();
+  ASSERT_EQ(Open(), 1000);
+  state.leases().Unpark(leases.at("a"), now);
+  for (int i = 0; i < 998; ++i) Deliver({fmt::format("b{}", i)});
+  Pass();
+  EXPECT_FALSE(state.is_stream_closing());
+  Deliver({"c"});
+  Pass();
+  EXPECT_FALSE(state.HasRoom());
+  EXPECT_TRUE(state.is_stream_closing()) << "one more message may come, and would stay unread";
+}
+
 TEST_F(SubscriberStateTest, DrainHandsOutWhatWasOnItsWayAndDefersReturns) {
   Open();
   Deliver({"a1"});
