@@ -8,7 +8,7 @@
 // first request. So the stream is replaced when
 //   - the limit has changed,
 //   - delayed messages take up half of it,
-//   - it may bring messages for which there is no room any more,
+//   - it may bring more messages than `messages_max` still has room for,
 //   - it is full although workers are idle or much of the limit is free, at most once a second, or
 //   - an ordering key is to be released (lease_table.h).
 //
