@@ -16,7 +16,7 @@ import time
 import unittest
 
 import sink
-from calls import run_program, send_request
+from calls import send_request
 from outbox_case import ROUNDS, OutboxTestCase
 from server import READY_SECONDS, wait_until
 
@@ -302,7 +302,7 @@ class RandomTest(OutboxTestCase):
                     "sink.recovery.max-backoff": "200ms", **self.dead_letters, "dead-letter-file": f"{self.folder}/letters{n}", "task-id": task_id}
                    for n, task_id in enumerate([rng.choice([None, "${seq}"])] * 2)]
         if rng.random() < 0.5:
-            run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
+            self.order_the_queue()
         runs = [self.start(each) for each in options]
 
         def restart_killed_runs():

@@ -203,9 +203,6 @@ class OutboxTest(OutboxTestCase):
         self.assertEqual(code, 0, output)
         self.assertIn("all records will become one task", output)
 
-    def order_the_queue(self):
-        run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
-
     def assert_in_order(self, count):
         exported = run_program(sink.BINARY, "tasks", "export", self.queue, "--server", self.server.address).stdout.splitlines()
         self.assertEqual([int(base64.b64decode(json.loads(line)["httpRequest"]["body"])) for line in exported], list(range(1, count + 1)))

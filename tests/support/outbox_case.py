@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from typing import Any
 
 import sink
+from calls import run_program
 from postgres import DATABASE, JOURNAL_USER, shared_postgres
 from server import READY_SECONDS, wait_until
 
@@ -49,6 +50,9 @@ class OutboxTestCase(sink.SinkTestCase):  # type: ignore[misc]  # that module ha
         options = {"from": f"postgres:{self.table}", "postgres.url": self.url(), "postgres.delete-rows": "true", "server": self.server.address,
                    "queue": self.queue, "http.url": "http://127.0.0.1:9/", "body.format": "template", "body.template": "${body|raw}", **changes}
         return [f"--{key}={value}" for key, value in options.items() if value is not None]
+
+    def order_the_queue(self) -> None:
+        run_program(sink.BINARY, "queues", "update", self.queue, "--server", self.server.address, "--flow-control", "rate=5/s ordered")
 
     def drain(self, changes: Mapping[str, object] | None = None, code: int = 0) -> str:
         result, output = sink.run_sink(sink.BINARY, "--until-empty", *self.arguments(changes or {}))
