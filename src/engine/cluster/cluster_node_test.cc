@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/threads/committer.h"
+#include "engine/threads/end_process.h"
 #include "env/sim/file_system.h"
 #include "env/sleep.h"
 #include "env/virtual_clock.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "engine/cluster/replication.h"
-#include "engine/threads/committer.h"
+#include "engine/threads/end_process.h"
 
 namespace sluice::engine {
 
