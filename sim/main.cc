@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 // sluice_sim: simulates the whole engine. Options: those of seed_runner.h and
-//   --clients tasks|messages|both|flows|jobs   which APIs the simulated clients use
-//   --cluster                                  three nodes on a journal instead of one server
+//   --clients tasks|messages|both|flows|jobs|full-disk   which APIs the simulated clients use
+//   --cluster                                            three nodes on a journal instead of one
+//   server
 
 #include <map>
 #include <string>
@@ -20,11 +21,10 @@ struct EngineSimulation {
   static constexpr const char* kProgram = "sluice_sim";
   static constexpr const char* kAbout = "Runs the engine in a deterministic simulation.";
   static const std::map<std::string, Clients>& AllClients() {
-    static const std::map<std::string, Clients> all = {{"tasks", Clients::kTasks},
-                                                       {"messages", Clients::kMessages},
-                                                       {"both", Clients::kBoth},
-                                                       {"flows", Clients::kFlows},
-                                                       {"jobs", Clients::kJobs}};
+    static const std::map<std::string, Clients> all = {
+        {"tasks", Clients::kTasks}, {"messages", Clients::kMessages},
+        {"both", Clients::kBoth},   {"flows", Clients::kFlows},
+        {"jobs", Clients::kJobs},   {"full-disk", Clients::kFullDisk}};
     return all;
   }
 

@@ -23,6 +23,7 @@
 #include "sim/process.h"
 #include "sim/random.h"
 #include "sim/sabotage.h"
+#include "sim/sized_disk.h"
 #include "sim/work_accounts.h"
 #include "sluice/env/clock.h"
 #include "store/model_store.h"
@@ -45,8 +46,12 @@ struct ServerOptions {
   bool is_power_cut_survivable = true;  // false: the process is only killed (Durability::kOs)
   Sabotage sabotage = Sabotage::kNone;
   bool has_erasures = false;
+  /// As engine::Options::free_bytes_reserve. If it is zero, the server does not watch its disk.
+  std::uint64_t reserve_bytes = 0;
 
   static ServerOptions Draw(Random& random);
+  /// Sets a reserve that a few large tasks can spend, and shrinks what depends on it.
+  void ScaleForFullDisk(Random& random);
 };
 
 /// Who gets what a server sends. Attempts and pushes end with FinishAttempt and FinishPush.
@@ -90,6 +95,10 @@ class SimServer : private engine::LaneHost {
 
   /// Sets the wall clock of this process ahead. The monotonic clock is unaffected.
   void SetClockAhead(Duration ahead);
+
+  /// Has another program fill the disk, except for `bytes` and what the server is about to write.
+  /// Without a number, that program leaves. Requires: is_running(), and a reserve.
+  void LeaveFree(std::optional<std::uint64_t> bytes);
 
   /// Erases some data, as erasing a key does. `number` must increase with each call.
   void Erase(std::uint64_t number);
@@ -156,6 +165,9 @@ class SimServer : private engine::LaneHost {
 
   void SyncFrame(const LoggedFrame& logged);
   void ApplyNext();
+  void ReportRoom();
+  void WatchSpace();
+  void WatchSpaceSoon();
   void StartEraser();
   void StepEraserSoon();
   void CheckErasedData();
@@ -180,6 +192,7 @@ class SimServer : private engine::LaneHost {
   const LoopClock clock_;
   env::SimFileSystem disk_;
   store::ModelStore store_;
+  SizedDisk sized_disk_{disk_, store_};
   std::shared_ptr<log::Log> log_;
   std::unique_ptr<engine::Lane> lane_;
   std::deque<LoggedFrame> to_apply_;

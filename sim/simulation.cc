@@ -6,6 +6,7 @@
 
 #include "sim/cluster.h"
 #include "sim/flow_workload.h"
+#include "sim/full_disk_workload.h"
 #include "sim/job_workload.h"
 #include "sim/message_workload.h"
 #include "sim/one_machine.h"
@@ -38,6 +39,10 @@ class Simulation {
       workloads_.push_back(MakeJobWorkload(world_));
       return;
     }
+    if (options.clients == Clients::kFullDisk) {
+      workloads_.push_back(MakeFullDiskWorkload(world_, chaos_time_));
+      return;
+    }
     if (options.clients == Clients::kFlows) {
       workloads_.push_back(MakeFlowWorkload(world_, start_ + chaos_time_));
       return;
@@ -53,6 +58,7 @@ class Simulation {
   SimulationReport Run() {
     deployment_->Start();
     for (const auto& workload : workloads_) workload->Begin();
+    start_ = world_.now();  // a workload may take time to prepare
     ScheduleNextFault();
     ScheduleClockJump();
     if (world_.has_erasures()) ScheduleErasure(1);
@@ -133,7 +139,7 @@ class Simulation {
   World world_;
   Workloads workloads_;
   const std::unique_ptr<Deployment> deployment_;
-  const Time start_;
+  Time start_;
   const Duration chaos_time_;
   Random clock_random_;
   const Duration fault_gap_max_;

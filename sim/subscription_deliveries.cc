@@ -40,7 +40,7 @@ void SubscriptionRecord::Delivered(const TopicMessage& message, const ReceivedMe
   copy.owner = receiver.owner;
   copy.stream = receiver.stream;
   copy.is_lost = receiver.is_cut_off;
-  copy.may_be_unread = receiver.has_keepalives;
+  copy.may_be_unread = receiver.stream != 0;
   copy.is_named = copy.is_outlived = false;
   copy.stored_until = now - answer_delay_ + receiver.lease_min;
   // A very short lease can end before the owner notices an outage, and is then not extended.

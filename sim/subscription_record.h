@@ -158,7 +158,7 @@ class SubscriptionRecord {
     bool is_acked_early = false;  // before an earlier message of its key, whose failure revokes it
 
     bool is_named = false;  // the client has sent a call with its id
-    /// Its stream has keepalives, and no call is known to have confirmed it. The server may extend
+    /// It was sent on a stream, and no call is known to have confirmed it. The server may extend
     /// the lease, or let it expire without counting a failure.
     bool may_be_unread = false;
     bool is_outlived = false;  // its client has replaced the stream without having read it

@@ -65,7 +65,7 @@ void TaskChecker::CreateAcknowledged(const std::string& queue, const core::Task&
       const bool may_have_ended = MayHaveEnded(*before, now);
       const bool is_reserved =
           before->end_earliest && now - *before->end_earliest < Queue(queue).tombstone_min;
-      if (!may_have_ended || (!was_purged && is_reserved)) {
+      if (!may_have_ended || (!was_purged && is_reserved && !MayNameBeFreed(*before, now))) {
         fail_(fmt::format("name {}/{} was created twice: sequences {} and {} (now {})", queue,
                           name.second, by_name_[name].back(), task.body->sequence, TimeText(now)));
       }
@@ -107,6 +107,10 @@ void TaskChecker::CreateRefusedAsDuplicate(const std::string& queue, const std::
   if (latest != nullptr && latest->purged && *latest->purged < issued) {
     fail_(fmt::format("name {}/{} was refused although its task was purged at {}", queue, task_id,
                       TimeText(*latest->purged)));
+  }
+  if (latest != nullptr && latest->was_letter_deleted && latest->removed < issued) {
+    fail_(
+        fmt::format("name {}/{} was refused although its dead letter was deleted", queue, task_id));
   }
 }
 
@@ -159,6 +163,18 @@ void TaskChecker::PurgeFinished(const std::string& queue, Time issued, bool is_d
 bool TaskChecker::MayBePurgedSince(const std::string& queue, Time since) {
   return std::ranges::any_of(Queue(queue).purges,
                              [&](const Delete& purge) { return purge.finished >= since; });
+}
+
+bool TaskChecker::MayNameBeFreed(const TaskRecord& latest, Time now) {
+  const QueueRecord& q = Queue(latest.queue);
+  const bool may_be_letter = MayBeExhausted(latest) || latest.created + q.task_ttl_min <= now;
+  if (may_be_letter && (latest.may_be_removed || q.pending_removals > 0)) return true;
+  // A later task of this name can have died in a crash before its attempt was sent.
+  const bool may_have_successor =
+      q.has_lost_removal || unresolved_creates_[{latest.queue, latest.task_id}] > 0;
+  return latest.crashes > 0 && may_have_successor &&
+         (q.pending_removals > 0 || latest.may_be_removed ||
+          q.unknown_letter_deleted >= latest.created);
 }
 
 void TaskChecker::QueueDeleted(const std::string& queue) {
@@ -403,7 +419,11 @@ void TaskChecker::DeadLettersRemoved(const std::string& queue, bool is_redrive,
     task.may_be_removed = true;
     task.removed = now;
   };
-  for (const core::Sequence sequence : step.deleted) remove(sequence);
+  for (const core::Sequence sequence : step.deleted) {
+    remove(sequence);
+    tasks_[sequence].was_letter_deleted = true;
+    if (tasks_[sequence].queue.empty()) Queue(queue).unknown_letter_deleted = now;
+  }
   for (const core::DeadLetterStep::Sent& sent : step.sent) {
     remove(sent.sequence);
     redriven_.push_back({queue, sent.new_id, sent.sequence, issued, now});

@@ -38,7 +38,8 @@ class TaskChecker {
   void QueueConfigured(const std::string& queue, const core::QueueConfig& config);
   void CreateAcknowledged(const std::string& queue, const core::Task& task, bool is_named,
                           Time issued, Time now);
-  /// ALREADY_EXISTS: the name must have been used before, and not have been freed by a purge.
+  /// ALREADY_EXISTS: the name must have been used before, and not have been freed by a purge or
+  /// by the deletion of its dead letter.
   void CreateRefusedAsDuplicate(const std::string& queue, const std::string& task_id, Time issued);
   void CreateIssued(const std::string& queue, const std::string& task_id);
   /// The reply has told whether the task was created.
@@ -108,7 +109,8 @@ class TaskChecker {
     Duration retry_after;                 // in the response of that failure
     bool is_dead_letter = false;          // it was listed as a dead letter
     bool may_be_removed = false;
-    std::optional<Time> removed;  // when the removal was acknowledged
+    std::optional<Time> removed;      // when the removal was acknowledged
+    bool was_letter_deleted = false;  // that removal was not a redrive
   };
   /// A dead letter that was redriven and has had no attempt since.
   struct Redriven {
@@ -140,6 +142,8 @@ class TaskChecker {
     bool is_paused = false;  // a pause was acknowledged, no resume issued since
     int pending_removals = 0;
     bool has_lost_removal = false;  // so any dead letter may have been redriven
+    /// When the deletion of a dead letter was last acknowledged whose task we have never seen.
+    Time unknown_letter_deleted = absl::InfinitePast();
     std::vector<Delete> purges;
   };
 
@@ -147,6 +151,9 @@ class TaskChecker {
   [[nodiscard]] bool MayHaveEnded(const TaskRecord& task, Time now);
   [[nodiscard]] bool MayBeExhausted(const TaskRecord& task);
   [[nodiscard]] bool MayBePurgedSince(const std::string& queue, Time since);
+  /// Whether the deletion of a dead letter may have freed the name, which `latest` had last as far
+  /// as we have seen.
+  [[nodiscard]] bool MayNameBeFreed(const TaskRecord& latest, Time now);
   /// The number of attempts after which a task may become a dead letter.
   static std::int32_t ExhaustedAfter(const core::RetryConfig& retry);
   QueueRecord& Queue(const std::string& name) { return queues_[name]; }

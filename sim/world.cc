@@ -45,6 +45,7 @@ ServerOptions World::DrawServerOptions() {
   if (options_.sabotage == Sabotage::kDiscardDeadLetters)
     server.lane.message_limits.compatibility = Compatibility(/*is_strict=*/true);
   server.has_erasures = has_erasures();
+  if (options_.clients == Clients::kFullDisk) server.ScaleForFullDisk(random_);
   return server;
 }
 

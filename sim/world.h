@@ -35,7 +35,10 @@ class World {
   void set_server(SimServer* server) { server_ = server; }
   [[nodiscard]] ServerOptions DrawServerOptions();
   /// Only every other run has erasures, because they leave few segments for ordinary compaction.
-  [[nodiscard]] bool has_erasures() const { return report_.seed % 2 == 0; }
+  /// On a full disk they would never finish.
+  [[nodiscard]] bool has_erasures() const {
+    return report_.seed % 2 == 0 && options_.clients != Clients::kFullDisk;
+  }
   [[nodiscard]] Receivers& receivers() { return receivers_; }
   [[nodiscard]] Time now() const { return loop_.now(); }
   [[nodiscard]] const SimulationOptions& options() const { return options_; }

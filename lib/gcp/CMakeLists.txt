@@ -29,7 +29,7 @@ set(SLUICE_SPEAKS_API ON)
 sluice_library(sluice_gcp
   SOURCES
     src/ack_response.cc src/batch_publisher.cc src/channel_pool.cc src/lease_expiry.cc src/lease_keys.cc src/lease_store.cc
-    src/lease_table.cc src/publish_queue.cc src/pull_stream.cc src/subscriber_state.cc
+    src/lease_table.cc src/lease_verify.cc src/publish_queue.cc src/pull_stream.cc src/subscriber_state.cc
     src/queue_reader.cc src/request_headers.cc src/service_address.cc src/service_connection.cc src/subscriber.cc
     src/transient.cc src/unary_client.cc src/wire.cc
   DEPS

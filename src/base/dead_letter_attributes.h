@@ -34,6 +34,8 @@ inline constexpr std::string_view kDeadLetterCauseAttribute =
 
 /// The failure, in a dead letter that our consumer has published. It lacks the prefix.
 inline constexpr std::string_view kDeadLetterReasonAttribute = "dead-letter-reason";
+/// The failure, in a dead letter that one of our sinks has published.
+inline constexpr std::string_view kDeadLetterErrorAttribute = "dlq-error";
 
 /// Returns the names and values of the attributes that Google's service adds to every dead letter.
 [[nodiscard]] inline std::array<std::pair<std::string_view, std::string>, 4> DeadLetterAttributes(

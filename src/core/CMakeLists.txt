@@ -53,6 +53,7 @@ sluice_library(sluice_core
     messages/tail.cc
     messages/topic_commands.cc
     messages/topic_messages.cc
+    messages/unread_leases.cc
     messages/verify.cc
     tasks/machine.cc
     tasks/model.cc
@@ -94,6 +95,7 @@ sluice_library(sluice_core
     tasks/keys/key_records.cc
     tasks/keys/key_request.cc
     tasks/lifecycle/dead_letters.cc
+    tasks/lifecycle/disk_room.cc
     tasks/lifecycle/expiry.cc
     tasks/lifecycle/history.cc
     tasks/lifecycle/lifecycle.cc
@@ -138,7 +140,7 @@ sluice_test(core_test SLOW
     tasks/machine_explain_test.cc tasks/machine_flows_test.cc tasks/machine_keys_test.cc
     tasks/machine_lines_test.cc tasks/machine_purge_test.cc tasks/machine_queues_test.cc
     tasks/machine_retry_test.cc tasks/machine_run_task_test.cc tasks/machine_throttle_test.cc
-    tasks/machine_key_status_test.cc tasks/machine_signing_test.cc
+    tasks/machine_full_disk_test.cc tasks/machine_key_status_test.cc tasks/machine_signing_test.cc
     tasks/attempts/retry_test.cc tasks/attempts/throttle_test.cc tasks/attempts/token_bucket_test.cc
     tasks/commands/target_config_test.cc tasks/names/task_id_test.cc tasks/state/minute_counter_test.cc
     tasks/state/verify_test.cc tasks/state/window_test.cc

@@ -13,6 +13,7 @@
 
 #include "engine/recovery/recovery.h"
 #include "engine/threads/committer.h"
+#include "engine/threads/housekeeper.h"
 #include "env/sim/file_system.h"
 #include "store/all_rows.h"
 #include "store/keys.h"
@@ -31,11 +32,7 @@ log::Options SmallSegments() {
   return options;
 }
 
-CommitterOptions QuietCommitter() {
-  CommitterOptions options;
-  options.seal_after_idle = kLong;
-  return options;
-}
+void IgnoreApplied(std::uint64_t /*log_bytes*/) {}
 
 store::Batch Row(int number) {
   store::Batch batch;
@@ -129,7 +126,7 @@ INSTANTIATE_TEST_SUITE_P(Frames, CrashRulesBySize, testing::Values(1, 100'000));
 TEST_P(CrashRulesBySize, Rule1TheStoreGetsAFrameOnlyAfterItsSyncReturned) {
   Open();
   SyncBarrier barrier;
-  Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
+  Committer committer(kLong, *log_, store_, inbox_, IgnoreApplied);
   barrier.Attach(disk_);
   const auto commit = StartCommit(committer, 1);
   barrier.AwaitSync();
@@ -147,9 +144,7 @@ TEST_F(CrashRules, Rule3TheLogIsSealedAfterAFrameThatTheCallerWrote) {
     const bool is_callers = std::this_thread::get_id() == caller;
     if (operation == env::SimOperation::kSyncData && !is_callers) seals.release();
   });
-  CommitterOptions options;
-  options.seal_after_idle = absl::Milliseconds(1);
-  Committer committer(options, *log_, store_, inbox_, nullptr, kDir);
+  Committer committer(absl::Milliseconds(1), *log_, store_, inbox_, IgnoreApplied);
   for (FrameNumber n = 1; n <= 3; ++n) {
     committer.Commit(FrameOf(n));
     AwaitCommitted();
@@ -171,7 +166,7 @@ TEST_F(CrashRules, Rule1AStoreAheadOfTheLogIsRefused) {
 TEST_P(CrashRulesBySize, Rule2TheLaneIsNotifiedOfAFrameOnlyAfterItsSyncReturned) {
   Open();
   SyncBarrier barrier;
-  Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
+  Committer committer(kLong, *log_, store_, inbox_, IgnoreApplied);
   barrier.Attach(disk_);
   const auto commit = StartCommit(committer, 1);
   barrier.AwaitSync();
@@ -196,7 +191,7 @@ TEST_F(CrashRules, Rule5AFailedSyncEndsTheProcess) {
   EXPECT_EXIT(
       {
         Open();
-        Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
+        Committer committer(kLong, *log_, store_, inbox_, IgnoreApplied);
         disk_.FailAfter(env::SimOperation::kSyncData, 1);
         committer.Commit(FrameOf(1));
         AwaitCommitted();  // never: the process ends first
@@ -210,7 +205,7 @@ TEST_F(CrashRules, Rule5AStoreThatCannotWriteEndsTheProcess) {
   EXPECT_EXIT(
       {
         Open();
-        Committer committer(QuietCommitter(), *log_, store_, inbox_, nullptr, kDir);
+        Committer committer(kLong, *log_, store_, inbox_, IgnoreApplied);
         store_.FailWrites(Internal("the disk says no"));
         committer.Commit(FrameOf(1));
         AwaitApplied(1);  // never: the process ends first
@@ -222,13 +217,14 @@ TEST_F(CrashRules, Rule6DroppedSegmentsAreNeverNeededAgain) {
   constexpr FrameNumber kFrames = 60;  // many segments of 4 KiB
   Open();
   {
-    CommitterOptions options = QuietCommitter();
-    Committer committer(options, *log_, store_, inbox_, nullptr, kDir);
+    Housekeeper housekeeper({}, *log_, store_, inbox_);
+    Committer committer(kLong, *log_, store_, inbox_, IgnoreApplied);
     for (FrameNumber n = 1; n <= kFrames; ++n) {
       committer.Commit(FrameOf(n));
       AwaitApplied(n);
     }
-    committer.Stop();  // flushes, then deletes the log segments that the flush covers
+    committer.Stop();
+    housekeeper.Stop();  // flushes, then deletes the log segments that the flush covers
   }
   const std::uint64_t segments = log_->stats().segments;
   log_.reset();

@@ -490,8 +490,13 @@ struct SelectedTasks {
   std::optional<std::uint64_t> will_be_skipped;
   /// For an expedite, how many of the ids are tasks that wait for their first attempt.
   std::optional<std::uint64_t> never_attempted;
+  /// The number of exhausted or expired tasks that a replay of such tasks leaves out, because they
+  /// were redriven or a later task has taken their name.
+  std::optional<std::uint64_t> redriven;
+  /// For a replay of exhausted or expired tasks, how many of the ids are still dead letters.
+  std::optional<std::uint64_t> dead_letters;
   SLUICE_RESPONSE_FIELDS(ids, without_request, earlier_replays, next_page_token, failed, kept_since,
-                         will_be_skipped, never_attempted);
+                         will_be_skipped, never_attempted, redriven, dead_letters);
 };
 
 /// `tasks:delete`, `tasks:expedite` and `tasks:replay`

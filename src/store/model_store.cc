@@ -137,6 +137,7 @@ StatusOr<bool> ModelStore::Scan(const ScanRange& range, const RowVisitor& visit)
 void ModelStore::DropUndo(std::size_t count) {
   for (; count > 0; --count) {
     unflushed_bytes_ -= unflushed_.front().bytes;
+    flushed_bytes_ += unflushed_.front().bytes;
     unflushed_.pop_front();
   }
 }
@@ -202,6 +203,11 @@ Status ModelStore::Checkpoint(const CheckpointCopier& /*copy*/) {
 StoreStats ModelStore::Stats() const {
   const env::MutexLock lock(mutex_);
   return {.memory_bytes = row_bytes_, .disk_bytes = 0, .unflushed_bytes = unflushed_bytes_};
+}
+
+std::uint64_t ModelStore::flushed_bytes() const {
+  const env::MutexLock lock(mutex_);
+  return flushed_bytes_;
 }
 
 std::size_t ModelStore::unflushed_count() const {

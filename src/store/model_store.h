@@ -59,6 +59,8 @@ class ModelStore final : public Store {
   void FailWrites(Status status);
 
   [[nodiscard]] std::size_t unflushed_count() const;
+  /// The size of all batches that were ever flushed, which the simulator charges to its disk.
+  [[nodiscard]] std::uint64_t flushed_bytes() const;
   /// Rows that all scans visited.
   [[nodiscard]] std::uint64_t rows_scanned() const { return rows_scanned_; }
 
@@ -82,6 +84,7 @@ class ModelStore final : public Store {
   std::deque<Undo> unflushed_ ABSL_GUARDED_BY(mutex_);  // oldest batch first
   std::size_t row_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   std::size_t unflushed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::uint64_t flushed_bytes_ ABSL_GUARDED_BY(mutex_) = 0;
   mutable std::set<std::string, std::less<>> warmed_
       ABSL_GUARDED_BY(mutex_);  // cold by seed, but read since
   std::optional<Status> failure_ ABSL_GUARDED_BY(mutex_);

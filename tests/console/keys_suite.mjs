@@ -292,6 +292,25 @@ test('a finished task is found from the sidebar, read and replayed, and an edite
   await search('order-3');
   await tab.says('No task has this id');
   await tab.says('This search covered');
+
+  // A replay of the failed tasks leaves out the edited ones, and an open form does not send what someone has deleted.
+  await send('order-4', 'acme', 'refused');
+  await drained();
+  await tab.go(pageOf('queue', queue, '&tab=history'));
+  await tab.choice('Outcome').selectOption('Failed');
+  await tab.press('Replay by key or time');
+  await tab.press('Count');
+  await tab.heading('Replay 1 finished task of all keys?');
+  await tab.says('This leaves out 2 tasks already redriven');
+  await tab.says('This includes 1 task still among the dead letters');
+  await tab.press('Cancel');
+  await search('order-4');
+  await tab.follow('order-4');
+  await tab.press('Edit and redrive');
+  await tab.heading('Edit and redrive order-4');
+  await admin('dead-letters:delete', {all: true});
+  await tab.submit('Redrive', {URL: `${target.url}/edited`}, 'This dead letter no longer exists');
+  assert.equal(target.to('/edited').length, 2);
 });
 
 test('held deliveries do not look like a pause', async () => {

@@ -11,6 +11,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import threading
 
@@ -57,6 +58,31 @@ def test_all_uploads_of_a_backup_give_up_if_they_hold_space_that_the_server_need
         released.set()
         bucket.close()
         run_program("umount", disk)
+
+
+def test_a_start_that_cannot_replay_the_log_says_how_much_space_to_add(request):
+    disk = pathlib.Path(NAMESPACE_FOLDER, "with-replay")
+    disk.mkdir()
+    run_program("mount", "-t", "tmpfs", "-o", "size=1g", "none", disk)
+    request.addfinalizer(lambda: run_program("umount", disk))
+    server = Server(BINARY, disk).start()
+    request.addfinalizer(server.kill)
+    queue = "projects/p/locations/l/queues/held"
+    http_call(server, "POST", "/v2/projects/p/locations/l/queues", {"name": queue})
+    http_call(server, "POST", f"/v2/{queue}:pause", {})
+    for _ in range(10):
+        task = {"httpRequest": {"url": "http://paused.test", "body": "eHh4" * 300_000}}
+        assert http_call(server, "POST", f"/v2/{queue}/tasks", {"task": task})[0] == 200
+    server.kill()
+    mebibytes = (shutil.disk_usage(disk).used >> 20) + 2
+    run_program("mount", "-o", f"remount,size={mebibytes}m", disk)
+    refused = run_program(BINARY, "serve", "--data-dir", disk, "--listen", "127.0.0.1:0", code=1, timeout=SOON)
+    missing = int(re.search(r"Add at least (\d+) MiB", refused.stderr)[1])
+    assert 128 < missing < 140
+    run_program("mount", "-o", f"remount,size={mebibytes + missing}m", disk)
+    server.start()
+    assert http_call(server, "GET", f"/admin/v1/explain/{queue}")[1]["tasks"] == 10
+    server.stop()
 
 
 class FullDisk(PubsubTest):
@@ -140,6 +166,45 @@ class FullDisk(PubsubTest):
         self.ballast.unlink()
         self.wait_ready(True)
 
+    def explain(self, name):
+        return http_call(self.server, "GET", f"/admin/v1/explain/{name}")[1]
+
+    def test_dead_letters_wait_for_space_and_the_explanations_and_the_log_say_so(self):
+        queue, dead = "projects/p/locations/l/queues/waiting", self.topic + "-dead"
+        self.wait_ready(True)
+        options = {"headerOverrides": [{"header": {"key": "Sluice-Queue", "value": "history=full no-retry=410"}}]}
+        http_call(self.server, "POST", "/v2/projects/p/locations/l/queues", {"name": queue, "httpTarget": options})
+        http_call(self.server, "POST", f"/v2/{queue}:pause", {})
+        receiver = self.enterContext(Target(lambda request: 410 if request.path == "/gone" else 200))
+        for name in "gone", "good":
+            task = {"name": f"{queue}/tasks/{name}", "httpRequest": {"url": f"{receiver.url}/{name}"}}
+            self.assertEqual(http_call(self.server, "POST", f"/v2/{queue}/tasks", {"task": task})[0], 200)
+        self.new_topic(dead)
+        self.subscriber.create_subscription(name=self.subscription + "-dead", topic=dead)
+        self.new_pair(dead_letter_policy={"dead_letter_topic": dead, "max_delivery_attempts": 5})
+        self.publish("bad")
+        self.leave_free(100)
+        self.wait_ready(False)
+        http_call(self.server, "POST", f"/v2/{queue}:resume", {})
+        for _ in range(5):
+            got = self.pull_until(1)
+            self.subscriber.modify_ack_deadline(subscription=self.subscription, ack_ids=ids(got), ack_deadline_seconds=0)
+
+        def reasons(name, field):
+            return [each["reason"] for each in self.explain(name)[field]]
+
+        wait_until(lambda: reasons(f"{queue}/tasks/gone", "waits") == ["DISK_SPACE"], SOON, self.server.output)
+        self.assertIn("DISK_SPACE", reasons(queue, "warnings"))
+        self.assertIn("DISK_SPACE", reasons(self.subscription, "waits"))
+        message = self.explain(f"{self.subscription}/messages/{got[0].message.message_id}")["message"]
+        self.assertEqual([each["reason"] for each in message["waits"]], ["DISK_SPACE"])
+        wait_until(lambda: f"history_omits_requests queue={queue}" in self.server.whole_output(), SOON, self.server.output)
+        self.ballast.unlink()
+        wait_until(lambda: self.explain(self.subscription + "-dead")["backlog"] == 1, SOON, self.server.output)
+        self.wait_ready(True)
+        self.assertEqual(receiver.count(), 2)
+        self.assertEqual(http_call(self.server, "DELETE", f"/v2/{queue}")[0], 200)
+
     def test_an_erasure_waits_for_space_and_says_so(self):
         queue = "projects/p/locations/l/queues/erased"
         self.wait_ready(True)
@@ -161,13 +226,9 @@ class FullDisk(PubsubTest):
         self.leave_free(100)
         self.wait_ready(False)
         self.assertEqual(http_call(self.server, "POST", f"/v1/{parent}/jobs", {**job, "name": f"{parent}/jobs/new"})[0], 429)
-
-        def explain(name):
-            return http_call(self.server, "GET", f"/admin/v1/explain/{name}")[1]
-
         self.assertEqual(http_call(self.server, "POST", f"/v1/{job['name']}:run", {})[0], 200)
-        wait_until(lambda: explain(job["name"])["status"] == "OVERDUE", ENDS_SOON, lambda: str(explain(job["name"])))
-        self.assertEqual(explain(self.subscription)["backlog"], 0)
+        wait_until(lambda: self.explain(job["name"])["status"] == "OVERDUE", ENDS_SOON, lambda: str(self.explain(job["name"])))
+        self.assertEqual(self.explain(self.subscription)["backlog"], 0)
         self.ballast.unlink()
         self.assertEqual(texts(self.pull_until(1)), ["x"])
         self.assertEqual(http_call(self.server, "DELETE", f"/v1/{job['name']}")[0], 200)

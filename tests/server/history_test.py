@@ -315,6 +315,79 @@ class BulkActions(HistoryCase):
         self.assertEqual([request.body for request in self.receiver.wait_for(20)], [b"%d" % n for n in range(20)])
         wait_until(lambda: self.bodies("hooks") == ["stays"], SOON, self.server.output)
 
+    def test_a_replay_of_failed_tasks_leaves_out_the_redriven_ones(self):
+        self.begin()
+        fates = "delivered", "waiting", "edited", "failed-again", "deleted", "purged", "left"
+        self.create([f"named-{fate}" for fate in fates], path="/bad")
+        for fate in fates:
+            self.sluice("tasks", "create", "hooks", self.receiver.url + "/bad", "--body", f"generated-{fate}")
+        self.drain()
+        letters = {base64.b64decode(row["body"]).decode(): row for row in self.rows("tasks", "dead-letters", "list", "hooks", "--full")}
+
+        def change(verb, fate):
+            self.sluice("tasks", "dead-letters", verb, "hooks", "--id", *(letters[f"{kind}-{fate}"]["id"] for kind in ("named", "generated")))
+
+        change("redrive", "failed-again")
+        change("redrive", "delivered")  # only its second redrive succeeds, and it still counts once
+        self.drain()
+        self.receiver.answer = lambda _: 200
+        self.sluice("tasks", "dead-letters", "redrive", "hooks", "--search", "-delivered")
+        change("delete", "deleted")
+        change("delete", "edited")
+        generated = letters["generated-edited"]
+        self.create(["named-edited", f"{generated['name'].rpartition('/')[2]}-sluice-edit-{generated['id']}"])
+        self.drain()
+        self.sluice("queues", "pause", "hooks")
+        change("redrive", "purged")
+        self.sluice("queues", "purge", "hooks")
+        change("redrive", "waiting")
+        self.receiver.requests.clear()
+
+        done = self.sluice("tasks", "bulk", "replay", "hooks", "--outcome", "exhausted", "--yes")
+        self.assertRegex(done.stderr, "leaving out 6 tasks already redriven.*\n.*includes 4 tasks still among the dead letters")
+        self.sluice("queues", "resume", "hooks")
+        self.drain()
+        self.assertEqual(sorted(self.receiver.bodies()), sorted(
+            f"{kind}-{fate}".encode() for kind in ("named", "generated") for fate in ("waiting", "failed-again", "deleted", "purged", "left")))
+        again = self.sluice("tasks", "bulk", "replay", "hooks", "--outcome", "exhausted", "--dry-run")
+        self.assertIn("a redrive would repeat", again.stderr)
+        self.sluice("tasks", "replay", "hooks/named-delivered")
+        self.assertEqual(self.receiver.wait_for(11)[-1].body, b"named-delivered")
+
+    def test_corrected_rows_are_sent_once_before_and_after_the_names_expire(self):
+        self.begin("--virtual-time")
+        self.receiver.answer = lambda request: 422 if b"wrong" in request.body else 200
+
+        def send(**rows):
+            self.sluice("sink", "--from", "-", "--queue", "hooks", "--http.url", self.receiver.url, "--task-id", "${id}",
+                        text="".join(json.dumps({"id": name, "data": data}) + "\n" for name, data in rows.items()))
+            self.drain()
+
+        send(a="right", b="wrong", c="wrong")
+        self.sluice("queues", "update", "hooks", "--tombstone-ttl", "2h")
+        self.server.kill()
+        self.server.start(self.server.port)
+        self.advance(1)  # refills the queue's tokens
+        self.sluice("tasks", "dead-letters", "delete", "hooks", "--search", '"b"')
+        send(a="right", b="right", c="right")
+        self.assertEqual(len(self.history("--outcome", "completed")), 2)
+        self.advance(DAY)
+        self.sluice("tasks", "dead-letters", "delete", "hooks", "--all")
+        send(c="right")
+        self.assertEqual([json.loads(body)["id"] for body in self.receiver.bodies() if b"right" in body], ["a", "b", "c"])
+
+    def test_a_name_stays_reserved_after_an_erasure_and_in_strict_mode(self):
+        self.begin()
+        for name, flags, removal in (("erased", (), ("keys", "erase", "hooks", "a", "--yes")),
+                                     ("strict", ("--strict",), ("tasks", "dead-letters", "delete", "hooks", "--all"))):
+            self.serve(*flags)
+            self.create([name], path="/bad")
+            self.drain()
+            self.sluice(*removal)
+            self.assertEqual(self.rows("tasks", "dead-letters", "list", "hooks"), [])
+            task = {"name": f"{HOOKS}/tasks/{name}", "httpRequest": {"url": self.receiver.url}}
+            self.assertEqual(http_call(self.server, "POST", f"/v2/{HOOKS}/tasks", {"task": task})[0], 409)
+
     def test_dead_letters_are_redriven_by_key(self):
         self.begin()
         for key in "ab":

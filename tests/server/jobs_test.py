@@ -474,22 +474,43 @@ class Configuration(JobTest):
         self.serve(*self.declare("stays"))
         self.assertEqual(self.explain("changed")["warnings"], [])
 
-    def test_no_job_is_deleted_for_an_empty_list_or_without_the_record(self):
+    def test_no_job_is_deleted_for_an_empty_list(self):
         self.serve(*self.declare("a"))
         self.serve(*self.declare())
         self.serve(*self.declare("b"))
-        self.write("data/declared-jobs", f"damaged\nx {PARENT}/jobs/b\n")
-        self.serve(*self.declare("c"))
-        self.assertEqual(list(self.states()), ["a", "b", "c"])
+        self.assertEqual(list(self.states()), ["a", "b"])
 
-    def test_a_renamed_job_keeps_its_pause_and_its_missed_run(self):
+    def test_the_record_that_an_earlier_release_has_left_in_a_file_wins(self):
+        self.serve(*self.declare("a", "b"))
+        time = datetime.datetime.fromisoformat(self.jobs()[0]["userUpdateTime"])
+        micros = calendar.timegm(time.utctimetuple()) * 10**6 + time.microsecond
+        self.write("data/declared-jobs", f"damaged\n{micros} {PARENT}/jobs/a\nx {PARENT}/jobs/b\n")
+        self.serve(*self.declare("c"))
+        self.assertEqual(list(self.states()), ["b", "c"])
+        self.assertRegex(self.read("data/declared-jobs"), rf"^\d+ {PARENT}/jobs/c\n$")
+
+    def test_an_empty_record_of_an_earlier_release_also_reaches_the_backups(self):
+        self.serve(*self.declare("a"))
+        file = self.write("data/declared-jobs", "")
+        self.serve(*self.declare())
+        file.unlink()  # no backup has it
+        self.serve(*self.declare("b"))
+        self.assertEqual(list(self.states()), ["a", "b"])
+
+    def test_a_renamed_job_may_spell_out_the_default_time_zone(self):
+        self.serve(*self.declare("a"))
+        self.sluice("jobs", "pause", "a")
+        self.serve("--config", self.write("c.yaml", self.read("c.yaml").replace('"a"', '"a2", "time_zone": "UTC"')))
+        self.assertEqual(self.states(), {"a2": "PAUSED"})
+
+    def test_a_renamed_job_keeps_its_pause_and_its_missed_run_unless_its_schedule_changes(self):
         self.serve(*self.declare("a", "b1", "c", b2="0 18 * * *"), "--virtual-time", "--hold-deliveries")
         self.call("POST", "/admin/v1/time:advance", {"by": "24h"})
         self.sluice("jobs", "pause", "b2")
         self.serve(*self.declare("a-new", "d", b3="0 18 * * *", b4="0 7 * * *"), "--virtual-time")
         self.sluice("wait")
-        self.assertEqual(sorted(each.header("X-CloudScheduler-JobName") for each in self.target.requests), ["a-new", "b4"])
-        self.assertEqual(self.states(), {"a-new": "ENABLED", "b2": "PAUSED", "b3": "PAUSED", "b4": "ENABLED", "d": "ENABLED"})
+        self.assertEqual(sorted(each.header("X-CloudScheduler-JobName") for each in self.target.requests), ["a-new"])
+        self.assertEqual(self.states(), {"a-new": "ENABLED", "b3": "PAUSED", "b4": "ENABLED", "d": "ENABLED"})
 
     def rename(self, old, new):
         self.declare(new)

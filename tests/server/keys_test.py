@@ -415,8 +415,11 @@ class Copies(KeysCase):
             self.assertEqual(self.rows("keys", "retry", "hooks", "acme")[0]["redriven"], count)
             fail_all()
         replay = "tasks", "bulk", "replay", "hooks", "--key", "acme", "--outcome", "exhausted"
-        for flags in (), ("--before", before), ("--from", before):
+        for flags in (), ("--from", before):
             self.assertEqual(self.rows(*replay, *flags, "--dry-run")[0]["selected"], count, flags)
+        earlier = self.sluice(*replay, "--before", before, "--dry-run")
+        self.assertEqual(earlier.stdout, "0 finished tasks selected\n")
+        self.assertIn(f"leaving out {count} tasks already redriven", earlier.stderr)
         self.sluice("keys", "pause", "hooks", "acme")
         self.sluice(*replay, "--yes")
         [result] = self.rows("keys", "retry", "hooks", "acme")

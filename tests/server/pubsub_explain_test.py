@@ -47,6 +47,8 @@ class Explain(PubsubTest):
         self.publish("m")
         old.wait_messages(3)  # two leases have passed
         self.assertEqual((len(full.wait_messages(1)), self.of_subscription("failed_total")), (1, 0))
+        said = " ".join(self.run_sluice("explain", self.subscription).split())
+        self.assertRegex(said, "UNREAD.* 1 message waits unread .*the client is not reading")
         self.modack(full.messages, 1)  # the client reads it, and its handler hangs
         full.wait_messages(2)
         self.assertEqual(self.of_subscription("failed_total"), 1)

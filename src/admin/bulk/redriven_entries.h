@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// Chooses which history entry to replay for a task that has ended more than once.
+// Chooses the history entries for a bulk replay of failed tasks.
 //
-// If a dead letter is redriven and fails again, the task has several entries in the history. A
+// A task that was redriven has had another chance, perhaps with a corrected request, so the
+// replay leaves its failure out. If it has failed again, it has several entries in the history. A
 // replay must copy only one entry, because each copy gets its own `webhook-id` header, so the
 // receiver could not recognize the other copies as duplicates. The replay takes the latest entry,
 // which belongs to the current dead letter. That way, a later `keys:retry`, which redrives the dead
@@ -13,6 +14,7 @@
 // pool).
 // Failure: errors go to `respond`.
 
+#include <cstdint>
 #include <functional>
 
 #include "admin/bulk/bulk_handlers.h"
@@ -20,10 +22,19 @@
 
 namespace sluice::admin::handlers {
 
-/// Removes a row from `page` if `query` also selects a later entry for the same task, on this page
-/// or any other. Then calls `then` with the remaining page.
-void KeepLatestEntries(const Context& api, const engine::HistoryQuery& query,
-                       engine::HistoryPage page, const Respond& respond,
-                       const std::function<void(const engine::HistoryPage&)>& then);
+struct FailedEntries {
+  engine::HistoryPage page;
+  std::uint64_t redriven = 0;      // the tasks that were removed from `page`, each counted once
+  std::uint64_t dead_letters = 0;  // the replayable rows of `page` that still have a dead letter
+};
+
+/// Removes the rows of tasks that were redriven from `page`, which is a result of `query`.
+///
+/// Nothing marks an edit that keeps the name, or a corrected task that its sender has created
+/// again. So a task counts as redriven if its dead letter is gone, and a later task with its name
+/// or its new id waits or is in the history. A purge leaves no such entry, and so undoes a redrive.
+void LeaveOutRedriven(const Context& api, const engine::HistoryQuery& query,
+                      engine::HistoryPage page, const Respond& respond,
+                      std::function<void(const FailedEntries&)> then);
 
 }  // namespace sluice::admin::handlers

@@ -131,13 +131,7 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
   }
   // Without this filter, the page also shows which failed tasks are left out.
   if (query.end == core::TaskEnd::kDone) query.end.reset();
-  const auto on_page = [=, &api](const engine::HistoryPage& page) {
-    if (!page.is_enabled) {
-      return respond(
-          ErrorResponse(FailedPrecondition("this server keeps no history, because its setting "
-                                           "\"history.retention\" or \"history.bytes_max\" is 0")));
-    }
-    responses::SelectedTasks result = ReplayableIds(selection, page);
+  const auto finish = [=, &api](responses::SelectedTasks result) {
     if (replay_id.empty() || result.ids.empty()) return respond(OkResponse(result));
     CountEarlierReplays(api, selection.queue, replay_id, result.ids, respond,
                         [result, respond](std::uint64_t count) mutable {
@@ -145,12 +139,22 @@ Status SelectFinished(const Context& api, const TaskSelection& selection,
                           respond(OkResponse(result));
                         });
   };
+  const auto on_failures = [=](const FailedEntries& failures) {
+    responses::SelectedTasks result = ReplayableIds(selection, failures.page);
+    result.redriven = failures.redriven;
+    result.dead_letters = failures.dead_letters;
+    finish(std::move(result));
+  };
   SubmitOne<engine::HistoryPage>(
       api, engine::ReadHistory{query}, respond, [=, &api](const engine::HistoryPage& page) {
-        const bool can_repeat =
-            query.end == core::TaskEnd::kExhausted || query.end == core::TaskEnd::kExpired;
-        if (!can_repeat) return on_page(page);
-        KeepLatestEntries(api, query, page, respond, on_page);
+        if (!page.is_enabled) {
+          return respond(ErrorResponse(
+              FailedPrecondition("this server keeps no history, because its setting "
+                                 "\"history.retention\" or \"history.bytes_max\" is 0")));
+        }
+        if (query.end != core::TaskEnd::kExhausted && query.end != core::TaskEnd::kExpired)
+          return finish(ReplayableIds(selection, page));
+        LeaveOutRedriven(api, query, page, respond, on_failures);
       });
   return {};
 }

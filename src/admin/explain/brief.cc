@@ -59,6 +59,12 @@ std::string BriefOf(const core::Wait& wait, const core::KeyStatus& key) {
     case kHeld:
       return "nothing is sent while the server runs with --hold-deliveries, or the cluster is "
              "changing its owner";
+    case kDiskSpace:
+      return "the task gets no further attempt, and waits for disk space to become a dead letter";
+    case kDiskSlowdown:
+      return "the queue has slowed down, because the disk is full and too few of its tasks succeed";
+    case kGivenUp:
+      return "the task gets no further attempt, and will become a dead letter";
   }
   return "";
 }

@@ -24,6 +24,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "NO_RECEIVER";
     case MessageReason::kNoCredit:
       return "NO_CREDIT";
+    case MessageReason::kUnread:
+      return "UNREAD";
     case MessageReason::kKeysTaken:
       return "KEYS_TAKEN";
     case MessageReason::kPushPaused:
@@ -56,6 +58,8 @@ std::string_view NameOf(core::MessageWait::Reason reason) {
       return "BEHIND_KEY";
     case MessageReason::kForwarding:
       return "FORWARDING";
+    case MessageReason::kDiskSpace:
+      return "DISK_SPACE";
     case MessageReason::kBehind:
       return "BEHIND";
     case MessageReason::kBeforeSubscription:
@@ -87,6 +91,13 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
     case MessageReason::kNoCredit:
       return "every subscriber holds as many messages as its client's flow control settings allow; "
              "it gets more when it acknowledges some";
+    case MessageReason::kUnread:
+      return fmt::format(
+          "{} unread at a subscriber that is full; unread messages lose no attempts, and are "
+          "handled when that subscriber has room, or go to another one if it disconnects",
+          wait.other == 0
+              ? "it waits"
+              : Counted(wait.other, "message") + (wait.other == 1 ? " waits" : " wait"));
     case MessageReason::kKeysTaken:
       return "subscribers are working on earlier messages of the same ordering keys; the remaining "
              "messages follow when those are acknowledged";
@@ -132,6 +143,10 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return fmt::format("message {} of its ordering key must be acknowledged first", wait.other);
     case MessageReason::kForwarding:
       return "its delivery attempts are exhausted; it is being forwarded to the dead letter topic";
+    case MessageReason::kDiskSpace:
+      return "the server's disk is full, so messages that have used up their delivery attempts "
+             "wait "
+             "to be moved to the dead letter topic, and are not delivered; free some disk space";
     case MessageReason::kBehind:
       return "it is behind " + Counted(wait.other, "unacknowledged message");
     case MessageReason::kBeforeSubscription:

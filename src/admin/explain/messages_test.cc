@@ -98,6 +98,7 @@ TEST_F(ExplainMessages, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSay
   EXPECT_THAT(Warning(Explain("projects/p/subscriptions/sub"), "MESSAGE_FAILING"),
               HasSubstr("until its dead letter topic has a subscription"));
   world().MakeSubscription("picky", "dead", {.filter = "attributes:never"});
+  world().RunFor(absl::Seconds(10));  // the longest backoff after the last attempt
   world().Nack("sub", world().Pull("sub"));
   EXPECT_THAT(
       Warning(Explain("projects/p/subscriptions/sub"), "MESSAGE_FAILING"),
@@ -105,6 +106,7 @@ TEST_F(ExplainMessages, AMessageThatWaitsForASubscriptionOfItsDeadLetterTopicSay
           HasSubstr("filters of all subscriptions of dead letter topic projects/p/topics/dead"),
           HasSubstr("a subscription without a filter")));
   world().MakeSubscription("all", "dead");
+  world().RunFor(absl::Seconds(10));
   world().Nack("sub", world().Pull("sub"));
   EXPECT_EQ(Explain("projects/p/subscriptions/all")["backlog"], 1) << "the advice works";
 }

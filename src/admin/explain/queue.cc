@@ -46,6 +46,8 @@ std::optional<Time> NextToken(const core::QueueStats& stats, Time now) {
 std::vector<core::Wait> WaitsOfDueTasks(const core::QueueConfig& config,
                                         const core::QueueStats& stats, Time now) {
   std::vector<core::Wait> waits;
+  if (stats.paused_for_disk_until)
+    waits.push_back({Reason::kDiskSlowdown, stats.paused_for_disk_until});
   const bool is_throttled = stats.effective_rate < config.rate.max_dispatches_per_second;
   const double tokens_at_limit = std::clamp<double>(config.rate.max_burst_size, 1,
                                                     1 + stats.effective_rate * kDispatchLagSeconds);
@@ -211,6 +213,14 @@ responses::Reason FullDiskWarning(const core::QueueStats& stats, std::string_vie
       "the server's disk is full, so it refuses new tasks");
 }
 
+responses::Reason WaitingForDiskWarning() {
+  return WithBrief(
+      MakeReason(NameOf(Reason::kDiskSpace),
+                 "the server's disk is full, so tasks that have failed permanently or have expired "
+                 "stay in the queue; they become dead letters after you free some space"),
+      "failed or expired tasks are waiting for disk space to become dead letters");
+}
+
 bool IsThrottleWait(const responses::Reason& wait) { return wait.reason == "THROTTLED"; }
 
 std::string SummaryOfQueue(const responses::Queue& queue, QueueStatus status,
@@ -280,6 +290,7 @@ responses::Queue QueueResponse(const core::Queue& queue, const core::QueueStats&
   if (stats.activity.last_failure != nullptr) {
     result.last_failure = QueueFailureOf(*stats.activity.last_failure, responses);
   }
+  if (stats.waits_for_disk) result.warnings.push_back(WaitingForDiskWarning());
   AddSlotWarnings(stats, &result);
   AddLimitedKeys(stats.keys, now, &result);
   if (IsThrottled(stats) &&

@@ -42,7 +42,8 @@ QueueStatus StatusOfQueue(core::QueueState state, const core::QueueStats& stats,
     if (is_mostly_failing && !is_overloaded) return QueueStatus::kFailing;
     if (is_throttled) return QueueStatus::kThrottled;
   }
-  if (stats.is_stalled || (stats.lacks_server_capacity && stats.in_flight == 0))
+  if (stats.is_stalled || stats.paused_for_disk_until ||
+      (stats.lacks_server_capacity && stats.in_flight == 0))
     return QueueStatus::kStalled;
   // Only successes raise the rate, so an idle queue keeps its throttle, which then delays nothing.
   const bool has_due_tasks = stats.task_count > 0 &&

@@ -213,6 +213,7 @@ class RunningKeyAction : public std::enable_shared_from_this<RunningKeyAction> {
   [[nodiscard]] engine::Command DeadLetterCommand() const {
     core::DeadLetterSelection selection{.count_max = kRowsPerKeyStep, .key = request_.name.key};
     if (progress_.after) selection.after = std::get<core::DeadLetterCursor>(*progress_.after);
+    selection.keeps_names = is_erasure();
     if (is_erasure()) return engine::DeleteDeadLetters{request_.name.queue, std::move(selection)};
     selection.sequence_before = progress_.sequence_end;
     selection.skips_copied = true;

@@ -258,7 +258,8 @@ void DeadLetterCommands::AddTo(Registry& tasks) {
   CLI::App* const redrive = add("redrive", "Return dead letters to their queue as new tasks.",
                                 &DeadLetterCommands::Redrive);
   CLI::App* const removal =
-      add("delete", "Delete dead letters. This cannot be undone.", &DeadLetterCommands::Delete);
+      add("delete", "Delete dead letters and free their task names. This cannot be undone.",
+          &DeadLetterCommands::Delete);
   for (CLI::App* command : {redrive, removal}) {
     OnlyReportsItsWork(command);
     AddNames(command);

@@ -146,6 +146,8 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
   std::uint64_t earlier_replays = 0;
   std::uint64_t failed = 0;
   std::uint64_t never_attempted = 0;
+  std::uint64_t redriven = 0;
+  std::uint64_t dead_letters = 0;
   std::optional<std::string> kept_since;
   for (bool has_more = true; has_more;) {
     SLUICE_ASSIGN_OR_RETURN(auto page,
@@ -156,6 +158,8 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
     earlier_replays += page.earlier_replays;
     failed += page.failed.value_or(0);
     never_attempted += page.never_attempted.value_or(0);
+    redriven += page.redriven.value_or(0);
+    dead_letters += page.dead_letters.value_or(0);
     batches.skipped += page.will_be_skipped.value_or(0);
     kept_since = page.kept_since;
     has_more = page.next_page_token.has_value();
@@ -169,6 +173,17 @@ StatusOr<BulkCommands::Batches> BulkCommands::Select(const requests::ListHistory
         "leaving out {} that ended as exhausted or expired; `sluice keys retry` or a redrive "
         "sends those that are still dead letters",
         Counted(failed, "task"));
+  }
+  if (redriven > 0) {
+    PrintError("leaving out {} already redriven, or created again under the same name",
+               Counted(redriven, "task"));
+  }
+  if (dead_letters > 0) {
+    PrintError("this includes {} still among the dead letters; {}", Counted(dead_letters, "task"),
+               batches.skipped > 0
+                   ? "a redrive would repeat those that were already replayed"
+                   : "unless a replay has already sent them, `sluice tasks bulk redrive` is the "
+                     "better way, because it also removes the dead letters");
   }
   if (kept_since)
     PrintError("leaving out what ended before {}, where the history begins", *kept_since);

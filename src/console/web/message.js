@@ -37,6 +37,7 @@ const STATES = {
   LEASED: ['Leased', 'info'],
   RETRIED: ['Retrying', 'warn'],
   FORWARDING: ['Dead letter', 'bad'],
+  DISK_SPACE: ['Waiting for disk space', 'warn'],
   DEAD_LETTERED: ['Dead letter', 'bad'],
   REDRIVEN: ['Redriven', 'calm'],
   FILTERED: ['Filtered', 'calm'],

@@ -14,6 +14,13 @@ const PAGE_SIZE = 50;
 /** Leaves room for the mark of a copy within the length of a task id. */
 const ORIGINAL_ID_MAX = 400;
 
+/** @param {string} queue @param {string} id */
+async function readLetter(queue, id) {
+  const [letter] = (await query('dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters;
+  if (!letter) throw new Problem('This dead letter no longer exists. Someone may have redriven or deleted it.');
+  return letter;
+}
+
 /** Creates the task that replaces a dead letter, under the same name. A generated id cannot be used again, so that task gets an
  * id which the server links to the original.
  * @param {TaskCreation} creation @param {Admin.DeadLetter} letter @param {import('./api.js').Json} httpRequest */
@@ -25,6 +32,8 @@ async function createSuccessor(creation, letter, httpRequest) {
     create(letter.name).catch((error) => {
       if (error.status !== 409) throw error;
     });
+  // If someone has deleted the dead letter while the form was open, its name is free and would not stop us.
+  await readLetter(queue, letter.id);
   // The first try has the server check the request, so that a refused form leaves the name reserved.
   const created = await createIfFree();
   if (created) return created;
@@ -53,8 +62,7 @@ async function refuseOverridden(queue, letter, {url, method}) {
 
 /** @param {string} queue @param {string} id @param {(successor?: string) => void} [then] */
 async function edit(queue, id, then) {
-  const [letter] = (await query('dead-letters:list', {queue, ids: [id], view: 'FULL'})).dead_letters;
-  if (!letter) throw new Problem('This dead letter no longer exists. Someone may have redriven or deleted it.');
+  const letter = await readLetter(queue, id);
   const text = fromBase64(letter.body)?.replace(/\r\n?/g, '\n');
   if (!/^https?:/i.test(letter.url) || letter.has_token || text === undefined) {
     throw new Problem('The console cannot edit this task, because it has a binary body, a token or an App Engine target. You can still redrive it unchanged.');

@@ -34,11 +34,15 @@ const REASONS = {
   KEY_PAUSED: 'The key is paused',
   HELD: 'Deliveries are held',
   TURN: "Waiting for the key's turn",
+  DISK_SPACE: 'Waiting for disk space',
+  DISK_SLOWDOWN: 'Slowed down by a full disk',
+  GIVEN_UP: 'Becoming a dead letter',
   NO_TASKS: 'Nothing to send',
   NO_BACKLOG: 'Nothing to deliver',
   DETACHED: 'Detached from its topic',
   NO_RECEIVER: 'No receiver is connected',
   NO_CREDIT: 'Receivers are at their limits',
+  UNREAD: 'Unread at a full receiver',
   ALL_LEASED: 'All messages are leased',
   ALL_RETRIED: 'Waiting for redelivery',
   LEASE_LIMIT: 'At the limit of leased messages',
@@ -74,8 +78,10 @@ const KEYS_SHOWN = 3;
 /** The reasons whose time is that of the next attempt. */
 const TIMED = new Set(['SCHEDULED', 'BACKOFF', 'RETRIED', 'ALL_RETRIED', 'PUSH_PAUSED', 'KEY_RATE', 'KEY_THROTTLED']);
 
-/** Warnings that say more than the reason of the moment, the most specific first. @type {Record<string, string>} */
+/** Warnings and reasons that say more than the first reason of the moment, the most specific first. @type {Record<string, string>} */
 const CAUSES = {
+  DISK_SLOWDOWN: REASONS.DISK_SLOWDOWN,
+  DISK_SPACE: REASONS.DISK_SPACE,
   STALLED: 'Requests are not returning',
   KEY_BLOCKED: 'A failing message blocks its ordering key',
   DATA_DAMAGED: 'A message is damaged',
@@ -182,7 +188,7 @@ export function headlineOf(resource) {
   if (isHeld(resource)) return REASONS.HELD;
   const keys = resource.failing_key_count;
   if (keys && resource.status !== 'PAUSED') return `${counted(keys, 'key')} ${keys === 1 ? 'is' : 'are'} failing`;
-  const cause = Object.keys(CAUSES).find((reason) => rows(resource.warnings).some((each) => each.reason === reason));
+  const cause = Object.keys(CAUSES).find((reason) => [...rows(resource.warnings), ...rows(resource.waits)].some((each) => each.reason === reason));
   if (cause && resource.status !== 'PAUSED') return CAUSES[cause];
   if (resource.status === 'FAILING') return resource.topic ? 'Deliveries are failing' : 'Attempts are failing';
   if (resource.status === 'THROTTLED' && !resource.topic) return REASONS.THROTTLED;

@@ -4,8 +4,6 @@
 #include <optional>
 
 #include "base/dead_letter_attributes.h"
-#include "base/text.h"
-#include "core/messages/lookup.h"
 
 namespace sluice::core {
 namespace {
@@ -27,19 +25,6 @@ bool IsDeadLetterTopicOf(const SubscriptionState& source, const TopicName& topic
 }
 
 }  // namespace
-
-bool ReplacesMessage(MessageState& s, const TopicName& topic, const MessageView& letter) {
-  if (!letter.FindAttribute(kDeadLetterReasonAttribute)) return false;
-  const std::optional<SubscriptionName> name = SourceNameOf(letter);
-  const SubscriptionState* source = name ? FindAttached(s, *name).value_or(nullptr) : nullptr;
-  if (source == nullptr) return false;
-  const auto id =
-      ParseNumber<MessageId>(letter.FindAttribute(kDeadLetterMessageIdAttribute).value_or(""));
-  // The policy is only a fallback, because a consumer that cannot read it may assume another one.
-  if (!id) return IsDeadLetterTopicOf(*source, topic);
-  const auto original = source->topic.ids.Find(*id, source->topic.extent.end);
-  return original && IsInBacklog(*source, *original);
-}
 
 void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,
                                const MessagePayload& messages) {

@@ -2,17 +2,12 @@
 #pragma once
 
 // A consumer can publish a failed message to the dead letter topic itself, instead of leaving that
-// to the server. This file recognises and counts such dead letters. It also reports dead letter
+// to the server. This file counts such dead letters. It also reports dead letter
 // topics that nobody reads.
 
 #include "core/messages/state.h"
 
 namespace sluice::core {
-
-/// Returns whether our consumer publishes `letter` to `topic` in place of a message that it has yet
-/// to acknowledge. That is not so for the copy of a dead letter that another program passes on.
-[[nodiscard]] bool ReplacesMessage(MessageState& s, const TopicName& topic,
-                                   const MessageView& letter);
 
 /// Counts the dead letters among the messages that a client publishes to `topic`. A message is a
 /// dead letter if its attributes name a subscription whose dead letter topic is `topic`.

@@ -160,18 +160,19 @@ TEST_F(Explain, DeadLetterIsReportedWithItsNewSequence) {
 }
 
 TEST_F(Explain, DeadLettersThatAConsumerPublishesAreCounted) {
-  harness_.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
+  harness_.MakeTopic("kept", {.retention = absl::Hours(1)});
+  harness_.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("kept"), 5}});
   const auto letter_of = [](const std::string& subscription) {
     return testing::TestMessage{"a",
                                 "",
                                 {{"CloudPubSubDeadLetterSourceSubscription", subscription},
                                  {"CloudPubSubDeadLetterSourceSubscriptionProject", "p"}}};
   };
-  harness_.Publish("dead", {letter_of("sub"), letter_of("other"), {"plain"}});
+  harness_.Publish("kept", {letter_of("sub"), letter_of("other"), {"plain"}});
   harness_.Publish("top", {letter_of("sub")});  // a redrive
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 1u);
-  harness_.MakeSubscription("letters", "dead");
-  harness_.Publish("dead", {letter_of("sub")});
+  harness_.MakeSubscription("letters", "kept");
+  harness_.Publish("kept", {letter_of("sub")});
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 2u);
   EXPECT_EQ(harness_.Stats("sub").dead_lettered_unread, 1u);
 }

@@ -307,11 +307,18 @@ TEST_F(DeadLetterTopic, WaitForAPayloadThatIsOnDisk) {
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 1u);
 }
 
-TEST_F(DeadLetterTopic, AreDeliveredAgainWhenTheirTopicIsDeleted) {
+TEST_F(DeadLetterTopic, AreDeliveredAgainWithABackoffWhenTheirTopicIsDeleted) {
   Subscribe();
   ASSERT_TRUE(harness_.machine().DeleteTopic(TestTopic("dead")).ok());
   harness_.PublishData("top", {"a"});
-  EXPECT_THAT(NackTimes("sub", 7), ElementsAre(1, 2, 3, 4, 5, 6, 7));
+  EXPECT_THAT(NackTimes("sub", 6), ElementsAre(1, 2, 3, 4, 5, 6));
+  int attempt = 6;
+  for (const int delay_ms : {100, 200, 400, 800, 1'600, 3'200, 6'400, 10'000, 10'000}) {
+    harness_.RunFor(absl::Milliseconds(delay_ms - 1));
+    EXPECT_THAT(harness_.Pull("sub"), IsEmpty()) << delay_ms;
+    harness_.RunFor(absl::Milliseconds(1));
+    EXPECT_THAT(NackTimes("sub", 1), ElementsAre(++attempt));
+  }
   EXPECT_EQ(harness_.Stats("sub").dead_lettered, 0u);
 }
 
@@ -391,6 +398,13 @@ TEST(OneAtATimeRestart, OnlyThePulledMessagesOfKeysKeepTheirLeases) {
   EXPECT_EQ(later[1].attempt, 1) << "a restored lease expires without using an attempt";
 }
 
+void NackSevenTimes(MessageMachineHarness& h) {
+  for (int i = 0; i < 7; ++i) {
+    h.Nack("sub", h.Pull("sub"));
+    h.RunFor(absl::Seconds(1));  // the backoff after the last attempt
+  }
+}
+
 TEST(UnreadDeadLetterTopic, GetsMessagesOnlyWithARetentionOrInStrictMode) {
   for (const bool is_strict : {false, true}) {
     for (const bool has_retention : {false, true}) {
@@ -399,7 +413,7 @@ TEST(UnreadDeadLetterTopic, GetsMessagesOnlyWithARetentionOrInStrictMode) {
       h.MakeTopic("dead", has_retention ? TopicConfig{.retention = absl::Hours(1)} : TopicConfig());
       h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
       h.PublishData("top", {"a"});
-      for (int i = 0; i < 7; ++i) h.Nack("sub", h.Pull("sub"));
+      NackSevenTimes(h);
       const bool is_forwarded = is_strict || has_retention;
       EXPECT_EQ(h.Stats("sub").backlog, is_forwarded ? 0u : 1u) << is_strict << has_retention;
       h.MakeSubscription("letters", "dead");
@@ -418,7 +432,7 @@ TEST(UnreadDeadLetterTopic, GetsAMessageThatNoFilterAcceptsOnlyInStrictMode) {
     h.MakeSubscription("picky", "dead", {.filter = "attributes:wanted"});
     h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
     h.Publish("top", {{"no"}, {"yes", "", {{"wanted", ""}}}});
-    for (int i = 0; i < 7; ++i) h.Nack("sub", h.Pull("sub"));
+    NackSevenTimes(h);
     EXPECT_THAT(DataOf(h.Pull("picky")), ElementsAre("yes"));
     EXPECT_EQ(h.Stats("sub").backlog, is_strict ? 0u : 1u);
     EXPECT_EQ(h.Stats("sub").dead_lettered_unread, is_strict ? 0u : 3u);
@@ -430,54 +444,32 @@ TEST(UnreadDeadLetterTopic, GetsAMessageThatNoFilterAcceptsOnlyInStrictMode) {
   }
 }
 
-// The dead letter that a consumer of `source` publishes for the message `id`, if that is not empty.
-testing::TestMessage ConsumersLetter(const std::string& id, const std::string& source = "sub") {
-  testing::TestMessage letter{"a",
-                              "",
-                              {{std::string(kDeadLetterSubscriptionAttribute), source},
-                               {std::string(kDeadLetterProjectAttribute), "p"},
-                               {std::string(kDeadLetterReasonAttribute), "exit code 65"}}};
-  if (!id.empty()) letter.attributes.emplace_back(kDeadLetterMessageIdAttribute, id);
-  return letter;
-}
-
-bool IsRefused(MessageMachineHarness& h, const char* topic, const testing::TestMessage& message) {
-  const auto payload = testing::TestPayload({{"plain"}, message});
-  const Status status = h.machine().Publish(TestTopic(topic), payload, {}, h.now()).status();
-  EXPECT_TRUE(status.ok() || absl::IsFailedPrecondition(status)) << status;
-  return !status.ok();
-}
-
-TEST(UnreadDeadLetterTopic, TakesALetterFromAConsumerOnlyInStrictMode) {
+TEST(UnreadDeadLetterTopic, TakesAPublishedDeadLetterOnlyInStrictMode) {
   for (const bool is_strict : {false, true}) {
-    MessageMachineHarness h({.compatibility = Compatibility(is_strict)});
-    for (const char* topic : {"top", "dead", "assumed"}) h.MakeTopic(topic);
-    h.MakeTopic("retaining", {.retention = absl::Hours(1)});
-    h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
-    h.PublishData("top", {"a"});
-    ASSERT_THAT(h.Pull("sub"), SizeIs(1));
-    EXPECT_EQ(IsRefused(h, "dead", ConsumersLetter("1")), !is_strict);
-    EXPECT_EQ(IsRefused(h, "dead", ConsumersLetter("")), !is_strict);
-    EXPECT_EQ(IsRefused(h, "assumed", ConsumersLetter("1")), !is_strict);
-    EXPECT_FALSE(IsRefused(h, "retaining", ConsumersLetter("1")));
-    h.MakeSubscription("picky", "dead", {.filter = "attributes:wanted"});
-    EXPECT_EQ(IsRefused(h, "dead", ConsumersLetter("1")), !is_strict);
-    h.MakeSubscription("reasons", "dead", {.filter = "attributes:dead-letter-reason"});
-    EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("1")));
-    EXPECT_THAT(DataOf(h.Pull("reasons")), ElementsAre("a"));
+    for (const std::string mark :
+         {"dead-letter-reason", "dlq-error", "CloudPubSubDeadLetterSourceSubscription"}) {
+      MessageMachineHarness h({.compatibility = Compatibility(is_strict)});
+      const auto publish = [&h](const char* topic, const std::string& attribute) {
+        const auto payload = testing::TestPayload({{"plain"}, {"a", "", {{attribute, "x"}}}});
+        return h.machine().Publish(TestTopic(topic), payload, {}, h.now()).status();
+      };
+      h.MakeTopic("dead");
+      h.MakeTopic("retaining", {.retention = absl::Hours(1)});
+      EXPECT_TRUE(publish("dead", mark + "s").ok());
+      EXPECT_TRUE(publish("retaining", mark).ok());
+      const Status refusal = publish("dead", mark);
+      EXPECT_EQ(absl::IsFailedPrecondition(refusal), !is_strict) << refusal;
+      if (!is_strict) {
+        EXPECT_THAT(std::string(Message(refusal)),
+                    ::testing::ContainsRegex("messages.1. .* attribute \"" + mark));
+      }
+      h.MakeSubscription("picky", "dead", {.filter = "attributes:wanted"});
+      EXPECT_EQ(publish("dead", mark).ok(), is_strict);
+      h.MakeSubscription("letters", "dead", {.filter = "attributes:" + mark});
+      EXPECT_TRUE(publish("dead", mark).ok());
+      EXPECT_THAT(DataOf(h.Pull("letters")), ElementsAre("a"));
+    }
   }
-}
-
-TEST(UnreadDeadLetterTopic, TakesTheCopiesThatOtherProgramsPassOn) {
-  MessageMachineHarness h;
-  for (const char* topic : {"top", "dead", "other"}) h.MakeTopic(topic);
-  h.MakeSubscription("sub", "top", {.dead_letters = DeadLetterPolicy{TestTopic("dead"), 5}});
-  h.PublishData("top", {"a"});
-  EXPECT_FALSE(IsRefused(h, "other", ConsumersLetter("")));
-  EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("2"))) << "no such message";
-  EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("1", "elsewhere")));
-  h.Acknowledge("sub", h.Pull("sub"));
-  EXPECT_FALSE(IsRefused(h, "dead", ConsumersLetter("1")));
 }
 
 }  // namespace

@@ -51,6 +51,12 @@ class Ledger {
   /// Sets an entry of the name index. A tombstone, which reserves the name of an ended task, is
   /// also added to the index by expiry time.
   virtual void PutName(Incarnation queue, std::string_view task_id, const NameEntry& entry) = 0;
+  /// Like PutName for a tombstone, but also records `owner`, the task that has just ended.
+  virtual void PutTombstone(Incarnation queue, std::string_view task_id, Time until,
+                            Sequence owner) = 0;
+  /// Sets `owner` to zero if the tombstone does not record it.
+  virtual Lookup FindTombstoneOwner(Incarnation queue, std::string_view task_id, Time until,
+                                    Sequence* owner) = 0;
   /// Removes `entry` from the name index and, if it is a tombstone, from the index by expiry.
   virtual void EraseName(Incarnation queue, std::string_view task_id, const NameEntry& entry) = 0;
 

@@ -173,6 +173,41 @@ TEST_F(Batches, TheOldestOperationsAreEvictedAtTheBounds) {
   EXPECT_TRUE(absl::IsNotFound(h.GetOperation("2").status())) << "the bytes are bounded too";
 }
 
+TEST_F(Batches, AnOrderedBatchEndsAtItsFirstFailureAndIsNotRepeated) {
+  h.ledger().MakeReadsCold();
+  ASSERT_TRUE(Create({"there"}).ok());
+  std::vector<BatchTask> tasks = Tasks({"", "there", "a", "a", "denied", "b", ""});
+  tasks[4].refusal = absl::PermissionDeniedError("service account");
+  for (int repeat = 0; repeat < 2; ++repeat) {
+    EXPECT_THAT(h.CreateTasks(Call("ordered:1"), tasks).value().operation.failures,
+                ElementsAre(Failure(1, kAlreadyExists), Failure(3, kAlreadyExists), Failure(4, 7),
+                            Failure(5, 10), Failure(6, 10)));
+    EXPECT_EQ(TaskCount(), 3u);
+    h.Restart();
+  }
+  EXPECT_TRUE(absl::IsNotFound(h.CreateTasks(Call("ordered:2", "none"), tasks).status()));
+}
+
+TEST_F(Batches, AnOrderedBatchIsStoredOnlyIfItHasAnIdAndCreatesATask) {
+  ASSERT_TRUE(Create({"x", "y"}, "ordered:").ok());
+  EXPECT_THAT(Create({"x", "y"}, "ordered:1").value().operation.failures,
+              ElementsAre(Failure(0, kAlreadyExists), Failure(1, kAlreadyExists)));
+  EXPECT_THAT(h.ledger().operations(), IsEmpty());
+}
+
+TEST_F(Batches, OrderedBatchesDisplaceOnlyEachOther) {
+  for (const char* id : {"ordered:1", "1", "2", "3", "ordered:2", "ordered:3", "ordered:4"}) {
+    ASSERT_TRUE(Create({""}, id).ok());
+    h.RunFor(absl::Seconds(1));
+    h.Restart();
+  }
+  EXPECT_TRUE(h.GetOperation("1").ok());
+  EXPECT_FALSE(h.GetOperation("ordered:1").ok());
+  EXPECT_THAT(h.ledger().operations(), SizeIs(6));
+  h.RunFor(kOperationTtl);
+  EXPECT_THAT(h.ledger().operations(), IsEmpty());
+}
+
 TEST_F(Batches, AnOperationExpires) {
   ASSERT_TRUE(Create({"t"}, "id").ok());
   h.RunFor(kOperationTtl - absl::Seconds(1));

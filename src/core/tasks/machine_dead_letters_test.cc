@@ -321,6 +321,59 @@ TEST_F(DeadLetters, ADeletionTakesOnlyWhatMatchesEachFilter) {
   EXPECT_EQ(h.removed(RemovalCause::kDeadLetterDeleted), 1);
 }
 
+TEST_F(DeadLetters, ADeletionFreesTheNameUnlessItIsAnErasure) {
+  Kill("deleted");
+  Kill("erased");
+  ASSERT_TRUE(h.UpdateQueue("q", {.tombstone_ttl = absl::Hours(5)}).ok());
+  ASSERT_TRUE(h.DeleteDeadLetters("q", {}).ok());
+  ASSERT_TRUE(h.DeleteDeadLetters("q", {.keeps_names = true}).ok());
+  h.Restart();
+  EXPECT_TRUE(h.CreateTask("q", {.task_id = "deleted"}).ok());
+  EXPECT_TRUE(absl::IsAlreadyExists(h.CreateTask("q", {.task_id = "erased"}).status()));
+}
+
+TEST_F(DeadLetters, ADeletionNeverFreesTheNameOfANewerTask) {
+  for (const bool has_owners : {true, false}) {
+    const std::string id = has_owners ? "new" : "old";
+    const auto is_reserved = [&] {
+      return absl::IsAlreadyExists(h.CreateTask("q", {.task_id = id}).status());
+    };
+    Kill(id);
+    for (int again = 0; again < 2; ++again) {
+      ASSERT_TRUE(h.RedriveDeadLetters("q", {.only_frees_names = true}).ok());
+      Kill(id);
+    }
+    if (!has_owners) h.ledger().ForgetTombstoneOwners();
+    ASSERT_TRUE(h.DeleteDeadLetters("q", {.count_max = 2}).ok());
+    EXPECT_TRUE(is_reserved()) << id;
+    ASSERT_TRUE(h.DeleteDeadLetters("q", {}).ok());
+    Kill(id);
+
+    // The newer task succeeds, and with owners even in the same instant.
+    ASSERT_TRUE(h.RedriveDeadLetters("q", {.only_frees_names = true}).ok());
+    if (!has_owners) h.SkipTo(h.now() + absl::Seconds(1));
+    Kill(id, {200});
+    if (!has_owners) h.ledger().ForgetTombstoneOwners();
+    ASSERT_THAT(h.DeleteDeadLetters("q", {})->deleted, SizeIs(1));
+    EXPECT_TRUE(is_reserved()) << id;
+  }
+}
+
+TEST_F(DeadLetters, ADeletionKeepsTheNameOfATaskWhoseReplayWasDelivered) {
+  Kill("t");
+  Kill(fmt::format("t{}1-{}", kReplayMark, List().letters.at(0).task.body->sequence), {200});
+  ASSERT_THAT(h.DeleteDeadLetters("q", {})->deleted, SizeIs(1));
+  EXPECT_TRUE(absl::IsAlreadyExists(h.CreateTask("q", {.task_id = "t"}).status()));
+}
+
+TEST_F(DeadLetters, ADeletionKeepsTheNameOfATaskWhoseReplayWaits) {
+  Kill("t");
+  const Sequence original = List().letters.at(0).task.body->sequence;
+  ASSERT_TRUE(h.CreateTask("q", {.task_id = fmt::format("t{}1-{}", kReplayMark, original)}).ok());
+  ASSERT_THAT(h.DeleteDeadLetters("q", {})->deleted, SizeIs(1));
+  EXPECT_TRUE(absl::IsAlreadyExists(h.CreateTask("q", {.task_id = "t"}).status()));
+}
+
 TEST_F(DeadLetters, AnEditFreesTheNameButKeepsTheLetter) {
   Kill("t");
   EXPECT_TRUE(absl::IsAlreadyExists(h.CreateTask("q", {.task_id = "t"}).status()));

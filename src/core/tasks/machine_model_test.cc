@@ -55,6 +55,8 @@ struct Coverage {
   int window_loads = 0;
   int task_loads = 0;
   int crashes = 0;
+  int names_freed = 0;  // by the deletion of a dead letter
+  int names_kept = 0;
   std::size_t cold_commands = 0;
 };
 Coverage coverage;
@@ -110,7 +112,8 @@ class History {
     if (dice < 45) return FinishAttempt();
     if (dice < 60) return PassTime();
     if (dice < 75) return AnswerSome();
-    if (dice < 80) return TouchTask();
+    if (dice < 78) return TouchTask();
+    if (dice < 80) return DeleteDeadLetter();
     if (dice < 84) return RunTask();
     if (dice < 88) return DeleteTask();
     if (dice < 97) return ChangeQueue();
@@ -248,6 +251,27 @@ class History {
     const ModelTask* expected = model_.Find(queue, id, h_.now());
     if (expected != nullptr) model_.ExpectEnd(expected->sequence, TaskEnd::kDeleted);
     if (h_.DeleteTask(queue, id).ok() != (expected != nullptr)) Wrong("delete " + id);
+  }
+
+  void DeleteDeadLetter() {
+    const std::string queue = RandomQueue();
+    if (!Exists(queue)) return;
+    const std::vector<DeadLetter> letters = h_.ListDeadLetters(queue, {.count_max = 100})->letters;
+    if (letters.empty()) return;
+    const TaskBody& task = *letters[Index(static_cast<int>(letters.size()))].task.body;
+    const bool is_erasure = Chance(20);
+    const bool was_free = model_.IsNameFree(queue, task.task_id, h_.now());
+    if (!h_.DeleteDeadLetters(queue, {.sequences = {task.sequence}, .keeps_names = is_erasure})
+             .ok())
+      return Wrong("delete the dead letter " + task.task_id);
+    if (!is_erasure) model_.DeadLetterDeleted(queue, task);
+    if (task.is_generated_id || was_free) return;
+    const bool is_free = model_.IsNameFree(queue, task.task_id, h_.now());
+    ++(is_free ? coverage.names_freed : coverage.names_kept);
+    const NewTask again{.task_id = task.task_id};
+    const auto created = h_.CreateTask(queue, again);
+    if (created.ok() != is_free) return Wrong("the name of the dead letter " + task.task_id);
+    if (created.ok()) model_.TaskCreated(queue, again, *created, h_.now());
   }
 
   // --- Outcomes, time and answers ---
@@ -441,6 +465,8 @@ TEST(MachineModel, RandomHistoriesAgreeWithTheModel) {
   EXPECT_GT(coverage.window_loads, 4000);
   EXPECT_GT(coverage.task_loads, 1500);
   EXPECT_GT(coverage.crashes, 1500);
+  EXPECT_GT(coverage.names_freed, 20);
+  EXPECT_GT(coverage.names_kept, 20);
   EXPECT_GT(coverage.cold_commands, 6000u);
 }
 

@@ -167,6 +167,21 @@ void StoreLedger::PutName(core::Incarnation queue, std::string_view task_id,
   }
 }
 
+void StoreLedger::PutTombstone(core::Incarnation queue, std::string_view task_id, Time until,
+                               core::Sequence owner) {
+  overlay_.Put(store::NameKey(queue, task_id), EncodeNameEntry({.reserved_until = until}));
+  overlay_.Put(store::ExpiryKey(ToMicros(until), queue, task_id), EncodeTombstoneOwner(owner));
+}
+
+core::Lookup StoreLedger::FindTombstoneOwner(core::Incarnation queue, std::string_view task_id,
+                                             Time until, core::Sequence* owner) {
+  const core::Lookup lookup = Read(store::ExpiryKey(ToMicros(until), queue, task_id), &scratch_);
+  if (lookup == core::Lookup::kFound) {
+    *owner = Require(DecodeTombstoneOwner(scratch_), "decoding the owner of a tombstone");
+  }
+  return lookup;
+}
+
 void StoreLedger::EraseName(core::Incarnation queue, std::string_view task_id,
                             const core::NameEntry& entry) {
   overlay_.Delete(store::NameKey(queue, task_id));

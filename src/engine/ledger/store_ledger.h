@@ -44,6 +44,10 @@ class StoreLedger final : public core::Ledger {
   void EraseTask(core::Incarnation queue, const core::Task& task) override;
   void PutName(core::Incarnation queue, std::string_view task_id,
                const core::NameEntry& entry) override;
+  void PutTombstone(core::Incarnation queue, std::string_view task_id, Time until,
+                    core::Sequence owner) override;
+  core::Lookup FindTombstoneOwner(core::Incarnation queue, std::string_view task_id, Time until,
+                                  core::Sequence* owner) override;
   void EraseName(core::Incarnation queue, std::string_view task_id,
                  const core::NameEntry& entry) override;
   core::Lookup FindFlow(core::Incarnation queue, std::string_view key,

@@ -263,6 +263,15 @@ static void Fields(Codec& c, FieldRef<Codec, core::NameEntry> entry) {
   c.Optional(entry.reserved_until);
 }
 
+struct TombstoneOwner {
+  core::Sequence sequence = 0;
+};
+
+template <typename Codec>
+static void Fields(Codec& c, FieldRef<Codec, TombstoneOwner> owner) {
+  c.Varint(owner.sequence);
+}
+
 // Dead letters.
 
 /// A dead letter contains the task's two records.
@@ -358,6 +367,16 @@ StatusOr<core::TaskProgress> DecodeProgress(std::string_view value) {
 std::string EncodeNameEntry(const core::NameEntry& entry) { return EncodeRecord(entry); }
 StatusOr<core::NameEntry> DecodeNameEntry(std::string_view value) {
   return DecodeRecord<core::NameEntry>("task name", value);
+}
+
+std::string EncodeTombstoneOwner(core::Sequence owner) {
+  return EncodeRecord(TombstoneOwner{owner});
+}
+StatusOr<core::Sequence> DecodeTombstoneOwner(std::string_view value) {
+  if (value.empty()) return core::Sequence{0};
+  SLUICE_ASSIGN_OR_RETURN(const TombstoneOwner owner,
+                          DecodeRecord<TombstoneOwner>("owner of a tombstone", value));
+  return owner.sequence;
 }
 
 std::string EncodeCounters(const core::QueueCounters& counters) {

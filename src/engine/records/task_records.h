@@ -32,6 +32,10 @@ namespace sluice::engine {
 [[nodiscard]] std::string EncodeNameEntry(const core::NameEntry& entry);
 [[nodiscard]] StatusOr<core::NameEntry> DecodeNameEntry(std::string_view value);
 
+/// The value of a tombstone in the index by expiry. An empty value decodes as zero.
+[[nodiscard]] std::string EncodeTombstoneOwner(core::Sequence owner);
+[[nodiscard]] StatusOr<core::Sequence> DecodeTombstoneOwner(std::string_view value);
+
 [[nodiscard]] std::string EncodeCounters(const core::QueueCounters& counters);
 [[nodiscard]] StatusOr<core::QueueCounters> DecodeCounters(std::string_view value);
 

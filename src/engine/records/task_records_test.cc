@@ -272,6 +272,8 @@ TEST(Records, ProgressNamesAndCountersReadBackAsWritten) {
   EXPECT_EQ(*DecodeNameEntry(EncodeNameEntry({4, std::nullopt})),
             (core::NameEntry{4, std::nullopt}));
   EXPECT_EQ(*DecodeNameEntry(EncodeNameEntry({0, kTime})), (core::NameEntry{0, kTime}));
+  EXPECT_EQ(*DecodeTombstoneOwner(EncodeTombstoneOwner(300)), 300U);
+  EXPECT_EQ(*DecodeTombstoneOwner(""), 0U);
   EXPECT_EQ(*DecodeCounters(EncodeCounters({4, 5, kTime, 6})),
             (core::QueueCounters{4, 5, kTime, 6}));
 }

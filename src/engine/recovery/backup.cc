@@ -5,6 +5,7 @@
 #include <memory>
 #include <span>
 
+#include "base/disk_reserve.h"
 #include "base/text.h"
 #include "env/file_system.h"
 #include "env/sync_name.h"
@@ -32,7 +33,7 @@ Status CheckRoom(const BackupSource& source, const std::string& dir, std::uint64
   // Mounts, subvolumes and datasets hide that they share a disk, but report the same free space.
   const auto [least, most] = std::minmax(free, free_for_log);
   const bool is_shared = most - least <= source.free_bytes_reserve / 8;
-  const std::uint64_t reserve = source.is_staged ? source.free_bytes_reserve / 8
+  const std::uint64_t reserve = source.is_staged ? FreeBytesLeftByMoves(source.free_bytes_reserve)
                                                  : (is_shared ? 2 : 1) * source.free_bytes_reserve;
   if (free >= reserve + bytes_left) return absl::OkStatus();
   return ResourceExhausted(

@@ -35,6 +35,7 @@ struct Recovered {
 /// Opens the log in `log_dir` and applies every frame that `store` does not have yet. If the data
 /// directory is new, `fresh_id_key` becomes its secret key for generating task ids
 /// (Checkpoint::generated_id_key).
+/// Errors: RESOURCE_EXHAUSTED on a full disk, with the amount of space to add.
 StatusOr<Recovered> Recover(env::FileSystem& files, const std::string& log_dir,
                             const log::Options& options, store::Store& store,
                             std::uint64_t fresh_id_key);

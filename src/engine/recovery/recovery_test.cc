@@ -62,6 +62,21 @@ TEST_F(Recovery, AStoreThatCannotTakeAFrameStopsTheStart) {
   EXPECT_TRUE(absl::IsInternal(Start().status()));
 }
 
+TEST_F(Recovery, AStoreWithoutSpaceSaysHowMuchTheWholeReplayAndTheReserveNeed) {
+  Frame frame;
+  frame.batch.Put("row", std::string(900u << 10, 'v'));
+  for (int i = 0; i < 3; ++i) Append(EncodeFrame(frame));
+  options_.free_bytes_min = 10u << 20;
+  disk_.SetCapacity(disk_.used_bytes() + (2u << 20));
+  store_.FailWrites(ResourceExhausted("full"));
+  const Status status = Start().status();
+  EXPECT_TRUE(absl::IsResourceExhausted(status));
+  EXPECT_NE(Message(status).find("Add at least 11 MiB"), std::string::npos) << status;
+  store_.Crash();
+  EXPECT_EQ(Start().value().report.frames_replayed, 3U);
+  EXPECT_EQ(store_.unflushed_count(), 0U) << "a start on a full disk proves that the replay fits";
+}
+
 TEST_F(Recovery, AnUnreadableMetaRecordIsNotMistakenForNewData) {
   Put(store::kMetaKey, "?");
   EXPECT_FALSE(Start().ok());

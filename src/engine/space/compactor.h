@@ -15,6 +15,7 @@
 #include <set>
 #include <vector>
 
+#include "base/disk_reserve.h"
 #include "engine/engine.h"
 #include "engine/space/message_census.h"
 
@@ -26,7 +27,7 @@ struct CompactorOptions {
   std::uint64_t slack_bytes = 0;
   /// If the disk has fewer free bytes than this, `slack_bytes` does not apply.
   std::uint64_t tight_free_bytes = 0;
-  /// Compaction leaves this many bytes free on the disk, for the flush of the store.
+  /// Compaction leaves this many bytes free on the disk, for the log and the flush of the store.
   std::uint64_t free_bytes_min = 0;
   /// Limits how much one call of Compact reads, because a flush or a stop may be waiting.
   std::int64_t work_bytes = 128 << 20;
@@ -35,7 +36,7 @@ struct CompactorOptions {
 [[nodiscard]] inline CompactorOptions CompactorOptionsOf(const Options& options) {
   return {.slack_bytes = options.log.segment_bytes,
           .tight_free_bytes = 2 * options.free_bytes_reserve,
-          .free_bytes_min = options.free_bytes_reserve / 8};
+          .free_bytes_min = FreeBytesLeftByMoves(options.free_bytes_reserve)};
 }
 
 class Compactor {

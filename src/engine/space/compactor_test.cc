@@ -241,7 +241,7 @@ class Erasure : public Compaction {
     Write(std::move(frame));
   }
 
-  /// Does what the committer does in half a minute.
+  /// Does what the housekeeper does in half a minute.
   Status RunEraser() {
     for (int step = 0; step < 30; ++step) {
       SLUICE_RETURN_IF_ERROR(eraser_->Step());

@@ -11,13 +11,12 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <thread>
 
+#include "base/disk_reserve.h"
 #include "engine/space/compactor.h"
 #include "engine/space/eraser.h"
 #include "engine/threads/inbox.h"
-#include "env/file_system.h"
 #include "env/posix/cpu_times.h"
 #include "log/log.h"
 #include "sluice/env/mutex.h"
@@ -32,7 +31,7 @@ struct HousekeeperOptions {
   Duration flush_interval = absl::Seconds(30);
   /// Below this many free bytes the disk counts as full. The remaining space is reserved for
   /// deletes, outcomes of attempts and compactions of the store.
-  std::uint64_t free_bytes_reserve = 128u << 20;
+  std::uint64_t free_bytes_reserve = kDiskReserveBytes;
   CompactorOptions compactor = {};
   /// If unset, erased data stays in the files until they are compacted for other reasons.
   std::optional<EraserOptions> eraser = std::nullopt;
@@ -40,8 +39,7 @@ struct HousekeeperOptions {
 
 class Housekeeper {
  public:
-  Housekeeper(HousekeeperOptions options, log::Log& log, store::Store& store, Inbox& inbox,
-              env::FileSystem* files, std::string log_dir);
+  Housekeeper(HousekeeperOptions options, log::Log& log, store::Store& store, Inbox& inbox);
   ~Housekeeper();
   Housekeeper(const Housekeeper&) = delete;
   Housekeeper& operator=(const Housekeeper&) = delete;
@@ -67,8 +65,6 @@ class Housekeeper {
   log::Log& log_;
   store::Store& store_;
   Inbox& inbox_;
-  env::FileSystem* const files_;
-  const std::string log_dir_;
 
   std::atomic<std::uint64_t> bytes_since_flush_ = 0;
   std::atomic<bool> is_flush_wanted_ = false;

@@ -19,6 +19,7 @@
 #include "engine/commands.h"
 #include "engine/ledger/overlay.h"
 #include "engine/ledger/reads.h"
+#include "engine/space/disk_space.h"
 #include "sluice/env/mutex.h"
 #include "sluice/time.h"
 
@@ -55,8 +56,9 @@ class Lane;
 struct LaneCall {
   std::function<void(Lane&)> run;
 };
-using LaneEvent = std::variant<Committed, Applied, ReadResult, AttemptFinished, PushFinished,
-                               SpaceChanged, SpaceNeeded, CpuChanged, DispatchStarted, LaneCall>;
+using LaneEvent =
+    std::variant<Committed, Applied, ReadResult, AttemptFinished, PushFinished, DiskSpace,
+                 SpaceChanged, SpaceNeeded, CpuChanged, DispatchStarted, LaneCall>;
 
 struct InboundCommand {
   InboundCommand(Command&& its_command, Done&& its_done)
@@ -75,8 +77,8 @@ class Inbox {
   /// Moves from `command` and `done` only if it returns kNone.
   Refusal PutCommand(Command& command, Done& done);
   /// Adds an event and wakes the lane. While the inbox is open, there are two exceptions. `Applied`
-  /// does not wake the lane, because it only frees memory, which can wait. Outcomes of attempts and
-  /// pushes may accumulate before they wake the lane, just as commands do.
+  /// and `DiskSpace` do not wake the lane, because they can wait for its next round. Outcomes of
+  /// attempts and pushes may accumulate before they wake the lane, just as commands do.
   void PutEvent(LaneEvent event);
   /// Makes the current or next Take return at once.
   void Wake();

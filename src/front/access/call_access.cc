@@ -6,6 +6,7 @@
 
 #include "access/act_as.h"
 #include "api/field_mask.h"
+#include "front/access/order_question.h"
 #include "front/call_gate.h"
 #include "front/rest/query_fields.h"
 #include "google/protobuf/field_mask.pb.h"
@@ -129,8 +130,13 @@ std::optional<Status> CallAccess::DecideAll(const AccessQuestion& question, cons
     return refusals_.Denied({}, "", question.resource, CallName(*question.method));
   }
   const access::Caller& caller = *question.caller;
+  const bool asks_order = IsOrderQuestion(*question.method->rule, question.request);
   for (const Need& need : NeedsOf(question)) {
-    if (caller.grants.Allow(need.permission, need.resource)) continue;
+    const auto allow = [&need, asks_order](const access::Grants& grants) {
+      return grants.Allow(need.permission, need.resource) ||
+             (asks_order && grants.Allow(kMayAskOrder, need.resource));
+    };
+    if (allow(caller.grants)) continue;
     const std::string_view owner =
         policies_ == nullptr ? std::string_view() : PolicyOwner(need.resource);
     if (!owner.empty()) {
@@ -140,7 +146,7 @@ std::optional<Status> CallAccess::DecideAll(const AccessQuestion& question, cons
         *missing = owner;
         return std::nullopt;
       }
-      if (access::Grants(*policy, caller.identity).Allow(need.permission, need.resource)) continue;
+      if (allow(access::Grants(*policy, caller.identity))) continue;
     }
     return refusals_.Denied(caller.identity, need.permission.name(), need.resource,
                             CallName(*question.method));

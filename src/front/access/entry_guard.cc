@@ -7,6 +7,7 @@
 
 #include "base/json_codec.h"
 #include "base/text.h"
+#include "front/access/order_question.h"
 #include "front/errors_grpc.h"
 #include "front/rest/json_text.h"
 #include "net/grpc_call.h"
@@ -61,7 +62,8 @@ EntryGuard::EntryGuard(const Dependencies& dependencies) : parts_(dependencies) 
 bool EntryGuard::MayCall(const CallRule& rule, const access::Caller& caller) const {
   if (parts_.has_policies) return true;
   if (rule.need == CallRule::Need::kPermission) {
-    return caller.grants.AllowSomewhere(*rule.permission);
+    return caller.grants.AllowSomewhere(*rule.permission) ||
+           (MayBeOrderQuestion(rule) && caller.grants.AllowSomewhere(kMayAskOrder));
   }
   return !caller.grants.empty();
 }

@@ -17,6 +17,7 @@
 
 #include "absl/strings/ascii.h"
 #include "api/errors.h"
+#include "base/ordered_batch.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
@@ -46,12 +47,15 @@ inline StatusOr<std::string> ReadRequestId(const std::string& text, const Locati
 
 /// Decodes the fields that both batch methods have.
 template <typename Api, typename Request>
-StatusOr<core::Operation> DecodeBatch(const Request& request, core::Operation::Kind kind,
-                                      Time now) {
+StatusOr<core::Operation> DecodeBatch(const Request& request, core::Operation::Kind kind, Time now,
+                                      bool is_ordered = false) {
   core::Operation call;
   SLUICE_ASSIGN_OR_RETURN(call.queue, ReadQueueName(request.parent(), "parent"));
-  SLUICE_ASSIGN_OR_RETURN(call.operation_id,
-                          ReadRequestId(request.request_id(), call.queue.location));
+  const std::string prefix(is_ordered ? kOrderedBatchPrefix : "");
+  SLUICE_ASSIGN_OR_RETURN(
+      const std::string id,
+      ReadRequestId(request.request_id().substr(prefix.size()), call.queue.location));
+  call.operation_id = prefix + id;
   call.kind = kind;
   call.api =
       kIsBeta<typename Api::Queue> ? core::Operation::Api::kV2Beta3 : core::Operation::Api::kV2;
@@ -119,9 +123,11 @@ template <typename Api>
 auto TasksService<Api>::DecodeBatchCreate(typename Api::BatchCreateTasksRequest& request)
     -> StatusOr<NewBatch> {
   NewBatch batch;
-  SLUICE_ASSIGN_OR_RETURN(
-      batch.command.call,
-      internal::DecodeBatch<Api>(request, core::Operation::Kind::kCreateTasks, clock_->Now()));
+  // Google has no ordered batches, so strict mode refuses their id.
+  const bool is_ordered = IsOrderedBatch(request.request_id()) && !compatibility_.is_strict();
+  SLUICE_ASSIGN_OR_RETURN(batch.command.call,
+                          internal::DecodeBatch<Api>(request, core::Operation::Kind::kCreateTasks,
+                                                     clock_->Now(), is_ordered));
   SLUICE_RETURN_IF_ERROR(
       internal::CheckBatchSize(request.requests_size(), kBatchCreatesMax, "requests"));
   std::set<std::string_view> names;
@@ -134,6 +140,7 @@ auto TasksService<Api>::DecodeBatchCreate(typename Api::BatchCreateTasksRequest&
     }
     SLUICE_RETURN_IF_ERROR(
         DecodeTaskId(each.task(), batch.command.call.queue, request.parent()).status());
+    if (is_ordered) continue;
     SLUICE_RETURN_IF_ERROR(internal::CheckNameIsUnique(each.task().name(), "requests.task.name",
                                                        compatibility_, &names));
   }
@@ -182,13 +189,16 @@ template <typename Api>
 void TasksService<Api>::SubmitBatch(const Context& context, NewBatch batch,
                                     typename Api::BatchCreateTasksRequest& request,
                                     google::longrunning::Operation& response) {
-  batch.targets.resize(batch.command.tasks.size());
+  const bool shows_tasks = !IsOrderedBatch(batch.command.call.operation_id);
+  if (shows_tasks) batch.targets.resize(batch.command.tasks.size());
   for (std::size_t i = 0; i < batch.command.tasks.size(); ++i) {
     core::BatchTask& each = batch.command.tasks[i];
     if (!each.refusal.ok()) continue;
     each.refusal.Update(CheckNewTask(context, each.task, request.parent()));
     each.task.request.trace_parent = context.call->TraceParent();
-    if (each.refusal.ok()) EncodeTarget(each.task.request, batch.views[i], &batch.targets[i]);
+    if (each.refusal.ok() && shows_tasks) {
+      EncodeTarget(each.task.request, batch.views[i], &batch.targets[i]);
+    }
   }
   engine::Command command = std::move(batch.command);
   batch.command = {.call = std::get<engine::CreateTasks>(command).call, .tasks = {}};
@@ -212,6 +222,11 @@ Status TasksService<Api>::EncodeBatch(NewBatch& batch, const core::BatchResult& 
                                       typename Api::BatchCreateTasksRequest& request,
                                       google::longrunning::Operation& response) {
   const core::Operation& operation = result.operation;
+  if (IsOrderedBatch(batch.command.call.operation_id)) {
+    // Nothing here differs from Google by accident, so nothing is reported as a difference.
+    EncodeOperation<Api>(operation, {}, Compatibility(), &response);
+    return internal::CheckRepeatedRequest(operation, batch.command.call, Compatibility());
+  }
   if (result.is_repeated) {
     SLUICE_RETURN_IF_ERROR(
         internal::CheckRepeatedRequest(operation, batch.command.call, compatibility_));

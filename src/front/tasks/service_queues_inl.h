@@ -14,11 +14,14 @@
 #include "api/field_mask.h"
 #include "core/tasks/commands/google_rules.h"
 #include "core/tasks/commands/target_config.h"
+#include "core/tasks/flows/queue_options.h"
+#include "front/access/order_question.h"
 #include "front/tasks/engine_call.h"
 #include "front/tasks/methods.h"
 #include "front/tasks/names.h"
 #include "front/tasks/queue_codec.h"
 #include "front/tasks/service.h"
+#include "front/tasks/service_policy_inl.h"
 
 namespace sluice::front {
 namespace internal {
@@ -40,6 +43,16 @@ StatusOr<ShownFields> DecodeReadMask(const Request& request) {
     shown.has_stats = request.read_mask().paths_size() > 0 && shown.mask.Overlaps("stats");
   }
   return shown;
+}
+
+/// For a caller who may only create tasks. The other header overrides can be secrets.
+template <typename Queue>
+void EncodeOnlyOrder(const core::Queue& queue, Queue* out) {
+  const auto options = core::ParseQueueOptions(queue.config.targets.http().headers);
+  if (!options.ok() || !options->is_ordered) return;
+  auto* const header = out->mutable_http_target()->add_header_overrides()->mutable_header();
+  header->set_key(std::string(kFlowControlHeader));
+  header->set_value("ordered");
 }
 
 template <typename Api>
@@ -167,27 +180,33 @@ void TasksService<Api>::WithTargets(const Context& context, QueueName queue, The
 template <typename Api>
 void TasksService<Api>::GetQueue(typename Api::GetQueueRequest& request,
                                  typename Api::Queue& response, Call& call) {
-  flow_.Begin(kTasksMethods<Api>[kGetQueue], request.name(), call,
-              [this, &request, &response](const Context& context) {
-                StatusOr<QueueName> name = ReadQueueName(request.name(), "name");
-                if (!name.ok()) return flow_.End(context, name.status());
-                StatusOr<internal::ShownFields> shown = internal::DecodeReadMask<Api>(request);
-                if (!shown.ok()) return flow_.End(context, shown.status());
-                auto show = [this, &response, shown = *std::move(shown)](
-                                const Context& next_context, engine::Result& result) {
-                  const auto& queue = Expect<core::Queue>(result);
-                  EncodeQueue(queue, &response);
-                  WithStats(next_context, shown.has_stats, {queue.name},
-                            [this, &response, mask = shown.mask](const Context& last_context,
-                                                                 const auto& stats) {
-                              if (!stats.empty()) EncodeQueueStats(stats.front().stats, &response);
-                              mask.Trim(&response);
-                              flow_.End(last_context, absl::OkStatus());
-                            });
-                };
-                SubmitCommand(*engine_, flow_, context, engine::GetQueue{*std::move(name)},
-                              kQueueType, std::move(show));
+  flow_.Begin(
+      kTasksMethods<Api>[kGetQueue], request.name(), call,
+      [this, &request, &response](const Context& context) {
+        StatusOr<QueueName> name = ReadQueueName(request.name(), "name");
+        if (!name.ok()) return flow_.End(context, name.status());
+        StatusOr<internal::ShownFields> shown = internal::DecodeReadMask<Api>(request);
+        if (!shown.ok()) return flow_.End(context, shown.status());
+        auto show = [this, &response, shown = *std::move(shown)](const Context& next_context,
+                                                                 engine::Result& result) {
+          const auto& queue = Expect<core::Queue>(result);
+          if (IsOrderQuestion(*next_context.method->rule, next_context.call->request()) &&
+              !flow_.IsHeld(next_context, "cloudtasks.queues.get", internal::StoredPolicy(queue))) {
+            internal::EncodeOnlyOrder(queue, &response);
+            return flow_.End(next_context, absl::OkStatus());
+          }
+          EncodeQueue(queue, &response);
+          WithStats(
+              next_context, shown.has_stats, {queue.name},
+              [this, &response, mask = shown.mask](const Context& last_context, const auto& stats) {
+                if (!stats.empty()) EncodeQueueStats(stats.front().stats, &response);
+                mask.Trim(&response);
+                flow_.End(last_context, absl::OkStatus());
               });
+        };
+        SubmitCommand(*engine_, flow_, context, engine::GetQueue{*std::move(name)}, kQueueType,
+                      std::move(show));
+      });
 }
 
 template <typename Api>

@@ -350,8 +350,11 @@ class DeadLetters(VirtualTime):
         self.with_policy()
         self.publish("m")
         self.publisher.delete_topic(topic=self.dead)
-        self.nack_repeatedly(8)
-        self.pull_one("m")
+        self.nack_repeatedly(6)
+        for _ in range(3):
+            self.assert_away()  # Beyond its last attempt, a message backs off.
+            self.advance(1)
+            self.nack_repeatedly(1)
 
     def test_the_services_attributes_need_no_room(self):
         self.with_policy()

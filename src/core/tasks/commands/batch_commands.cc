@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/google_phrases.h"
+#include "base/ordered_batch.h"
 #include "core/tasks/commands/operation_commands.h"
 #include "core/tasks/commands/task_commands.h"
 #include "core/tasks/names/task_lookup.h"
@@ -18,14 +19,22 @@ namespace {
 
 using Plans = std::vector<StatusOr<TaskPlan>>;
 
+bool EndsOrderedBatch(const Status& status) {
+  return !status.ok() && !absl::IsAlreadyExists(status) && !IsColdRead(status);
+}
+
 /// Gets a plan or an error for each task, and reserves the sequences of the plans.
 /// Failure: ColdRead(), after all reads were tried; `state` is unchanged then.
 Status PlanTasks(MachineState& state, QueueRuntime& queue, const std::vector<BatchTask>& tasks,
-                 Time now, Plans* plans) {
+                 bool is_ordered, Time now, Plans* plans) {
   const Sequence next_before = state.next_sequence;
   bool is_cold = false;
   std::set<std::string_view> named;  // ids that the caller chose
   for (const BatchTask& each : tasks) {
+    if (is_ordered && !plans->empty() && EndsOrderedBatch(plans->back().status())) {
+      plans->resize(tasks.size(), absl::AbortedError("an earlier task of the batch has failed"));
+      break;
+    }
     if (!each.refusal.ok()) {
       plans->emplace_back(each.refusal);
       continue;
@@ -83,17 +92,19 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
   result.operation.request_count = static_cast<std::uint32_t>(tasks.size());
 
   const StatusOr<const QueueRuntime*> found = FindQueue(state, call.queue);
+  const bool is_ordered = IsOrderedBatch(call.operation_id);
   if (!found.ok()) {
+    if (is_ordered) return found.status();
     AddFailures(Plans(tasks.size(), found.status()), &result.operation);
     result.operation = StoreOperation(state, std::move(result.operation), now);
     return result;
   }
   const QueueChange queue(state, **found);
   Plans plans;
-  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, now, &plans));
+  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, is_ordered, now, &plans));
   AddFailures(plans, &result.operation);
   // In Google's service, a call that fails because its names are taken still uses up its id.
-  if (Status error = ErrorOfBatch(plans);
+  if (Status error = is_ordered ? Status() : ErrorOfBatch(plans);
       !error.ok() && !(absl::IsAlreadyExists(error) && state.limits.compatibility.is_strict())) {
     return error;
   }
@@ -103,10 +114,17 @@ StatusOr<BatchResult> CreateTasks(MachineState& state, const Operation& call,
     if (!plans[i].ok()) continue;
     HttpRequest request = tasks[i].task.request;
     Task created = AddPlanned(state, *queue, *std::move(plans[i]), std::move(request), now);
-    result.operation.created.push_back({.task_id = created.body->task_id,
-                                        .create_time = created.body->create_time,
-                                        .schedule_time = created.body->schedule_time});
+    if (!is_ordered) {
+      result.operation.created.push_back({.task_id = created.body->task_id,
+                                          .create_time = created.body->create_time,
+                                          .schedule_time = created.body->schedule_time});
+    }
     result.tasks.push_back(std::move(created));
+  }
+  // An ordered batch is stored only so that a repetition does not create its tasks again.
+  if (is_ordered && (result.tasks.empty() || call.operation_id == kOrderedBatchPrefix)) {
+    result.operation.end_time = now;
+    return result;
   }
   result.operation = StoreOperation(state, std::move(result.operation), now);
   return result;
@@ -118,7 +136,7 @@ StatusOr<std::vector<Status>> AddTasks(MachineState& state, const QueueName& nam
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* found, FindQueue(state, name));
   const QueueChange queue(state, *found);
   Plans plans;
-  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, now, &plans));
+  SLUICE_RETURN_IF_ERROR(PlanTasks(state, *queue, tasks, /*is_ordered=*/false, now, &plans));
   std::vector<Status> outcomes;
   for (std::size_t i = 0; i < tasks.size(); ++i) {
     outcomes.push_back(plans[i].status());

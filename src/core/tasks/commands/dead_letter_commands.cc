@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <bitset>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -93,13 +94,16 @@ std::vector<Sequence> FindCandidates(const DeadLetterIndex::Letters& letters,
   return candidates;
 }
 
+bool IsCopyWaitingOrDelivered(const QueueRuntime& queue, const DeadLetterHead& head) {
+  return head.copy == CopyState::kDelivered ||
+         (head.copy == CopyState::kWaiting && !queue.IsPurged(head.copy_sequence));
+}
+
 /// Whether a copy of the letter has been delivered, or still can be.
 Lookup FindCopy(const MachineState& state, const QueueRuntime& queue, const DeadLetterHead& head) {
   if (DeadLetterHead copy; head.copy == CopyState::kEnded)
     return FindHead(state, queue.incarnation(), head.copy_sequence, &copy);
-  const bool has_copy = head.copy == CopyState::kDelivered ||
-                        (head.copy == CopyState::kWaiting && !queue.IsPurged(head.copy_sequence));
-  return has_copy ? Lookup::kFound : Lookup::kAbsent;
+  return IsCopyWaitingOrDelivered(queue, head) ? Lookup::kFound : Lookup::kAbsent;
 }
 
 struct SelectedLetter {
@@ -231,6 +235,46 @@ void RedriveLetter(MachineState& state, QueueRuntime& queue, const Redrive& redr
   AddTask(state, queue, redrive.key, std::move(body));
 }
 
+/// Finds the tombstone that the task of `letter` has left. It is absent if it has expired, or if a
+/// newer task has had the name since.
+Lookup FindOwnTombstone(const MachineState& state, const QueueRuntime& queue,
+                        const DeadLetter& letter, NameEntry* entry) {
+  const TaskBody& task = *letter.task.body;
+  const Lookup name = state.ledger.FindName(queue.incarnation(), task.task_id, entry);
+  if (name != Lookup::kFound) return name;
+  if (!entry->reserved_until) return Lookup::kAbsent;
+  const Time until = *entry->reserved_until;
+  Sequence owner = 0;
+  const Lookup found =
+      state.ledger.FindTombstoneOwner(queue.incarnation(), task.task_id, until, &owner);
+  if (found != Lookup::kFound) return found;
+  // Releases up to 0.10.0 stored no owner. If tombstone_ttl has changed, such a name stays
+  // reserved.
+  const bool is_own = owner != 0 ? owner == task.sequence
+                                 : until == letter.end_time + queue.queue.config.tombstone_ttl;
+  return is_own ? Lookup::kFound : Lookup::kAbsent;
+}
+
+/// Returns the tombstones that end with the deletion of `letters`, by task id.
+/// Failure: ColdRead(), after all reads were tried.
+StatusOr<std::map<std::string, NameEntry>> PlanFreedNames(
+    const MachineState& state, const QueueRuntime& queue,
+    const std::vector<SelectedLetter>& letters) {
+  std::map<std::string, NameEntry> freed;
+  bool is_cold = false;
+  for (const SelectedLetter& each : letters) {
+    const TaskBody& task = *each.letter.task.body;
+    // If a replay has taken over the work, a new task of this name would do it twice.
+    if (task.is_generated_id || IsCopyWaitingOrDelivered(queue, each.head)) continue;
+    NameEntry entry;
+    const Lookup lookup = FindOwnTombstone(state, queue, each.letter, &entry);
+    is_cold = is_cold || lookup == Lookup::kCold;
+    if (lookup == Lookup::kFound) freed.emplace(task.task_id, entry);
+  }
+  if (is_cold) return ColdRead();
+  return freed;
+}
+
 }  // namespace
 
 StatusOr<DeadLetterStep> ListDeadLetters(const MachineState& state, const QueueName& name,
@@ -279,8 +323,17 @@ StatusOr<DeadLetterStep> DeleteDeadLetters(MachineState& state, const QueueName&
                                            const DeadLetterSelection& selection) {
   SLUICE_ASSIGN_OR_RETURN(const QueueRuntime* queue, FindQueue(state, name));
   DeadLetterStep step;
+  const bool frees_names = !selection.keeps_names && !state.limits.compatibility.is_strict();
+  const LetterParts parts = frees_names ? LetterParts::kAll : LetterParts::kHead;
   SLUICE_ASSIGN_OR_RETURN(const std::vector<SelectedLetter> selected,
-                          Select(state, *queue, selection, LetterParts::kHead, &step));
+                          Select(state, *queue, selection, parts, &step));
+  if (frees_names) {
+    SLUICE_ASSIGN_OR_RETURN(const auto freed, PlanFreedNames(state, *queue, selected));
+    for (const auto& [task_id, tombstone] : freed) {
+      state.ledger.EraseName(queue->incarnation(), task_id, tombstone);
+      state.tombstones.Reused(queue->incarnation(), task_id);
+    }
+  }
   const QueueChange change(state, *queue);
   for (const SelectedLetter& each : selected) {
     change->activity.DeadLetterDeleted(each.sequence);

@@ -24,10 +24,10 @@ std::string GeneratedOperationId(std::uint64_t number, std::uint64_t data_key) {
                      d.substr(15, 3), d.substr(18, 12));
 }
 
-void EraseOldest(MachineState& state) {
-  const OperationIndex::Key oldest = *state.operations.Oldest();
-  state.ledger.EraseOperation(oldest.second);
-  state.operations.Erase(oldest);
+void EraseOperation(MachineState& state, const OperationIndex::Key* indexed) {
+  const OperationIndex::Key key = *indexed;  // the index is about to change
+  state.ledger.EraseOperation(key.second);
+  state.operations.Erase(key);
 }
 
 }  // namespace
@@ -51,10 +51,10 @@ Operation StoreOperation(MachineState& state, Operation operation, Time now) {
   operation.start_time = std::min(FloorToMicros(operation.start_time), now);
   operation.end_time = now;
   const std::uint64_t bytes = OperationIndex::BytesOf(operation);
-  while (state.operations.size() > 0 &&
-         (state.operations.size() >= limits.operations_max ||
-          state.operations.bytes() + bytes > limits.operation_bytes_max)) {
-    EraseOldest(state);
+  const OperationIndex::Pool& pool = state.operations.PoolOf(operation.name());
+  while (!pool.by_end.empty() && (pool.by_end.size() >= limits.operations_max ||
+                                  pool.bytes + bytes > limits.operation_bytes_max)) {
+    EraseOperation(state, &*pool.by_end.begin());
   }
   state.ledger.PutOperation(operation);
   state.operations.Insert(operation);
@@ -80,7 +80,7 @@ Time NextOperationExpiry(const MachineState& state) {
 
 void ExpireOperations(MachineState& state, Time now) {
   for (int n = 0; n < kOperationsExpiredPerAdvance && NextOperationExpiry(state) <= now; ++n)
-    EraseOldest(state);
+    EraseOperation(state, state.operations.Oldest());
 }
 
 }  // namespace sluice::core

@@ -88,6 +88,7 @@ Task BeginAttempt(MachineState& state, QueueRuntime& queue, const Task& task,
   TaskProgress progress = task.progress;
   const Time scheduled = is_forced ? VisibleScheduleTime(progress) : progress.schedule_time;
   if (is_forced) progress.schedule_time = now;
+  progress.has_final_status = false;  // RunTask can send a task that waits for its dead letter
   // An attempt that has no outcome and is not in flight was lost in a crash. The stored response is
   // then that of an earlier attempt, not of the previous one.
   const bool was_lost = progress.last_attempt && !progress.last_attempt->response_time &&
@@ -175,8 +176,7 @@ void EndTask(MachineState& state, QueueRuntime& queue, const Task& task, TaskEnd
                 end == TaskEnd::kDone ? CopyState::kDelivered : CopyState::kEnded);
   if (!ended.body->is_generated_id) {
     const Time until = now + queue.queue.config.tombstone_ttl;
-    state.ledger.PutName(incarnation, ended.body->task_id,
-                         NameEntry{.sequence = 0, .reserved_until = until});
+    state.ledger.PutTombstone(incarnation, ended.body->task_id, until, sequence);
     state.tombstones.Added(until);
   }
   Flow& flow = queue.flows.Of(*ended.body);

@@ -6,7 +6,7 @@
 //
 // Threading: one thread. Failure: a broken precondition ends the process.
 
-#include <cstddef>
+#include <array>
 #include <cstdint>
 #include <utility>
 
@@ -22,22 +22,27 @@ class OperationIndex {
  public:
   using Key = std::pair<Time, OperationName>;  // sorts operations by end time
 
-  /// Returns how much an operation adds to bytes().
+  /// Operations that share their limits. Ordered batches have a pool of their own, because a sink
+  /// can send thousands in a second, and must not displace the operations of other clients.
+  struct Pool {
+    absl::btree_set<Key> by_end;
+    std::uint64_t bytes = 0;
+  };
+
+  /// Returns how much an operation adds to the bytes of its pool.
   [[nodiscard]] static std::uint64_t BytesOf(const Operation& operation);
 
   void Insert(const Operation& operation);
   void Erase(const Key& key);
 
   [[nodiscard]] bool Contains(const OperationName& name) const { return sizes_.contains(name); }
-  [[nodiscard]] std::size_t size() const { return sizes_.size(); }
-  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-  /// Returns null if the index is empty.
-  [[nodiscard]] const Key* Oldest() const { return by_end_.empty() ? nullptr : &*by_end_.begin(); }
+  [[nodiscard]] const Pool& PoolOf(const OperationName& name) const;
+  /// Returns the oldest operation of both pools, or null if the index is empty.
+  [[nodiscard]] const Key* Oldest() const;
 
  private:
   absl::btree_map<OperationName, std::uint64_t> sizes_;  // in bytes
-  absl::btree_set<Key> by_end_;
-  std::uint64_t bytes_ = 0;
+  std::array<Pool, 2> pools_;
 };
 
 }  // namespace sluice::core

@@ -111,8 +111,24 @@ void MapLedger::PutName(Incarnation queue, std::string_view task_id, const NameE
   SLUICE_CHECK(it == records.names.end() || !it->second.reserved_until.has_value(),
                "a tombstone was overwritten and stays in the order of expiry");
   records.names.insert_or_assign(id, entry);
-  if (entry.reserved_until.has_value()) expiry_.insert({*entry.reserved_until, queue, id});
+  if (entry.reserved_until.has_value()) expiry_[{*entry.reserved_until, queue, id}] = 0;
   warm_names_.insert({queue, id});
+}
+
+void MapLedger::PutTombstone(Incarnation queue, std::string_view task_id, Time until,
+                             Sequence owner) {
+  PutName(queue, task_id, {.reserved_until = until});
+  expiry_.at({until, queue, std::string(task_id)}) = owner;
+}
+
+Lookup MapLedger::FindTombstoneOwner(Incarnation queue, std::string_view task_id, Time until,
+                                     Sequence* owner) {
+  *owner = expiry_.at({until, queue, std::string(task_id)});
+  return Lookup::kFound;
+}
+
+void MapLedger::ForgetTombstoneOwners() {
+  for (auto& [tombstone, owner] : expiry_) owner = 0;
 }
 
 void MapLedger::EraseName(Incarnation queue, std::string_view task_id, const NameEntry& entry) {
@@ -320,7 +336,7 @@ MapLedger::Bodies MapLedger::ReadPurged(const FindPurged& request) {
 MapLedger::Tombstones MapLedger::ReadTombstones(const FindTombstones& request) const {
   Tombstones found;
   for (auto it = expiry_.lower_bound({request.from, 0, ""}); it != expiry_.end(); ++it) {
-    const auto& [until, queue, id] = *it;
+    const auto& [until, queue, id] = it->first;
     if (until > request.until) break;
     if (found.tombstones.size() == request.rows_max) return found;
     found.tombstones.push_back({queue, id, until});

@@ -55,6 +55,12 @@ class MapLedger final : public Ledger {
   void PutProgress(Incarnation queue, const Task& before, const TaskProgress& after) override;
   void EraseTask(Incarnation queue, const Task& task) override;
   void PutName(Incarnation queue, std::string_view task_id, const NameEntry& entry) override;
+  void PutTombstone(Incarnation queue, std::string_view task_id, Time until,
+                    Sequence owner) override;
+  Lookup FindTombstoneOwner(Incarnation queue, std::string_view task_id, Time until,
+                            Sequence* owner) override;
+  /// Leaves the tombstones as releases up to 0.10.0 stored them.
+  void ForgetTombstoneOwners();
   void EraseName(Incarnation queue, std::string_view task_id, const NameEntry& entry) override;
   Lookup FindFlow(Incarnation queue, std::string_view key, FlowRecord* flow) override;
   void PutFlow(Incarnation queue, const FlowRecord& flow) override;
@@ -131,7 +137,7 @@ class MapLedger final : public Ledger {
   std::map<Incarnation, QueueRecords> queues_;
   std::map<QueueName, Time> reservations_;
   std::map<OperationName, Operation> operations_;
-  std::set<std::tuple<Time, Incarnation, std::string>> expiry_;
+  std::map<std::tuple<Time, Incarnation, std::string>, Sequence> expiry_;  // with the owner
   std::size_t writes_ = 0;
 
   bool has_cold_reads_ = false;

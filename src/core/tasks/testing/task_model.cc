@@ -139,6 +139,12 @@ void TaskModel::QueuePurged(const std::string& id, const Queue& queue) {
   purged.live.clear();
 }
 
+void TaskModel::DeadLetterDeleted(const std::string& id, const TaskBody& task) {
+  if (limits_.compatibility.is_strict()) return;
+  std::erase_if(queues_.at(id).reserved,
+                [&task](const auto& each) { return each.second.owner == task.sequence; });
+}
+
 bool TaskModel::IsNameFree(const std::string& id, const std::string& task_id, Time now) const {
   const ModelQueue& queue = queues_.at(id);
   for (const auto* tasks : {&queue.live, &queue.purged}) {
@@ -148,7 +154,7 @@ bool TaskModel::IsNameFree(const std::string& id, const std::string& task_id, Ti
     }
   }
   const auto it = queue.reserved.find(task_id);
-  return it == queue.reserved.end() || it->second <= now;
+  return it == queue.reserved.end() || it->second.until <= now;
 }
 
 void TaskModel::TaskCreated(const std::string& id, const NewTask& request, const Task& task,
@@ -266,7 +272,7 @@ void TaskModel::Ended(const TaskEnded& ended, Time now) {
   }
   const bool frees_name = ended.end == TaskEnd::kPurged && !limits_.compatibility.is_strict();
   if (task.is_named && !frees_name)
-    queue->reserved[task.id] = reserved_from + queue->config.tombstone_ttl;
+    queue->reserved[task.id] = {reserved_from + queue->config.tombstone_ttl, task.sequence};
   tasks.erase(it);
 }
 

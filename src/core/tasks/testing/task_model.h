@@ -45,7 +45,11 @@ struct ModelQueue {
   bool is_paused = false;
   std::map<Sequence, ModelTask> live;
   std::map<Sequence, ModelTask> purged;  // not erased yet
-  std::map<std::string, Time> reserved;
+  struct Reservation {
+    Time until;
+    Sequence owner = 0;
+  };
+  std::map<std::string, Reservation> reserved;
   std::optional<Time> purge_time;
   int open_attempts = 0;  // with those of ended tasks
   double tokens = 0;
@@ -81,6 +85,7 @@ class TaskModel {
   void QueuePaused(const std::string& id);
   void QueueResumed(const std::string& id, Time now);
   void QueuePurged(const std::string& id, const Queue& queue);
+  void DeadLetterDeleted(const std::string& id, const TaskBody& task);
   /// Whether a create with this name must succeed.
   [[nodiscard]] bool IsNameFree(const std::string& id, const std::string& task_id, Time now) const;
   void TaskCreated(const std::string& id, const NewTask& request, const Task& task, Time now);
