@@ -50,6 +50,7 @@ if(NOT SLUICE_SANITIZE)
 endif()
 
 sluice_pytest(flink_client_identity server/client_identity_test.py -k for_flink --soak LABELS soak-only TIMEOUT 900)
+sluice_pytest(flink_enqueuer sink/ordered_test.py -k for_flink --soak LABELS soak-only TIMEOUT 900)
 
 # SLUICE_SOAK_ROUNDS sets the number of kills.
 sluice_pytest(flink_kill_rounds crash/flink_kill_test.py -k native LABELS soak-only TIMEOUT 7200)
@@ -60,5 +61,5 @@ sluice_pytest(conformance_google_flink conformance/google/google_flink_test.py -
 sluice_pytest(conformance_google_flink_here conformance/google/google_flink_test.py LABELS soak-only TIMEOUT 900)
 
 set_tests_properties(
-  flink_client_identity flink_kill_rounds flink_kill_rounds_java conformance_google_flink conformance_google_flink_here
+  flink_client_identity flink_enqueuer flink_kill_rounds flink_kill_rounds_java conformance_google_flink conformance_google_flink_here
   PROPERTIES RESOURCE_LOCK flink_2)

@@ -28,7 +28,7 @@ JVM_OPTIONS = ("-Xmx512m", *maven.SHORT_RUN, "-Dorg.slf4j.simpleLogger.defaultLo
                "-Dorg.slf4j.simpleLogger.log.sluice.flink.delivery=info")
 
 
-def call(server: Server, method: str, path: str, body: dict[str, str] | None = None) -> dict[str, Any]:
+def call(server: Server, method: str, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
     request = urllib.request.Request(f"http://{server.address}/v2/{path}", method=method,
                                      data=None if body is None else json.dumps(body).encode(),
                                      headers={"Content-Type": "application/json"})

@@ -18,7 +18,10 @@ struct SinkSimulation {
             {"rename-on-retry", sluice::sim::SinkSabotage::kRenameOnRetry},
             {"commit-before-durable", sluice::sim::SinkSabotage::kCommitBeforeDurable},
             {"forget-pending", sluice::sim::SinkSabotage::kForgetPending},
-            {"skip-flush", sluice::sim::SinkSabotage::kSkipFlush}};
+            {"skip-flush", sluice::sim::SinkSabotage::kSkipFlush},
+            {"ignore-order", sluice::sim::SinkSabotage::kIgnoreOrder},
+            {"continue-batch", sluice::sim::SinkSabotage::kContinueBatch},
+            {"forget-request-id", sluice::sim::SinkSabotage::kForgetRequestId}};
   }
   static Report Run(std::uint64_t seed, const Options& options) {
     return sluice::sim::RunSinkSimulation(seed, options);
@@ -26,6 +29,7 @@ struct SinkSimulation {
   static void Add(const Report& report, Report* total) {
     total->records += report.records;
     total->calls += report.calls;
+    total->batches += report.batches;
     total->deduplicated += report.deduplicated;
     total->lost_responses += report.lost_responses;
     total->crashes += report.crashes;
@@ -33,9 +37,10 @@ struct SinkSimulation {
   }
   static std::string Summary(const Report& total) {
     return fmt::format(
-        "{} records, {} calls, {} deduplicated, {} answers lost, {} restarts, {} envelopes expired",
-        total.records, total.calls, total.deduplicated, total.lost_responses, total.crashes,
-        total.expired);
+        "{} records, {} calls, {} batches, {} deduplicated, {} answers lost, {} restarts, "
+        "{} envelopes expired",
+        total.records, total.calls, total.batches, total.deduplicated, total.lost_responses,
+        total.crashes, total.expired);
   }
 };
 

@@ -4,8 +4,10 @@
 #include <algorithm>
 #include <cstdio>
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "env/virtual_clock.h"
@@ -117,9 +119,17 @@ class SinkWorld : public sink::Mailbox, public env::MonotonicClock {
 
 std::string BodyOf(std::int64_t record) { return "record-" + std::to_string(record); }
 
+/// What becomes of a record in an ordered queue.
+struct RecordPlan {
+  std::int64_t key = 0;
+  bool is_invalid = false;
+  std::int64_t denials = 0;  // how often it will still be denied, as for its service account
+};
+
 class Mapper : public sink::RecordMapper {
  public:
-  explicit Mapper(bool has_keys) : has_keys_(has_keys) {}
+  Mapper(bool has_keys, const std::map<std::string, RecordPlan>& plans)
+      : has_keys_(has_keys), plans_(plans) {}
   Status Open(const sink::HandlerContext&) override { return {}; }
   StatusOr<const sink::QueueDestination*> Resolve(const sink::AnyRecord&) override {
     return &Queue();
@@ -129,6 +139,10 @@ class Mapper : public sink::RecordMapper {
     task.mutable_http_request()->set_url("https://handler.example/");
     task.mutable_http_request()->set_http_method(google::cloud::tasks::v2::POST);
     task.mutable_http_request()->set_body(Body(record));
+    if (const auto plan = plans_.find(Body(record)); plan != plans_.end()) {
+      (*task.mutable_http_request()->mutable_headers())["Sluice-Key"] =
+          std::to_string(plan->second.key);
+    }
     return true;
   }
   [[nodiscard]] bool has_task_ids() const override { return has_keys_; }
@@ -142,6 +156,13 @@ class Mapper : public sink::RecordMapper {
     return BodyOf(*static_cast<const std::int64_t*>(record.value));
   }
   const bool has_keys_;
+  const std::map<std::string, RecordPlan>& plans_;
+};
+
+/// Drops refused tasks without a log line.
+class Dropper : public sink::FailedTaskHandler {
+ public:
+  Status Handle(const sink::FailedTask& /*failed*/) override { return {}; }
 };
 
 /// The last completed checkpoint.
@@ -158,7 +179,9 @@ class SinkRun {
         options_(options),
         is_staged_(options.sabotage == SinkSabotage::kNone
                        ? !random_.OneIn(3)
-                       : options.sabotage != SinkSabotage::kSkipFlush),
+                       : options.sabotage != SinkSabotage::kSkipFlush &&
+                             options.sabotage != SinkSabotage::kForgetRequestId),
+        is_ordered_(random_.OneIn(2)),
         beyond_allowance_(options.sabotage == SinkSabotage::kNone && random_.OneIn(5)),
         has_keys_(options.sabotage == SinkSabotage::kNone && random_.OneIn(4)),
         policy_(random_.Pick(
@@ -176,7 +199,9 @@ class SinkRun {
   Status RunToTheEnd();
   Status Checkpoint(bool end_of_input);
   Status Open();
+  void PlanOrderedQueue();
   void Check();
+  void CheckOrder();
   void Fail(std::string what) { report_.failures.push_back(std::move(what)); }
   void Trace(std::string_view what) const {
     if (!options_.is_verbose) return;
@@ -188,12 +213,15 @@ class SinkRun {
   Random random_;
   const SinkSimulationOptions options_;
   const bool is_staged_;
+  const bool is_ordered_;
   const bool beyond_allowance_;
   const bool has_keys_;
   const sink::ExpiredEnvelopePolicy policy_;
   const std::int64_t records_;
   SinkRandom sink_random_;
   SinkWorld world_;
+  std::map<std::string, RecordPlan> plans_;  // by body; only for an ordered queue
+  int in_flight_max_ = 8;
   CompletedCheckpoint completed_;
   SinkSimulationReport report_;
   std::int64_t failed_envelopes_ = 0;   // expired envelopes with the policy kFail
@@ -209,6 +237,29 @@ class SinkRun {
   std::int64_t next_record_ = 0;
 };
 
+void SinkRun::PlanOrderedQueue() {
+  in_flight_max_ = random_.Pick(3, 20, 1000);
+  const std::int64_t keys = random_.Pick(1, 2, 10);
+  for (std::int64_t record = 0; record < records_; ++record) {
+    // An invalid task would fail an exactly-once job permanently.
+    plans_[BodyOf(record)] = {.key = random_.Between(1, keys),
+                              .is_invalid = !is_staged_ && random_.OneIn(15),
+                              .denials = random_.OneIn(50) ? random_.Between(1, 3) : 0};
+  }
+  TaskServiceModel::Rules& rules = world_.service.rules;
+  rules.has_batches = !random_.OneIn(8);
+  rules.continues_batches = Sabotages(SinkSabotage::kContinueBatch);
+  rules.forgets_request_ids = Sabotages(SinkSabotage::kForgetRequestId);
+  rules.refuse = [this](const std::string& body) -> sink::CreateOutcome {
+    RecordPlan& plan = plans_.at(body);
+    if (plan.is_invalid) return sink::Failure(absl::StatusCode::kInvalidArgument, "task");
+    if (plan.denials == 0) return std::nullopt;
+    return sink::Failure(
+        --plan.denials % 2 == 0 ? absl::StatusCode::kPermissionDenied : absl::StatusCode::kNotFound,
+        "service account");
+  };
+}
+
 Status SinkRun::Open() {
   committer_.reset();
   writer_.reset();
@@ -220,18 +271,23 @@ Status SinkRun::Open() {
       .wall_clock = &world_.wall,
       .monotonic_clock = &world_,
       .random = &sink_random_};
-  const auto writer = *sink::WriterOptions::Builder().set_max_in_flight_tasks(8).Build();
+  const auto writer =
+      *sink::WriterOptions::Builder().set_max_in_flight_tasks(in_flight_max_).Build();
+  const sink::OrderCheck keeps_order = [this](const sink::QueueDestination& /*queue*/) {
+    return is_ordered_ && !Sabotages(SinkSabotage::kIgnoreOrder);
+  };
   world_.connection->renames_retries = Sabotages(SinkSabotage::kRenameOnRetry);
   if (!is_staged_) {
     SLUICE_ASSIGN_OR_RETURN(
         writer_, sink::OpenEagerWriter(
-                     {.mapper = std::make_unique<Mapper>(has_keys_),
-                      .handler = sink::FailJob(),
+                     {.mapper = std::make_unique<Mapper>(has_keys_, plans_),
+                      .handler = std::make_unique<Dropper>(),
                       .make_creator = [this]() -> StatusOr<std::unique_ptr<sink::TaskCreator>> {
                         return world_.service.Connect(world_, world_.connection);
                       },
                       .options = writer,
-                      .host = host}));
+                      .host = host,
+                      .hooks = {.keeps_order = keeps_order}}));
     return {};
   }
   const auto staged =
@@ -243,13 +299,14 @@ Status SinkRun::Open() {
                                             ? sink::ExpiredEnvelopePolicy::kCreateAnyway
                                             : policy_)
            .Build();
-  SLUICE_ASSIGN_OR_RETURN(writer_,
-                          sink::OpenStagedWriter({.mapper = std::make_unique<Mapper>(has_keys_),
-                                                  .handler = sink::FailJob(),
-                                                  .options = staged,
-                                                  .host = host}));
-  committer_ = sink::MakeStagedCommitter({.queue = Queue(), .writer = writer, .staged = staged},
-                                         world_.service.Connect(world_, world_.connection), host);
+  SLUICE_ASSIGN_OR_RETURN(
+      writer_, sink::OpenStagedWriter({.mapper = std::make_unique<Mapper>(has_keys_, plans_),
+                                       .handler = sink::FailJob(),
+                                       .options = staged,
+                                       .host = host}));
+  committer_ = sink::MakeStagedCommitter(
+      {.queue = Queue(), .writer = writer, .staged = staged, .keeps_order = keeps_order},
+      world_.service.Connect(world_, world_.connection), host);
   collector_ = std::make_unique<sink::CommittableCollector>(*metrics_);
   if (!completed_.state.empty() && !Sabotages(SinkSabotage::kForgetPending)) {
     SLUICE_RETURN_IF_ERROR(collector_->Restore({completed_.state}));
@@ -291,10 +348,13 @@ Status SinkRun::Checkpoint(bool end_of_input) {
 Status SinkRun::RunToTheEnd() {
   SLUICE_RETURN_IF_ERROR(Open());
   while (next_record_ < records_) {
-    for (std::int64_t n = random_.Between(1, 15); n > 0 && next_record_ < records_; --n) {
+    const bool is_burst = is_ordered_ && random_.OneIn(4);  // fills whole batches
+    for (std::int64_t n = random_.Between(1, is_burst ? 200 : 15); n > 0 && next_record_ < records_;
+         --n) {
       SLUICE_RETURN_IF_ERROR(writer_->Write({.value = &next_record_}));
       ++next_record_;
-      world_.Advance(random_.Between(0, 100'000));
+      if (!is_burst) world_.Advance(random_.Between(0, 100'000));
+      if (is_ordered_ && random_.OneIn(4)) SLUICE_RETURN_IF_ERROR(writer_->Poll());
       if (world_.HasCrashed()) return Internal("dead while reading");
     }
     if (random_.OneIn(8)) world_.JumpWallClock();
@@ -324,6 +384,7 @@ SinkSimulationReport SinkRun::Run() {
   Trace(fmt::format("{}, {} records, keys {}, clock jumps {} the allowance, policy {}",
                     is_staged_ ? "exactly once" : "at least once", records_, has_keys_,
                     beyond_allowance_ ? "beyond" : "within", sink::ToString(policy_)));
+  if (is_ordered_) PlanOrderedQueue();
   int restarts = 0;
   while (!RunProcess().ok() && failed_envelopes_ == 0 && restarts < kRestartsMax) {
     if (world_.connection->is_alive) world_.Crash();
@@ -339,10 +400,12 @@ SinkSimulationReport SinkRun::Run() {
   if (world_.connection->is_alive) world_.Crash();
   world_.Advance(3600 * kSecond);  // all pending calls have taken effect by then
   Check();
+  if (is_ordered_) CheckOrder();
   const TaskServiceModel::Stats& stats = world_.service.stats();
   report_.trace_hash = world_.service.trace_hash();
   report_.records = static_cast<std::uint64_t>(records_);
   report_.calls = stats.calls;
+  report_.batches = stats.batches;
   report_.deduplicated = stats.deduplicated;
   report_.lost_responses = stats.lost_responses;
   report_.crashes = static_cast<std::uint64_t>(restarts);
@@ -359,6 +422,7 @@ void SinkRun::Check() {
   for (std::int64_t record = 0; record < completed_.next_record; ++record) {
     const auto found = created.find(BodyOf(record));
     if (found == created.end()) {
+      if (is_ordered_ && plans_.at(BodyOf(record)).is_invalid) continue;
       ++missing;
       Trace(fmt::format("{} is missing", BodyOf(record)));
     } else {
@@ -381,6 +445,27 @@ void SinkRun::Check() {
     if (created.contains(BodyOf(record))) {
       Fail(fmt::format("{} was created without a completed checkpoint", BodyOf(record)));
     }
+  }
+}
+
+/// A restart may repeat records, so only the first task of each record counts.
+void SinkRun::CheckOrder() {
+  if (skipped_envelopes_ > 0) return;
+  std::map<std::int64_t, std::deque<std::string>> expected;  // by key
+  for (std::int64_t record = 0; record < records_; ++record) {
+    const RecordPlan& plan = plans_.at(BodyOf(record));
+    if (!plan.is_invalid) expected[plan.key].push_back(BodyOf(record));
+  }
+  std::set<std::string> seen;
+  for (const std::string& body : world_.service.created_in_order()) {
+    if (!seen.insert(body).second) continue;
+    std::deque<std::string>& line = expected.at(plans_.at(body).key);
+    if (line.front() != body)
+      return Fail(fmt::format("{} was created before {}", body, line.front()));
+    line.pop_front();
+  }
+  if (const int repeated = world_.service.repeated_by_batches(); repeated > 0) {
+    Fail(fmt::format("{} tasks too many, because a batch was repeated", repeated));
   }
 }
 

@@ -3,7 +3,8 @@
 
 // A deterministic simulation of both modes of the sink: writers, collector and committer run
 // against a model of the task service, with crashes, restarts from the last completed checkpoint,
-// failed checkpoints and clock jumps.
+// failed checkpoints and clock jumps. Half of the runs have an ordered queue, and tasks that the
+// service refuses or denies.
 
 #include <cstdint>
 #include <string>
@@ -19,6 +20,9 @@ enum class SinkSabotage {
   kCommitBeforeDurable,  // tasks are created before their checkpoint is complete
   kForgetPending,        // a restart ignores the envelopes in its checkpoint
   kSkipFlush,            // at-least-once mode: a checkpoint does not wait for pending creates
+  kIgnoreOrder,          // the sink does not know that its queue is ordered
+  kContinueBatch,        // the service creates the tasks behind a failed one in its batch
+  kForgetRequestId,      // the service carries a repeated batch out again
 };
 
 struct SinkSimulationOptions {
@@ -31,6 +35,7 @@ struct SinkSimulationReport {
   std::uint64_t trace_hash = 0;
   std::uint64_t records = 0;
   std::uint64_t calls = 0;
+  std::uint64_t batches = 0;
   std::uint64_t deduplicated = 0;
   std::uint64_t lost_responses = 0;
   std::uint64_t crashes = 0;

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/ordered_batch.h"
+
 namespace sluice::sim {
 namespace {
 
@@ -21,22 +23,22 @@ class TaskServiceModel::Client : public sink::TaskCreator {
   StatusOr<std::unique_ptr<sink::PendingCreate>> Create(
       const google::cloud::tasks::v2::CreateTaskRequest& request,
       std::optional<env::MonotonicTime> deadline, sink::CreateDone done) override {
-    if (!connection_->is_alive) return Internal("the process is dead");
-    const env::MonotonicTime now = clock_.Now();
-    const auto left = deadline.value_or(now + std::chrono::seconds(20)) - now;
-    std::string name = request.task().name();
-    const bool is_retry = !name.empty() && !connection_->names.insert(name).second;
-    if (is_retry && connection_->renames_retries)
-      name += "-" + std::to_string(service_.random_.Bits());
-    auto shared = std::make_shared<sink::CreateDone>(std::move(done));
-    connection_->waiting.push_back(shared);
-    service_.Call(std::move(name), request.task().http_request().body(),
-                  std::chrono::duration_cast<std::chrono::microseconds>(left).count(),
-                  [shared](sink::CreateOutcome outcome) { Answer(*shared, std::move(outcome)); });
-    struct Handle : sink::PendingCreate {
-      void Cancel() override {}  // the service may still execute the call
-    };
-    return std::unique_ptr<sink::PendingCreate>(std::make_unique<Handle>());
+    return Start(
+        [&service = service_, task = TaskOf(request)] { return Response{service.Apply(task)}; },
+        deadline, nullptr, std::move(done));
+  }
+  StatusOr<std::unique_ptr<sink::PendingCreate>> CreateBatch(
+      const std::shared_ptr<sink::TaskBatch>& batch, std::optional<env::MonotonicTime> deadline,
+      sink::CreateDone done) override {
+    SLUICE_CHECK(
+        IsOrderedBatch(batch->request.request_id()) && batch->request.requests_size() <= 100,
+        "the service accepts the batch");
+    ++service_.stats_.batches;
+    std::vector<NewTask> tasks;
+    for (const auto& request : batch->request.requests()) tasks.push_back(TaskOf(request));
+    return Start([&service = service_, id = batch->request.request_id(), tasks = std::move(tasks),
+                  connection = connection_] { return service.ApplyBatch(id, tasks, *connection); },
+                 deadline, batch, std::move(done));
   }
   Status Close() override { return {}; }
 
@@ -45,6 +47,34 @@ class TaskServiceModel::Client : public sink::TaskCreator {
   }
 
  private:
+  NewTask TaskOf(const google::cloud::tasks::v2::CreateTaskRequest& request) {
+    std::string name = request.task().name();
+    const bool is_retry = !name.empty() && !connection_->names.insert(name).second;
+    if (is_retry && connection_->renames_retries)
+      name += "-" + std::to_string(service_.random_.Bits());
+    return {std::move(name), request.task().http_request().body()};
+  }
+
+  StatusOr<std::unique_ptr<sink::PendingCreate>> Start(
+      std::function<Response()> apply, std::optional<env::MonotonicTime> deadline,
+      const std::shared_ptr<sink::TaskBatch>& batch, sink::CreateDone done) {
+    if (!connection_->is_alive) return Internal("the process is dead");
+    const env::MonotonicTime now = clock_.Now();
+    const auto left = deadline.value_or(now + std::chrono::seconds(20)) - now;
+    auto shared = std::make_shared<sink::CreateDone>(std::move(done));
+    connection_->waiting.push_back(shared);
+    service_.Call(std::move(apply),
+                  std::chrono::duration_cast<std::chrono::microseconds>(left).count(),
+                  [shared, batch](Response response) {
+                    if (batch != nullptr) batch->outcomes = std::move(response.outcomes);
+                    Answer(*shared, std::move(response.failure));
+                  });
+    struct Handle : sink::PendingCreate {
+      void Cancel() override {}  // the service may still execute the call
+    };
+    return std::unique_ptr<sink::PendingCreate>(std::make_unique<Handle>());
+  }
+
   TaskServiceModel& service_;
   const env::MonotonicClock& clock_;
   std::shared_ptr<Connection> connection_;
@@ -83,8 +113,7 @@ void TaskServiceModel::AdvanceTo(std::int64_t time_us) {
   now_us_ = std::max(now_us_, time_us);
 }
 
-void TaskServiceModel::Call(std::string name, std::string body, std::int64_t limit_us,
-                            Reply reply) {
+void TaskServiceModel::Call(std::function<Response()> apply, std::int64_t limit_us, Reply reply) {
   ++stats_.calls;
   if (!are_faults_stopped_ && random_.OneIn(60))
     outage_until_ = now_us_ + random_.Between(1, 4) * 1000 * kMillisecond;
@@ -96,40 +125,73 @@ void TaskServiceModel::Call(std::string name, std::string body, std::int64_t lim
   if (!are_faults_stopped_ && random_.OneIn(15)) delay = random_.Between(0, limit_us);
   delay = std::min(delay, limit_us);
   const bool loses_response = !are_faults_stopped_ && random_.OneIn(12);
-  At(delay, [this, name = std::move(name), body = std::move(body), reply = std::move(reply),
-             loses_response, deadline = now_us_ + limit_us] {
-    Trace(name + body);
+  At(delay, [this, apply = std::move(apply), reply = std::move(reply), loses_response,
+             deadline = now_us_ + limit_us] {
+    Trace("call");
     if (!are_faults_stopped_ && now_us_ < outage_until_) {
       ++stats_.refused;
-      reply(sink::Failure(absl::StatusCode::kUnavailable, "outage"));
+      reply({sink::Failure(absl::StatusCode::kUnavailable, "outage")});
       return;
     }
     if (!are_faults_stopped_ && now_us_ < queue_missing_until_) {
       ++stats_.refused;
-      reply(sink::Failure(absl::StatusCode::kNotFound, "queue"));
+      reply({sink::Failure(absl::StatusCode::kNotFound, "queue")});
       return;
     }
-    sink::CreateOutcome outcome = Apply(name, body);
+    Response response = apply();
     if (!loses_response) {
-      reply(std::move(outcome));
+      reply(std::move(response));
       return;
     }
     ++stats_.lost_responses;
     const std::int64_t left = deadline - now_us_;
     switch (random_.Between(0, 2)) {
       case 0:
-        return reply(sink::Failure(absl::StatusCode::kUnavailable, "lost"));
+        return reply({sink::Failure(absl::StatusCode::kUnavailable, "lost")});
       case 1:
         return At(left,
-                  [reply] { reply(sink::Failure(absl::StatusCode::kDeadlineExceeded, "lost")); });
+                  [reply] { reply({sink::Failure(absl::StatusCode::kDeadlineExceeded, "lost")}); });
       default:  // the response arrives after the deadline
         return At(left + random_.Between(1, 9000) * kMillisecond,
-                  [reply, outcome = std::move(outcome)] { reply(outcome); });
+                  [reply, response = std::move(response)] { reply(response); });
     }
   });
 }
 
-sink::CreateOutcome TaskServiceModel::Apply(const std::string& name, const std::string& body) {
+TaskServiceModel::Response TaskServiceModel::ApplyBatch(const std::string& request_id,
+                                                        const std::vector<NewTask>& tasks,
+                                                        Connection& connection) {
+  if (!rules.has_batches) return {sink::Failure(absl::StatusCode::kInvalidArgument, "request_id")};
+  if (const auto earlier = responses_.find(request_id); earlier != responses_.end()) {
+    ++stats_.deduplicated;
+    return earlier->second;
+  }
+  Response response;
+  bool has_ended = false;
+  bool has_created = false;
+  for (const NewTask& task : tasks) {
+    if (has_ended && !rules.continues_batches) break;
+    const sink::CreateOutcome outcome = Apply(task);
+    if (!has_ended) response.outcomes.push_back(outcome);
+    has_ended = has_ended || (outcome && outcome->code() != absl::StatusCode::kAlreadyExists);
+    has_created = has_created || !outcome;
+    if (!outcome && task.name.empty() && !connection.batched_bodies.insert(task.body).second) {
+      ++repeated_by_batches_;
+    }
+  }
+  if (has_created && request_id != kOrderedBatchPrefix && !rules.forgets_request_ids) {
+    responses_[request_id] = response;
+  }
+  return response;
+}
+
+sink::CreateOutcome TaskServiceModel::Apply(const NewTask& task) {
+  const std::string& name = task.name;
+  Trace(name + task.body);
+  if (sink::CreateOutcome refusal = rules.refuse ? rules.refuse(task.body) : std::nullopt) {
+    ++stats_.refused;
+    return refusal;
+  }
   if (!name.empty()) {
     const auto reserved = name_reserved_until_.find(name);
     if (reserved != name_reserved_until_.end() && now_us_ < reserved->second) {
@@ -143,7 +205,8 @@ sink::CreateOutcome TaskServiceModel::Apply(const std::string& name, const std::
        [this, name] { name_reserved_until_[name] = now_us_ + name_retention_us_; });
   }
   ++stats_.created;
-  ++created_by_body_[body];
+  ++created_by_body_[task.body];
+  created_in_order_.push_back(task.body);
   return std::nullopt;
 }
 

@@ -103,6 +103,7 @@ sluice_binary_test(backlog_node
   ENVIRONMENT "METADATA_SERVER_DETECTION=none;SLUICE_BINARY=$<TARGET_FILE:sluice>"
     "SLUICE_NODE_MODULES=${SLUICE_DEPS_DIR}/node/node_modules"
   LABELS soak-only TIMEOUT 900)
+sluice_pytest(backlog_all_clients conformance/backlog/backlog_test.py LABELS soak-only TIMEOUT 1800)
 
 # The web pages in a browser. console/screenshots.mjs takes the pictures of the manual.
 sluice_binary_test(pages_browser
@@ -202,6 +203,8 @@ endforeach()
 sluice_pytest(disk_space crash/disk_space_test.py::DiskSpace::test_a_deleted_queue_frees_space_after_a_restart --size=10000
   LABELS server soak)
 sluice_pytest(disk_space_soak crash/disk_space_test.py LABELS soak-only TIMEOUT 3600)
+sluice_pytest(full_disk_on_ext4 crash/full_ext4_test.py LABELS soak-only TIMEOUT 3600)
+sluice_pytest(declared_jobs server/declared_jobs_test.py LABELS server soak TIMEOUT 1800)
 sluice_pytest(ninety_days_soak crash/ninety_days_test.py LABELS soak-only TIMEOUT 3600)
 
 sluice_pytest(released_data released/released_test.py LABELS server PROGRAMS clock_shift)
@@ -223,13 +226,16 @@ sluice_pytest(quickstart_kill crash/quickstart_test.py LABELS clients soak ENVIR
 sluice_pytest(sink_python sink/sink_test.py LABELS server)
 sluice_pytest(sink_pubsub_python sink/pubsub_sink_test.py LABELS server)
 sluice_pytest(sink_mistakes sink/mistakes_test.py LABELS server TIMEOUT 600)
+sluice_pytest(sink_bodies sink/bodies_test.py LABELS server)
 sluice_pytest(sink_recovery sink/recovery_test.py LABELS server)
+sluice_pytest(sink_ordered sink/ordered_test.py LABELS server)
 add_library(kill_at_step MODULE support/kill_at_step.cc)
 sluice_executable(send_orders_once
   SOURCES ../docs/examples/cpp/send_orders_once.cc
   DEPS sluice_sink_client)
 sluice_pytest(sink_exactly_once_example sink/exactly_once_example_test.py LABELS soak-only PROGRAMS kill_at_step send_orders_once)
 sluice_pytest(sink_outbox sink/outbox_test.py LABELS cluster soak TIMEOUT 1800)
+sluice_pytest(sink_outbox_order sink/outbox_order_test.py LABELS cluster soak TIMEOUT 1800)
 sluice_pytest(sink_outbox_service sink/outbox_service_test.py LABELS cluster soak TIMEOUT 1800)
 
 sluice_pytest(work_queue workqueue/work_test.py LABELS server)
@@ -362,7 +368,7 @@ sluice_suite_on_shards(conformance_java SERVED CreateQueue=a,b,main StreamingPul
   COMMAND "${suites}/java/run" "${SLUICE_DEPS_DIR}/java/lib" {server} ConformanceTest PubsubTest)
 
 # These have servers of their own and time limits, need root, or may compile the previous release.
-foreach(name network partition repair rotation slow_peers upgrade)
+foreach(name declared_jobs network partition repair rotation sink_outage slow_peers upgrade)
   sluice_pytest(cluster_${name} cluster/soak/${name}_test.py LABELS soak-only TIMEOUT 7200 PROGRAMS clock_shift)
   set_tests_properties(cluster_${name} PROPERTIES RUN_SERIAL ON)
 endforeach()

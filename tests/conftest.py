@@ -20,8 +20,8 @@ import user_environment
 
 SKIPPED = 77  # the SKIP_RETURN_CODE of ctest
 # These take many minutes, or build a release.
-LONG_TESTS = ("cluster/soak", "crash/disk_space_test.py", "crash/flink_kill_test.py", "crash/ninety_days_test.py",
-              "machine", "packaging/release_test.py", "terraform")
+LONG_TESTS = ("cluster/soak", "conformance/backlog", "crash/disk_space_test.py", "crash/flink_kill_test.py",
+              "crash/ninety_days_test.py", "machine", "packaging/release_test.py", "terraform")
 # These may download something, so they keep the user's proxy.
 DOWNLOADING_TESTS = ("cluster/soak/upgrade_test.py", "crash/flink_kill_test.py", "machine", "manual", "package", "packaging",
                      "terraform")

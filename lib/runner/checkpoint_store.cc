@@ -4,6 +4,8 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
+#include <fmt/ranges.h>
+
 #include <array>
 
 #include "base/codec.h"
@@ -103,6 +105,22 @@ StatusOr<Checkpoint> DecodeCheckpoint(std::string_view bytes) {
   checkpoint.state = std::string(fields.Bytes());
   if (!fields.done()) return DataLoss("its fields are malformed");
   return checkpoint;
+}
+
+std::string JobName(std::string_view queue, const std::vector<std::string>& from) {
+  return fmt::format("{} from {}", queue, fmt::join(from, ", "));
+}
+
+bool IsJobOfStream(std::string_view job, std::string_view queue) {
+  return job == JobName(queue, {"-"}) || job.starts_with(JobName(queue, {"pubsub:"})) ||
+         job.starts_with(JobName(queue, {"kafka:"}));
+}
+
+Status CheckJob(const Checkpoint& checkpoint, std::string_view job) {
+  if (checkpoint.job == job) return {};
+  return FailedPrecondition(
+      "the checkpoint directory belongs to another run ({}), not to this one ({})", checkpoint.job,
+      job);
 }
 
 StatusOr<CheckpointStore> CheckpointStore::Open(env::FileSystem& files, std::string dir) {

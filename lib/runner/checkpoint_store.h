@@ -15,6 +15,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "env/file_system.h"
 #include "runner/record_source.h"
@@ -31,8 +33,19 @@ struct Checkpoint {
   std::string job;        // identifies the run; others must not use the checkpoint
   SourcePosition source;  // all records before it are in `state` or processed
   std::string state;      // the serialized batch of the sink
+
+  /// Whether nothing was read yet. The next run may then have another queue, such as a corrected
+  /// one.
+  [[nodiscard]] bool is_unused() const { return state.empty() && source == SourcePosition(); }
   friend bool operator==(const Checkpoint&, const Checkpoint&) = default;
 };
+
+/// The `job` of a run from these sources to this queue.
+[[nodiscard]] std::string JobName(std::string_view queue, const std::vector<std::string>& from);
+/// Whether `job` sends a subscription, a Kafka topic or standard input to `queue`.
+[[nodiscard]] bool IsJobOfStream(std::string_view job, std::string_view queue);
+/// Errors: FAILED_PRECONDITION if the run `job` must not continue from `checkpoint`.
+Status CheckJob(const Checkpoint& checkpoint, std::string_view job);
 
 /// Reads and writes checkpoints.
 class CheckpointStore {
@@ -43,6 +56,11 @@ class CheckpointStore {
 
   /// The latest checkpoint; empty for a new directory. Errors: see above.
   StatusOr<std::optional<Checkpoint>> Latest();
+
+  /// Like Latest, but takes no lock and writes nothing. The directory must exist.
+  static StatusOr<std::optional<Checkpoint>> Peek(env::FileSystem& files, std::string dir) {
+    return CheckpointStore(files, std::move(dir), nullptr).Latest();
+  }
 
   /// Writes and publishes a checkpoint, which is durable on return. Ids must increase.
   Status Save(const Checkpoint& checkpoint);

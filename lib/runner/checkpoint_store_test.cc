@@ -113,9 +113,8 @@ TEST_F(CheckpointStoreTest, TheDeadLettersThatWereFlushedForACheckpointSurviveAP
   env::ForEachPowerCut([](env::SimFileSystem& disk, env::PowerCut& cut) {
     const Record record{.text = "a bad record", .place = "f:1"};
     const auto queue = sink::QueueDestination::Of("p", "l", "q").value();
-    const auto letters = MakeDeadLetterFile(
-        disk, "dead", [](const sink::FailedTask&) { return Origin(); },
-        [&record]() -> const Record& { return record; });
+    const auto letters =
+        MakeDeadLetterFile(disk, "dead", [&record]() -> const Record& { return record; });
     const bool is_flushed = cut.During([&] {
       SLUICE_RETURN_IF_ERROR(letters->Open({}));
       SLUICE_RETURN_IF_ERROR(letters->Offer({queue, nullptr, "not JSON", std::nullopt}));

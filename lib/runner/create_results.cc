@@ -3,8 +3,8 @@
 
 #include <utility>
 
+#include "runner/record_fate.h"
 #include "sink/src/observed_creator.h"
-#include "sink/src/refusal.h"
 #include "sluice/env/system.h"
 
 namespace sluice::runner {
@@ -32,7 +32,6 @@ class RecordingReader : public sink::QueueRetentionReader {
 }  // namespace
 
 void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outcome) {
-  if (!outcome || outcome->code() == absl::StatusCode::kAlreadyExists) has_task_ = true;
   if (!outcome) return created_->Add();
   const std::optional<absl::StatusCode> code = outcome->code();
   // A refusal ends the run, which cancels the concurrent calls. Those are not errors of the
@@ -44,7 +43,7 @@ void CreateResults::Add(const std::string& task, const sink::CreateOutcome& outc
                   env::SteadyClock().Now());
   }
   const env::MutexLock lock(mutex_);
-  if (sink::IsInvalidTask(*outcome) || sink::IsUnknownSecret(*outcome)) ++refused_;
+  if (Classify(*outcome) != Fault::kOfRun) ++refused_;
   if (is_last_final_ && !is_final) return;
   is_last_final_ = is_final;
   last_refusal_ = fmt::format("{}{}{}", task, task.empty() ? "" : ": ", outcome->ToString());

@@ -39,8 +39,6 @@ class CreateResults {
 
   void OnCreateStarted() { started_.fetch_add(1, std::memory_order_relaxed); }
   void Add(const std::string& task, const sink::CreateOutcome& outcome);
-  /// Whether a task has been created, or has turned out to exist already.
-  [[nodiscard]] bool has_task() const { return has_task_; }
   /// Whether exactly `creates` were started, and the service refused each for its content.
   [[nodiscard]] bool AreAllRefused(std::size_t creates) const;
 
@@ -54,7 +52,6 @@ class CreateResults {
   sink::Counter* const created_;
   env::Warnings warnings_;
   std::atomic<std::size_t> started_{0};
-  std::atomic<bool> has_task_{false};
   mutable env::Mutex mutex_;
   std::size_t refused_ ABSL_GUARDED_BY(mutex_) = 0;
   std::string last_refusal_ ABSL_GUARDED_BY(mutex_);

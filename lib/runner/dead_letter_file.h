@@ -9,7 +9,7 @@
 // again if its path has another inode or it has another size. A rotation between this check and the
 // write can lose that record, or leave NUL bytes before it if the file was truncated.
 //
-// Threading: the thread of the host. Ownership: `files` must outlive it. Failure: a file that
+// Threading: one thread at a time. Ownership: `files` must outlive it. Failure: a file that
 // cannot be opened, written or synced fails the run. Open refuses a file that is not regular, or
 // that standard error would overwrite.
 
@@ -18,16 +18,18 @@
 #include <string>
 
 #include "env/file_system.h"
-#include "runner/failure_policies.h"
 #include "runner/record_source.h"
 #include "sluice/sink/failed_task_handler.h"
 
 namespace sluice::runner {
 
-/// `record` returns the record that has failed. It is called only for failures without a task,
-/// unless `keeps_records` is set: each line then has the record in addition to any task.
+/// The check with which Open begins. It changes nothing, and accepts a file that is missing.
+Status CheckDeadLetterFile(const std::string& path);
+
+/// `record` returns the record that has failed. A line has its content only if there is no task,
+/// unless `keeps_records` is set.
 std::unique_ptr<sink::DeadLetterQueue> MakeDeadLetterFile(env::FileSystem& files, std::string path,
-                                                          OriginOf origin,
+
                                                           std::function<const Record&()> record,
                                                           bool keeps_records = false);
 

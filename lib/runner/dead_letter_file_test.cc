@@ -22,12 +22,9 @@ class DeadLetterFileTest : public testing::Test {
   /// One run: opens the file and adds a record.
   void OfferOne(const std::string& text, std::shared_ptr<const MessageMetadata> message = nullptr) {
     const Record record{.text = text, .place = "f:1", .message = std::move(message)};
-    const auto letters = MakeDeadLetterFile(
-        files_, "/dead",
-        [&record](const sink::FailedTask& /*failed*/) {
-          return Origin{.begin = record.begin, .place = record.place};
-        },
-        [&record]() -> const Record& { return record; });
+    const auto letters = MakeDeadLetterFile(files_, "/dead",
+
+                                            [&record]() -> const Record& { return record; });
     ASSERT_TRUE(letters->Open({}).ok());
     ASSERT_TRUE(letters->Offer({queue_, nullptr, "not JSON", std::nullopt}).ok());
     ASSERT_TRUE(letters->Flush().ok());
@@ -91,9 +88,7 @@ class DeadLetterRotationTest : public testing::Test {
   void SetUp() override {
     ASSERT_NE(::mkdtemp(folder_.data()), nullptr);
     path_ = folder_ + "/dead";
-    letters_ = MakeDeadLetterFile(
-        files_, path_, [](const sink::FailedTask& /*failed*/) { return Origin(); },
-        [this]() -> const Record& { return record_; });
+    letters_ = MakeDeadLetterFile(files_, path_, [this]() -> const Record& { return record_; });
     ASSERT_TRUE(letters_->Open({}).ok());
     Offer("before");
   }

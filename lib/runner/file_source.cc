@@ -2,6 +2,7 @@
 #include "runner/file_source.h"
 
 #define XXH_INLINE_ALL
+#include <absl/cleanup/cleanup.h>
 #include <unistd.h>
 #include <xxhash.h>
 
@@ -15,6 +16,7 @@
 #include "base/text_encoding.h"
 #include "runner/blank.h"
 #include "runner/csv_header.h"
+#include "sluice/env/system.h"
 
 namespace sluice::runner {
 namespace {
@@ -40,7 +42,9 @@ std::size_t FindLineBreak(std::string_view text, std::size_t from) {
 }  // namespace
 
 StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> names,
-                                                       InputOptions options, Warn warn) {
+                                                       InputOptions options, Warn warn,
+                                                       const env::MonotonicClock* clock) {
+  static const env::SteadyClock kSystemClock;
   if (names.empty()) return InvalidArgument("no source of records was given");
   for (const std::string& name : names) {
     if (name.empty()) return InvalidArgument("a source of records has an empty name");
@@ -48,11 +52,13 @@ StatusOr<std::unique_ptr<FileSource>> FileSource::Make(std::vector<std::string> 
   if (std::count(names.begin(), names.end(), "-") > 1) {
     return InvalidArgument("standard input can be read only once");
   }
-  return std::unique_ptr<FileSource>(new FileSource(std::move(names), options, std::move(warn)));
+  return std::unique_ptr<FileSource>(new FileSource(std::move(names), options, std::move(warn),
+                                                    clock != nullptr ? clock : &kSystemClock));
 }
 
-FileSource::FileSource(std::vector<std::string> names, InputOptions options, Warn warn)
-    : names_(std::move(names)), options_(options), warn_(std::move(warn)) {
+FileSource::FileSource(std::vector<std::string> names, InputOptions options, Warn warn,
+                       const env::MonotonicClock* clock)
+    : names_(std::move(names)), options_(options), warn_(std::move(warn)), clock_(*clock) {
   for (const std::string& name : names_) {
     const std::optional<std::uint64_t> bytes = RegularFileBytes(name);
     if (!bytes) {
@@ -190,6 +196,19 @@ StatusOr<bool> FileSource::Fill(Duration timeout) {
   return has_more;
 }
 
+StatusOr<bool> FileSource::FillWhileDraining(Duration timeout) {
+  is_over_ =
+      buffered_offset() >= drain_->offset || (clock_.Now() >= drain_->end && input_->has_writer());
+  if (is_over_) return false;
+  const env::MonotonicTime began = drain_->empty_since.value_or(clock_.Now());
+  SLUICE_ASSIGN_OR_RETURN(const bool has_more, Fill(std::clamp(drain_->wait, Duration(), timeout)));
+  const env::MonotonicTime now = clock_.Now();
+  drain_->wait -= absl::FromChrono(now - began);
+  drain_->empty_since = has_more ? std::nullopt : std::optional(now);
+  is_over_ = !has_more && drain_->wait <= absl::ZeroDuration();
+  return has_more;
+}
+
 Status FileSource::Detect(bool is_whole) {
   StatusOr<CsvDetection> csv =
       DetectCsv({.name = input_->name(), .text = head_, .is_whole = is_whole}, options_);
@@ -323,8 +342,7 @@ void FileSource::Emit(Record* record, std::size_t end, std::size_t break_bytes) 
 void FileSource::CountInputBytes(const Record& record) {
   if (bytes_before_.empty()) return;
   const auto on_disk = [this](std::uint64_t offset) {
-    return bytes_before_[position_.source] +
-           input_->FileOffset(offset, position_.offset + buffer_.size() - begin_);
+    return bytes_before_[position_.source] + input_->FileOffset(offset, buffered_offset());
   };
   if (input_bytes_.total == 0) input_bytes_ = {bytes_before_.back(), on_disk(record.begin.offset)};
   input_bytes_.read = std::max(input_bytes_.read, on_disk(position_.offset));
@@ -362,6 +380,19 @@ bool FileSource::IsHalfWritten(const Record& record) const {
                    ValueScanner().FindEnd(Trimmed(record.text), 0) == std::string::npos;
 }
 
+bool FileSource::MayBeCutOff(const Record& record) const {
+  if (!input_->is_end() || begin_ < buffer_.size()) return false;
+  if (framing_ == Framing::kCsv) return IsWithinLine();
+  const std::string_view text = Trimmed(record.text);
+  return (framing_ == Framing::kValues || IsWithinLine()) &&
+         !(text.starts_with('{') && ValueScanner().FindEnd(text, 0) != std::string::npos);
+}
+
+std::string FileSource::PlaceOf(std::uint64_t lines_before) const {
+  return fmt::format("{}{}{}", input_->name(), framing_ == Framing::kValues ? ", record " : ":",
+                     lines_before + 1);
+}
+
 /// Detects an array without its closing bracket.
 Status FileSource::CheckEnd() const {
   if (framing_ == Framing::kCsv) return CheckCsvEnd();
@@ -379,23 +410,28 @@ Status FileSource::CheckEnd() const {
 
 StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record) {
   if (!std::exchange(has_begun_, true)) SLUICE_RETURN_IF_ERROR(CheckNames());
-  while (position_.source < names_.size() && !has_half_written_line_) {
+  // The last checkpoint is worth more than the rest of an input that can be resumed.
+  if (drain_ && options_.is_resumable && clock_.Now() >= drain_->end) is_over_ = true;
+  while (position_.source < names_.size() && !is_over_) {
     if (input_ == nullptr) SLUICE_RETURN_IF_ERROR(OpenCurrent());
     SLUICE_ASSIGN_OR_RETURN(const bool is_there, Skip(timeout));
     if (!is_there) return Outcome::kNotYet;
-    SLUICE_ASSIGN_OR_RETURN(const bool has_record, Take(record));
-    if (has_record) {
-      const std::string_view separator = framing_ == Framing::kValues ? ", record " : ":";
-      record->place = fmt::format("{}{}{}", input_->name(), separator, record->begin.line + 1);
+    const StatusOr<bool> has_record = Take(record);
+    // A signal may have ended the writer within a quoted value. That row stays unread.
+    if (!has_record.ok())
+      return drain_ && input_->is_end() ? StatusOr<Outcome>(Outcome::kEnd) : has_record.status();
+    if (*has_record) {
+      record->place = PlaceOf(record->begin.line);
       record_offset_ = position_.offset;
       CountInputBytes(*record);
-      // The failure policy gets this record, but the next run reads its line again.
-      has_half_written_line_ = IsHalfWritten(*record);
-      if (has_half_written_line_) Return(record->begin);
-      return Outcome::kRecord;
+      const bool is_cut_off = drain_ && MayBeCutOff(*record);
+      // The failure policy gets a half-written record, but the next run reads its line again.
+      is_over_ = is_cut_off || IsHalfWritten(*record);
+      if (is_over_) Return(record->begin);
+      return is_cut_off ? Outcome::kEnd : Outcome::kRecord;
     }
-    if (is_draining_) return Outcome::kEnd;
     if (input_->is_end()) {
+      if (drain_) return Outcome::kEnd;
       SLUICE_RETURN_IF_ERROR(CheckEnd());
       // Keeps the position in the last source, so that a later run can read appended text.
       if (position_.source + 1 == names_.size()) return Outcome::kEnd;
@@ -408,8 +444,13 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
       continue;
     }
     SLUICE_RETURN_IF_ERROR(CheckProgress());
-    SLUICE_ASSIGN_OR_RETURN(const bool has_more, Fill(timeout));
-    if (has_more) continue;
+    SLUICE_ASSIGN_OR_RETURN(const bool has_more,
+                            drain_ ? FillWhileDraining(timeout) : Fill(timeout));
+    // A signal may have ended the writer within a line, so the host must look for a stop first.
+    if (input_->is_end() && bytes_before_.empty() && begin_ < buffer_.size() &&
+        buffer_.back() != '\n')
+      return Outcome::kNotYet;
+    if (has_more || is_over_) continue;
     WarnIfAmbiguous();
     return Outcome::kNotYet;
   }
@@ -417,21 +458,33 @@ StatusOr<FileSource::Outcome> FileSource::Next(Duration timeout, Record* record)
 }
 
 bool FileSource::Drain() {
-  is_draining_ =
-      !options_.is_resumable && input_ != nullptr && !IsRegularFile(names_[position_.source]);
-  return is_draining_;
+  if (position_.source >= names_.size() || IsRegularFile(names_[position_.source]) ||
+      skip_left_ > 0) {
+    is_over_ = true;
+    return false;
+  }
+  const bool is_open = input_ != nullptr;
+  // After Ctrl-C, nobody expects the sink to wait for more typing.
+  drain_ = DrainLimits{.offset = buffered_offset() + kDrainBytesMax,
+                       .wait = is_open && input_->is_terminal() ? Duration() : kDrainWaitMax,
+                       .end = env::After(clock_.Now(), kDrainTimeMax)};
+  return is_open && input_->has_waiting_bytes();
 }
 
-bool FileSource::AbandonsRecord() {
-  if (position_.source + 1 < names_.size()) return true;
-  if (input_ != nullptr && input_->has_waiting_bytes()) return true;
-  is_draining_ = false;  // Next also finds records in the text that is yet to be decoded
-  Record record;
-  const StatusOr<Outcome> outcome = Next(absl::ZeroDuration(), &record);
-  if (!outcome.ok()) return true;
-  if (*outcome != Outcome::kRecord) return !IsBlank(std::string_view(buffer_).substr(begin_));
-  Return(record.begin);
-  return true;
+std::optional<std::string> FileSource::FirstUnread() {
+  if (input_ == nullptr)
+    return position_.source < names_.size() ? std::optional(names_[position_.source])
+                                            : std::nullopt;
+  const absl::Cleanup close = [this] { input_->Close(); };
+  std::string place = PlaceOf(position_.line);
+  const auto has_text = [this] {
+    return is_overlong_ || !IsBlank(std::string_view(buffer_).substr(begin_));
+  };
+  if (position_.source + 1 < names_.size() || input_->has_waiting_bytes() || has_text())
+    return place;
+  // The decoder may have more text, and the end may show that the input is truncated.
+  if (!input_->is_end() && !Fill(absl::ZeroDuration()).ok()) return place;
+  return has_text() || (input_->is_end() && !CheckEnd().ok()) ? std::optional(place) : std::nullopt;
 }
 
 }  // namespace sluice::runner

@@ -17,6 +17,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,7 @@
 #include "runner/input_options.h"
 #include "runner/record_source.h"
 #include "runner/text_input.h"
+#include "sluice/env/monotonic_clock.h"
 
 namespace sluice::runner {
 
@@ -38,15 +40,23 @@ inline constexpr std::size_t kOverlongHeadBytes = 256;
 /// line.
 inline constexpr std::size_t kBytesWithoutRecordMax = std::size_t{64} << 20;
 
+/// After a stop, a pipe is read to its end, because its writer often gets the same signal and then
+/// flushes its buffer. A writer that lives on must not delay the stop by more than these limits:
+/// the time in which the pipe is empty, all time, and the text that is read.
+inline constexpr Duration kDrainWaitMax = absl::Seconds(2);
+inline constexpr Duration kDrainTimeMax = absl::Seconds(5);
+inline constexpr std::uint64_t kDrainBytesMax = std::uint64_t{1} << 20;
+
 /// The source for `--from FILE` and `--from -`.
 class FileSource final : public RecordSource {
  public:
   using Warn = std::function<void(std::string_view)>;
 
   /// `names` are paths, or "-" for standard input. Errors: INVALID_ARGUMENT if there are none or
-  /// "-" occurs twice.
+  /// "-" occurs twice. A null `clock` is the system's.
   static StatusOr<std::unique_ptr<FileSource>> Make(std::vector<std::string> names,
-                                                    InputOptions options = {}, Warn warn = nullptr);
+                                                    InputOptions options = {}, Warn warn = nullptr,
+                                                    const env::MonotonicClock* clock = nullptr);
   ~FileSource() override;
 
   /// Errors, from this call or the first `Next`: FAILED_PRECONDITION if the source is shorter than
@@ -56,10 +66,11 @@ class FileSource final : public RecordSource {
   /// Includes blank lines after the last record.
   [[nodiscard]] SourcePosition position() override;
   void Return(const SourcePosition& begin) override;
-  /// Without checkpoints, nobody sends the text of a pipe again, so a stop includes the complete
-  /// records in the buffer.
+  [[nodiscard]] ReturnCost return_cost() const override {
+    return bytes_before_.empty() ? ReturnCost::kRecord : ReturnCost::kNothing;
+  }
   bool Drain() override;
-  bool AbandonsRecord() override;
+  std::optional<std::string> FirstUnread() override;
   [[nodiscard]] std::uint64_t blank_lines() const override { return blank_lines_; }
   [[nodiscard]] InputBytes input_bytes() const override { return input_bytes_; }
 
@@ -70,14 +81,25 @@ class FileSource final : public RecordSource {
     void Add(std::string_view text);
   };
 
-  FileSource(std::vector<std::string> names, InputOptions options, Warn warn);
+  /// What is left of the limits of a drain.
+  struct DrainLimits {
+    std::uint64_t offset = 0;  // of the text after which nothing is read
+    Duration wait;
+    env::MonotonicTime end;
+    std::optional<env::MonotonicTime> empty_since = std::nullopt;
+  };
+
+  FileSource(std::vector<std::string> names, InputOptions options, Warn warn,
+             const env::MonotonicClock* clock);
   /// Checks all names at the start, so that a wrong one is reported before the first record.
   [[nodiscard]] Status CheckNames() const;
   Status OpenCurrent();
   void CloseCurrent();
   StatusOr<bool> Skip(Duration timeout);  // to the position; false: more input is needed
   StatusOr<bool> Fill(Duration timeout);  // false: no input within the timeout
-  Status Detect(bool is_whole);           // sets the framing, unless more input is needed
+  /// Fills the buffer within the limits of the drain, and ends the source once they are reached.
+  StatusOr<bool> FillWhileDraining(Duration timeout);
+  Status Detect(bool is_whole);  // sets the framing, unless more input is needed
   void WarnIfAmbiguous();
   StatusOr<bool> Take(Record* record);  // false: no complete record in the buffer
   void SkipEmptyLines();
@@ -101,6 +123,14 @@ class FileSource final : public RecordSource {
   [[nodiscard]] Status CheckFinishedSources() const;
   /// Whether the record that was just taken is an invalid last line that its writer may complete.
   [[nodiscard]] bool IsHalfWritten(const Record& record) const;
+  /// Whether the record that was just taken may be the beginning of a longer one, whose writer a
+  /// signal has ended.
+  [[nodiscard]] bool MayBeCutOff(const Record& record) const;
+  [[nodiscard]] std::string PlaceOf(std::uint64_t lines_before) const;
+  /// The offset of the end of the buffer.
+  [[nodiscard]] std::uint64_t buffered_offset() const {
+    return position_.offset + buffer_.size() - begin_;
+  }
   /// Whether text precedes the position on the same line.
   [[nodiscard]] bool IsWithinLine() const;
   [[nodiscard]] Status CheckCsvEnd() const;
@@ -112,19 +142,20 @@ class FileSource final : public RecordSource {
   std::vector<std::string> names_;
   const InputOptions options_;
   const Warn warn_;
+  const env::MonotonicClock& clock_;
   /// The bytes on disk before each source, and then their total. Empty unless all are regular
   /// files.
   std::vector<std::uint64_t> bytes_before_ = {0};
   InputBytes input_bytes_;
   bool has_begun_ = false;
-  bool is_draining_ = false;  // no more input is read
+  std::optional<DrainLimits> drain_;
+  bool is_over_ = false;  // no further record is returned
   SourcePosition position_;
   std::uint64_t next_offset_ = 0;    // the beginning of the next record
   std::uint64_t record_offset_ = 0;  // the end of the last returned record
   TextChecksum checksum_;
   std::uint32_t next_crc_ = 0;  // of the text before `next_offset_`
   std::vector<FinishedSource> finished_;
-  bool has_half_written_line_ = false;
   std::uint64_t blank_lines_ = 0;
   std::unique_ptr<TextInput> input_;  // null: the source is not open
   Framing framing_ = Framing::kUnknown;

@@ -75,6 +75,8 @@ class CsvSource : public testing::Test {
     before_the_end_ = texts.size();
     close(writer);
     read();
+    // The source pauses once before a last line without a break.
+    if (texts.size() == before_the_end_) read();
     return texts;
   }
 

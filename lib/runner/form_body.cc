@@ -29,10 +29,20 @@ void AppendPair(std::string_view name, std::string_view value, std::string* out)
   AppendEncoded(value, out);
 }
 
-Status WrongType(std::string_view name) {
-  return InvalidArgument(
-      "form-urlencoded accepts only strings and arrays of strings, and the field \"{}\" is neither",
-      name);
+/// A number is written as the record spells it.
+Status AppendMember(std::string_view name, const Json& value, std::string* out) {
+  if (value.is_structured()) {
+    return InvalidArgument(
+        "form-urlencoded accepts only strings, numbers, booleans and arrays of these, but the "
+        "field \"{}\" has an object or a nested array",
+        name);
+  }
+  if (value.is_string()) {
+    AppendPair(name, value.get_ref<const std::string&>(), out);
+  } else {
+    AppendPair(name, DumpJson(value), out);
+  }
+  return {};
 }
 
 }  // namespace
@@ -47,17 +57,15 @@ StatusOr<std::string> FormBody(std::string_view text) {
     // The last value of a duplicate field replaces the first one in its position.
     const Json value = std::exchange(record[name], nullptr);
     if (value.is_null()) continue;
-    if (value.is_string()) {
-      AppendPair(name, value.get_ref<const std::string&>(), &out);
+    if (!value.is_array()) {
+      SLUICE_RETURN_IF_ERROR(AppendMember(name, value, &out));
       continue;
     }
-    if (!value.is_array()) return WrongType(name);
     for (std::size_t i = 0; i < value.size(); ++i) {
       if (value[i].is_null()) {
         return InvalidArgument("element {} of the field \"{}\" is null", i, name);
       }
-      if (!value[i].is_string()) return WrongType(name);
-      AppendPair(name, value[i].get_ref<const std::string&>(), &out);
+      SLUICE_RETURN_IF_ERROR(AppendMember(name, value[i], &out));
     }
   }
   return out;

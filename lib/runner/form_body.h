@@ -2,7 +2,7 @@
 #pragma once
 
 // Converts a record to application/x-www-form-urlencoded: its top-level fields in their order,
-// which must be strings or arrays of strings. Null fields are omitted.
+// which must be strings, numbers, booleans or arrays of these. Null fields are omitted.
 //
 // Threading: pure functions.
 

@@ -21,15 +21,10 @@
 // checkpoint, early when the source has many unsettled records, and, without checkpoints, whenever
 // there is nothing to read.
 //
-// A record that cannot become a task ends the run. The records before it are still checkpointed and
-// committed, and the next run begins with it. When the service refuses a task, later records may
-// already have become tasks; of a file these are read again. A source that fails after its first
-// record ends the run in the same way.
-//
-// While the startup guard holds refused records, checkpoints and acknowledgements are postponed.
-// The run fails if it ends in this state, or if the source cannot deliver more. With exactly-once
-// delivery a batch is in a checkpoint before the service sees it; if the service refuses all of the
-// first one, that checkpoint is replaced by the position before the batch.
+// RunState decides what becomes of a failed record, and what each ending finishes. No checkpoint
+// covers a record that is open or held. With exactly-once delivery a batch is in a checkpoint
+// before the service sees it; if the service refuses all of the first one, that checkpoint is
+// replaced by the position before the batch.
 //
 // Threading: Run on one thread; Stop and stats from any. Commits run on a thread of the host.
 // Failure: the first error ends the run. The next start completes an interrupted commit.
@@ -58,17 +53,19 @@ struct HostParts {
   RecordSource* source = nullptr;
   SinkPort* sink = nullptr;
   CheckpointStore* checkpoints = nullptr;  // null: no restarts; only without batches
-  bool has_end = true;                     // see HasEnd
   std::string job;                         // identifies the run that the checkpoints belong to
   std::chrono::milliseconds interval{10'000};
   std::function<SteadyTime()> now;
-  std::function<void()> on_poll;  // called often, between records; may call Stop
+  std::function<void()> on_poll;  // called often, also while the run waits; may call Stop
   std::function<void(std::string_view)> warn = [](std::string_view /*text*/) {};
+  /// The simulator has no threads, so it defers each commit until the host asks for the result.
+  std::launch commit_launch = std::launch::async;
 };
 
 /// The progress of a run. May be read from any thread.
 struct HostStats {
   std::atomic<std::uint64_t> records{0};
+  std::atomic<std::uint64_t> bad_records{0};  // see RunState
   std::atomic<std::uint64_t> blank_lines{0};  // skipped
   std::atomic<std::uint64_t> tombstones{0};   // skipped
   std::atomic<std::uint64_t> duplicates{0};   // redelivered after they were settled
@@ -82,8 +79,11 @@ struct HostStats {
   std::atomic<std::uint64_t> waits_for_commit{0};
   /// The run has read its input to the end, and was not cut short by a stop.
   std::atomic<bool> has_reached_end{false};
-  /// A stop has left records unread in a pipe.
+  /// The run has not finished all that a pipe has delivered.
   std::atomic<bool> has_abandoned_records{false};
+  /// When the stop came, the writer of a pipe was ahead of the sink, and so may have had more to
+  /// send.
+  std::atomic<bool> was_input_waiting{false};
   /// When this run wrote its last checkpoint; the epoch before the first.
   std::atomic<SteadyTime> last_checkpoint{SteadyTime()};
 };
@@ -100,22 +100,32 @@ class Host {
   /// checkpoint of another job.
   Status Run();
 
-  /// Stops reading, except for what RecordSource::Drain leaves. Run returns after its last commit.
+  /// Ends the run as the table in run_state.cc says. Run returns after its last commit.
   void Stop() { is_stopping_.store(true, std::memory_order_relaxed); }
 
   [[nodiscard]] const HostStats& stats() const { return stats_; }
 
  private:
   Status RunToEnd();
+  void ReportUnfinishedPipe();
   void SaveFinishedCommit();
   Status WithdrawRefusedBatch(const Status& refusal);
   Status Restore();
   Status ReadAll();
+  /// Returns what the source has delivered within the timeout, if anything.
+  RecordSource::Outcome ReadOne(Duration timeout);
+  /// Passes on what has changed: a stop to the run's state, and its decisions to the source.
+  void Review();
+  /// Lets the sink send and process results, and then reviews.
+  void Poll();
+  /// Polls, and waits for results until the condition holds.
+  template <typename Condition>
+  void PollUntil(const Condition& is_met);
   /// Settles what a rationed source has delivered, and decides how much more it may lease.
   Status Ration();
   Status Finish();
   Status MaybeCheckpoint(bool is_idle);
-  Status Checkpoint(bool is_end_of_input);
+  Status Checkpoint();
   Status FinishCommit();  // waits for the running commit and starts the next
   Status PollCommit();    // the same, if the running commit is complete
   Status SaveWithoutBatch(SourcePosition position);
@@ -131,12 +141,14 @@ class Host {
 
   HostParts parts_;
   HostStats stats_;
+  RunState& state_;
   std::atomic<bool> is_stopping_{false};
   std::uint64_t next_id_ = 1;
   SteadyTime interval_began_;
   bool has_uncommitted_batch_ = false;  // the latest checkpoint contains a batch
-  bool can_finish_ = false;             // after a failed read: sink and source are still usable
   bool is_first_batch_ = true;
+  bool has_drained_ = false;
+  bool has_reported_held_ = false;
   std::optional<SourcePosition> saved_position_;
   SourcePosition position_before_commit_;  // where the records of `committing_` begin
   std::string state_memory_;               // buffer of the last encoded batch, for reuse

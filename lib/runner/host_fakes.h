@@ -82,33 +82,23 @@ class Lines : public Batch {
 class StagingSink : public SinkPort {
  public:
   StagingSink(Service* service, int* names, int* calls_left)
-      : service_(service), names_(names), calls_left_(calls_left) {}
+      : SinkPort({}), service_(service), names_(names), calls_left_(calls_left) {}
 
-  Status Write(Record record) override {
-    has_refused_record_ = record.text == kBad && !refuses_late;
-    if (has_refused_record_) return InvalidArgument("no task can be made of it");
-    if (record.text == kFatal) return Internal("the sink has failed");
-    SLUICE_RETURN_IF_ERROR(Step());
-    if (record.text == kBad) {
-      late_.push_back(record.begin);
-      return {};
-    }
+  void Write(std::uint64_t number, Record record) override {
+    if (record.text == kBad && !refuses_late) return Refuse(number);
+    const Status step = record.text == kFatal ? Internal("the sink has failed") : Step();
+    if (!step.ok()) return state().End(Ending::kFailedRun, step);
+    if (record.text == kBad) return late_.push_back(number);
     batch_ += fmt::format("{}#{}\n", record.text, names_ == nullptr ? 0 : (*names_)++);
     ++tasks_;
     most_staged = std::max(most_staged, tasks_);
-    return {};
+    state().OnDone(number);
   }
-  [[nodiscard]] bool has_refused_record() const override { return has_refused_record_; }
-  [[nodiscard]] const Status& refusal() const override { return refusal_; }
-  std::vector<SourcePosition> TakeRefused() override { return std::exchange(refused_, {}); }
-  Status Poll() override { return {}; }
-  Status Flush(bool /*is_end_of_input*/) override {
-    if (!late_.empty()) refusal_ = InvalidArgument("the service refused it");
-    refused_.insert(refused_.end(), late_.begin(), late_.end());
-    late_.clear();
-    return Step();
+  void WaitUntil(env::MonotonicTime /*time*/) override {
+    for (const std::uint64_t number : std::exchange(late_, {})) Refuse(number);
   }
   StatusOr<std::unique_ptr<Batch>> TakeBatch() override {
+    SLUICE_RETURN_IF_ERROR(Step());  // the writer's flush
     SLUICE_RETURN_IF_ERROR(Step());
     tasks_ = 0;
     if (batch_.empty()) return std::unique_ptr<Batch>();
@@ -145,6 +135,13 @@ class StagingSink : public SinkPort {
   bool is_eager = false;  // creates the tasks before each checkpoint, as at-least-once does
 
  private:
+  void Refuse(std::uint64_t number) {
+    state().OnFailure(Fault::kRefused,
+                      {.id = number,
+                       .record = {},
+                       .task = {},
+                       .cause = sink::Failure(InvalidArgument("no task can be made of it"))});
+  }
   Status Step() {
     const env::MutexLock lock(steps_);
     if (*calls_left_ == 0) return Aborted("the process died here");
@@ -158,9 +155,7 @@ class StagingSink : public SinkPort {
   int* calls_left_ ABSL_PT_GUARDED_BY(steps_);
   std::string batch_;
   std::int64_t tasks_ = 0;
-  bool has_refused_record_ = false;
-  std::vector<SourcePosition> late_, refused_;
-  Status refusal_;
+  std::vector<std::uint64_t> late_;
 };
 
 /// A subscription with `messages` messages. Each run receives those that are not acknowledged.

@@ -305,6 +305,22 @@ TEST(Options, KafkaOptionsWithoutEffectAreRefused) {
   EXPECT_THAT(Refusal({{"from", "kafka://a:1/t"}}), HasSubstr("write kafka:TOPIC"));
 }
 
+TEST(Options, AKafkaTopicIsFollowedWithoutCheckpointsOnlyOnRequest) {
+  GivenOptions given = Least();
+  given.front().second = "kafka:orders";
+  given.emplace_back("kafka.brokers", "a:1");
+  EXPECT_THAT(std::string(Message(ParseOptions(given).status())),
+              HasSubstr("requires --checkpoint-dir"));
+  for (const auto& way : GivenOptions{{"checkpoint-dir", "d"},
+                                      {"kafka.start-at", "earliest"},
+                                      {"kafka.start-at", "latest"},
+                                      {"until-empty", "true"}}) {
+    given.push_back(way);
+    EXPECT_EQ(ParseOptions(given).status(), Status()) << way.first;
+    given.pop_back();
+  }
+}
+
 TEST(Options, ADeadLetterTopicNeedsItsPolicy) {
   const GivenOptions topic = {{"dead-letter-topic", "projects/p/topics/dead"}};
   EXPECT_THAT(Refusal(topic), HasSubstr("dead-letter-topic and on-failure"));

@@ -66,6 +66,9 @@ class Checker {
     return {};
   }
 
+  /// The files of a dry run may be samples of another source, whose options it must then accept.
+  [[nodiscard]] bool MayHaveSamples() const { return options_.is_dry_run; }
+
   Status CheckSourceAndQueue() const {
     if (options_.from.empty()) return InvalidArgument("--from is required: the records to read");
     if (options_.queue.empty())
@@ -76,7 +79,7 @@ class Checker {
   Status CheckInput() const {
     const bool has_files = options_.subscription.empty() && options_.kafka.topic.empty() &&
                            options_.postgres.table.empty();
-    if (has_files && options_.stops_when_empty) {
+    if (has_files && options_.stops_when_empty && !MayHaveSamples()) {
       return InvalidArgument(
           "until-empty requires --from pubsub:SUBSCRIPTION, kafka:TOPIC or postgres:TABLE: a run "
           "ends at the end of its files anyway");
@@ -128,7 +131,7 @@ class Checker {
           options_.subscription);
     }
     for (const auto& [key, value] : given_) {
-      if (!key.starts_with(kMessages)) continue;
+      if (!key.starts_with(kMessages) || MayHaveSamples()) continue;
       if (!UsesMessages()) {
         return InvalidArgument("{} requires --from pubsub:SUBSCRIPTION or a dead-letter-topic",
                                key);
@@ -144,6 +147,7 @@ class Checker {
     const PostgresOptions& source = options_.postgres;
     if (source.table.empty()) {
       if (!Has("postgres.")) return {};
+      if (MayHaveSamples()) return CheckUseOfTable();
       return InvalidArgument("{} requires --from postgres:TABLE", FirstWith("postgres."));
     }
     if (options_.from.size() > 1)
@@ -151,10 +155,15 @@ class Checker {
                              source.table);
     if (source.url.empty())
       return InvalidArgument("--postgres.url is required: the database of the table");
+    return CheckUseOfTable();
+  }
+
+  Status CheckUseOfTable() const {
+    const PostgresOptions& source = options_.postgres;
     if (!source.deletes_rows) {
       return InvalidArgument(
-          "--postgres.delete-rows is required, to confirm that the sink will empty the table {}",
-          source.table);
+          "--postgres.delete-rows is required, to confirm that the sink will empty the table{}{}",
+          source.table.empty() ? "" : " ", source.table);
     }
     if (!Has("checkpoint-") && !options_.sink_options.is_exactly_once()) return {};
     return InvalidArgument(
@@ -167,23 +176,35 @@ class Checker {
     const KafkaOptions& kafka = options_.kafka;
     if (kafka.topic.empty()) {
       if (!Has("kafka.")) return {};
+      if (MayHaveSamples()) return CheckRangeOfTopic();
       return InvalidArgument("{} requires --from kafka:TOPIC", FirstWith("kafka."));
     }
     if (options_.from.size() > 1)
       return InvalidArgument("from kafka:{} cannot be combined with other sources", kafka.topic);
     if (kafka.brokers.empty())
       return InvalidArgument("--kafka.brokers is required: the brokers of the topic");
-    if (kafka.stops_at_end && Has("kafka.discovery-interval")) {
+    return CheckRangeOfTopic();
+  }
+
+  Status CheckRangeOfTopic() const {
+    const KafkaOptions& kafka = options_.kafka;
+    const bool stops_at_end = kafka.stops_at_end || options_.stops_when_empty;
+    if (stops_at_end && Has("kafka.discovery-interval")) {
       return InvalidArgument(
           "kafka.discovery-interval cannot be combined with kafka.stop-at-end, which ignores new "
           "partitions");
     }
     if (!options_.checkpoint_dir.empty()) return {};
     if (kafka.skips_deleted) return InvalidArgument("kafka.skip-deleted requires --checkpoint-dir");
-    if (kafka.starts_at_latest && kafka.stops_at_end) {
+    if (kafka.starts_at_latest && stops_at_end) {
       return InvalidArgument(
           "kafka.start-at latest with kafka.stop-at-end requires --checkpoint-dir: no run would "
           "read anything");
+    }
+    if (!stops_at_end && !Has("kafka.start-at")) {
+      return InvalidArgument(
+          "a Kafka topic requires --checkpoint-dir, or each restart would create all its tasks "
+          "again. To run without checkpoints, set --kafka.start-at to earliest or latest");
     }
     return {};
   }

@@ -268,6 +268,8 @@ std::vector<Option> PostgresSourceOptions() {
        StoreIn(ParseBatchRows, &R::postgres, &P::batch_rows), "1000"},
       {"postgres.poll-interval", kValue, "TIME", "Time between reads of an empty table",
        StoreIn(DurationFrom(absl::Milliseconds(1)), &R::postgres, &P::poll_interval), "100ms"},
+      {"postgres.key-grows", kSwitch, "", "For an ordered queue: later rows have greater keys",
+       StoreIn(ParseBool, &R::postgres, &P::key_grows)},
   };
 }
 

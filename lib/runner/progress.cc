@@ -95,8 +95,9 @@ ProgressStats ReadProgress(const HostStats& stats, sink::MetricRegistry& metrics
   shown.expired_dropped = sample("committer.expiredEnvelopesDropped");
   shown.expired_assumed = sample("committer.expiredEnvelopesAssumedCommitted");
   shown.expired_created = sample("committer.expiredEnvelopeCreatesAuthorized");
-  shown.failed = sample("writer.numRecordsSendErrors");
-  shown.held = sample("writer.heldTasks") + sample(kRecordsHeld);
+  shown.failed =
+      sample("writer.numRecordsSendErrors") + static_cast<std::int64_t>(stats.bad_records);
+  shown.held = sample(kRecordsHeld);
   shown.existing = sample("committer.tasksDeduplicated") + sample("writer.tasksDeduplicated");
   shown.tasks = sample(kTasksCreated);
   for (const auto& [name, value] : metrics.SampleAll()) {

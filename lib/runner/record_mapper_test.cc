@@ -104,7 +104,7 @@ TEST(RecordMapper, OutsideJsonBodiesQuotesAroundAFieldChangeNothing) {
   const std::string record = R"({"s":"a"})";
   const std::string text = R"(["${s|json}"])";
   const std::string filled = R"([""a""])";
-  for (const char* type : {"text/plain", "application/json5", "${s}"}) {
+  for (const char* type : {"text/plain", "text/html", "${s}"}) {
     EXPECT_EQ(FilledBody(text, type, record), filled) << type;
   }
   EXPECT_EQ(FilledBody("say " + text, "", record), "say " + filled);
@@ -478,7 +478,14 @@ TEST(FormBody, TheWorkedExamplesOfTheSpecification) {
             "items%5B%5D=book&items%5B%5D=pen&customer.name=Alice");
   EXPECT_THAT(std::string(Message(FormBody(R"({"t":["a",null]})").status())),
               HasSubstr("element 1"));
-  EXPECT_THAT(std::string(Message(FormBody(R"({"n":7})").status())), HasSubstr("\"n\""));
+  for (const char* record : {R"({"n":{}})", R"({"n":[["a"]]})"}) {
+    EXPECT_THAT(std::string(Message(FormBody(record).status())), HasSubstr("\"n\""));
+  }
+}
+
+TEST(FormBody, NumbersAndBooleansKeepTheirSpelling) {
+  EXPECT_EQ(*FormBody(R"({"n":-7,"price":10.10,"big":1e+30,"paid":true,"ids":[1,false,"x"]})"),
+            "n=-7&price=10.10&big=1e%2B30&paid=true&ids=1&ids=false&ids=x");
 }
 
 TEST(FormBody, AFieldGivenTwiceHasItsLastValueWhereItWasFirst) {

@@ -9,6 +9,7 @@
 // Threading: the thread of the host. Failure: errors are permanent.
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -68,8 +69,18 @@ struct Record {
   std::shared_ptr<const MessageMetadata> message = nullptr;  // set for subscriptions
   std::shared_ptr<const KafkaMetadata> kafka = nullptr;      // set for Kafka topics
   std::string defect = {};  // why a row of CSV is not a record; `text` is then the row
+  /// A record that is given back takes the later records with the same sequence along. All files
+  /// are one sequence; so is a partition, and an ordering key.
+  std::optional<std::size_t> sequence = 0;
 
   [[nodiscard]] bool has_metadata() const { return message != nullptr || kafka != nullptr; }
+};
+
+/// What is lost if a run takes a record from its source and does not finish it.
+enum class ReturnCost : std::uint8_t {
+  kNothing,  // a later run reads it again
+  kAttempt,  // it is delivered again, but only a limited number of times
+  kRecord,   // it came from a pipe
 };
 
 /// Returns records one after the other.
@@ -92,9 +103,10 @@ class RecordSource {
   /// The position after the last returned record.
   [[nodiscard]] virtual SourcePosition position() = 0;
   /// Returns the unprocessed record at `begin` to the source. The position of a file
-  /// moves back before it, so that a later run reads it again; a message is redelivered. Nothing is
-  /// read after this, unless the source drains after a refusal.
+  /// moves back before it, so that a later run reads it again; a message is redelivered. Only a
+  /// subscription is read after this.
   virtual void Return(const SourcePosition& begin) = 0;
+  [[nodiscard]] virtual ReturnCost return_cost() const { return ReturnCost::kNothing; }
   /// Bytes on disk, as of the last returned record. They are zero if the total is unknown.
   struct InputBytes {
     std::uint64_t total = 0;
@@ -121,14 +133,12 @@ class RecordSource {
   virtual void RequestAnother() {}
   virtual void EndRationing() {}
 
-  /// Begins a clean stop. If this returns true, `Next` returns the records that the source still
-  /// holds, and then kEnd.
+  /// For a source whose records cost something to give back: `Next` returns the records that are
+  /// already on their way to this run, and then kEnd. Returns whether a pipe had input waiting.
   virtual bool Drain() { return false; }
-  /// Whether a run that a bad record ends should first finish the other records, as at a stop.
-  [[nodiscard]] virtual bool drains_after_refusal() const { return false; }
-  /// Returns whether a source without an end, such as a pipe, has input that the stop leaves
-  /// unread, and that nobody will deliver again. Nothing is read after this.
-  virtual bool AbandonsRecord() { return false; }
+  /// Returns the place of the first record that a pipe has delivered and `Next` has not returned,
+  /// if there is one. Requires: no record was given back. Nothing is read after this.
+  virtual std::optional<std::string> FirstUnread() { return std::nullopt; }
   /// No more records will be read.
   virtual void Stop() {}
   /// Called after the last `Settle`. Waits until the service has confirmed the acknowledgements.

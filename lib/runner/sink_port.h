@@ -6,15 +6,17 @@
 //
 // Threading: the thread of the host, except Commit, which runs on another thread concurrently with
 // the other functions, one commit at a time.
-// Failure: every error ends the run.
+// Failure: the result of each record, and any failure of a writer, goes to the run's state. Every
+// returned error ends the run.
 
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "runner/record_source.h"
+#include "runner/run_state.h"
+#include "sluice/env/monotonic_clock.h"
 #include "sluice/status.h"
 #include "sluice/time.h"
 
@@ -48,40 +50,43 @@ class Batch {
   [[nodiscard]] virtual Status Encode(std::string* out) const = 0;
 };
 
-/// Writes records and commits batches.
+/// Writes records and commits batches. The defaults are for a sink without batches, or without
+/// creates in flight.
 class SinkPort {
  public:
+  explicit SinkPort(const RunRules& rules) : state_(rules) {}
   virtual ~SinkPort() = default;
 
-  virtual Status Write(Record record) = 0;
-  /// After a failed `Write`: whether only that record caused the failure, so that the records
-  /// before it can still be flushed and committed.
-  [[nodiscard]] virtual bool has_refused_record() const = 0;
-  /// Processes completed creates and due retries without blocking.
-  virtual Status Poll() = 0;
-  /// Waits for the creates in flight. Returns whether the startup guard holds refused records; no
-  /// checkpoint may cover them, and `Flush` fails.
-  virtual StatusOr<bool> DrainAndCheckHeld() { return false; }
-  /// Whether this run has created or found a task, which proves that its options work.
-  [[nodiscard]] virtual bool has_task() const { return true; }
-  /// On return all written records are created as tasks or staged in the batch.
-  virtual Status Flush(bool is_end_of_input) = 0;
-  /// Not OK after the service refused the task of an earlier record, which ends the run. The tasks
-  /// of the other records are still created.
-  [[nodiscard]] virtual const Status& refusal() const = 0;
-  /// The positions of the refused records since the last call. Call it after Flush.
-  virtual std::vector<SourcePosition> TakeRefused() = 0;
+  [[nodiscard]] RunState& state() { return state_; }
+
+  /// Does not block. `number` is from RunState::Open.
+  virtual void Write(std::uint64_t number, Record record) = 0;
+  /// Sends what is due, and reports results, without blocking.
+  virtual void Poll() {}
+  /// Returns early once there is something to poll. Requires: no Write since the last Poll.
+  virtual void WaitUntil(env::MonotonicTime /*time*/) {}
+  /// Whether tasks wait for a Poll, or for the result of an earlier task of their key.
+  [[nodiscard]] virtual bool has_unsent() const { return false; }
+  /// Whether so many tasks wait for one key that reading more would make a stop slow.
+  [[nodiscard]] virtual bool has_full_line() const { return false; }
+
+  [[nodiscard]] virtual BatchFill fill() const { return {}; }
   /// The tasks staged since the last call; null if there is nothing to commit.
-  virtual StatusOr<std::unique_ptr<Batch>> TakeBatch() = 0;
-  virtual StatusOr<std::unique_ptr<Batch>> Decode(std::string_view bytes) = 0;
+  virtual StatusOr<std::unique_ptr<Batch>> TakeBatch() { return nullptr; }
+  virtual StatusOr<std::unique_ptr<Batch>> Decode(std::string_view /*bytes*/) {
+    return FailedPrecondition(
+        "the checkpoint holds tasks of an exactly-once run; continue with exactly-once");
+  }
   /// Creates the tasks of a batch, whose checkpoint must be durable.
-  virtual Status Commit(const Batch& batch) = 0;
+  virtual Status Commit(const Batch& /*batch*/) { return Internal("this sink has no batches"); }
   /// After a failed `Commit`: whether the startup guard applies, because this was the first batch
   /// of the run and the service refused each of its tasks on the first attempt.
   [[nodiscard]] virtual bool has_refused_batch() const { return false; }
+
   virtual Status Close() = 0;
 
-  [[nodiscard]] virtual BatchFill fill() const = 0;
+ private:
+  RunState state_;
 };
 
 }  // namespace sluice::runner

@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 
 #include "runner/checkpoint_store.h"
 
@@ -25,12 +24,7 @@ StatusOr<Duration> CheckpointInterval(const RunnerOptions& options) {
 
 StatusOr<sink::SinkSettings> ToSinkSettings(const RunnerOptions& options) {
   sink::SinkDraft draft = options.sink_options;
-  // With `fail`, which exactly-once implies, the writer's handler loses no record.
-  draft.writer.set_startup_guard(options.has_startup_guard && options.failure_policy != "fail");
-  if (!options.postgres.table.empty()) draft.writer.set_startup_guard(false);  // it has its own
-  if (options.waits_for_service) {
-    draft.writer.set_recovery_max_attempts(std::numeric_limits<int>::max());
-  }
+  draft.writer.set_startup_guard(false);  // The run has its own.
   SLUICE_ASSIGN_OR_RETURN(sink::SinkSettings settings, draft.Build(options.tasks_at));
   SLUICE_RETURN_IF_ERROR(sink::CheckDeadlines(settings));
   if (settings.staged_options && settings.staged_options->max_staged_bytes() > kBatchBytesMax) {

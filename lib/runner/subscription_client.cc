@@ -71,8 +71,8 @@ class GrpcSubscriptionClient final : public SubscriptionClient {
   void Stop() override { subscriber_->Stop(); }
   std::size_t Close(Duration limit) override { return subscriber_->Close(limit); }
   [[nodiscard]] bool is_drained() const override { return subscriber_->is_drained(); }
-  [[nodiscard]] std::optional<bool> is_exactly_once() const override {
-    return subscriber_->is_exactly_once();
+  [[nodiscard]] std::optional<gcp::SubscriptionProperties> properties() const override {
+    return subscriber_->properties();
   }
 
  private:

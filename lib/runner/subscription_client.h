@@ -42,7 +42,7 @@ class SubscriptionClient {
   virtual void Stop() = 0;
   virtual std::size_t Close(Duration limit) = 0;
   [[nodiscard]] virtual bool is_drained() const = 0;
-  [[nodiscard]] virtual std::optional<bool> is_exactly_once() const = 0;
+  [[nodiscard]] virtual std::optional<gcp::SubscriptionProperties> properties() const = 0;
 };
 
 }  // namespace sluice::runner

@@ -90,13 +90,13 @@ Status SubscriptionSource::Seek(const SourcePosition& position) {
 void SubscriptionSource::StartSubscriber() {
   gcp::SubscriberSettings settings = options_.subscriber;
   const auto found = client_->GetSubscription();  // receiving needs no permission to read it
-  may_be_ordered_ = !found.ok() || found->enable_message_ordering();
-  if (may_be_ordered_ && !IsAtGoogle(options_.address.target))
+  const bool may_be_ordered = !found.ok() || found->enable_message_ordering();
+  if (may_be_ordered && !IsAtGoogle(options_.address.target))
     key_waits_.emplace(found.ok() && HasOneAtATimeLabel(*found));
   // Without a policy, there are no attempts to use up. While the guard holds a message, the service
   // delivers no later ones of its ordering key.
   if (!found.ok() || found->has_dead_letter_policy())
-    ration_ = may_be_ordered_ && options_.holds_failures ? kRationMax : 1;
+    ration_ = may_be_ordered && options_.holds_failures ? kRationMax : 1;
   counts_attempts_ = ration_.has_value();
   if (ration_) settings.flow = ExactFlow(*ration_);
   client_->Start(std::move(settings));
@@ -116,18 +116,23 @@ void SubscriptionSource::EndRationing() {
 }
 
 bool SubscriptionSource::Drain() {
-  // Where returning a message costs no attempt, a stop need not wait for thousands of creates.
-  if (!is_receiving_ || !counts_attempts_) return false;
   client_->Drain();
   is_draining_ = true;
   active_at_ = client_->MonotonicNow();
-  return true;
+  return false;
 }
 
-bool SubscriptionSource::drains_after_refusal() const {
-  // The later messages of an ordering key would come back with the bad one, and get a second task.
-  const bool keeps_order = may_be_ordered_ && last_with_key_ > 0;
-  return counts_attempts_ && !keeps_order;
+std::optional<std::size_t> SubscriptionSource::SequenceOf(const std::string& ordering_key) const {
+  if (ordering_key.empty() ||
+      !client_->properties().value_or(gcp::SubscriptionProperties()).is_ordered)
+    return std::nullopt;
+  return std::hash<std::string>()(ordering_key);
+}
+
+bool SubscriptionSource::FollowsReturned(std::optional<std::size_t> sequence,
+                                         std::uint64_t number) const {
+  const auto first = sequence ? returned_keys_.find(*sequence) : returned_keys_.end();
+  return first != returned_keys_.end() && first->second < number;
 }
 
 bool SubscriptionSource::IsDrained() const {
@@ -147,6 +152,8 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
     if (ration_ && !counts_attempts_) EndRationing();
     active_at_ = client_->MonotonicNow();
     PubsubMessage& message = delivery->message;
+    record->sequence = SequenceOf(message.ordering_key());
+    if (FollowsReturned(record->sequence, number_ + 1)) continue;
     MessageKey key{.id = message.message_id(),
                    .published_micros = ToMicros(PublishTimeOf(message))};
     // The subscriber suppresses redeliveries of messages that are still held, so this one was
@@ -166,8 +173,11 @@ StatusOr<RecordSource::Outcome> SubscriptionSource::Next(Duration timeout, Recor
         static_cast<std::int64_t>(message.ByteSizeLong());  // as counted by the subscriber
     record->text = std::move(*message.mutable_data());
     record->message = MetadataOf(&message);
-    open_.push_back(
-        {.number = ++number_, .lease = delivery->lease, .bytes = bytes, .key = std::move(key)});
+    open_.push_back({.number = ++number_,
+                     .lease = delivery->lease,
+                     .bytes = bytes,
+                     .key = std::move(key),
+                     .sequence = record->sequence});
     open_bytes_ += open_.back().bytes;
     record->begin = {.source = 0, .offset = number_, .line = number_, .held = {}};
     return Outcome::kRecord;
@@ -209,8 +219,12 @@ SourcePosition SubscriptionSource::position() {
 }
 
 void SubscriptionSource::Return(const SourcePosition& begin) {
-  const auto open = std::ranges::find(open_, begin.offset, &Open::number);
-  if (open == open_.end()) return;
+  const auto open = std::ranges::lower_bound(open_, begin.offset, {}, &Open::number);
+  if (open == open_.end() || open->number != begin.offset) return;
+  if (open->sequence) {
+    std::uint64_t& first = returned_keys_.try_emplace(*open->sequence, open->number).first->second;
+    first = std::min(first, open->number);
+  }
   open_bytes_ -= open->bytes;
   taken_.Remove(open->key);
   open_.erase(open);  // returned to the service when the subscriber is closed
@@ -219,8 +233,10 @@ void SubscriptionSource::Return(const SourcePosition& begin) {
 void SubscriptionSource::Settle(const SourcePosition& position) {
   if (key_waits_ && !open_.empty() && !is_half_full()) key_waits_->OnSettled(client_->Now());
   while (!open_.empty() && open_.front().number <= position.offset) {
-    open_bytes_ -= open_.front().bytes;
-    Acknowledge(open_.front().lease, std::move(open_.front().key));
+    Open& open = open_.front();
+    open_bytes_ -= open.bytes;
+    // Otherwise it stays among the taken messages, so that a checkpoint prevents its second task.
+    if (!FollowsReturned(open.sequence, open.number)) Acknowledge(open.lease, std::move(open.key));
     open_.pop_front();
     active_at_ = client_->MonotonicNow();  // the next message of its ordering key may follow
   }
@@ -270,9 +286,9 @@ void SubscriptionSource::ProcessAckResults() {
     }
   }
   if (has_checked_guarantee_ || !options_.wants_exactly_once || !is_receiving_) return;
-  const std::optional<bool> is_exactly_once = client_->is_exactly_once();
-  has_checked_guarantee_ = is_exactly_once.has_value();
-  if (is_exactly_once == false && options_.subscriber.warn) {
+  const std::optional<gcp::SubscriptionProperties> properties = client_->properties();
+  has_checked_guarantee_ = properties.has_value();
+  if (properties && !properties->is_exactly_once && options_.subscriber.warn) {
     options_.subscriber.warn(fmt::format(
         "{} does not have exactly-once delivery: a message that is redelivered after its "
         "acknowledgement is deduplicated only as long as the queue keeps the task's name",

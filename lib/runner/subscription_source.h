@@ -6,12 +6,16 @@
 // messages that may be redelivered: such a redelivery is acknowledged and creates no second record
 // (docs/adr/0014).
 //
+// A message that is given back takes the later messages of its ordering key along. Those are
+// neither returned as records nor acknowledged any more, while all other keys proceed.
+//
 // Threading and failure: see RecordSource. A permanent error of an acknowledgement is returned by
 // the following `Next`.
 
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -54,6 +58,9 @@ class SubscriptionSource final : public RecordSource {
   StatusOr<Outcome> Next(Duration timeout, Record* record) override;
   [[nodiscard]] SourcePosition position() override;
   void Return(const SourcePosition& begin) override;
+  [[nodiscard]] ReturnCost return_cost() const override {
+    return counts_attempts_ ? ReturnCost::kAttempt : ReturnCost::kNothing;
+  }
   [[nodiscard]] std::uint64_t duplicates() const override { return duplicates_; }
   void Settle(const SourcePosition& position) override;
   [[nodiscard]] Unsettled unsettled() const override;
@@ -62,7 +69,6 @@ class SubscriptionSource final : public RecordSource {
   void RequestAnother() override;
   void EndRationing() override;
   bool Drain() override;
-  [[nodiscard]] bool drains_after_refusal() const override;
   void Stop() override;
   Status Close() override;
 
@@ -73,6 +79,7 @@ class SubscriptionSource final : public RecordSource {
     std::uint64_t lease = 0;
     std::int64_t bytes = 0;
     MessageKey key;
+    std::optional<std::size_t> sequence;  // as in its record
   };
   /// The results of acknowledgements, added by other threads.
   struct AckResults {
@@ -81,7 +88,11 @@ class SubscriptionSource final : public RecordSource {
   };
 
   void StartSubscriber();
+  [[nodiscard]] std::optional<std::size_t> SequenceOf(const std::string& ordering_key) const;
   [[nodiscard]] bool IsDrained() const;
+  /// Whether the service will redeliver this message with an earlier one of its ordering key.
+  [[nodiscard]] bool FollowsReturned(std::optional<std::size_t> sequence,
+                                     std::uint64_t number) const;
   void Acknowledge(std::uint64_t lease, MessageKey key);
   void ProcessAckResults();
   [[nodiscard]] bool is_quiet() const;  // with `stops_when_empty`: no message arrived for a while
@@ -106,7 +117,9 @@ class SubscriptionSource final : public RecordSource {
   bool has_checked_guarantee_ = false;
   std::optional<std::int64_t> ration_;  // how many messages may be leased, until a task exists
   bool counts_attempts_ = false;  // the subscription has a dead letter policy, or may have one
-  bool may_be_ordered_ = false;
+  /// For each ordering key with a message that was given back, the number of the first such
+  /// message.
+  std::map<std::size_t, std::uint64_t> returned_keys_;
   bool is_draining_ = false;
   bool expects_more_ = false;  // the last answer of the option
   Status error_;

@@ -30,7 +30,9 @@ std::string Check(const std::string& source, GivenOptions given) {
                  {{"postgres.url", "postgres://u@h/d"}, {"postgres.delete-rows", "true"}});
     columns = {{.name = "id", .is_serial = true}, {.name = "customer"}, {.name = "payload"}};
   }
-  if (source.starts_with("kafka:")) given.emplace_back("kafka.brokers", "h:1");
+  if (source.starts_with("kafka:")) {
+    given.insert(given.end(), {{"kafka.brokers", "h:1"}, {"checkpoint-dir", "d"}});
+  }
   const StatusOr<RunnerOptions> options = ParseOptions(given);
   if (!options.ok()) return options.status().ToString();
   const auto warnings = CheckTemplates(*options, columns);

@@ -55,7 +55,11 @@ TextInput::TextInput(std::string_view name, int descriptor) : name_(name), descr
 }
 
 TextInput::~TextInput() {
-  if (descriptor_ != STDIN_FILENO) close(descriptor_);
+  if (descriptor_ != STDIN_FILENO) Close();
+}
+
+void TextInput::Close() {
+  if (descriptor_ >= 0) close(std::exchange(descriptor_, -1));
 }
 
 Status TextInput::OfSource(const Status& what) const {
@@ -116,6 +120,13 @@ bool TextInput::has_waiting_bytes() const {
   int bytes = 0;
   return ioctl(descriptor_, FIONREAD, &bytes) == 0 && bytes > 0;
 }
+
+bool TextInput::has_writer() const {
+  pollfd events{.fd = descriptor_, .events = 0, .revents = 0};
+  return poll(&events, 1, 0) <= 0 || (events.revents & POLLHUP) == 0;
+}
+
+bool TextInput::is_terminal() const { return isatty(descriptor_) == 1; }
 
 std::uint64_t TextInput::FileOffset(std::uint64_t offset, std::uint64_t text_bytes) const {
   if (decoder_ != nullptr && text_bytes > 0) {

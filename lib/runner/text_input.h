@@ -54,6 +54,11 @@ class TextInput {
   StatusOr<bool> Read(Duration timeout, std::string* out);
   /// Whether input is waiting to be read. Unlike Read, this takes nothing out of a pipe.
   [[nodiscard]] bool has_waiting_bytes() const;
+  /// False once all writers have closed the pipe, so that no more can come than it holds.
+  [[nodiscard]] bool has_writer() const;
+  /// Closes even standard input, so that its writer gets an error instead of losing what it writes.
+  void Close();
+  [[nodiscard]] bool is_terminal() const;
   [[nodiscard]] bool is_end() const { return is_end_; }
   [[nodiscard]] bool is_decoded() const { return decoder_ != nullptr; }
   /// Returns the offset in the file that belongs to an offset in the text. For decoded input, it is
@@ -66,7 +71,7 @@ class TextInput {
   [[nodiscard]] Status OfSource(const Status& what) const;
 
   const std::string name_;
-  const int descriptor_;
+  int descriptor_;   // -1 after Close
   off_t begin_ = 0;  // the initial file offset of standard input
   std::uint64_t read_bytes_ = 0;
   bool is_end_ = false;

@@ -1,5 +1,4 @@
-# Consumers and the sink's Pub/Sub source against the server's messaging core. checker.h and source_main.cc list what
-# must hold.
+# Consumers and `sluice sink` against the server's messaging core. checker.h and source_checker.h list what must hold.
 sluice_library(sluice_subscriber_sim
   SOURCES connection.cc scenario.cc service.cc
   DEPS sluice_consumer_testing CLI11::CLI11)
@@ -9,7 +8,9 @@ target_include_directories(sluice_subscriber_sim PUBLIC
 sluice_library(sluice_consumer_process_sim SOURCES checker.cc process.cc DEPS sluice_subscriber_sim)
 sluice_executable(sluice_consumer_sim SOURCES main.cc DEPS sluice_consumer_process_sim)
 sluice_test(consumer_pause_test OPTIMISED SOURCES pause_test.cc DEPS sluice_consumer_process_sim)
-sluice_executable(sluice_source_sim SOURCES source_main.cc DEPS sluice_subscriber_sim sluice_task_sink)
+sluice_executable(sluice_source_sim
+  SOURCES source_checker.cc source_inputs.cc source_main.cc source_plan.cc source_tasks.cc
+  DEPS sluice_subscriber_sim sluice_task_sink sluice_env_sim)
 sluice_test_code(sluice_source_sim)
 
 foreach(name consumer source)
@@ -20,10 +21,11 @@ foreach(name consumer source)
   set_tests_properties(${name}_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
 endforeach()
 
-foreach(rule hoard skip-drain)
+foreach(run "hoard;although the options are wrong" "skip-drain;has lost attempts")
+  list(POP_FRONT run rule failure)
   add_test(NAME source_simulation_notices_${rule} COMMAND sluice_source_sim --seeds 500 --sabotage ${rule})
   set_tests_properties(source_simulation_notices_${rule} PROPERTIES
-    TIMEOUT 600 LABELS "simulation" PASS_REGULAR_EXPRESSION "has lost attempts")
+    TIMEOUT 600 LABELS "simulation" PASS_REGULAR_EXPRESSION "${failure}")
 endforeach()
 
 # Each rule must be noticed by the check that is meant for it.

@@ -110,6 +110,8 @@ void Connection::Work() {
   if (is_closed_) return;
   ContinueClose();
   for (gcp::LeaseTable::Call& call : state_.Advance(host_.Now())) Send(std::move(call));
+  const Status verified = state_.leases().Verify();
+  SLUICE_CHECK(verified.ok(), Message(verified));
   if (state_.is_stream_closing()) HalfClose();
   if (const std::optional<std::int64_t> limit = state_.NextStreamLimit()) {
     world_.now() >= open_at_ ? Open(*limit) : Wake(open_at_);

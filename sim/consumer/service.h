@@ -12,6 +12,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 
 #include "lease_table.h"
 #include "local/local_service.h"
@@ -22,9 +23,12 @@ namespace sluice::sim::consumers {
 
 namespace pubsub = google::pubsub::v1;
 
-/// The index of a message in its scenario.
+/// The index of a message in its scenario, which is the first number in its data.
+[[nodiscard]] inline std::size_t NumberOf(std::string_view data) {
+  return std::stoul(std::string(data.substr(data.find_first_of("0123456789"), 9)));
+}
 [[nodiscard]] inline std::size_t NumberOf(const pubsub::PubsubMessage& message) {
-  return std::stoul(message.data());
+  return NumberOf(message.data());
 }
 
 class Service {
@@ -46,6 +50,7 @@ class Service {
   /// Creates the topic and the subscription of the scenario, and returns the subscription.
   pubsub::Subscription CreateResources(bool has_dead_letters);
   void Publish(std::size_t number);
+  void Publish(std::string data, std::string key);
 
   /// `sink` gets the responses until CloseStream.
   core::ReceiverId OpenStream(int process, core::StreamRequest request, Sink sink);

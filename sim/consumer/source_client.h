@@ -85,8 +85,9 @@ class SourceClient final : public runner::SubscriptionClient {
     return 0;
   }
   [[nodiscard]] bool is_drained() const override { return receiver_->is_drained(); }
-  [[nodiscard]] std::optional<bool> is_exactly_once() const override {
-    return world_.scenario.is_exactly_once;
+  [[nodiscard]] std::optional<gcp::SubscriptionProperties> properties() const override {
+    return gcp::SubscriptionProperties{.is_exactly_once = world_.scenario.is_exactly_once,
+                                       .is_ordered = world_.scenario.is_ordered};
   }
 
  private:

@@ -1,158 +1,196 @@
 // SPDX-License-Identifier: Apache-2.0
-// sluice_source_sim: runs the main loop and the Pub/Sub source of `sluice sink` against the
-// server's messaging core. The sink is started with wrong options, stopped and killed, and finally
-// runs until the subscription is empty. The options are in seed_runner.h.
-//
-//   - Each message becomes a task, or can be read from the dead letter topic.
-//   - A message loses delivery attempts only when it was tried, or when a sink was killed.
-//   - Without kills, no message becomes a task twice.
+// sluice_source_sim: runs the real code of `sluice sink` on a file, a pipe, or a subscription of
+// the server's messaging core. The sink is started with wrong options, meets bad records and
+// outages, and is stopped and killed. Except on a pipe, its operator then runs it until nothing is
+// left. source_checker.h lists what must hold, and seed_runner.h has the options.
 
 #include <chrono>
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
+#include <nlohmann/json.hpp>
+#include <sstream>
 #include <string>
 #include <vector>
 
+#include "env/sim/file_system.h"
+#include "runner/file_source.h"
 #include "runner/host.h"
 #include "runner/subscription_source.h"
+#include "runner/task_sink.h"
+#include "sim/consumer/source_checker.h"
 #include "sim/consumer/source_client.h"
+#include "sim/consumer/source_inputs.h"
+#include "sim/consumer/source_tasks.h"
 #include "sim/seed_runner.h"
 
 namespace sluice::sim::consumers {
 namespace {
 
-struct MessageFate {
-  int tries = 0;
-  int tasks = 0;
-};
-
-/// Creates one task at a time, or refuses every record.
-class SimulatedWriter final : public runner::SinkPort {
- public:
-  SimulatedWriter(const Host* host, std::vector<MessageFate>* fates, bool is_misconfigured)
-      : host_(*host), fates_(*fates), is_misconfigured_(is_misconfigured) {}
-
-  Status Write(runner::Record record) override {
-    World& world = host_.world();
-    const std::size_t number = std::stoul(record.text);
-    world.Trace("p{}: tries m{}", host_.id(), number);
-    ++fates_.at(number).tries;
-    world.RunFor(world.scenario.messages.at(number).duration);
-    if (is_misconfigured_ || host_.is_dead()) return InvalidArgument("no task was created");
-    ++fates_.at(number).tasks;
-    has_task_ = true;
-    return {};
-  }
-  [[nodiscard]] bool has_refused_record() const override { return true; }
-  [[nodiscard]] bool has_task() const override { return has_task_; }
-  Status Poll() override { return {}; }
-  Status Flush(bool /*is_end_of_input*/) override { return {}; }
-  [[nodiscard]] const Status& refusal() const override { return no_refusal_; }
-  std::vector<runner::SourcePosition> TakeRefused() override { return {}; }
-  StatusOr<std::unique_ptr<runner::Batch>> TakeBatch() override {
-    return std::unique_ptr<runner::Batch>();
-  }
-  StatusOr<std::unique_ptr<runner::Batch>> Decode(std::string_view /*bytes*/) override {
-    return Internal("this writer has no batches");
-  }
-  Status Commit(const runner::Batch& /*batch*/) override {
-    return Internal("this writer has no batches");
-  }
-  Status Close() override { return {}; }
-  [[nodiscard]] runner::BatchFill fill() const override { return {}; }
-
- private:
-  const Host& host_;
-  std::vector<MessageFate>& fates_;
-  const bool is_misconfigured_;
-  const Status no_refusal_;
-  bool has_task_ = false;
-};
+// Enough to use up the attempts of a bad message.
+constexpr int kRepeatsMax = kAttemptsMax + 1;
 
 struct SourceReport {
   std::vector<std::string> failures;
   std::uint64_t trace_hash = 0;
-  std::uint64_t messages = 0;
+  std::uint64_t records = 0;
   std::uint64_t starts = 0;
 };
 
 class SinkOperator {
  public:
   SinkOperator(std::uint64_t seed, Sabotage sabotage, bool is_verbose)
-      : world_(seed, sabotage, is_verbose) {}
+      : world_(seed, sabotage, is_verbose, MakeSinkScenario), is_verbose_(is_verbose) {}
 
   SourceReport Run() {
-    world_.Trace("{}", scenario_.ToString());
-    for (std::size_t i = 0; i < fates_.size(); ++i) service_.Publish(i);
-    for (int i = 0; i < scenario_.restarts; ++i) {
-      const bool is_killed = kills_ < scenario_.faults && world_.random.OneIn(3);
-      RunSink(is_killed ? Plan::kKilled : world_.random.Pick(Plan::kMisconfigured, Plan::kStopped));
+    world_.Trace("{}; {}", plan_.ToString(), scenario_.ToString());
+    SLUICE_CHECK(files_->CreateDirectory("/sink").ok() && files_->SyncDirectory("/").ok(),
+                 "the disk works");
+    files_->SetHook([this](env::SimOperation operation, const std::string& /*path*/) {
+      if (operation == env::SimOperation::kSyncData) world_.RunFor(absl::Milliseconds(1));
+    });
+    if (plan_.source == SinkPlan::Source::kPipe) {
+      RunSink(MakeRunPlan(plan_, scenario_, world_.random));
+    } else {
+      RunUntilNothingIsLeft();
     }
-    RunSink(Plan::kUntilEmpty);
-    const auto dead_letters = service_.PullAll(kDeadLetterSubscription);
-    for (std::size_t i = 0; i < fates_.size(); ++i) {
-      if (dead_letters.contains(i)) CheckLostAttempts(i, kAttemptsMax);
-      if (fates_[i].tasks == 0 && !dead_letters.contains(i)) Fail(i, "is lost");
-      if (fates_[i].tasks > 1 + kills_) Fail(i, "has become a task twice");
-    }
-    return {failures_, world_.trace_hash, fates_.size(), machines_.size()};
+    return {checker_.failures(), world_.trace_hash, plan_.records.size(), machines_.size()};
   }
 
  private:
-  enum class Plan : std::uint8_t { kMisconfigured, kStopped, kKilled, kUntilEmpty };
+  void RunUntilNothingIsLeft() {
+    if (plan_.source == SinkPlan::Source::kPubSub) {
+      subscription_ = service_.CreateResources(plan_.counts_attempts);
+      for (const PlannedRecord& record : plan_.records) service_.Publish(record.text, record.key);
+    }
+    for (int i = 0; i < scenario_.restarts; ++i) {
+      RunSink(MakeRunPlan(plan_, scenario_, world_.random));
+    }
+    const bool repeats = plan_.source == SinkPlan::Source::kPubSub && plan_.counts_attempts;
+    bool is_done = false;
+    for (int i = 0; i < (repeats ? kRepeatsMax : 1) && !is_done; ++i) is_done = RunSink({});
+    if (!is_done) {  // The operator follows the manual to get past the bad records.
+      tasks_.AddSecret();
+      plan_.policy = "dead-letter-file";
+      plan_.has_guard = plan_.is_exactly_once = false;
+      if (!RunSink({})) checker_.Fail("the last run has failed");
+    }
+    checker_.CheckAllDone(service_.PullAll(kDeadLetterSubscription));
+  }
 
-  void RunSink(Plan plan) {
+  /// Returns whether the run has succeeded.
+  bool RunSink(const RunPlan& run) {
     SinkMachine& machine = machines_.emplace_back(&world_, static_cast<int>(machines_.size()));
-    runner::SubscriptionSource source(
-        {.subscriber = {.subscription = kSubscription,
-                        .lease = scenario_.settings.lease,
-                        .held_max = absl::InfiniteDuration(),
-                        .messages_max = scenario_.settings.messages_max},
-         .stops_when_empty = true},
-        std::make_unique<SourceClient>(
-            &machine, &service_, subscription_, [this](const gcp::Delivery& each) {
-              CheckLostAttempts(NumberOf(each.message), each.attempt - 1);
-            }));
-    SimulatedWriter writer(&machine.host, &fates_, plan == Plan::kMisconfigured);
-    const auto sink = std::make_shared<runner::Host>(runner::HostParts{
-        .source = &source, .sink = &writer, .now = [this] { return world_.Monotonic(); }});
-    const bool is_interrupted = plan == Plan::kStopped || plan == Plan::kKilled;
-    const Duration run_time =
-        is_interrupted ? world_.random.UpTo(scenario_.period / 4) : absl::Hours(24);
-    world_.At(world_.now() + run_time, [this, plan, &machine, running = std::weak_ptr(sink)] {
-      if (running.expired()) return;
-      world_.Trace("operator: {} p{}", plan == Plan::kKilled ? "kills" : "stops",
-                   machine.host.id());
-      if (plan != Plan::kKilled) return running.lock()->Stop();
-      ++kills_;
-      machine.host.Kill();
-      machine.connection->Break();
+    world_.Trace("operator: starts p{} with {}", machine.host.id(), run.ToString());
+    checker_.OnStart(run);
+    is_stopped_ = false;
+    const auto is_running = std::make_shared<bool>(true);
+    world_.At(world_.now() + run.signal_after, [this, run, &machine, is_running] {
+      if (*is_running && run.signal != RunPlan::Signal::kNone) Signal(run, machine);
     });
-    const Status status = sink->Run();
-    world_.Trace("p{}: ends with {}", machine.host.id(), status.ToString());
-    if (!status.ok() && (plan == Plan::kStopped || plan == Plan::kUntilEmpty))
-      failures_.push_back(status.ToString());
+    world_.At(world_.now() + run.trouble_after, [this, run, is_running] {
+      if (*is_running && run.trouble != RunPlan::Trouble::kNone) tasks_.BeginTrouble();
+    });
+    RunEnd end = RunProcess(run, machine);
+    *is_running = false;
+    world_.Trace("p{}: ends with {}", machine.host.id(),
+                 absl::StatusCodeToString(end.status.code()));
+    if (is_verbose_) fmt::print("{}\n", Message(end.status));
+    input_.Describe(&end);
+    files_->Crash();  // Whatever the run relies on must be durable by now.
+    ReadDeadLetterFile();
+    checker_.OnEnd(end);
+    world_.RunFor(2 * scenario_.latency_max);  // for the calls that are still on their way
+    return end.status.ok();
   }
 
-  void CheckLostAttempts(std::size_t message, int lost) {
-    if (lost > fates_.at(message).tries + kills_)
-      Fail(message, "has lost attempts without being tried");
+  RunEnd RunProcess(const RunPlan& run, SinkMachine& machine) {
+    const runner::RunnerOptions options = OptionsOf(plan_, run, input_.path());
+    const runner::SinkEnvironment environment = tasks_.Connect(&machine.host, run, files_);
+    const auto warn = [this, &machine](std::string_view line) {
+      if (is_verbose_) fmt::print("{}\n", line);
+      if (!machine.host.is_dead()) checker_.OnLog(line);
+    };
+    const auto source =
+        Observe(MakeSource(options, environment, machine), &machine.host, &checker_);
+    auto checkpoints = runner::CheckpointStore::Open(*files_, kCheckpointPath);
+    if (!checkpoints.ok()) return {checkpoints.status()};
+    sink::MetricRegistry metrics;
+    const auto sink = runner::MakeTaskSink(options, environment, &metrics, warn);
+    if (!sink.ok()) return {sink.status()};
+    runner::Host host({.source = source.get(),
+                       .sink = sink->get(),
+                       .checkpoints = plan_.has_checkpoints ? &*checkpoints : nullptr,
+
+                       .job = "job",
+                       .interval = std::chrono::milliseconds(world_.random.Pick(20, 1000, 10'000)),
+                       .now = [this] { return world_.Monotonic(); },
+                       .on_poll =
+                           [&] {
+                             (*sink)->state().Verify();
+                             if (is_stopped_) host.Stop();
+                           },
+                       .warn = warn,
+                       .commit_launch = std::launch::deferred});
+    const Status status = host.Run();
+    return {.status = status, .dies_of_signal = host.stats().has_abandoned_records};
   }
 
-  void Fail(std::size_t message, std::string_view what) {
-    if (failures_.empty()) failures_.push_back(fmt::format("m{} {}", message, what));
+  std::unique_ptr<runner::RecordSource> MakeSource(const runner::RunnerOptions& options,
+                                                   const runner::SinkEnvironment& environment,
+                                                   SinkMachine& machine) {
+    if (plan_.source != SinkPlan::Source::kPubSub)
+      return runner::FileSource::Make(options.from, options.input, nullptr, environment.clock)
+          .value();
+    return std::make_unique<runner::SubscriptionSource>(
+        runner::SubscriptionSourceOptions{
+            .subscriber = {.subscription = kSubscription,
+                           .lease = scenario_.settings.lease,
+                           .held_max = absl::InfiniteDuration(),
+                           .messages_max = scenario_.settings.messages_max},
+            .stops_when_empty = true,
+            .holds_failures = plan_.has_guard && plan_.policy != "fail"},
+        std::make_unique<SourceClient>(&machine, &service_, subscription_,
+                                       [this](const gcp::Delivery& each) {
+                                         checker_.OnDelivery(NumberOf(each.message), each.attempt);
+                                       }));
+  }
+
+  void Signal(const RunPlan& run, SinkMachine& machine) {
+    world_.Trace("operator: signals p{}", machine.host.id());
+    checker_.OnSignal();
+    if (run.signal == RunPlan::Signal::kStop) {
+      is_stopped_ = true;
+      if (run.stops_writer) input_.StopWriter();
+      return;
+    }
+    machine.host.Kill();
+    if (machine.connection) machine.connection->Break();
+    files_->StopAfter(1);
+  }
+
+  void ReadDeadLetterFile() {
+    std::istringstream text(env::ReadFile(*files_, kDeadLetterPath, 1 << 30).value_or(""));
+    for (std::string line; std::getline(text, line);) {
+      const auto letter = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+      if (letter.is_object()) checker_.OnDeadLetterAt(letter.value("place", ""));
+    }
   }
 
   World world_;
+  const bool is_verbose_;
   const Scenario& scenario_ = world_.scenario;
+  SinkPlan plan_ = MakeSinkPlan(scenario_, world_.random);
+  SinkChecker checker_{&world_, &plan_};
+  SimulatedInput input_{&world_, &plan_};
   Service service_{&world_};
-  const pubsub::Subscription subscription_ = service_.CreateResources(/*has_dead_letters=*/true);
-  std::vector<MessageFate> fates_{scenario_.messages.size()};
+  pubsub::Subscription subscription_;
+  TaskService tasks_{&world_, &plan_, &checker_};
+  const std::shared_ptr<env::SimFileSystem> files_ =
+      std::make_shared<env::SimFileSystem>(world_.random.Bits());
   std::deque<SinkMachine> machines_;
-  int kills_ = 0;
-  std::vector<std::string> failures_;
+  bool is_stopped_ = false;
 };
 
 struct SourceSimulation {
@@ -162,8 +200,7 @@ struct SourceSimulation {
   };
   using Report = SourceReport;
   static constexpr const char* kProgram = "sluice_source_sim";
-  static constexpr const char* kAbout =
-      "Runs the sink's Pub/Sub source in a deterministic simulation.";
+  static constexpr const char* kAbout = "Runs `sluice sink` in a deterministic simulation.";
 
   static std::map<std::string, Sabotage> Rules() {
     return {{"hoard", Sabotage::kHoard}, {"skip-drain", Sabotage::kSkipDrain}};
@@ -172,11 +209,11 @@ struct SourceSimulation {
     return SinkOperator(seed, options.sabotage, options.is_verbose).Run();
   }
   static void Add(const Report& report, Report* total) {
-    total->messages += report.messages;
+    total->records += report.records;
     total->starts += report.starts;
   }
   static std::string Summary(const Report& total) {
-    return fmt::format("{} messages, {} starts", total.messages, total.starts);
+    return fmt::format("{} records, {} starts", total.records, total.starts);
   }
 };
 

@@ -134,7 +134,7 @@ StatusOr<std::vector<std::int64_t>> QueryOffsets(const Client& client, std::size
 Status Refusal(rd_kafka_resp_err_t error, const std::string& text) {
   // A broker that goes away during a handshake gives the same codes.
   for (const char* const loss :
-       {"Disconnected", "transport failure", "Timed out", "reset by peer"}) {
+       {"Disconnected", "transport failure", "Timed out", "reset by peer", "unexpected eof"}) {
     if (absl::StrContains(text, loss)) return {};
   }
   if (error == RD_KAFKA_RESP_ERR__SSL) {
@@ -174,9 +174,10 @@ StatusOr<TopicLayout> QueryLayout(const Client& client, Duration wait) {
                      .leadership = LeadershipIn(*metadata)};
 }
 
-StartQueries::StartQueries(const Client& client, Duration patience)
+StartQueries::StartQueries(const Client& client, Duration patience, Refusals refusals)
     : client_(client),
       patience_(patience),
+      refusals_(refusals),
       deadline_(env::After(env::SteadyClock().Now(), patience)) {}
 
 template <typename Query>
@@ -202,7 +203,7 @@ Status StartQueries::TakeConnectionErrors() {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR || error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN)
       continue;
     connection_error_ = rd_kafka_event_error_string(event.get());
-    SLUICE_RETURN_IF_ERROR(Refusal(error, connection_error_));
+    if (refusals_ == Refusals::kFail) SLUICE_RETURN_IF_ERROR(Refusal(error, connection_error_));
   }
   return {};
 }

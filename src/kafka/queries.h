@@ -41,7 +41,11 @@ StatusOr<TopicLayout> QueryLayout(const Client& client, Duration wait);
 /// it must not read or write yet.
 class StartQueries {
  public:
-  StartQueries(const Client& client, Duration patience);
+  /// What an error of TLS or of the login means. At a start, it shows wrong settings. Once the same
+  /// settings have worked, a proxy without a backend or a broker that is starting is more likely.
+  enum class Refusals : unsigned char { kFail, kRetry };
+
+  StartQueries(const Client& client, Duration patience, Refusals refusals = Refusals::kFail);
 
   /// Warns if the client uses brokers on other machines without TLS.
   StatusOr<TopicLayout> Layout();
@@ -59,6 +63,7 @@ class StartQueries {
 
   const Client& client_;
   const Duration patience_;
+  const Refusals refusals_;
   const env::MonotonicTime deadline_;
   std::string connection_error_;  // the latest
 };

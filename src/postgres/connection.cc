@@ -5,6 +5,8 @@
 
 #include <array>
 #include <cstddef>
+#include <iomanip>
+#include <sstream>
 
 #include "base/codec.h"
 #include "base/server_address.h"
@@ -137,6 +139,24 @@ StatusOr<Row> Connection::Execute(const std::string& statement,
 
 StatusOr<Row> Connection::QueryScript(const std::string& statements) {
   return PQsendQuery(connection_.get(), statements.c_str()) == 0 ? Broken() : Finish();
+}
+
+StatusOr<std::string> Connection::QuoteTextArray(const std::vector<std::string_view>& elements) {
+  std::ostringstream list;
+  const char* separator = "";
+  for (const std::string_view element : elements) {
+    list << std::exchange(separator, ",") << std::quoted(element);
+  }
+  const std::string array = fmt::format("{{{}}}", list.str());
+  const std::unique_ptr<char, Release> quoted(
+      PQescapeLiteral(connection_.get(), array.data(), array.size()));
+  if (quoted == nullptr) return Broken();
+  return fmt::format("{}::text[]", quoted.get());
+}
+
+bool Connection::IsQuiet() const {
+  pollfd socket{PQsocket(connection_.get()), POLLIN, 0};
+  return ::poll(&socket, 1, 0) <= 0;
 }
 
 StatusOr<Row> Connection::Finish() {

@@ -70,6 +70,12 @@ class Connection {
   /// The same, with the result of the last statement. All its values are text.
   StatusOr<Row> QueryScript(const std::string& statements);
 
+  /// A constant of the type text[], for a script.
+  StatusOr<std::string> QuoteTextArray(const std::vector<std::string_view>& elements);
+
+  /// Whether the server has sent nothing since the last result, as it does when it ends the
+  /// session. Does not block.
+  [[nodiscard]] bool IsQuiet() const;
   /// The SQLSTATE with which the server rejected the last statement, or empty.
   [[nodiscard]] const std::string& sqlstate() const { return sqlstate_; }
 

@@ -123,7 +123,7 @@ class KafkaSinkTest(sink.SinkTestCase):
         too_late = ("--schedule-time", "250000000000")
         self.run_to_end(*too_late, code=1)
         self.guarantee = "at-least-once"
-        self.assertIn("created none", self.run_to_end(*too_late, "--on-failure", "drop", code=1))
+        self.assertIn("none became a task", self.run_to_end(*too_late, "--on-failure", "drop", code=1))
         self.run_to_end()
         self.assert_each_once(lines)
 

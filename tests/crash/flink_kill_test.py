@@ -2,7 +2,8 @@
 """Kills the task manager of Apache Flink with SIGKILL while a job creates tasks, exactly once.
 
 After each kill a new task manager starts, and the job continues from its last checkpoint. The helper processes of
-the killed one end by themselves. In the end the job is stopped: each record up to the last one is one task.
+the killed one end by themselves. In the end the job is stopped: each record up to the last one is one task. In an
+ordered queue, where all records have one key, the tasks are also in the order of their records.
 
 SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it.
 """
@@ -10,6 +11,7 @@ SLUICE_SOAK_ROUNDS sets the number of kills; 3 without it.
 import os
 import pathlib
 import random
+import re
 import signal
 import time
 
@@ -101,8 +103,11 @@ def count_tasks(server, queue):
     return int(stats.get("tasksCount", 0))
 
 
-def run(flink, cluster, server, folder, rounds, delivery, random_time):
+def run(flink, cluster, server, folder, rounds, delivery, is_ordered, random_time):
     queue = examples.create_paused_queue(server, examples.PLACE)
+    if is_ordered:
+        overrides = [{"header": {"key": "Sluice-Flow-Control", "value": "ordered"}}]
+        examples.call(server, "PATCH", f"{queue}?updateMask=httpTarget", {"httpTarget": {"headerOverrides": overrides}})
     statements = folder / "orders.sql"
     # Each element refers to the row: a constant array would become a second source, which has no state.
     records = ", ".join(f"id * {RECORDS_PER_ROW} + {offset + 1}" for offset in range(RECORDS_PER_ROW))
@@ -123,12 +128,17 @@ def run(flink, cluster, server, folder, rounds, delivery, random_time):
     counts = sink.bodies(sink.client(server), queue)
     assert counts == {f'{{"id":{number}}}': 1 for number in range(1, len(counts) + 1)}, \
         f"{len(counts)} different tasks, {sum(counts.values())} in all"
+    if is_ordered:
+        assert list(counts) == [f'{{"id":{number}}}' for number in range(1, len(counts) + 1)], "the tasks are out of order"
+        metrics = send_request(server.address, "GET", "/metrics", timeout=SECONDS).text
+        assert re.search(r'sluice_rpcs_total\{.*"BatchCreateTasks".*"OK".* [1-9]', metrics), "the sink has sent no batch"
     assert helpers >= rounds if delivery == "native" else helpers == 0, f"{helpers} helpers were running at {rounds} kills"
     print(f"{rounds} kills, {delivery} delivery: {len(counts)} records, {sum(counts.values())} tasks")
 
 
 @pytest.mark.parametrize("delivery", ["native", "java"])
-def test_kills(delivery):
+@pytest.mark.parametrize("order", ["unordered", "in_order"])
+def test_kills(delivery, order):
     seed = SEED or random.SystemRandom().randrange(1 << 32)
     repository = DEPS / "flink/repository"
     print(f"seed {seed}", flush=True)
@@ -142,6 +152,6 @@ def test_kills(delivery):
         with examples.new_server(pathlib.Path(BINARY), folder) as server:
             try:
                 run(flink, cluster, server, folder, int(os.environ.get("SLUICE_SOAK_ROUNDS", "3")),
-                    delivery, random.Random(seed))
+                    delivery, order == "in_order", random.Random(seed))
             finally:
                 cluster.stop()

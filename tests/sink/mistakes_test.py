@@ -78,6 +78,53 @@ class DryRun(CommandTest):
                        ("postgres:t", "--postgres.url", f"postgres://u@{nobody}/d", "--postgres.delete-rows")):
             self.assertIn("reads only regular files", self.dry_run("--from", *source, code=2).stderr)
 
+    def test_it_takes_samples_with_the_options_of_another_source(self):
+        self.write("in", '{"id":1,"due":null,"@message":{"key":"k"}}')
+        for options in ("from: postgres:t\npostgres: {delete-rows: true}\nuntil-empty: true\nschedule-time: ${due}\n",
+                        "from: pubsub:jobs\npubsub.ack-deadline: 20s\n", "from: kafka:t\nkafka: {brokers: 'kafka.test:1', stop-at-end: true}\n"):
+            done = self.dry_run("--config", self.write("sink.yaml", options), "--from", "in", url=NOWHERE + "/${@message.key}")
+            self.assertIn(f"POST {NOWHERE}/k", done.stdout)
+        self.assertIn("neither checkpoints", self.dry_run("--from", "in", "--postgres.delete-rows", "--checkpoint-dir", "state", code=2).stderr)
+        self.assertIn("requires --checkpoint-dir", self.dry_run("--from", "in", "--kafka.brokers", "kafka.test:1", code=2).stderr)
+        self.assertIn("delete-rows is required", self.dry_run("--from", "in", "--postgres.batch-rows", "5", code=2).stderr)
+        self.assertIn("give each sample", self.dry_run("--from", "in", url=NOWHERE + "/${@message.id}", code=1).stderr)
+
+
+class DryRunAgrees(SinkTest):
+    def test_it_fails_exactly_if_the_real_run_does(self):
+        once = "--sink.delivery-guarantee", "exactly-once", "--checkpoint-dir"
+        letters = "--on-failure", "dead-letter-file", "--dead-letter-file"
+        self.write("small", '{"id":""}\n')
+        self.write("large", json.dumps({"id": "x" * 150_000}))
+        self.resume("used", lines(records(2)))
+        self.write("used", lines(records(2, first=5)))
+        (self.folder / "damaged").mkdir()
+        self.write(f"damaged/checkpoint-{1:020}", "text")
+        for cause, source, *flags in (
+                (None, "large"), (None, "small", *once, "new/"), (None, "small", *once, "new/"), (None, "small", *letters, "failed"),
+                (None, "small", "--checkpoint-dir", "./both/", *letters, "both/failed"),
+                ("100000", "large", *once, "other"),
+                ('"id" is empty', "small", "--body.format", "template", "--body.template", '{"n": ${id}}'),
+                ("not a regular file", "small", *letters, "/dev/null"),
+                ("No such file", "small", *letters, "missing/failed"),
+                ("No such file", "small", "--checkpoint-dir", "missing/state"),
+                ("large", "small", "--checkpoint-dir", "large"),
+                ("cannot be used", "small", "--checkpoint-dir", "damaged"),
+                ("another run", "small", "--checkpoint-dir", "state"),
+                ("used", "used", "--checkpoint-dir", "state"),
+                ("option listen", "small", "--listen", "no port"),
+                ("missing.pem", "small", "--tls", "--tls-root-file", "missing.pem")):
+            for dry in ["--dry-run"], []:
+                with self.subTest(flags=flags, dry=dry):
+                    done = subprocess.run([self.binary, "sink", "--queue", "q", "--http.url", NOWHERE, "--from", source, *flags, *dry],
+                                          cwd=self.folder, env=self.environment, capture_output=True, text=True, timeout=4 * SOON)
+                    self.assertEqual(done.returncode != 0, cause is not None, done.stderr)
+                    self.assertIn(cause or "", done.stderr)
+
+    def test_samples_need_not_match_the_checkpoint_of_a_stream(self):
+        self.sink("--from", "-", "--checkpoint-dir", "state", text=lines(records(2)))
+        self.resume("samples", lines(records(1)), "--dry-run")
+
 
 class Requests(SinkTest):
     def test_a_record_is_labelled_as_json_unless_the_user_says_otherwise(self):
@@ -177,6 +224,19 @@ class DeadLetterFiles(SinkTest):
                                       text=True, stdout=log, stderr=log, env=self.environment, timeout=4 * SOON, check=False)
             self.assertEqual(done.returncode, code, self.read("log"))
             self.assertIn(cause, self.read("log"))
+
+
+class Pipes(SinkTest):
+    def test_records_that_the_guard_holds_at_the_end_become_dead_letters(self):
+        output = self.sink(*DeadLetterFiles.FLAGS, "dead", path="/${idd}", text=lines(records(2)), code=1)
+        self.assertIn("startup guard: 2 records failed", output)
+        self.assertEqual([json.loads(line)["record"] for line in self.read("dead").splitlines()], records(2))
+
+    def test_a_bad_record_names_where_to_send_the_input_again(self):
+        output = self.sink("--from", "-", text=lines([*records(2), "{text}", *records(2, 2)]), code=1)
+        self.assertIn("the records from standard input:3 on may have no task", output)
+        self.assertIn("3 records, 1 failed permanently, 2 tasks created", output)
+        self.assertEqual(self.bodies("q"), records(2))
 
 
 class Outages(SinkTest):
@@ -304,14 +364,15 @@ class Subscriptions(SinkTest):
     def test_a_refused_task_that_ends_the_run_costs_no_other_message_an_attempt(self):
         self.assert_only_it_loses_an_attempt('{"at":250000000000}')  # Only the server refuses this time.
 
-    def test_a_bad_message_with_an_ordering_key_ends_the_run_at_once(self):
+    def test_a_bad_message_holds_up_only_its_own_ordering_key(self):
         """Its successors come back with it, so their tasks would be created twice."""
-        self.sluice("queues", "update", "q", "--ordered")
-        good = [json.dumps({"id": number, "at": 0}) for number in range(500)]
+        good = [json.dumps({"id": number, "at": 0}) for number in range(240)]
         self.subscription([], "--enable-message-ordering")
-        self.sluice("publish", "jobs", "--ordering-key", "key", "-", text=lines([*good[:20], '{"at":250000000000}', *good[20:]]))
-        self.assertNotIn("finishing", self.sink(*self.SOURCE, "--schedule-time", "${at}", code=1))
-        self.assertLess(len(self.tasks("q")), 500)
+        self.sluice("publish", "jobs", "--ordering-key", "bad", "-", text=lines([*good[:20], "text", *good[20:40]]))
+        self.sluice("publish", "jobs", "--ordering-key", "other", "-", text=lines(good[40:]))
+        self.assertIn("finishing the other messages", self.sink(*self.SOURCE, "--schedule-time", "${at}", code=1))
+        self.assertEqual(set(self.bodies("q")) & set(good[:40]), set(good[:20]))
+        self.assertEqual((self.backlog("jobs") + len(self.tasks("q")), self.retried()), (241, 1))
 
     def test_a_template_that_would_lose_the_data_touches_no_message(self):
         self.subscription(records(3))

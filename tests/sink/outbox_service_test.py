@@ -17,12 +17,10 @@ import unittest
 
 import sink
 from calls import send_request
-from outbox_case import ROUNDS, OutboxTestCase
+from outbox_case import IMPATIENT, ROUNDS, OutboxTestCase
 from server import READY_SECONDS, wait_until
 
 ALERTS = pathlib.Path(__file__).resolve().parents[2] / "packaging/monitoring/alerts.yaml"
-# The sink's transactions end within five seconds. The rest is for busy machines.
-IMPATIENT = "SET lock_timeout = '15s';"
 
 
 class ServiceTest(OutboxTestCase):
@@ -39,14 +37,6 @@ class ServiceTest(OutboxTestCase):
     def await_metric(self, name, is_reached):
         wait_until(lambda: is_reached(float(re.search(rf"^sluice_sink_{name}\S* (\S+)", self.get("/metrics")[1], re.M)[1])), READY_SECONDS,
                    lambda: self.get("/metrics")[1] + self.log())
-
-    @contextlib.contextmanager
-    def without_server(self):
-        self.server.kill()
-        try:
-            yield
-        finally:
-            self.server.start(self.server.port)
 
     def test_a_held_row_blocks_no_migration_and_is_released_by_a_good_one(self):
         self.sql("INSERT INTO @ (body) VALUES (NULL)")
@@ -106,18 +96,29 @@ class ServiceTest(OutboxTestCase):
         self.sql(IMPATIENT + "ALTER TABLE @ ADD note text")
         self.assertEqual(self.sql("SELECT count(note) FROM @"), "0")
 
-    def test_rows_that_change_during_an_outage_keep_their_own_tasks(self):
+    def test_rows_that_change_during_an_outage_are_sent_only_as_they_are_now(self):
         with self.without_server():
-            self.sql("INSERT INTO @ (body) VALUES ('same'), ('old'), ('replaced')")
+            self.sql("INSERT INTO @ (body) VALUES ('same'), ('old'), ('replaced'), ('cancelled')")
             run = self.start_listening({"sink.recovery.initial-backoff": "1ms", "sink.recovery.max-backoff": "20ms"})
             self.await_metric("failed_attempts_total", lambda failed: failed > 3 * 8)
             self.await_metric("stalled_seconds", lambda seconds: seconds > 0)
-            self.sql(IMPATIENT + "ALTER TABLE @ ADD note text; UPDATE @ SET body = 'new' WHERE seq = 2; DELETE FROM @ WHERE seq = 3;"
+            self.sql(IMPATIENT + "ALTER TABLE @ ADD note text; UPDATE @ SET body = 'new' WHERE seq = 2; DELETE FROM @ WHERE seq > 2;"
                      "INSERT INTO @ (seq, body) OVERRIDING SYSTEM VALUE VALUES (3, 'replacement')")
         self.await_rows(0)
-        self.assert_each_once(["same", "old", "new", "replaced", "replacement"])
+        self.assert_each_once(["same", "new", "replacement"])
         self.assertIn("UNAVAILABLE", self.log())
         self.assertIsNone(run.poll())
+
+    def test_a_retry_for_a_queue_without_order_is_not_sent_once_its_row_has_changed(self):
+        sink.add_fault(self.server, method="CreateTask", resource=self.queue, when="before_commit", action="fail", code="UNAVAILABLE")
+        self.sql("INSERT INTO @ (body) VALUES ('same'), ('old'), ('cancelled')")
+        self.start({"sink.recovery.max-backoff": "100ms"})
+        self.await_log("retrying")
+        # The change also waits for any create that has left already.
+        self.sql(IMPATIENT + "BEGIN; UPDATE @ SET body = 'new' WHERE seq = 2; DELETE FROM @ WHERE seq = 3; SELECT pg_sleep(0.3); COMMIT")
+        sink.clear_faults(self.server)
+        self.await_rows(0)
+        self.assert_each_once(["same", "new"])
 
     def test_an_outage_at_the_start_keeps_no_row_locked_however_many_wait_for_their_key(self):
         with self.without_server():  # The sink treats the queue as ordered until it can ask.

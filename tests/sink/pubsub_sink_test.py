@@ -276,7 +276,7 @@ class PubsubSinkTest(SinkFixture):
         """Starts a run that drops invalid records, and waits until it holds a refused one."""
         process = self.start_sink("--on-failure", "drop", "--endpoint", f"http://{self.server.address}", *more)
         self.assertIn("sending pubsub:", read_line(process.stdout))
-        self.assertIn("holding refused records", read_line(process.stdout))
+        self.assertIn("holding failed records", read_line(process.stdout))
         return process
 
     def test_a_wrong_option_loses_no_message(self):
@@ -284,7 +284,7 @@ class PubsubSinkTest(SinkFixture):
         texts = sink.records(3)
         self.publish(*texts)
         wrong = ("--schedule-time", TOO_LATE)
-        self.assertIn("created none", self.stop_sink(self.start_holding(*wrong), code=1))
+        self.assertIn("none became a task", self.stop_sink(self.start_holding(*wrong), code=1))
         # These end by themselves: one can receive no further message, one has staged them.
         for more, mode in ((("--on-failure", "drop", "--pubsub.max-outstanding-messages", "2"), "at-least-once"),
                            ((), "exactly-once")):

@@ -99,10 +99,10 @@ class SinkTest(sink.SinkTestCase):
 
     def test_the_second_signal_ends_a_run_at_once_whichever_it_is(self):
         sink.write_records(self.input, 1)
-        sink.add_fault(self.server, method="CreateTask", when="before_commit", action="delay", duration="1h", count=1)
+        sink.add_fault(self.server, method="CreateTask", when="after_commit", action="delay", duration="1h", count=1)
         run = sink.start_sink(sink.BINARY, "--from", self.input, "--endpoint", self.server.address,
                               "--queue", self.queue, "--http.url", "http://h/")
-        wait_until(lambda: catches(run.pid, signal.SIGINT), 30, lambda: "it does not catch signals")
+        wait_until(lambda: sink.bodies(self.api, self.queue), 30, lambda: "it creates no task")
         run.send_signal(signal.SIGINT)
         wait_until(lambda: not catches(run.pid, signal.SIGTERM), 30, lambda: "the first one was not taken")
         run.send_signal(signal.SIGTERM)
@@ -176,8 +176,10 @@ class SinkTest(sink.SinkTestCase):
             self.assertEqual(code, 1, output)
             self.assertIn("schedule_time", output)
             if mode == "at-least-once":
-                self.assertIn(f"refused {min(count, 100)} task(s) and created none", output)
-            self.assertEqual(letters.read_text(), "")
+                self.assertIn(f"{min(count, 100)} records failed and none became a task", output)
+            # Only a pipe's records cannot be read again.
+            self.assertEqual(len(letters.read_text().splitlines()), count if source == "-" else 0)
+            letters.write_text("")
             code, output = self.run_sink(*policies[mode], **call)
             self.assertEqual(code, 0, output)
             self.assert_each_once(lines)

@@ -3,13 +3,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 import os
 import pathlib
 import subprocess
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 import sink
@@ -19,6 +20,8 @@ from server import READY_SECONDS, wait_until
 
 ROUNDS = int(os.environ.get("SLUICE_SOAK_ROUNDS", "5"))
 NUMBERS = itertools.count()
+# The sink's transactions end within five seconds. The rest is for busy machines.
+IMPATIENT = "SET lock_timeout = '15s';"
 
 
 class OutboxTestCase(sink.SinkTestCase):  # type: ignore[misc]  # that module has no annotations
@@ -65,6 +68,14 @@ class OutboxTestCase(sink.SinkTestCase):  # type: ignore[misc]  # that module ha
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process
+
+    @contextlib.contextmanager
+    def without_server(self) -> Iterator[None]:
+        self.server.kill()
+        try:
+            yield
+        finally:
+            self.server.start(self.server.port)
 
     def log(self) -> str:
         return pathlib.Path(self.folder, "log").read_text()

@@ -15,10 +15,12 @@ constexpr Method kGetQueue{"/google.cloud.tasks.v2beta3.CloudTasks/GetQueue", "n
 
 }  // namespace
 
-StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duration timeout) {
+StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duration timeout,
+                              std::string_view field) {
   namespace v2beta3 = google::cloud::tasks::v2beta3;
   v2beta3::GetQueueRequest request;
   request.set_name(std::string(queue));
+  if (!field.empty()) request.mutable_read_mask()->add_paths(std::string(field));
   UnaryClient client(std::shared_ptr<ChannelPool>(std::shared_ptr<void>(), &pool));  // not owned
   SLUICE_ASSIGN_OR_RETURN(const v2beta3::Queue response,
                           client.Ask<v2beta3::Queue>(kGetQueue, queue, request, timeout));

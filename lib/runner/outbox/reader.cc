@@ -27,6 +27,7 @@ bool IsRetried(const Status& status) {
 
 OutboxReader::OutboxReader(const RunnerOptions& options, env::Warnings::Receiver warn)
     : table_name_(options.postgres.table),
+      key_grows_(options.postgres.key_grows),
       stops_when_empty_(options.stops_when_empty),
       login_{options.postgres.url, options.postgres.password_file, "postgres.url",
              "postgres.password-file"},
@@ -59,7 +60,8 @@ Status OutboxReader::Connect() {
 }
 
 StatusOr<bool> OutboxReader::Inspect() {
-  SLUICE_ASSIGN_OR_RETURN(OutboxTable table, OutboxTable::Inspect(*connection_, table_name_));
+  SLUICE_ASSIGN_OR_RETURN(OutboxTable table,
+                          OutboxTable::Inspect(*connection_, table_name_, key_grows_));
   if (table.server_start() != table_.server_start()) {
     SLUICE_ASSIGN_OR_RETURN(system_id_, OutboxTable::ReadSystemId(*connection_));
   }
@@ -79,6 +81,9 @@ StatusOr<bool> OutboxReader::InspectInOwnTransaction() {
 StatusOr<std::optional<OutboxBatch>> OutboxReader::TryLock(const RowSelection& selection,
                                                            bool is_one_by_one) {
   if (connection_ == nullptr) SLUICE_RETURN_IF_ERROR(Connect());
+  if (selection.kind == RowSelection::Kind::kOldestBut && table_.order_column().empty()) {
+    return std::nullopt;  // the new connection has found it dropped
+  }
   std::string fingerprint;
   StatusOr<OutboxBatch> batch = [&]() -> StatusOr<OutboxBatch> {
     SLUICE_ASSIGN_OR_RETURN(fingerprint, table_.BeginOnTable(*connection_));

@@ -36,6 +36,9 @@ class OutboxReader {
   /// Ends the transaction. Returns false if the rows may still exist.
   StatusOr<bool> DeleteAndCommit(const std::vector<std::string_view>& keys);
 
+  /// False if the database seems to have ended the transaction. Requires: Lock has begun one.
+  [[nodiscard]] bool HasLocks() const { return connection_->IsQuiet(); }
+
   [[nodiscard]] const OutboxTable& table() const { return table_; }
   [[nodiscard]] env::MonotonicTime retry_at() const { return retry_at_; }
   /// Whether the last transaction has failed.
@@ -62,6 +65,7 @@ class OutboxReader {
   Status Recover(const Status& status);
 
   const std::string table_name_;
+  const bool key_grows_;
   const bool stops_when_empty_;
   const postgres::Login login_;
   const std::atomic<bool> is_cancelled_ = false;  // calls end by their timeout

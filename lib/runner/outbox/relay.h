@@ -9,7 +9,17 @@
 //  2. A transaction locks a batch, which keeps other runs away from it. It commits after two
 //     seconds at the latest, and the run remembers the unfinished rows by their keys. Once such a
 //     row is done, a later transaction locks it again, and deletes it if it is still the same.
-//  3. The startup guard holds failed rows until a task exists, and again after each change of a
+//  3. A create leaves only while its row is locked. For a retry, or for a create that has waited
+//  for
+//     its key, a later transaction locks the row again. If the row has changed or is gone by then,
+//     the create is withdrawn, together with those that wait behind it, and the rows are read
+//     again.
+//  4. For an ordered queue, rows are started only by a search that begins at the oldest row and
+//  ends
+//     at the first row that another transaction has locked. Every run therefore creates a task only
+//     after the earlier ones of its key exist, and the names remove what two runs both send. No run
+//     has to be elected: whichever locks the oldest row is the active one.
+//  5. The startup guard holds failed rows until a task exists, and again after each change of a
 //     column that the templates use. Held rows stay in the table and are skipped. They are read
 //     again when the guard ends, and from time to time, in case someone has corrected the cause.
 //
@@ -29,13 +39,14 @@
 #include "env/backoff.h"
 #include "env/warnings.h"
 #include "runner/advice.h"
+#include "runner/failed_records.h"
 #include "runner/host.h"
 #include "runner/options.h"
-#include "runner/outbox/failed_rows.h"
 #include "runner/outbox/known_rows.h"
 #include "runner/outbox/reader.h"
 #include "runner/outbox/row_mapper.h"
-#include "runner/outbox/row_writer.h"
+#include "runner/outbox/row_order.h"
+#include "runner/record_writer.h"
 
 namespace sluice::runner {
 
@@ -46,7 +57,7 @@ class OutboxRelay {
   static StatusOr<std::unique_ptr<OutboxRelay>> Open(const RunnerOptions& options,
                                                      sink::MetricRegistry* metrics,
                                                      const env::Warnings::Receiver& warn,
-                                                     FailedRows::TopicCheck check_topic);
+                                                     FailedRecords::TopicCheck check_topic);
 
   /// Runs until `is_stopped` returns true, or with until-empty until the table has no further rows.
   /// Errors: also FAILED_PRECONDITION if rows are held at the end.
@@ -67,13 +78,21 @@ class OutboxRelay {
   Status Loop(const std::function<bool()>& is_stopped);
   Status AdoptTable();
   void PollFailedRows();
+  /// Requires: no transaction, because it may ask the server.
+  Status UpdateOrder();
+  /// The rows for the next transaction, if there is a reason for one.
+  [[nodiscard]] std::optional<RowSelection> SelectRows() const;
   /// These return whether there was anything to do.
   StatusOr<bool> BeginTransaction();
   StatusOr<bool> ContinueTransaction();
-  void TakeKnownRows(const RowSelection& selection, OutboxBatch batch);
+  void TakeKnownRows(RowSelection selection, OutboxBatch batch);
+  void TakeFoundRows(const RowSelection& selection, OutboxBatch batch);
   void Start(OutboxRow& read);
+  StatusOr<bool> MaySend(const RecordId& id);
+  /// Returns false if the outcome is not that of a withdrawn create.
+  bool TakeBackWithdrawn(const std::string& key, const sink::CreateOutcome& outcome);
   [[nodiscard]] bool IsRefusal(const sink::Failure& failure) const;
-  void OnResult(const std::string& key, const RecordMapper::Task& task,
+  void OnResult(const RecordId& id, const RecordMapper::Task& task,
                 const sink::CreateOutcome& outcome);
   void OnFailed(const std::string& key, const RecordMapper::Task* task, const sink::Failure& cause);
   void Hold(KnownRows::Row& row, std::string reason);
@@ -85,26 +104,32 @@ class OutboxRelay {
   [[nodiscard]] env::MonotonicTime::duration silence() const;
   /// How many more rows may be open.
   [[nodiscard]] std::int64_t room() const;
+  /// Whether the transaction should stay open for the results of its rows.
+  [[nodiscard]] bool awaits_results() const;
   [[nodiscard]] bool is_over() const;
 
   const RunnerOptions options_;
   const env::Warnings::Receiver warn_;
   env::Warnings held_warnings_;
   UntypedJsonWarning untyped_json_;
+  RowOrder order_;
   HostStats stats_;
   const std::shared_ptr<Gauges> gauges_ = std::make_shared<Gauges>();
   std::unique_ptr<OutboxReader> reader_;
   std::optional<RowMapper> mapper_;
-  std::unique_ptr<FailedRows> failed_rows_;  // null with the policy `fail`
-  std::unique_ptr<RowWriter> writer_;
+  std::unique_ptr<FailedRecords> failed_rows_;  // null with the policy `fail`
+  std::unique_ptr<RecordWriter> writer_;
+  std::function<StatusOr<bool>()> read_order_;  // of the queue
 
   env::MonotonicTime now_;  // of the current turn of the loop
   KnownRows known_;
   std::string definition_;  // of the table, as `mapper_` knows it
   int definitions_ = 0;     // counts the changes of its inputs
   std::int64_t rows_wanted_;
-  env::MonotonicTime scan_at_;  // the next search for new rows
+  env::MonotonicTime scan_at_;    // the next search for new rows
+  env::MonotonicTime relock_at_;  // the next transaction for known rows
   env::MonotonicTime last_result_;
+  bool was_withdrawn_ = false;  // the create of the last result
   bool has_task_ = false;
   bool is_exhausted_ = false;  // with until-empty: a search has found nothing
   bool is_ending_ = false;     // after a stop or a failure: no row is started
@@ -118,6 +143,8 @@ class OutboxRelay {
 
   // Of the transaction.
   std::optional<env::MonotonicTime> began_;
+  bool has_locks_ = false;     // in this turn of the loop, as far as the run can tell
+  bool has_relocked_ = false;  // it has locked rows that were open before
   std::vector<OutboxRow> batch_;
   std::size_t next_row_ = 0;
 };

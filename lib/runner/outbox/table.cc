@@ -11,12 +11,15 @@
 namespace sluice::runner {
 namespace {
 
-// The timeouts free the locks of a run that is frozen or has to wait. The other settings make a
-// row's text the same in every run. A database in SQL_ASCII may contain any bytes, which it refuses
-// to send as UTF-8.
+// The timeouts free the locks of a run that is frozen or has to wait. Those of TCP do so in the
+// middle of a request or a result, when the session does not count as idle. The other settings make
+// a row's text the same in every run. A database in SQL_ASCII may contain any bytes, which it
+// refuses to send as UTF-8.
 constexpr std::string_view kBeginSql = R"sql(
 BEGIN ISOLATION LEVEL READ COMMITTED;
 SET LOCAL idle_in_transaction_session_timeout = '5s'; SET LOCAL lock_timeout = '1s';
+SELECT set_config(name, '5s', true) FROM unnest('{tcp_user_timeout,tcp_keepalives_idle,tcp_keepalives_interval}'::text[]) name
+  WHERE version() LIKE '%linux%' AND current_setting(name, true) IS NOT NULL;
 SET LOCAL timezone = 'UTC'; SET LOCAL extra_float_digits = 1;
 SET LOCAL client_min_messages = error; SET LOCAL jit = off;
 SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END, true);
@@ -24,6 +27,8 @@ SELECT set_config('client_encoding', CASE getdatabaseencoding() WHEN 'SQL_ASCII'
 
 // The exact spelling of the name comes first, and then SQL's rules for names. A delete also reaches
 // the partitions and children of the table. A domain has the output function of its base type.
+// A column gives the order only if it is the bare number of a sequence, which an expression around
+// nextval might scramble.
 constexpr char kInspectTableSql[] = R"sql(
 SELECT format('%s.%I', relnamespace::regnamespace, relname), t.oid::text,
   quote_ident(k.attname), typnamespace::regnamespace || '.' || quote_ident(typname),
@@ -37,11 +42,20 @@ SELECT format('%s.%I', relnamespace::regnamespace, relname), t.oid::text,
      SELECT FROM pg_policy, unnest(polroles) r
      WHERE polrelid = t.oid AND polpermissive AND polqual IS NOT NULL AND polcmd::text IN ('*', command)
        AND CASE r WHEN 0 THEN true ELSE pg_has_role(r, 'USAGE') END)),
-  pg_postmaster_start_time(), quote_literal(format('%s.%I', relnamespace::regnamespace, relname))
+  pg_postmaster_start_time(), quote_literal(format('%s.%I', relnamespace::regnamespace, relname)),
+  o.name, o.is_indexed::text, t.relhassubclass::text, row_security_active(t.oid)::text
 FROM pg_class t
   LEFT JOIN pg_index ON indrelid = t.oid AND indisprimary AND indnkeyatts = 1
   LEFT JOIN pg_attribute k ON k.attrelid = t.oid AND k.attnum = indkey[0]
-  LEFT JOIN pg_type ON pg_type.oid = k.atttypid,
+  LEFT JOIN pg_type ON pg_type.oid = k.atttypid
+  LEFT JOIN LATERAL (
+    SELECT quote_ident(attname) AS name, EXISTS (
+      SELECT FROM pg_index i WHERE i.indrelid = t.oid AND i.indkey[0] = a.attnum) AS is_indexed
+    FROM pg_attribute a JOIN pg_type y ON y.oid = a.atttypid
+      LEFT JOIN pg_attrdef ON adrelid = a.attrelid AND adnum = a.attnum
+    WHERE a.attrelid = t.oid AND NOT a.attisdropped AND y.typcategory = 'N'
+      AND (a.attidentity <> '' OR pg_get_expr(adbin, adrelid) LIKE 'nextval(%::regclass)')
+    ORDER BY a.attnum = k.attnum DESC, is_indexed DESC, a.attnum LIMIT 1) o ON true,
   LATERAL (
     SELECT array_agg(attname::text ORDER BY attnum) AS names, array_agg(attnum::text ORDER BY attnum) AS numbers,
       array_agg(coalesce((array_to_json(attmissingval) -> 0)::text, 'null') ORDER BY attnum) AS initial_values,
@@ -69,6 +83,10 @@ enum Inspected : unsigned char {
   kMissingPolicies,
   kServerStart,
   kNameLiteral,
+  kOrderColumn,
+  kIsOrderIndexed,
+  kHasChildren,
+  kHasRowSecurity,
 };
 
 // Every change of the catalog writes new versions of its rows. Keys, policies and defaults depend
@@ -80,15 +98,26 @@ SELECT concat(c.oid, ' ', c.xmin, ' ', pg_postmaster_start_time(),
 FROM pg_class c WHERE c.oid = {}::regclass AND NOT relhassubclass)sql";
 
 // There is no cursor, because transactions do not commit in the order of their keys.
+constexpr std::string_view kSkipBusyRowsSql = R"sql(
+SELECT t.{key} AS k, t.xmin::text AS version, {record} AS record FROM {table} t WHERE {condition}
+ORDER BY t.{order} LIMIT $2 FOR UPDATE SKIP LOCKED)sql";
+
+// A busy row has an empty version. NOWAIT would instead fail for the whole batch, and write an
+// error to the database's log for each search of a standby.
+constexpr std::string_view kShowBusyRowsSql = R"sql(
+SELECT chosen.k, coalesce(version, '') AS version, coalesce(record, '') AS record
+FROM (SELECT t.{key} AS k FROM {table} t WHERE {condition} ORDER BY t.{order} LIMIT $2) chosen
+  LEFT JOIN LATERAL (
+    SELECT t.xmin::text AS version, {record} AS record FROM {table} t WHERE t.{key} = chosen.k
+    FOR UPDATE SKIP LOCKED) free ON true)sql";
+
 constexpr std::string_view kLockRowsSql = R"sql(
-WITH locked AS (
-  SELECT t.{key} AS k, t.xmin AS version, {record} AS record FROM {table} t WHERE {condition}
-  ORDER BY t.{key} LIMIT $2 FOR UPDATE SKIP LOCKED),
+WITH locked AS ({rows}),
 sized AS (
   SELECT k, version, CASE WHEN octet_length(record) > {record_bytes} THEN '' ELSE record END AS record,
     sum(least(octet_length(record), {record_bytes})) OVER (ROWS UNBOUNDED PRECEDING) <= {batch_bytes} AS fits
   FROM locked)
-SELECT array_agg(k::text) FILTER (WHERE fits), array_agg(version::text) FILTER (WHERE fits),
+SELECT array_agg(k::text) FILTER (WHERE fits), array_agg(version) FILTER (WHERE fits),
   array_agg(record) FILTER (WHERE fits), count(*) FROM sized)sql";
 
 TableColumn::Type TypeOfOutput(std::string_view function) {
@@ -128,31 +157,6 @@ Status CheckInspected(const postgres::Row& row, std::string_view given_name) {
   return {};
 }
 
-/// `record` and `condition` are SQL about the row `t`.
-StatusOr<OutboxBatch> LockRows(postgres::Connection& connection, std::string_view table,
-                               std::string_view key, std::string_view record,
-                               std::string_view condition, const RowSelection& selection) {
-  const std::string statement = fmt::format(
-      fmt::runtime(kLockRowsSql), fmt::arg("table", table), fmt::arg("key", key),
-      fmt::arg("record", record), fmt::arg("condition", condition),
-      fmt::arg("record_bytes", kRecordBytesMax), fmt::arg("batch_bytes", kOutboxBatchBytes));
-  SLUICE_ASSIGN_OR_RETURN(const postgres::Row result,
-                          connection.Execute(statement, {postgres::EncodeTextArray(selection.keys),
-                                                         postgres::EncodeInt64(selection.count)}));
-  const std::vector<std::string_view> keys = result.Elements(0);
-  const std::vector<std::string_view> versions = result.Elements(1);
-  const std::vector<std::string_view> records = result.Elements(2);
-  OutboxBatch batch{.rows = {}, .is_cut = result.Int64(3) > std::ssize(keys)};
-  batch.rows.reserve(keys.size());
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    batch.rows.push_back({std::string(keys[i]), std::string(versions[i]), std::string(records[i])});
-    if (!records[i].empty()) continue;
-    batch.rows.back().defect =
-        fmt::format("the row has more than {} MiB; shorten or delete it", kRecordBytesMax >> 20);
-  }
-  return batch;
-}
-
 }  // namespace
 
 Status OutboxTable::Begin(postgres::Connection& connection) {
@@ -169,8 +173,8 @@ StatusOr<std::string> OutboxTable::BeginOnTable(postgres::Connection& connection
   return std::string(fingerprint.Bytes(0));
 }
 
-StatusOr<OutboxTable> OutboxTable::Inspect(postgres::Connection& connection,
-                                           std::string_view name) {
+StatusOr<OutboxTable> OutboxTable::Inspect(postgres::Connection& connection, std::string_view name,
+                                           bool key_grows) {
   SLUICE_ASSIGN_OR_RETURN(const postgres::Row row, connection.Execute(kInspectTableSql, {name}));
   SLUICE_RETURN_IF_ERROR(CheckInspected(row, name));
   OutboxTable table;
@@ -179,6 +183,10 @@ StatusOr<OutboxTable> OutboxTable::Inspect(postgres::Connection& connection,
   table.oid_ = row.Bytes(kOid);
   table.key_ = row.Bytes(kKeyName);
   table.key_type_ = row.Bytes(kKeyType);
+  table.order_column_ = row.Bytes(key_grows ? kKeyName : kOrderColumn);
+  table.is_order_indexed_ = key_grows || row.Bytes(kIsOrderIndexed) == "true";
+  table.has_children_ = row.Bytes(kHasChildren) == "true";
+  table.has_row_security_ = row.Bytes(kHasRowSecurity) == "true";
   table.server_start_ = row.Int64(kServerStart);
   for (int column = kTableName; column <= kSerials; ++column) {
     table.definition_.append(row.Bytes(column)).push_back('\0');
@@ -211,11 +219,46 @@ StatusOr<std::string> OutboxTable::ReadSystemId(postgres::Connection& connection
   return std::string(row.Bytes(0));
 }
 
-// The first parameter has the keys. The subquery hides their number from the planner, which would
-// otherwise prefer a scan of the table to its index.
-std::string OutboxTable::IsOneOfKeys() const {
-  return fmt::format("t.{} IN (SELECT value::{} FROM unnest((SELECT $1::text[])) value)", key_,
-                     key_type_);
+StatusOr<OutboxBatch> OutboxTable::LockRows(postgres::Connection& connection,
+                                            std::string_view record, std::string_view condition,
+                                            const RowSelection& selection) const {
+  const bool skips = selection.kind == RowSelection::Kind::kAllBut;
+  const bool is_in_order = selection.kind == RowSelection::Kind::kOldestBut;
+  const std::string rows = fmt::format(
+      fmt::runtime(skips ? kSkipBusyRowsSql : kShowBusyRowsSql), fmt::arg("table", name_),
+      fmt::arg("key", key_), fmt::arg("order", is_in_order ? order_column_ : key_),
+      fmt::arg("record", record), fmt::arg("condition", condition));
+  const std::string statement = fmt::format(fmt::runtime(kLockRowsSql), fmt::arg("rows", rows),
+                                            fmt::arg("record_bytes", kRecordBytesMax),
+                                            fmt::arg("batch_bytes", kOutboxBatchBytes));
+  SLUICE_ASSIGN_OR_RETURN(const postgres::Row result,
+                          connection.Execute(statement, {postgres::EncodeTextArray(selection.keys),
+                                                         postgres::EncodeInt64(selection.count)}));
+  const std::vector<std::string_view> keys = result.Elements(0);
+  const std::vector<std::string_view> versions = result.Elements(1);
+  const std::vector<std::string_view> records = result.Elements(2);
+  OutboxBatch batch;
+  batch.rows.reserve(keys.size());
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (versions[i].empty()) {
+      batch.busy.emplace_back(keys[i]);
+      if (is_in_order) return batch;
+      continue;
+    }
+    batch.rows.push_back({std::string(keys[i]), std::string(versions[i]), std::string(records[i])});
+    if (!records[i].empty()) continue;
+    batch.rows.back().defect =
+        fmt::format("the row has more than {} MiB; shorten or delete it", kRecordBytesMax >> 20);
+  }
+  batch.is_cut = result.Int64(3) > std::ssize(keys);
+  return batch;
+}
+
+// The subquery hides the number of keys from the planner, which would otherwise prefer a scan of
+// the table to its index.
+std::string OutboxTable::IsOneOf(std::string_view keys) const {
+  return fmt::format("t.{} IN (SELECT value::{} FROM unnest((SELECT {})) value)", key_, key_type_,
+                     keys);
 }
 
 std::string OutboxTable::IsSelectedByText(const RowSelection& selection) const {
@@ -226,8 +269,8 @@ std::string OutboxTable::IsSelectedByText(const RowSelection& selection) const {
 StatusOr<OutboxBatch> OutboxTable::Lock(postgres::Connection& connection,
                                         const RowSelection& selection) const {
   const bool uses_index = selection.kind == RowSelection::Kind::kOnly;
-  return LockRows(connection, name_, key_, "row_to_json(t.*)::text",
-                  uses_index ? IsOneOfKeys() : IsSelectedByText(selection), selection);
+  return LockRows(connection, "row_to_json(t.*)::text",
+                  uses_index ? IsOneOf("$1::text[]") : IsSelectedByText(selection), selection);
 }
 
 StatusOr<OutboxBatch> OutboxTable::LockOneByOne(postgres::Connection& connection,
@@ -235,9 +278,10 @@ StatusOr<OutboxBatch> OutboxTable::LockOneByOne(postgres::Connection& connection
   constexpr std::int64_t kRowsMax = 100;  // keeps the transaction short
   RowSelection few = selection;
   few.count = std::min(few.count, kRowsMax);
-  SLUICE_ASSIGN_OR_RETURN(OutboxBatch keys, LockRows(connection, name_, key_, "'{}'::text",
-                                                     IsSelectedByText(selection), few));
-  OutboxBatch batch{.rows = {}, .is_cut = std::ssize(keys.rows) == kRowsMax};
+  SLUICE_ASSIGN_OR_RETURN(OutboxBatch keys,
+                          LockRows(connection, "'{}'::text", IsSelectedByText(selection), few));
+  const bool is_cut = std::ssize(keys.rows) + std::ssize(keys.busy) == kRowsMax;
+  OutboxBatch batch{.rows = {}, .is_cut = is_cut, .busy = std::move(keys.busy)};
   std::int64_t bytes = 0;
   for (OutboxRow& row : keys.rows) {
     if (bytes >= kOutboxBatchBytes) return OutboxBatch{std::move(batch.rows), /*is_cut=*/true};
@@ -260,21 +304,22 @@ StatusOr<OutboxBatch> OutboxTable::LockOneByOne(postgres::Connection& connection
 Status OutboxTable::DeleteAndCommit(postgres::Connection& connection,
                                     const std::vector<std::string_view>& keys) const {
   if (!keys.empty()) {
-    const std::string statement = fmt::format(
+    // A script is one message, so the session stays idle until all of it has arrived. With a long
+    // parameter, a run could freeze between two messages, where no timeout frees its locks.
+    SLUICE_ASSIGN_OR_RETURN(const std::string array, connection.QuoteTextArray(keys));
+    const StatusOr<postgres::Row> row = connection.QueryScript(fmt::format(
         "WITH deleted AS (DELETE FROM {} t WHERE {} RETURNING 1) SELECT count(*) FROM deleted",
-        name_, IsOneOfKeys());
-    const StatusOr<postgres::Row> row =
-        connection.Execute(statement, {postgres::EncodeTextArray(keys)});
+        name_, IsOneOf(array)));
     if (absl::IsUnavailable(row.status())) return row.status();
     if (!row.ok()) {
       return Status(row.status().code(), fmt::format("the DELETE of a batch with {} failed: {}",
                                                      PlaceOf(keys.front()), Message(row.status())));
     }
-    if (row->Int64(0) != std::ssize(keys)) {
+    if (row->Bytes(0) != std::to_string(keys.size())) {
       return FailedPrecondition(
           "a DELETE from {} affected {} rows instead of {}, and was rolled back; check the table's "
           "triggers and row security policies",
-          name_, row->Int64(0), keys.size());
+          name_, row->Bytes(0), keys.size());
     }
   }
   return connection.ExecuteScript("COMMIT");

@@ -27,15 +27,19 @@ struct OutboxRow {
   std::string defect = {};  // why there is no text; such a row must never be deleted
 };
 
-/// Rows in the order of their primary keys.
 struct OutboxBatch {
   std::vector<OutboxRow> rows;
-  bool is_cut = false;  // further rows did not fit into kOutboxBatchBytes
+  bool is_cut = false;                 // further rows did not fit into kOutboxBatchBytes
+  std::vector<std::string> busy = {};  // keys of rows that another transaction has locked
 };
 
-/// Which rows to lock. Rows that another transaction has locked are skipped.
+/// Which rows to lock. A row that another transaction has locked is never waited for.
 struct RowSelection {
-  enum class Kind : unsigned char { kOnly, kAllBut };
+  enum class Kind : unsigned char {
+    kOnly,       // the rows of `keys`; the batch names those that are busy
+    kAllBut,     // other rows, in the order of their keys; busy rows are skipped
+    kOldestBut,  // other rows, in the order of `order_column`; the batch ends at the first busy row
+  };
 
   Kind kind = Kind::kAllBut;
   std::vector<std::string_view> keys;
@@ -48,8 +52,10 @@ class OutboxTable {
   /// Begins a transaction for Inspect.
   static Status Begin(postgres::Connection& connection);
   /// Finds `[SCHEMA.]TABLE`, and checks that its rows can be read and deleted safely.
+  /// With `key_grows`, the primary key is the `order_column`.
   /// Errors: also INVALID_ARGUMENT, with what to do.
-  static StatusOr<OutboxTable> Inspect(postgres::Connection& connection, std::string_view name);
+  static StatusOr<OutboxTable> Inspect(postgres::Connection& connection, std::string_view name,
+                                       bool key_grows);
   /// The identifier that a database cluster shares with its replicas; empty if the user may not
   /// read it.
   static StatusOr<std::string> ReadSystemId(postgres::Connection& connection);
@@ -72,6 +78,12 @@ class OutboxTable {
   [[nodiscard]] std::string PlaceOf(std::string_view key) const;
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& oid() const { return oid_; }
+  [[nodiscard]] const std::string& key() const { return key_; }
+  /// The column whose values grow from each inserted row to the next; empty if none is known to.
+  [[nodiscard]] const std::string& order_column() const { return order_column_; }
+  [[nodiscard]] bool is_order_indexed() const { return is_order_indexed_; }
+  [[nodiscard]] bool has_children() const { return has_children_; }
+  [[nodiscard]] bool has_row_security() const { return has_row_security_; }
   [[nodiscard]] const std::vector<TableColumn>& columns() const { return columns_; }
   /// Differs if the name leads to another table, or if the key or a column has changed.
   [[nodiscard]] const std::string& definition() const { return definition_; }
@@ -79,7 +91,11 @@ class OutboxTable {
   [[nodiscard]] std::int64_t server_start() const { return server_start_; }
 
  private:
-  [[nodiscard]] std::string IsOneOfKeys() const;
+  /// `record` and `condition` are SQL about the row `t`.
+  StatusOr<OutboxBatch> LockRows(postgres::Connection& connection, std::string_view record,
+                                 std::string_view condition, const RowSelection& selection) const;
+  /// `keys` is SQL for an array of texts.
+  [[nodiscard]] std::string IsOneOf(std::string_view keys) const;
   [[nodiscard]] std::string IsSelectedByText(const RowSelection& selection) const;
 
   // As the server has quoted them.
@@ -87,7 +103,11 @@ class OutboxTable {
   std::string name_literal_;
   std::string key_;
   std::string key_type_;
+  std::string order_column_;
 
+  bool is_order_indexed_ = false;
+  bool has_children_ = false;  // or partitions
+  bool has_row_security_ = false;
   std::string oid_;
   std::vector<TableColumn> columns_;
   std::string definition_;

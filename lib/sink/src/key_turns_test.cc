@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The order of each key, in the at-least-once writer and in the committer.
+// The order of each key, in the at-least-once writer and in the committer. sim/sink_simulation.cc
+// also runs their batches against a service that fails at random.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -13,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "key_batch.h"
+#include "observed_creator.h"
 #include "sluice/sink/order_key.h"
 #include "sluice/sink/staged/committable_collector.h"
 #include "staged/testing.h"
@@ -129,29 +132,6 @@ TEST(KeyTurns, TheWriterKeepsTheOrderOfEachKeyWhateverFails) {
   EXPECT_EQ(most_open, 5U) << "different keys do not wait for each other";
 }
 
-TEST(KeyTurns, FewTasksWaitForOneKeySoThatAStopIsQuick) {
-  testing::World world(1500);
-  testing::Calls calls;
-  world.on_idle = [&calls] { calls.Complete(calls.size() - 1, testing::Ok()); };
-  testing::MapperScript mapper;
-  mapper.serialize = Serialize;
-  EagerWriter writer(
-      std::make_unique<testing::ScriptedMapper>(mapper),
-      std::make_unique<testing::RecordingHandler>(std::make_shared<testing::HandlerLog>()),
-      std::make_unique<testing::FakeCreator>(calls),
-      *WriterOptions::Builder().set_startup_guard(false).Build(), Services(world),
-      {.keeps_order = Always});
-  const std::string record = "a";
-  int most_waiting = 0;
-  for (int i = 0; i < 300; ++i) {
-    ASSERT_EQ(writer.Write({.value = &record, .context = {}}), Status());
-    most_waiting = std::max(most_waiting, writer.waiting_for_key());
-  }
-  EXPECT_EQ(most_waiting, 100);
-  EXPECT_EQ(writer.Flush(true), Status());
-  EXPECT_EQ(calls.size(), 300U);
-}
-
 TEST(KeyTurns, TheCommitterKeepsTheOrderOfEachKeyWhateverFails) {
   std::size_t most_open = 0;
   for (unsigned seed = 0; seed < kSeeds && !HasFailure(); ++seed) {
@@ -219,6 +199,226 @@ TEST_F(KeyTurnsTest, TasksThatWaitForOneThatIsGivenUpAreReportedAndNotSent) {
                                     {"a3", Code::kAborted},
                                     {"b1", Code::kInvalidArgument},
                                     {"b2", Code::kOk}}));
+}
+
+/// Answers each call at once. `calls` has the bodies of each call.
+struct BatchService {
+  std::vector<std::vector<std::string>> calls;
+  std::vector<std::string> request_ids;
+  std::map<std::string, Code> failures;  // by body
+  std::deque<Code> batch_failures;       // of the next batches as a whole
+
+  [[nodiscard]] std::vector<std::size_t> sizes() const {
+    std::vector<std::size_t> sizes;
+    sizes.reserve(calls.size());
+    for (const auto& call : calls) sizes.push_back(call.size());
+    return sizes;
+  }
+  CreateOutcome Add(const Task& task) {
+    calls.back().push_back(task.http_request().body().substr(0, 8));
+    const auto failure = failures.find(calls.back().back());
+    return failure == failures.end() ? testing::Ok() : testing::Fails(failure->second);
+  }
+};
+
+class BatchCreator : public TaskCreator {
+ public:
+  explicit BatchCreator(BatchService& service) : service_(service) {}
+  StatusOr<std::unique_ptr<PendingCreate>> Create(const testing::Request& request,
+                                                  std::optional<env::MonotonicTime> /*deadline*/,
+                                                  CreateDone done) override {
+    service_.calls.emplace_back();
+    done(service_.Add(request.task()));
+    return nullptr;
+  }
+  StatusOr<std::unique_ptr<PendingCreate>> CreateBatch(
+      const std::shared_ptr<TaskBatch>& batch, std::optional<env::MonotonicTime> /*deadline*/,
+      CreateDone done) override {
+    service_.calls.emplace_back();
+    service_.request_ids.push_back(batch->request.request_id());
+    batch->outcomes.clear();
+    bool has_ended = false;
+    for (const auto& request : batch->request.requests()) {
+      const CreateOutcome outcome = service_.Add(request.task());
+      if (!has_ended) batch->outcomes.push_back(outcome);
+      has_ended = has_ended || (outcome && outcome->code() != Code::kAlreadyExists);
+    }
+    CreateOutcome failure;
+    if (!service_.batch_failures.empty()) {
+      failure = testing::Fails(service_.batch_failures.front());
+      service_.batch_failures.pop_front();
+    }
+    done(failure);
+    return nullptr;
+  }
+  Status Close() override { return {}; }
+
+ private:
+  BatchService& service_;
+};
+
+class KeyBatchTest : public ::testing::Test, public testing::WriterHarness {
+ protected:
+  using Sizes = std::vector<std::size_t>;
+
+  /// Writes the records a0, a1 and so on, each padded to `bytes`.
+  void WriteRecords(int count, std::size_t bytes = 0) {
+    mapper.serialize = Serialize;
+    hooks_.keeps_order = Always;
+    const TaskCreatorFactory make =
+        ObserveCreates([this] { return std::make_unique<BatchCreator>(service_); },
+                       [this](std::string_view /*name*/, CreateDone done) -> CreateDone {
+                         return [this, done = std::move(done)](CreateOutcome outcome) mutable {
+                           ++observed_[outcome ? outcome->class_name() : "OK"];
+                           done(std::move(outcome));
+                         };
+                       });
+    writer = std::make_unique<EagerWriter>(std::make_unique<testing::ScriptedMapper>(mapper),
+                                           std::move(handler), *make(), *options.Build(), Host(),
+                                           hooks_);
+    for (int i = 0; i < count; ++i)
+      ASSERT_EQ(Write(fmt::format("a{:<{}}", i, bytes + 1)), Status());
+  }
+
+  BatchService service_;
+  ResultHooks hooks_;
+  std::map<std::string, int> observed_;
+};
+
+TEST_F(KeyBatchTest, ABusyKeyGetsFullBatchesAndLeavesRoomForOthers) {
+  WriteRecords(352);
+  ASSERT_EQ(Write("b"), Status());
+  EXPECT_EQ(service_.calls.back(), std::vector<std::string>{"b"});
+  EXPECT_GT(writer->waiting_for_key(), 200);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 100, 1, 1, 100, 100, 50}));
+  EXPECT_EQ(Metric("numRecordsSend"), 353);
+  EXPECT_EQ(observed_, (decltype(observed_){{"OK", 353}}));
+}
+
+TEST_F(KeyBatchTest, FewTasksWaitForOneKeyWithoutBatchesSoThatAStopIsQuick) {
+  service_.batch_failures.assign(10, Code::kInvalidArgument);
+  WriteRecords(400);
+  EXPECT_EQ(writer->waiting_for_key(), 100);
+  EXPECT_EQ(service_.request_ids.size(), 1U);
+  EXPECT_EQ(Metric("errorClass.INVALID_ARGUMENT.errors"), -1);
+
+  service_.batch_failures.clear();  // the server is upgraded
+  clock.now += std::chrono::seconds(1);
+  for (int i = 0; i < 400; ++i) ASSERT_EQ(Write("a"), Status());
+  EXPECT_GT(writer->waiting_for_key(), 200);
+}
+
+TEST_F(KeyBatchTest, FewLargeTasksWaitForOneKey) {
+  WriteRecords(300, kHeavyLineBytes / kLongLine);
+  EXPECT_LE(writer->waiting_for_key(), 100);
+}
+
+TEST_F(KeyBatchTest, AllBatchesShareTheLimitInBytes) {
+  WriteRecords(8, kBatchBytesMax / 10);
+  for (int i = 0; i < 8; ++i)
+    ASSERT_EQ(Write("b" + std::string(kBatchBytesMax / 10, ' ')), Status());
+  ASSERT_EQ(writer->Poll(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 1, 7, 2}));
+}
+
+TEST_F(KeyBatchTest, ABatchThatIsTooLargeForAGatewayIsNotRepeatedUnlessItMayExist) {
+  service_.batch_failures = {Code::kUnavailable, Code::kResourceExhausted};
+  WriteRecords(7);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 6, 6, 6}));
+  service_ = {{}, {}, {}, {Code::kResourceExhausted}};
+  for (int i = 0; i < 8; ++i) ASSERT_EQ(Write("a"), Status());
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 7, 1, 1, 1, 1, 1, 1, 1}));
+}
+
+TEST_F(KeyBatchTest, ABatchHasALimitInBytes) {
+  WriteRecords(5, kBatchBytesMax / 3);
+  ASSERT_EQ(Write("a" + std::string(kBatchBytesMax, ' ')), Status());
+  for (int i = 0; i < 6; ++i) ASSERT_EQ(Write("a"), Status());
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 2, 2, 1, 6}));
+}
+
+TEST_F(KeyBatchTest, AShortLineGetsNoBatch) {
+  WriteRecords(6);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), Sizes(6, 1));
+}
+
+TEST_F(KeyBatchTest, ARetryOfUnnamedTasksRepeatsTheirCallAndItsId) {
+  service_.batch_failures = {Code::kUnavailable};
+  WriteRecords(108);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 100, 100, 1, 6}));
+  EXPECT_EQ(service_.request_ids[0], service_.request_ids[1]);
+  EXPECT_NE(service_.request_ids[1], service_.request_ids[2]);
+  EXPECT_EQ(observed_, (decltype(observed_){{"OK", 108}, {"UNAVAILABLE", 1}}));
+}
+
+TEST_F(KeyBatchTest, NamedTasksNeedNoIdAndMayExist) {
+  HashKeys();
+  service_.failures = {{"a1", Code::kAlreadyExists}, {"a6", Code::kAlreadyExists}};
+  WriteRecords(7);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.request_ids, std::vector<std::string>{"ordered:"});
+  EXPECT_EQ(Metric("tasksDeduplicated"), 2);
+}
+
+TEST_F(KeyBatchTest, RefusalsInARowWasteOneBatch) {
+  Record();
+  service_.failures = {{"a2", Code::kInvalidArgument}, {"a3", Code::kInvalidArgument}};
+  WriteRecords(11);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 10, 1, 1, 6}));
+  EXPECT_EQ(log->elements.size(), 2U);
+  EXPECT_EQ(Metric("numRecordsSend"), 11);
+  EXPECT_EQ(observed_, (decltype(observed_){{"OK", 9}, {"INVALID_ARGUMENT", 2}}));
+}
+
+TEST_F(KeyBatchTest, NothingFollowsARefusalThatFailsTheJob) {
+  options.set_max_in_flight_tasks(7);
+  service_.failures = {{"a2", Code::kInvalidArgument}};
+  WriteRecords(8);
+  EXPECT_FALSE(Write("a8").ok());
+  EXPECT_FALSE(Flush().ok());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 6}));
+}
+
+TEST_F(KeyBatchTest, TheTasksOfARefusedCallGoAlone) {
+  service_.batch_failures = {Code::kUnknown};
+  WriteRecords(8);
+  ASSERT_EQ(Flush(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 7, 1, 1, 1, 1, 1, 1, 1}));
+  EXPECT_EQ(observed_, (decltype(observed_){{"OK", 8}}));
+  EXPECT_EQ(Metric("errorClass.UNKNOWN.errors"), 1);
+}
+
+TEST_F(KeyBatchTest, AHostCanHoldEachAttemptBackOrFailIt) {
+  std::map<std::string, StatusOr<bool>> answers = {{"a3", false}};
+  std::map<std::string, std::optional<Code>> codes;
+  hooks_.may_send = [&](const Task* task) {
+    return answers.try_emplace(task->http_request().body(), true).first->second;
+  };
+  hooks_.on_result = [&](const Task* task, const CreateOutcome& outcome) {
+    codes[task->http_request().body()] = outcome ? outcome->code() : Code::kOk;
+  };
+  WriteRecords(7);
+  for (int i = 0; i < 5; ++i) ASSERT_EQ(writer->Poll(), Status());
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 2}));
+  answers["a3"] = absl::AbortedError("changed");
+  ASSERT_EQ(writer->Poll(), Status());
+  EXPECT_EQ(codes.size(), 3U) << "the result takes the way of a response";
+  ASSERT_EQ(writer->Poll(), Status());
+  EXPECT_EQ(codes["a3"], Code::kAborted);
+  EXPECT_EQ(codes["a4"], Code::kAborted);
+  EXPECT_EQ(Metric("numRecordsSend"), 3);
+
+  answers["b"] = false;
+  ASSERT_EQ(Write("b"), Status());
+  EXPECT_TRUE(absl::IsFailedPrecondition(Flush()));
+  EXPECT_EQ(service_.sizes(), (Sizes{1, 2}));
 }
 
 }  // namespace

@@ -22,13 +22,12 @@
 #include "base/value_text.h"
 #include "cli/common/display.h"
 #include "cli/common/terminal.h"
-#include "runner/advice.h"
+#include "listener/bound_sockets.h"
+#include "runner/dry_checks.h"
 #include "runner/make_source.h"
 #include "runner/record_mapper.h"
-#include "runner/sink_settings.h"
 #include "runner/template_checks.h"
 #include "runner/text_input.h"
-#include "sluice/sink/queue_destination.h"
 
 namespace sluice::cli {
 namespace {
@@ -55,6 +54,17 @@ Status CheckOnlyFiles(const runner::RunnerOptions& options) {
       return refusal(name, "");
   }
   return {};
+}
+
+/// Does not bind the address, which a running sink may have.
+Status CheckListenAddress(const std::string& address) {
+  const Status status = address.empty() ? Status() : listener::ListenEntry::Parse(address).status();
+  return status.ok() ? status : InvalidArgument("option listen: {}", Message(status));
+}
+
+bool UsesMessageFields(const runner::RecordMapper& mapper) {
+  return std::ranges::any_of(mapper.fields(),
+                             [](std::string_view field) { return field.starts_with("@message"); });
 }
 
 /// Hides the credentials of one request.
@@ -117,25 +127,8 @@ class CredentialMask {
   std::string credentials_;
 };
 
-struct PreviewedTask {
-  runner::RecordMapper::Task task;
-  std::string key;  // empty without task-id
-};
-
-StatusOr<PreviewedTask> PreviewOf(const runner::RecordMapper& mapper, runner::Record record,
-                                  bool wants_fields) {
-  runner::ParsedRecord parsed;
-  SLUICE_RETURN_IF_ERROR(runner::ParseRecord(std::move(record), wants_fields, &parsed));
-  PreviewedTask preview;
-  SLUICE_ASSIGN_OR_RETURN(preview.task, mapper.ToTask(parsed));
-  if (mapper.has_key()) {
-    SLUICE_ASSIGN_OR_RETURN(preview.key, mapper.ToKey(parsed));
-  }
-  return preview;
-}
-
 void PrintPreview(std::string_view place, const runner::MappingOptions& mapping,
-                  const PreviewedTask& preview) {
+                  const runner::RecordTask& preview) {
   const auto& http = preview.task.http_request();
   const auto& app_engine = preview.task.app_engine_http_request();
   const auto& given = mapping.is_app_engine ? app_engine.headers() : http.headers();
@@ -174,15 +167,13 @@ void WarnOfDryRun(std::string_view line) {
 
 StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options) {
   SLUICE_RETURN_IF_ERROR(CheckOnlyFiles(options));
-  SLUICE_RETURN_IF_ERROR(sink::QueueDestination::Parse(options.queue).status());
-  SLUICE_RETURN_IF_ERROR(runner::ToSinkSettings(options).status());
   SLUICE_ASSIGN_OR_RETURN(const auto warnings, runner::CheckTemplates(options));
   for (const std::string& warning : warnings) WarnOfDryRun(warning);
-  SLUICE_ASSIGN_OR_RETURN(const auto mapper, runner::RecordMapper::Make(options.mapping));
+  SLUICE_ASSIGN_OR_RETURN(const auto rehearsal, runner::TaskRehearsal::Make(options, WarnOfDryRun));
+  SLUICE_RETURN_IF_ERROR(runner::CheckFilesOfRun(options));
+  SLUICE_RETURN_IF_ERROR(CheckListenAddress(options.listen));
   SLUICE_ASSIGN_OR_RETURN(const auto source, runner::MakeSource(options, WarnOfDryRun, nullptr));
 
-  runner::UntypedJsonWarning untyped_json(WarnOfDryRun);
-  const bool wants_fields = mapper.wants_fields();
   std::uint64_t mapped = 0;
   std::uint64_t failed = 0;
   while (true) {
@@ -191,13 +182,16 @@ StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options) {
     if (outcome == runner::RecordSource::Outcome::kEnd) break;
     if (outcome == runner::RecordSource::Outcome::kNotYet) continue;
     const std::string place = record.place;
-    const StatusOr<PreviewedTask> preview = PreviewOf(mapper, std::move(record), wants_fields);
+    const auto preview = rehearsal->Try(std::move(record));
     if (preview.ok()) {
-      untyped_json.Check(mapper, preview->task);
       if (++mapped <= kPreviewedRequestsMax) PrintPreview(place, options.mapping, *preview);
     } else if (++failed <= kPreviewedFailuresMax) {
       WarnOfDryRun(fmt::format("{} would fail: {}", place, Message(preview.status())));
     }
+  }
+  if (failed > 0 && mapped == 0 && UsesMessageFields(rehearsal->mapper())) {
+    WarnOfDryRun(
+        R"(give each sample its @message fields, as in {"@message": {"id": "1"}, "order": 7})");
   }
   WarnOfDryRun(fmt::format("dry run: {} read, {} would fail{}; no task was created",
                            Counted(mapped + failed, "record"), failed,

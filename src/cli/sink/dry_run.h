@@ -13,7 +13,7 @@
 namespace sluice::cli {
 
 /// Returns kFailure if a record would fail. Errors: INVALID_ARGUMENT for invalid options and for a
-/// source other than regular files; those of reading a file.
+/// source other than regular files; those of reading a file, and those of runner::CheckFilesOfRun.
 StatusOr<ExitCode> DryRunSink(const runner::RunnerOptions& options);
 
 }  // namespace sluice::cli

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "client/client_address.h"
+#include "client/order_check.h"
 #include "sluice/env/system.h"
 #include "sluice/gcp/credentials.h"
 #include "sluice/sink/app_engine_target.h"
@@ -79,8 +80,9 @@ class Tasks : public cloudtasks::CloudTasks::Service {
 
 class Queues : public v2beta3::CloudTasks::Service {
  public:
-  grpc::Status GetQueue(grpc::ServerContext*, const v2beta3::GetQueueRequest*,
+  grpc::Status GetQueue(grpc::ServerContext* context, const v2beta3::GetQueueRequest*,
                         v2beta3::Queue* queue) override {
+    peer = context->peer();
     if (++reads <= failures) return {failure, "soon"};
     queue->mutable_tombstone_ttl()->set_seconds(tombstone_seconds);
     if (is_ordered) {
@@ -91,6 +93,7 @@ class Queues : public v2beta3::CloudTasks::Service {
     return {};
   }
   bool is_ordered = false;
+  std::string peer;
   int reads = 0;
   int failures = 0;  // number of initial reads that fail
   grpc::StatusCode failure = grpc::StatusCode::UNAVAILABLE;
@@ -145,6 +148,7 @@ TEST_F(ClientTest, RecordsBecomeTasksOfAnEndpoint) {
   EXPECT_EQ(tasks.bodies, (std::multiset<std::string>{"a", "b"}));
   EXPECT_EQ(tasks.peers.size(), 1U) << "one channel by default";
   EXPECT_GE(queues.reads, 1) << "whether the queue is ordered";
+  EXPECT_TRUE(tasks.peers.contains(queues.peer)) << "the question needs no connection of its own";
 }
 
 TEST_F(ClientTest, EachWriterAndTheCommitterKeepTheOrderOfAnOrderedQueue) {
@@ -173,6 +177,38 @@ TEST_F(ClientTest, EachWriterAndTheCommitterKeepTheOrderOfAnOrderedQueue) {
     }
     return CommitBatch(*writer->PrepareCommit(), *committer);
   });
+}
+
+TEST(OrderAnswers, OnlyAnAnswerIsRememberedForGood) {
+  struct : env::MonotonicClock {
+    [[nodiscard]] env::MonotonicTime Now() const override { return now; }
+    env::MonotonicTime now;
+  } clock;
+  StatusOr<gcp::QueueInfo> reply = Unavailable("down");
+  int questions = 0;
+  int warnings = 0;
+  const auto ask = [&](const std::string& /*queue*/) {
+    ++questions;
+    return reply;
+  };
+  OrderAnswers answers(ask, clock, [&](std::string_view /*line*/) { ++warnings; });
+  const auto read_after = [&](int seconds) {
+    clock.now += std::chrono::seconds(seconds);
+    const StatusOr<bool> answer = answers.Read("q");
+    return fmt::format("{} {}", answer.ok() ? fmt::to_string(*answer) : "error", questions);
+  };
+  EXPECT_EQ(read_after(0), "error 1");
+  EXPECT_EQ(read_after(0), "error 1");
+  reply = absl::PermissionDeniedError("no role yet");
+  EXPECT_EQ(read_after(1), "false 2");
+  EXPECT_EQ(read_after(59), "false 2");
+  EXPECT_EQ(read_after(1), "false 3");
+  reply = Unavailable("down");
+  EXPECT_EQ(read_after(60), "false 4");
+  reply = gcp::QueueInfo{{}, {{"sluice-flow-control", "rate=5/s ordered"}}};
+  EXPECT_EQ(read_after(60), "true 5");
+  EXPECT_EQ(read_after(3600), "true 5");
+  EXPECT_EQ(warnings, 1);
 }
 
 TEST_F(ClientTest, ThePoolHasTheChannelsAskedFor) {

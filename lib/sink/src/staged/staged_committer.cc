@@ -33,6 +33,7 @@ class StagedCommitter final : public SinkCommitter {
   const std::unique_ptr<TaskCreator> creator_;
   HostWithDefaults host_;
   CommitterMetrics metrics_;
+  BatchAllowance batches_;  // of the commit that runs
   std::atomic<bool> closed_{false};
   env::Mutex mutex_;
   bool running_ ABSL_GUARDED_BY(mutex_) = false;
@@ -46,7 +47,7 @@ Status StagedCommitter::Commit(const std::vector<CommitRequest*>& requests) {
     if (running_) return FailedPrecondition("staged committer: another commit is running");
     running_ = true;
   }
-  Status result = CommitRun(config_, *creator_, host_, metrics_, closed_).Run(requests);
+  Status result = CommitRun(config_, *creator_, host_, metrics_, batches_, closed_).Run(requests);
   bool close_creator = false;
   {
     const env::MutexLock lock(mutex_);

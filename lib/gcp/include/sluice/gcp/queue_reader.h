@@ -30,8 +30,10 @@ struct QueueInfo {
 };
 
 /// Reads the queue with the full name `queue` (projects/P/locations/L/queues/Q), without retries.
+/// If `field` is not empty, only the field with that path is read.
 /// Requires: the caller has the permission cloudtasks.queues.get.
 /// Errors: any error of the call; DEADLINE_EXCEEDED after `timeout`.
-StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duration timeout);
+StatusOr<QueueInfo> ReadQueue(ChannelPool& pool, std::string_view queue, Duration timeout,
+                              std::string_view field = {});
 
 }  // namespace sluice::gcp

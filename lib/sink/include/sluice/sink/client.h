@@ -40,15 +40,20 @@ struct SinkClient {
   /// Whether the service is Google's. If it is, opening a writer also checks the serializer's
   /// settings against Google's stricter rules.
   bool is_google = false;
-  /// Tells writers and committers whether a queue is ordered (see order_key.h). Each has its own
-  /// copy. The check from MakeClient asks a Sluice server once about each queue, which can block
-  /// for two seconds. If it is null, all tasks are created concurrently.
+  /// Tells writers and committers whether a queue is ordered (see order_key.h). The check from
+  /// MakeClient asks a Sluice server once about each queue, which can block for two seconds. A
+  /// queue counts as ordered until the server has answered. If the check is null, all tasks are
+  /// created concurrently.
   OrderCheck keeps_order = nullptr;
+  /// Asks the same question and shares its answers with `keeps_order`, but returns the last error
+  /// until the server has answered. It is for a host that must not act on a guess.
+  std::function<StatusOr<bool>(const QueueDestination&)> read_order = nullptr;
 };
 
 /// Makes a client from the settings of a sink. Everything that you open with the client shares one
 /// channel pool, and must not outlive `clock`. `warn` is called, on any thread, if closing had to
-/// cancel calls. If `warn` is null, the warning goes to standard error.
+/// cancel calls or the server does not tell whether a queue is ordered. If `warn` is null, the
+/// warning goes to standard error.
 [[nodiscard]] SinkClient MakeClient(SinkSettings settings, const env::MonotonicClock& clock,
                                     std::function<void(std::string_view)> warn = nullptr);
 

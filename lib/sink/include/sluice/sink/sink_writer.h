@@ -49,6 +49,9 @@ class SinkWriter {
   [[nodiscard]] virtual int held() const { return 0; }
   /// Returns the number of tasks that wait for an earlier task of their key (see order_key.h).
   [[nodiscard]] virtual int waiting_for_key() const { return 0; }
+  /// Returns whether so many tasks wait for one key that a flush would be slow. `Write` then
+  /// blocks, unless you have set ResultHooks::on_result, in which case you should pause your input.
+  [[nodiscard]] virtual bool has_full_line() const { return false; }
   /// Returns the tasks that were built (staged) since the last call. The result is always empty
   /// with at-least-once delivery, where `Flush` has already created the tasks.
   [[nodiscard]] virtual StatusOr<std::vector<Envelope>> PrepareCommit() = 0;

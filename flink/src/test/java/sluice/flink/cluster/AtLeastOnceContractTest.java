@@ -12,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +66,35 @@ class AtLeastOnceContractTest extends DeliveryContract {
   void anOrderedQueueGetsTheTasksOfEachKeyInOrder() throws Exception {
     deliver(batch("", tasksForOrderedQueue()));
     assertEachKeyInOrder();
+    assertEquals(Long.valueOf(ORDERED_TASKS), metrics.get("numRecordsSend"));
+  }
+
+  @Test
+  void aRefusedTaskOfABatchFailsAlone() throws Exception {
+    deliver(batch("", tasksAround(invalidTask("c"))));
+    assertEquals(List.of("c"), refused);
+    assertEquals(List.of("a", "b", "d", "e", "f", "g"), server.bodies(queue));
+  }
+
+  @Test
+  void nothingOvertakesATaskThatFailsTheJob() throws Exception {
+    Task[] tasks = tasksAround(withHeader(task("c"), "Sluice-Sign", "missing"));
+    assertFails(() -> deliver(batch("", tasks)), "FAILED_PRECONDITION");
+    assertEquals(List.of("a", "b"), server.bodies(queue));
+  }
+
+  @Test
+  void aServerWithoutOrderedBatchesIsSeldomAskedForOne() throws Exception {
+    Task[] tasks = tasksForOrderedQueue();
+    server.removeFaults();
+    server.addFault("BatchCreateTasks", queue.toQueuePath(), failure("INVALID_ARGUMENT", 1000));
+    deliver(batch("",
+        Arrays.stream(tasks)
+            .filter(task -> task.getHttpRequest().getBody().byteAt(0) == '0')
+            .toArray(Task[] ::new)));
+    assertEquals(ORDERED_TASKS / 3, bodies().size());
+    assertEquals(bodies(), server.bodies(queue));
+    assertTrue(server.faultHits() > 0 && server.faultHits() < 8);
   }
 
   @Test

@@ -45,6 +45,8 @@ import sluice.flink.sink.QueueDestination;
 @ParameterizedClass
 @EnumSource(names = {"NATIVE", "JAVA"})
 abstract class DeliveryContract {
+  static final int ORDERED_TASKS = 600;
+
   @Parameter DeliveryMode mode;
 
   final Map<String, String> options = new HashMap<>();
@@ -115,26 +117,44 @@ abstract class DeliveryContract {
         .build();
   }
 
-  /** Makes the queue ordered, and returns tasks of three keys. Some of their creates will fail. */
+  /** Makes the queue ordered, and returns tasks of three keys. Some of their calls will fail. */
   Task[] tasksForOrderedQueue() throws Exception {
-    server.call("PATCH", "v2/" + queue.toQueuePath() + "?updateMask=httpTarget",
-        "{\"httpTarget\":{\"headerOverrides\":[{\"header\":"
-            + "{\"key\":\"Sluice-Flow-Control\",\"value\":\"ordered\"}}]}}");
+    orderQueue();
     failCreates("UNAVAILABLE", 5);
-    Task[] tasks = new Task[60];
+    server.addFault("BatchCreateTasks", queue.toQueuePath(),
+        "\"when\":\"after_commit\",\"action\":\"fail\",\"code\":\"UNAVAILABLE\",\"count\":2");
+    Task[] tasks = new Task[ORDERED_TASKS];
     for (int i = 0; i < tasks.length; i++) {
-      Task.Builder task = task(i % 3 + "-" + (100 + i)).toBuilder();
-      task.getHttpRequestBuilder().putHeaders("Sluice-Key", "key" + i % 3);
-      tasks[i] = task.build();
+      tasks[i] = withHeader(task(i % 3 + "-" + (1000 + i)), "Sluice-Key", "key" + i % 3);
     }
     return tasks;
   }
 
+  void orderQueue() throws Exception {
+    server.call("PATCH", "v2/" + queue.toQueuePath() + "?updateMask=httpTarget",
+        "{\"httpTarget\":{\"headerOverrides\":[{\"header\":"
+            + "{\"key\":\"Sluice-Flow-Control\",\"value\":\"ordered\"}}]}}");
+  }
+
+  static Task withHeader(Task task, String name, String value) {
+    Task.Builder changed = task.toBuilder();
+    changed.getHttpRequestBuilder().putHeaders(name, value);
+    return changed.build();
+  }
+
+  /** Makes the queue ordered, and returns tasks that will share a batch, after a first one. */
+  Task[] tasksAround(Task middle) throws Exception {
+    orderQueue();
+    failCreates("UNAVAILABLE", 2); // so that the others wait behind the first
+    return new Task[] {task("a"), task("b"), middle, task("d"), task("e"), task("f"), task("g")};
+  }
+
   void assertEachKeyInOrder() throws Exception {
     List<String> byKey = server.bodies(queue);
-    assertEquals(60, byKey.size());
+    assertEquals(ORDERED_TASKS, byKey.size());
     byKey.sort(Comparator.comparing(body -> body.charAt(0))); // which is stable
     assertEquals(bodies(), byKey);
+    assertEquals(7, server.faultHits(), "two batches have lost their response");
   }
 
   EncodedTasks batch(String key, Task... tasks) {

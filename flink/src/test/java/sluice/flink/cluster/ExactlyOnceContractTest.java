@@ -12,6 +12,7 @@ import com.google.cloud.tasks.v2.Task;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
@@ -62,8 +63,29 @@ class ExactlyOnceContractTest extends DeliveryContract {
 
   @Test
   void anOrderedQueueGetsTheTasksOfEachKeyInOrder() throws Exception {
-    commit(stage(tasksForOrderedQueue()));
+    List<byte[]> envelopes = stage(tasksForOrderedQueue());
+    commit(envelopes.subList(0, ORDERED_TASKS / 2));
+    BitSet existed = commit(envelopes);
+    assertEquals(ORDERED_TASKS / 2, existed.get(0, ORDERED_TASKS / 2).cardinality());
     assertEachKeyInOrder();
+  }
+
+  @Test
+  void aRefusedTaskOfABatchFailsTheCommitAfterTheOthers() throws Exception {
+    List<byte[]> envelopes = stage(tasksAround(withHeader(task("c"), "Sluice-Sign", "missing")));
+    assertFails(() -> commit(envelopes), "FAILED_PRECONDITION");
+    assertEquals(List.of("a", "b", "d", "e", "f", "g"), server.bodies(queue));
+  }
+
+  @Test
+  void aBatchTakesNoExpiredEnvelopeAlong() throws Exception {
+    List<byte[]> expired = expiredEnvelope();
+    List<byte[]> envelopes = new ArrayList<>(stage(tasksAround(task("c"))));
+    envelopes.addAll(3, expired);
+    set("sink.staged.expired-envelope-policy", "drop");
+    commit(envelopes);
+    assertEquals(List.of("a", "b", "c", "d", "e", "f", "g"), server.bodies(queue));
+    assertEquals(1L, metrics.get("expiredEnvelopesDropped"));
   }
 
   @Test

@@ -43,7 +43,7 @@ final class EagerWriter implements TaskDelivery.Writer {
     this.client = client;
     this.metrics = metrics;
     this.listener = listener;
-    window = new CallWindow(client.executor(), metrics);
+    window = new CallWindow(client.executor(), client, metrics);
     order = new OrderCheck(settings, client);
     isGuarding = settings.hasStartupGuard;
     recordsSent = metrics.counter("numRecordsSend");
@@ -75,7 +75,7 @@ final class EagerWriter implements TaskDelivery.Writer {
     if (settings.countsPerDestination) {
       metrics.countForQueue(queue, 1, 0);
     }
-    window.start(new Create(queue, task, orderKey));
+    window.start(new Create(queue, task), orderKey);
   }
 
   private boolean hasRoom() {
@@ -148,27 +148,35 @@ final class EagerWriter implements TaskDelivery.Writer {
     client.close();
   }
 
-  private final class Create implements CallWindow.Call {
+  private final class Create implements CallWindow.Create {
     final String queue;
     final Task task;
-    final String orderKey;
     final RetryBudgets budgets = new RetryBudgets(settings);
     Status refusal;
 
-    Create(String queue, Task task, String orderKey) {
+    Create(String queue, Task task) {
       this.queue = queue;
       this.task = task;
-      this.orderKey = orderKey;
     }
 
     @Override
-    public String orderKey() {
-      return orderKey;
+    public String queue() {
+      return queue;
+    }
+
+    @Override
+    public Task task() {
+      return task;
+    }
+
+    @Override
+    public Deadline deadline() {
+      return Deadline.after(CREATE_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override
     public void send(Consumer<Status> done) {
-      client.create(queue, task, Deadline.after(CREATE_SECONDS, TimeUnit.SECONDS), done);
+      client.create(queue, task, deadline(), done);
     }
 
     @Override

@@ -10,24 +10,29 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Asks a Sluice server whether a queue is ordered, and remembers the answer. Google has no such
  * queues, and is not asked. While the server is unreachable or lacks the queue, the queue counts as
- * ordered. A queue that the server refuses to show does not. Only the task thread may call.
+ * ordered. If the server denies the question, the queue counts as not ordered for a minute. Only
+ * the task thread may call.
  */
 final class OrderCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(OrderCheck.class);
   private static final long QUESTION_SECONDS = 2;
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long DENIAL_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int ANSWERS_MAX = 100_000; // all are then forgotten
 
   private final boolean isGoogle;
   private final TasksClient client;
   private final Map<String, Boolean> answers = new HashMap<>();
+  private final Map<String, Long> deniedAtNanos = new HashMap<>();
   private long askAtNanos = System.nanoTime();
 
   OrderCheck(SinkSettings settings, TasksClient client) {
@@ -57,30 +62,40 @@ final class OrderCheck {
     if (known != null) {
       return known;
     }
-    if (System.nanoTime() - askAtNanos < 0) {
-      return true;
+    Long deniedAt = deniedAtNanos.get(queue);
+    if (deniedAt == null ? System.nanoTime() - askAtNanos < 0
+                         : System.nanoTime() - deniedAt < DENIAL_NANOS) {
+      return deniedAt == null;
     }
-    Optional<Boolean> answer = ask(queue);
-    if (answer.isEmpty()) {
+    return ask(queue, deniedAt != null);
+  }
+
+  private boolean ask(String queue, boolean wasDenied) throws IOException, InterruptedException {
+    BlockingQueue<Map.Entry<Status, Boolean>> replies = new ArrayBlockingQueue<>(1);
+    client.readQueue(queue, TasksClient.ORDER_QUESTION,
+        Deadline.after(QUESTION_SECONDS, TimeUnit.SECONDS),
+        (read, result) -> replies.add(Map.entry(result, result.isOk() && hasOrder(read))));
+    Map.Entry<Status, Boolean> reply = replies.take();
+    Status status = reply.getKey();
+    boolean mayPass = Statuses.isTransient(status) || status.getCode() == Status.Code.NOT_FOUND
+        || status.getCode() == Status.Code.UNAUTHENTICATED;
+    if (mayPass && !wasDenied) {
       askAtNanos = System.nanoTime() + PAUSE_NANOS;
       return true;
     }
-    if (answers.size() == ANSWERS_MAX) {
+    if (answers.size() + deniedAtNanos.size() >= ANSWERS_MAX) {
       answers.clear();
+      deniedAtNanos.clear();
     }
-    answers.put(queue, answer.get());
-    return answer.get();
-  }
-
-  /** Returns nothing if a later question may get an answer. */
-  private Optional<Boolean> ask(String queue) throws IOException, InterruptedException {
-    BlockingQueue<Optional<Boolean>> answer = new ArrayBlockingQueue<>(1);
-    client.readQueue(queue, Deadline.after(QUESTION_SECONDS, TimeUnit.SECONDS), (read, status) -> {
-      boolean mayPass = Statuses.isTransient(status) || status.getCode() == Status.Code.NOT_FOUND
-          || status.getCode() == Status.Code.UNAUTHENTICATED;
-      answer.add(mayPass ? Optional.empty() : Optional.of(status.isOk() && hasOrder(read)));
-    });
-    return answer.take();
+    if (!mayPass && status.getCode() != Status.Code.PERMISSION_DENIED) {
+      answers.put(queue, reply.getValue());
+    } else if (deniedAtNanos.put(queue, System.nanoTime()) == null) {
+      LOG.warn("the server does not tell whether queue {} is ordered, so tasks are created in "
+              + "any order; the sink needs the permission cloudtasks.tasks.create, and up to "
+              + "Sluice 0.10.0 also cloudtasks.queues.get",
+          queue);
+    }
+    return reply.getValue();
   }
 
   private static boolean hasOrder(Queue queue) {

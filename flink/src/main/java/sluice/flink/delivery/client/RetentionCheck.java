@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package sluice.flink.delivery.client;
 
+import com.google.protobuf.FieldMask;
 import io.grpc.Deadline;
 import io.grpc.Status;
 import java.io.IOException;
@@ -52,7 +53,7 @@ final class RetentionCheck implements CallWindow.Call {
 
   @Override
   public void send(Consumer<Status> done) throws IOException {
-    client.readQueue(settings.queue, deadline, (queue, status) -> {
+    client.readQueue(settings.queue, FieldMask.getDefaultInstance(), deadline, (queue, status) -> {
       ttl = queue == null || !queue.hasTombstoneTtl()
           ? TTL_DEFAULT
           : Duration.ofSeconds(

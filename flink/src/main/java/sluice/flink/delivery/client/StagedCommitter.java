@@ -36,7 +36,7 @@ final class StagedCommitter implements TaskDelivery.Committer {
     this.settings = settings;
     this.client = client;
     this.metrics = metrics;
-    window = new CallWindow(client.executor(), metrics);
+    window = new CallWindow(client.executor(), client, metrics);
     order = new OrderCheck(settings, client);
     gauges = new ReplayGauges(metrics, "currentCommitOldestTaskAgeMillis",
         "currentCommitReplayBudgetMillis", System::currentTimeMillis);
@@ -56,7 +56,8 @@ final class StagedCommitter implements TaskDelivery.Committer {
       boolean isOrdered = !envelopes.isEmpty() && order.isOrdered(settings.queue);
       for (int i = 0; i < envelopes.size(); i++) {
         window.await(() -> window.size() < settings.maxInFlight);
-        window.start(new Create(envelopes.get(i), existed, i, isOrdered));
+        Create create = new Create(envelopes.get(i), existed, i);
+        window.start(create, isOrdered ? OrderCheck.keyOf(create.task) : null);
         metrics.reportIfDue();
       }
       window.await(window::isEmpty);
@@ -100,22 +101,21 @@ final class StagedCommitter implements TaskDelivery.Committer {
     client.close();
   }
 
-  private final class Create implements CallWindow.Call {
+  private final class Create implements CallWindow.Create {
     private final Envelope envelope;
     private final Task task;
-    private final String orderKey;
     private final BitSet existed;
     private final int index;
     private final RetryBudgets budgets = new RetryBudgets(settings);
     private Deadline callDeadline; // of the current attempt
+    private boolean wasSent;
 
     /** Checks the task before the policy for expired envelopes could hide that it is corrupt. */
-    Create(Envelope envelope, BitSet existed, int index, boolean isOrdered) throws IOException {
+    Create(Envelope envelope, BitSet existed, int index) throws IOException {
       this.envelope = envelope;
       this.existed = existed;
       this.index = index;
       task = envelope.task();
-      orderKey = isOrdered ? OrderCheck.keyOf(task) : null;
       if (!StagedTaskChecks.hasStagedName(task, settings.queue)) {
         throw new IOException("staged task: name is not one this sink gave under its queue");
       }
@@ -125,8 +125,28 @@ final class StagedCommitter implements TaskDelivery.Committer {
     }
 
     @Override
-    public String orderKey() {
-      return orderKey;
+    public String queue() {
+      return settings.queue;
+    }
+
+    @Override
+    public Task task() {
+      return task;
+    }
+
+    @Override
+    public Deadline deadline() {
+      return callDeadline;
+    }
+
+    @Override
+    public boolean join() {
+      if (System.currentTimeMillis() < envelope.effectiveDeadlineMillis(settings.windowMillis)) {
+        return true;
+      }
+      boolean isAuthorized = settings.expiredPolicy.equals("create-anyway");
+      expiredAuthorized.addAndGet(isAuthorized ? 1 : 0);
+      return isAuthorized;
     }
 
     @Override
@@ -139,10 +159,15 @@ final class StagedCommitter implements TaskDelivery.Committer {
       if (now >= deadline && !admitExpired(deadline, now)) {
         return false;
       }
-      if (budgets.transientFailures() + budgets.notFoundFailures() == 0) {
+      countAsSent();
+      return true;
+    }
+
+    private void countAsSent() {
+      if (!wasSent) {
+        wasSent = true;
         countForQueue(1, 0);
       }
-      return true;
     }
 
     private boolean admitExpired(long deadline, long now) throws IOException {
@@ -173,6 +198,7 @@ final class StagedCommitter implements TaskDelivery.Committer {
 
     @Override
     public long onResult(Status status) throws IOException {
+      countAsSent();
       if (status.isOk()) {
         return CallWindow.NO_RETRY;
       }

@@ -33,6 +33,10 @@ final class Statuses {
             && String.valueOf(status.getDescription()).contains("oauth2"));
   }
 
+  static boolean taskExists(Status status) {
+    return status.isOk() || status.getCode() == Status.Code.ALREADY_EXISTS;
+  }
+
   /** The codes on which Google's clients retry a publish. */
   static boolean isTransientForPublish(Status status) {
     return TRANSIENT.contains(status.getCode()) || status.getCode() == Status.Code.ABORTED

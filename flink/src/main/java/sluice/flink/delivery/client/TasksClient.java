@@ -4,6 +4,7 @@ package sluice.flink.delivery.client;
 import com.google.api.core.ApiFuture;
 import com.google.api.core.ApiFutureCallback;
 import com.google.api.core.ApiFutures;
+import com.google.api.core.ListenableFutureToApiFuture;
 import com.google.api.gax.core.FixedCredentialsProvider;
 import com.google.api.gax.core.FixedExecutorProvider;
 import com.google.api.gax.grpc.GrpcCallContext;
@@ -18,10 +19,18 @@ import com.google.cloud.tasks.v2.stub.CloudTasksStub;
 import com.google.cloud.tasks.v2.stub.CloudTasksStubSettings;
 import com.google.cloud.tasks.v2beta3.GetQueueRequest;
 import com.google.cloud.tasks.v2beta3.Queue;
+import com.google.longrunning.Operation;
+import com.google.protobuf.Empty;
+import com.google.protobuf.FieldMask;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.auth.MoreCallCredentials;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ClientCalls;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,6 +47,18 @@ import java.util.function.Consumer;
  * attempt. Any thread may call; callbacks run on the I/O thread, or at once.
  */
 final class TasksClient implements AutoCloseable {
+  // The request is an Empty that carries the fields of TaskBatch.
+  private static final MethodDescriptor<Empty, Operation> BATCH_CREATE_TASKS =
+      MethodDescriptor
+          .newBuilder(ProtoUtils.marshaller(Empty.getDefaultInstance()),
+              ProtoUtils.marshaller(Operation.getDefaultInstance()))
+          .setType(MethodDescriptor.MethodType.UNARY)
+          .setFullMethodName("google.cloud.tasks.v2.CloudTasks/BatchCreateTasks")
+          .build();
+  // With this mask, anyone who may create tasks learns whether the queue is ordered.
+  static final FieldMask ORDER_QUESTION =
+      FieldMask.newBuilder().addPaths("http_target.header_overrides").build();
+
   private final Channels channels;
   private final List<CloudTasksStub> stubs = new ArrayList<>();
   private final AtomicInteger next = new AtomicInteger();
@@ -93,25 +114,58 @@ final class TasksClient implements AutoCloseable {
     long begin = System.nanoTime();
     whenDone(stubs.get(index).createTaskCallable().futureCall(request, until(deadline)),
         (created, status) -> {
-          operations.incrementAndGet();
-          operationMillis.addAndGet(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin));
+          countCreates(1, begin);
           done.accept(status);
         });
   }
 
+  /** Passes on the status of the call, and after a success the outcomes of the tasks. */
+  void create(TaskBatch batch, Deadline deadline, BiConsumer<Status, List<Status>> done) {
+    ManagedChannel channel =
+        channels.all().get(Math.floorMod(next.getAndIncrement(), stubs.size()));
+    channels.reconnectIfFailed(channel);
+    CallOptions options = CallOptions.DEFAULT.withDeadline(deadline).withCallCredentials(
+        channels.credentials() == null ? null : MoreCallCredentials.from(channels.credentials()));
+    Empty request = Empty.newBuilder().setUnknownFields(batch.request()).build();
+    long begin = System.nanoTime();
+    whenDone(new ListenableFutureToApiFuture<>(ClientCalls.futureUnaryCall(
+                 channel.newCall(BATCH_CREATE_TASKS, options), request)),
+        (response, received) -> {
+          Status status = received;
+          List<Status> outcomes = List.of();
+          try {
+            outcomes = status.isOk() ? batch.outcomes(response) : outcomes;
+          } catch (InvalidProtocolBufferException e) {
+            status = Status.UNIMPLEMENTED.withCause(e);
+          }
+          countCreates(Statuses.isTransient(status) ? 1 : outcomes.size(), begin);
+          done.accept(status, outcomes);
+        });
+  }
+
+  private void countCreates(int count, long beginNanos) {
+    operations.addAndGet(count);
+    operationMillis.addAndGet(
+        count * TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos));
+  }
+
   /**
    * Reads a queue with v2beta3, because only that version reports how long the queue keeps the
-   * names of deleted tasks. The queue is null after a failure.
+   * names of deleted tasks. An empty mask reads all fields. The queue is null after a failure.
    */
-  void readQueue(String queue, Deadline deadline, BiConsumer<Queue, Status> done)
+  void readQueue(String queue, FieldMask mask, Deadline deadline, BiConsumer<Queue, Status> done)
       throws IOException {
     ManagedChannel channel = channels.all().get(0);
     channels.reconnectIfFailed(channel);
     var builder = com.google.cloud.tasks.v2beta3.stub.CloudTasksStubSettings.newBuilder();
     configure(builder, builder.getQueueSettings(), channel);
-    GetQueueRequest request = GetQueueRequest.newBuilder().setName(queue).build();
-    whenDone(
-        builder.build().createStub().getQueueCallable().futureCall(request, until(deadline)), done);
+    GetQueueRequest.Builder request = GetQueueRequest.newBuilder().setName(queue);
+    if (mask.getPathsCount() > 0) {
+      request.setReadMask(mask);
+    }
+    whenDone(builder.build().createStub().getQueueCallable().futureCall(
+                 request.build(), until(deadline)),
+        done);
   }
 
   private static GrpcCallContext until(Deadline deadline) {
