@@ -13,7 +13,8 @@
 // The API does not say which streams belong to one client, so there are two guesses:
 //   group     The streams that one connection or client id has opened together. They share a limit.
 //   account   The streams with one client id, also those that have ended. What the client has read
-//             from an ended stream counts against its open ones.
+//             from an ended stream counts against its open ones, if it announces its receipts or
+//             has several streams.
 //
 // A receiver that was not given to Open, such as a pull, is exempt: calls with its id do nothing,
 // and the queries accept null for it.
