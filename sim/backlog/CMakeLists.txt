@@ -6,11 +6,7 @@ set(seeds 1000)
 if(SLUICE_SANITIZE)
   set(seeds 20)
 endif()
-add_test(NAME backlog_simulation COMMAND sluice_backlog_sim --seeds ${seeds})
-set_tests_properties(backlog_simulation PROPERTIES TIMEOUT 600 LABELS "simulation")
-add_test(NAME backlog_simulation_soak
-  COMMAND sh -c "exec $<TARGET_FILE:sluice_backlog_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
-set_tests_properties(backlog_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
+sluice_simulation(backlog ${seeds} 600)
 
 if(SLUICE_SANITIZE)
   return()

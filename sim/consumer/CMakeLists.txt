@@ -13,13 +13,8 @@ sluice_executable(sluice_source_sim
   DEPS sluice_subscriber_sim sluice_task_sink sluice_env_sim)
 sluice_test_code(sluice_source_sim)
 
-foreach(name consumer source)
-  add_test(NAME ${name}_simulation COMMAND sluice_${name}_sim --seeds 500)
-  set_tests_properties(${name}_simulation PROPERTIES TIMEOUT 600 LABELS "simulation")
-  add_test(NAME ${name}_simulation_soak
-    COMMAND sh -c "exec $<TARGET_FILE:sluice_${name}_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
-  set_tests_properties(${name}_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
-endforeach()
+sluice_simulation(consumer 500 600)
+sluice_simulation(source 500 600)
 
 foreach(run "hoard;although the options are wrong" "skip-drain;has lost attempts")
   list(POP_FRONT run rule failure)

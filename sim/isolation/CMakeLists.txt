@@ -11,11 +11,7 @@ set(seeds 100)
 if(SLUICE_SANITIZE)
   set(seeds 10)
 endif()
-add_test(NAME isolation_simulation COMMAND sluice_isolation_sim --seeds ${seeds})
-set_tests_properties(isolation_simulation PROPERTIES TIMEOUT 600 LABELS "simulation")
-add_test(NAME isolation_simulation_soak
-  COMMAND sh -c "exec $<TARGET_FILE:sluice_isolation_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
-set_tests_properties(isolation_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
+sluice_simulation(isolation ${seeds} 600)
 
 if(SLUICE_SANITIZE)
   return()

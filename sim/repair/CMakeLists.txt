@@ -5,11 +5,7 @@ set(seeds 300)
 if(SLUICE_SANITIZE)
   set(seeds 20)
 endif()
-add_test(NAME repair_simulation COMMAND sluice_repair_sim --seeds ${seeds})
-set_tests_properties(repair_simulation PROPERTIES TIMEOUT 300 LABELS "simulation")
-add_test(NAME repair_simulation_soak
-  COMMAND sh -c "exec $<TARGET_FILE:sluice_repair_sim> --from 1000 --seeds \${SLUICE_SOAK_SEEDS:-10000}")
-set_tests_properties(repair_simulation_soak PROPERTIES TIMEOUT 7200 LABELS "soak-only")
+sluice_simulation(repair ${seeds} 300)
 
 foreach(run "lose-confirmed;needs an operator" "take-any-copy;do not converge" "reset-nodes-ahead;before the operator chose")
   list(POP_FRONT run rule failure)
