@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "base/dead_letter_attributes.h"
 #include "base/message_names.h"
 #include "base/value_text.h"
 #include "client/client_address.h"
@@ -103,7 +104,7 @@ Status DeadLetterPublisher::Offer(const DeadLetterOrigin& origin,
   auto& attributes = *message.mutable_attributes();
   attributes["dlq-connector"] = std::string(origin.connector);
   attributes["dlq-destination"] = std::string(origin.destination);
-  attributes["dlq-error"] = DeadLetterError(origin.error);
+  attributes[std::string(kDeadLetterErrorAttribute)] = DeadLetterError(origin.error);
   attributes["dlq-timestamp"] = PortableTimeText(env::SystemClock().Now(), "+00:00");
   attributes["dlq-subtask"] = subtask_;
   if (round_ == nullptr) {
