@@ -2,8 +2,7 @@
 
 // sluice_sim: simulates the whole engine. Options: those of seed_runner.h and
 //   --clients tasks|messages|both|flows|jobs|full-disk   which APIs the simulated clients use
-//   --cluster                                            three nodes on a journal instead of one
-//   server
+//   --cluster                                            three nodes instead of one server
 
 #include <map>
 #include <string>

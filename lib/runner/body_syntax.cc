@@ -287,8 +287,7 @@ Status CheckJsonValue(std::string_view body, const InsertedValue& value) {
   if (!is_valid) {
     return InvalidArgument(
         "the record's field \"{0}\" is {1}; correct the record, or write ${{{0}|json}} for a "
-        "string "
-        "or ${{{0}|raw}} for any part of a JSON text",
+        "string or ${{{0}|raw}} for any part of a JSON text",
         value.field, text.empty() ? "empty, which is not a JSON value" : "not one JSON value");
   }
   const bool ends_line = end == body.size() || body[end] == '\n';
@@ -296,8 +295,7 @@ Status CheckJsonValue(std::string_view body, const InsertedValue& value) {
   if (value.place == FieldPlace::kJsonValueInLine && text.find('\n') < checked) {
     return InvalidArgument(
         "the record's field \"{0}\" has a line break, which would split its line; to insert "
-        "several "
-        "lines, write ${{{0}|raw}}",
+        "several lines, write ${{{0}|raw}}",
         value.field);
   }
   return {};

@@ -29,7 +29,6 @@ Status CheckDeadLetterFile(const std::string& path);
 /// `record` returns the record that has failed. A line has its content only if there is no task,
 /// unless `keeps_records` is set.
 std::unique_ptr<sink::DeadLetterQueue> MakeDeadLetterFile(env::FileSystem& files, std::string path,
-
                                                           std::function<const Record&()> record,
                                                           bool keeps_records = false);
 

@@ -9,16 +9,14 @@
 //  2. A transaction locks a batch, which keeps other runs away from it. It commits after two
 //     seconds at the latest, and the run remembers the unfinished rows by their keys. Once such a
 //     row is done, a later transaction locks it again, and deletes it if it is still the same.
-//  3. A create leaves only while its row is locked. For a retry, or for a create that has waited
-//  for
-//     its key, a later transaction locks the row again. If the row has changed or is gone by then,
-//     the create is withdrawn, together with those that wait behind it, and the rows are read
+//  3. A create is sent only while its row is locked. For a retry, or for a create that has waited
+//     for its key, a later transaction locks the row again. If the row has changed or is gone by
+//     then, the create is withdrawn, together with those that wait behind it, and the rows are read
 //     again.
 //  4. For an ordered queue, rows are started only by a search that begins at the oldest row and
-//  ends
-//     at the first row that another transaction has locked. Every run therefore creates a task only
-//     after the earlier ones of its key exist, and the names remove what two runs both send. No run
-//     has to be elected: whichever locks the oldest row is the active one.
+//     ends at the first row that another transaction has locked. Every run therefore creates a task
+//     only after the earlier ones of its key exist, and the names remove what two runs both send.
+//     No run has to be elected: whichever locks the oldest row is the active one.
 //  5. The startup guard holds failed rows until a task exists, and again after each change of a
 //     column that the templates use. Held rows stay in the table and are skipped. They are read
 //     again when the guard ends, and from time to time, in case someone has corrected the cause.

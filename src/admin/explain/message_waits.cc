@@ -145,8 +145,8 @@ std::string DescribeWait(const core::MessageWait& wait, Time now) {
       return "its delivery attempts are exhausted; it is being forwarded to the dead letter topic";
     case MessageReason::kDiskSpace:
       return "the server's disk is full, so messages that have used up their delivery attempts "
-             "wait "
-             "to be moved to the dead letter topic, and are not delivered; free some disk space";
+             "wait to be moved to the dead letter topic, and are not delivered; free some disk "
+             "space";
     case MessageReason::kBehind:
       return "it is behind " + Counted(wait.other, "unacknowledged message");
     case MessageReason::kBeforeSubscription:
