@@ -1,5 +1,10 @@
 # Settings for all our targets: language level, warnings, linker and sanitizers.
-set(CMAKE_CXX_STANDARD 20)
+# The packages for arm64 are built by Debian's cross compiler, which is older (cmake/toolchains/arm64.cmake).
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "Sluice needs GCC 16 or later, but ${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}. "
+    "Set CXX to a newer compiler, and delete ${CMAKE_BINARY_DIR}, which remembers this one.")
+endif()
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -49,15 +54,19 @@ if(SLUICE_WERROR OR PROJECT_IS_TOP_LEVEL)
 endif()
 
 set(SLUICE_COLD_FLAGS "" CACHE STRING "Compiler options for code that does not run for each task or message")
-if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13))
-  # Clang and later versions of GCC refuse a precompiled header that was built with another optimization level.
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # Clang refuses a precompiled header that was built with another optimization level.
   list(FILTER SLUICE_COLD_FLAGS EXCLUDE REGEX "^-O")
+elseif(SLUICE_COLD_FLAGS AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  # -O2 implies these options, and GCC refuses a precompiled header that was built with other machine options.
+  list(APPEND SLUICE_COLD_FLAGS -munroll-only-small-loops -mvzeroupper)
 endif()
 
 add_library(sluice_flags INTERFACE)
 target_compile_options(sluice_flags INTERFACE
   -Wall -Wextra -Wpedantic ${sluice_werror} -Wshadow -Wnon-virtual-dtor -Wold-style-cast
   -Wcast-qual -Woverloaded-virtual -Wno-missing-field-initializers)
+target_compile_options(sluice_flags INTERFACE -Wno-cpp)  # Debian's Abseil includes <ciso646>, which has a #warning
 target_compile_options(sluice_flags INTERFACE -pthread)  # everywhere, to match the precompiled headers
 # By default, g++ collects its garbage from 128 MB on, which frees little and takes a tenth of the time of a large unit.
 target_compile_options(sluice_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576>)

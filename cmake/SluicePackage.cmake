@@ -52,7 +52,6 @@ function(sluice_requirements target packages_result libraries_result)
   endwhile()
   # The packages whose name differs from the namespace of their targets.
   list(TRANSFORM packages REPLACE "^protobuf$" Protobuf)
-  list(TRANSFORM packages REPLACE "^SQLite$" SQLite3)
   list(REMOVE_DUPLICATES packages)
   list(SORT packages)
   set(${packages_result} ${packages} PARENT_SCOPE)

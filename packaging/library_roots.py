@@ -6,11 +6,14 @@ from __future__ import annotations
 import json
 import pathlib
 import re
+import subprocess
 from collections.abc import Iterable
 
 import elf
 
 DEPS = pathlib.Path(__file__).resolve().parents[1] / ".deps"
+# The compiler brings these libraries, because Debian's are too old for it. Debian's packages have the same licence.
+COMPILER_RUNTIME = {"libstdc++.so.6": "libstdc++6", "libgcc_s.so.1": "libgcc-s1"}
 
 
 def _sections(texts: Iterable[tuple[str, str]]) -> str:
@@ -30,6 +33,8 @@ class DebianRoot:
         self._folders = [path / folder for folder in (f"usr/lib/{triple}", f"lib/{triple}", "usr/lib", "lib")]
 
     def find(self, library: str) -> pathlib.Path:
+        if library in COMPILER_RUNTIME and self.path == pathlib.Path("/"):
+            return pathlib.Path(subprocess.check_output(["c++", f"-print-file-name={library}"], text=True).strip())
         for folder in self._folders:
             if (folder / library).exists():
                 return folder / library
@@ -45,8 +50,12 @@ class DebianRoot:
 
     def owners(self, libraries: Iterable[pathlib.Path]) -> list[str]:
         # By the last two parts of the path: packages disagree about /lib and /usr/lib.
-        wanted = {"/".join(library.resolve().parts[-2:]) for library in libraries}
-        found = set()
+        wanted, found = set(), set()
+        for library in libraries:
+            if library.name in COMPILER_RUNTIME:
+                found.add(COMPILER_RUNTIME[library.name])
+            else:
+                wanted.add("/".join(library.resolve().parts[-2:]))
         for listing in (self.path / "var/lib/dpkg/info").glob("*.list"):
             for line in listing.read_text(errors="replace").splitlines():
                 if ".so" in line and (name := "/".join(line.split("/")[-2:])) in wanted:

@@ -1,4 +1,5 @@
 # Cross build for arm64: Debian's g++, and the libraries that `tools/bootstrap release` unpacks into .deps/arm64.
+# In Debian 12, that g++ has version 12, so the server can use only the parts of C++23 that this version has.
 get_filename_component(sysroot "${CMAKE_CURRENT_LIST_DIR}/../../.deps/arm64" REALPATH)
 set(triple aarch64-linux-gnu)
 set(SLUICE_LIBRARY_ROOT "${sysroot}" CACHE INTERNAL "Where packaging/bundle finds the libraries")

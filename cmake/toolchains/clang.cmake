@@ -6,8 +6,11 @@ file(GLOB installed "${prefix}/bin/clang++-*")
 if(installed)
   list(GET installed 0 CMAKE_CXX_COMPILER)
   # g++ built the libraries. Since version 18, Clang mangles some templates of Abseil differently.
-  # It also reports the deprecated functions that libstdc++ 12 itself calls.
-  set(CMAKE_CXX_FLAGS_INIT "-fclang-abi-compat=17 -Wno-deprecated-declarations")
+  set(CMAKE_CXX_FLAGS_INIT "-fclang-abi-compat=17")
+  # Clang would take the standard library of Debian's GCC, instead of that of the GCC on the PATH.
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  string(APPEND CMAKE_CXX_FLAGS_INIT " --gcc-install-dir=${gcc_folder}")
   # With timestamps in the precompiled headers, ccache could reuse nothing in a new checkout.
   string(APPEND CMAKE_CXX_FLAGS_INIT " -Xclang -fno-pch-timestamp")
 elseif(SLUICE_FUZZER)

@@ -14,7 +14,7 @@ sluice_library(sluice_workqueue
     src/queue.cc src/retrying_store.cc src/settlement.cc src/sharded_store.cc src/shortlist.cc
     src/space_reserve.cc src/sqlite.cc src/sweep.cc src/transitions.cc
   DEPS sluice_base sluice_env absl::cord absl::flat_hash_map absl::flat_hash_set
-    nlohmann_json::nlohmann_json SQLite::SQLite3 Threads::Threads)
+    nlohmann_json::nlohmann_json SQLite3::SQLite3 Threads::Threads)
 target_include_directories(sluice_workqueue PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>")
 sluice_package_libraries(sluice_workqueue)
 sluice_package_headers("${CMAKE_CURRENT_SOURCE_DIR}/include")

@@ -2,7 +2,7 @@
 #   cmake -S packaging/debian -B BUILD -D BUNDLE=FOLDER -D VERSION=X.Y.Z -D MANUAL=FILE \
 #     -D ARCHITECTURE=amd64 -D GLIBC=2.N && cpack --config BUILD/CPackConfig.cmake
 # It brings its libraries, so that one package suits several releases of Debian.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sluice-debian VERSION "${VERSION}" LANGUAGES NONE)
 foreach(wanted BUNDLE MANUAL)
   if(NOT EXISTS "${${wanted}}")

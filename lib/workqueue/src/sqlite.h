@@ -33,7 +33,7 @@ class SqliteStatement {
   template <typename... Values>
   SqliteStatement& Start(const Values&... values) {
     sqlite3_reset(statement_.get());
-    int parameter = 0;
+    [[maybe_unused]] int parameter = 0;
     (Bind(++parameter, values), ...);
     return *this;
   }
