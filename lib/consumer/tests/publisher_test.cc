@@ -72,7 +72,7 @@ TEST_F(PublisherTest, TheDestructorWarnsOfUnconfirmedMessagesUnlessCloseHasFaile
   }
 }
 
-/// Publishes eight messages in the forms that the manual calls safe, and counts those that succeed.
+/// Publishes eight messages with each form of options, and counts those that succeed.
 internal::Detached AwaitEachForm(Publisher& publisher, std::string key, int& published) {
   const std::string text = "text";
   const PublishOptions named = {.key = key, .headers = {{"a", "1"}}};
@@ -86,12 +86,11 @@ internal::Detached AwaitEachForm(Publisher& publisher, std::string key, int& pub
   count(co_await publisher.Publish("orders", "text", {.key = key.substr(0)}));
   count(co_await publisher.Send("orders", message, {.key = key, .headers = named.headers}));
   count(co_await publisher.Publish("orders", text, named));
-  auto future = publisher.Publish("orders", text, {.key = key, .headers = {{"a", "1"}}});
-  count(co_await future);
+  count(co_await publisher.Publish("orders", text, {.key = key, .headers = {{"a", "1"}}}));
 }
 
-// If g++ 12 corrupts the options, the allocator of the C library ends this test. jemalloc would
-// hide the fault, but only the `sluice` program links it.
+// Compilers have destroyed temporaries within `co_await` twice. The allocator of the C library then
+// ends this test. jemalloc would hide the fault, but only the `sluice` program links it.
 TEST_F(PublisherTest, OptionsSurviveCoAwait) {
   Publisher publisher(broker_, {.messages_max = 1});
   for (const std::string& key : {std::string("short"), std::string(100, 'k')}) {

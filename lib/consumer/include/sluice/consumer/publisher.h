@@ -6,9 +6,6 @@
 //   Publisher publisher(broker);
 //   publisher.Publish("orders", order, {.key = order.customer}).Get();   // or co_await
 //
-// g++ 12 corrupts some temporary values within a `co_await` expression. The options above are safe,
-// but read the note in task.h before you build any other value there.
-//
 // Messages with the same ordering key are sent in order, one request at a time. Transient failures
 // are retried. When a message fails permanently, the messages queued behind it with the same key
 // fail too, since they would otherwise overtake it. Messages that you publish after the failure are
@@ -24,7 +21,6 @@
 // headers or ordering key are not UTF-8. After Close, messages fail with FAILED_PRECONDITION. Other
 // errors come from the service.
 
-#include <concepts>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -52,42 +48,25 @@ class Publisher {
 
   /// Publishes a value of any type that has a codec, which converts it to message data (see
   /// codec.h). The future receives the id that the service gave the message.
-  template <typename T, std::convertible_to<PublishOptions> Options = PublishOptions>
-  Future<StatusOr<MessageId>> Publish(std::string_view topic, const T& value, Options options) {
+  template <typename T>
+  Future<StatusOr<MessageId>> Publish(std::string_view topic, const T& value,
+                                      PublishOptions options = {}) {
     pubsub::PubsubMessage message;
     const Status status = Codec<T>::Encode(value, format_, message.mutable_data());
     if (!status.ok()) return Refused(status);
     return Enqueue(topic, std::move(message), std::move(options));
   }
-  template <std::convertible_to<PublishOptions> Options = PublishOptions>
-  Future<StatusOr<MessageId>> Publish(std::string_view topic, const char* text, Options options) {
+  Future<StatusOr<MessageId>> Publish(std::string_view topic, const char* text,
+                                      PublishOptions options = {}) {
     return Publish(topic, std::string(text), std::move(options));
   }
   /// Publishes a ready-made Pub/Sub message, without using a codec. A consumer adds the headers
   /// kKeyHeader and kAttemptHeader to the messages that it receives, and these two are not sent.
   /// The value of kKeyHeader becomes the ordering key, unless `options` or the message already has
   /// an ordering key.
-  template <std::convertible_to<PublishOptions> Options = PublishOptions>
   Future<StatusOr<MessageId>> Send(std::string_view topic, pubsub::PubsubMessage message,
-                                   Options options) {
+                                   PublishOptions options = {}) {
     return Enqueue(topic, std::move(message), std::move(options));
-  }
-
-  // These overloads are used when the options are omitted or written in braces. They are safe
-  // within a `co_await` expression. The overloads above have the template parameter `Options` only
-  // so that braces do not select them.
-  template <typename T>
-  Future<StatusOr<MessageId>> Publish(std::string_view topic, const T& value,
-                                      internal::BracedPublishOptions options = {}) {
-    return Publish(topic, value, PublishOptions{options.key, options.headers});
-  }
-  Future<StatusOr<MessageId>> Publish(std::string_view topic, const char* text,
-                                      internal::BracedPublishOptions options = {}) {
-    return Publish(topic, text, PublishOptions{options.key, options.headers});
-  }
-  Future<StatusOr<MessageId>> Send(std::string_view topic, pubsub::PubsubMessage message,
-                                   internal::BracedPublishOptions options = {}) {
-    return Enqueue(topic, std::move(message), {options.key, options.headers});
   }
 
   /// Sends incomplete batches, and waits until all messages published so far have a result.

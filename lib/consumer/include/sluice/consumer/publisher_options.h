@@ -34,23 +34,4 @@ struct PublishOptions {
   std::map<std::string, std::string> headers = {};
 };
 
-namespace internal {
-
-inline const PublishOptions& NoPublishOptions() {
-  static const PublishOptions none;
-  return none;
-}
-
-/// The type of options that are written in braces in a call, as in `{.key = order.customer}`.
-///
-/// Within a `co_await` expression, g++ 12 copies the members of a temporary aggregate byte by byte
-/// and then destroys both copies. That corrupts a string or a map, so this type holds only
-/// references, which the bug cannot harm.
-struct BracedPublishOptions {
-  const std::string& key = NoPublishOptions().key;
-  const std::map<std::string, std::string>& headers = NoPublishOptions().headers;
-};
-
-}  // namespace internal
-
 }  // namespace sluice::consumer

@@ -13,11 +13,6 @@
 // A task can await a Future or another Task. To wait for a library that uses callbacks, create a
 // Promise, set it in the callback, and await its future.
 //
-// g++ 12 has a bug that corrupts some temporary values within a `co_await` expression: a struct
-// that is built with braces, the captures of a lambda, and the result of `?:`. Store such a value
-// in a variable first. The options of Publisher::Publish are safe if you write them without their
-// type, as in `{.key = order.customer}`.
-//
 // Threading: a task runs on one thread at a time, but may resume on a different thread.
 // Ownership: a task starts when it is awaited, and may be awaited only once. The arguments of a
 // handler stay valid until its task has ended.
