@@ -3,7 +3,7 @@
 opens the data that this build has written.
 
 SLUICE_PREVIOUS_BINARY names the server of that release. Without it, the test builds one from the git history, in the
-folder of this build, and is skipped if the clone lacks that commit.
+folder of this build, and is skipped if the clone lacks that commit. One case always builds 0.9.0 in this way.
 """
 
 import base64
@@ -30,14 +30,15 @@ BACKLOG_KEYS = 3000  # several times as many as the scheduler's wait lists hold
 TOPIC, SUBSCRIPTION = "projects/p/topics/ids", "projects/p/subscriptions/ids"
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PREVIOUS = (ROOT / "tools/previous-release.txt").read_text().strip()
+LAST_TO_WRITE_OLD_FORMATS = "0226bcfcfd6c986211f6ff9c39c14c1561d34ed2"  # 0.9.0
 
 
-def build_previous():
-    folder = pathlib.Path(BINARY).resolve().parent / f"release-{PREVIOUS:.7}"
+def build_release(commit):
+    folder = pathlib.Path(BINARY).resolve().parent / f"release-{commit:.7}"
     if not (folder / ".deps").exists():
-        archive = subprocess.run(["git", "-C", ROOT, "archive", PREVIOUS], stdout=subprocess.PIPE)
+        archive = subprocess.run(["git", "-C", ROOT, "archive", commit], stdout=subprocess.PIPE)
         if archive.returncode != 0:
-            pytest.skip(f"this clone lacks {PREVIOUS}; set SLUICE_PREVIOUS_BINARY")
+            pytest.skip(f"this clone lacks {commit}")
         folder.mkdir(exist_ok=True)
         subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
         (folder / ".deps").symlink_to(ROOT / ".deps")
@@ -48,7 +49,7 @@ def build_previous():
 
 def setUpModule():
     if "SLUICE_PREVIOUS_BINARY" not in os.environ:
-        os.environ["SLUICE_PREVIOUS_BINARY"] = build_previous()
+        os.environ["SLUICE_PREVIOUS_BINARY"] = build_release(PREVIOUS)
 
 
 def previous_binary():
@@ -90,7 +91,7 @@ class RaiseAfterKills(ArchiveCase):
                 self.check_raise(archive)
 
 
-class RaiseBesideThePreviousRelease(ClusterCase):
+class RaiseBesideAnOldRelease(ClusterCase):
     def hand_over(self, node):
         self.command(node, "cluster", "hand-over", "--to", node.address)
         wait_until(node.is_ready, READY_SECONDS, self.cluster.output)
@@ -113,11 +114,11 @@ class RaiseBesideThePreviousRelease(ClusterCase):
         for task in clients.tasks.list_tasks(parent=QUEUE):
             self.assertEqual(clients.tasks.get_task(name=task.name).name, task.name)
 
-    def check_raise(self, old_format):
+    def check_raise(self, old_format, old_binary):
         self.topic = self.new_topic()
         self.cluster, self.bodies, self.message_ids = self.start_cluster(0), [], []
         capped = self.cluster.add("--cluster-format", str(old_format))
-        capped.binary = previous_binary()
+        capped.binary = old_binary
         clients = NodeClients(self.cluster.start().owner()).create_paused_queue()
         clients.publisher.create_topic(name=TOPIC)
         clients.subscriber.create_subscription(name=SUBSCRIPTION, topic=TOPIC)
@@ -125,7 +126,7 @@ class RaiseBesideThePreviousRelease(ClusterCase):
         config.write_text("queues: [{name: hooks, preset: webhooks}]\n"
                           "jobs: [{name: yearly, schedule: '@yearly', http_target: {uri: 'http://127.0.0.1:9/'}}]\n")
         old, new = self.cluster.add(), self.cluster.add("--config", str(config))
-        old.binary = previous_binary()
+        old.binary = old_binary
         self.cluster.start()
         self.check(capped, old, new)
         self.assertEqual(self.cluster.status()["format"], old_format, "a standby raises nothing")
@@ -139,7 +140,7 @@ class RaiseBesideThePreviousRelease(ClusterCase):
         self.assertNotEqual(new_secret, old_secret)
         self.assertIn(f"key-{len(self.bodies)}", self.command(old, "keys", "list", QUEUE).stdout)
 
-        new.kill()  # a node of the previous release continues what the new one wrote
+        new.kill()  # a node of the old release continues what the new one wrote
         self.assertIs(self.cluster.owner(), old)
         self.check(old)
         self.check_ids(old)
@@ -155,9 +156,10 @@ class RaiseBesideThePreviousRelease(ClusterCase):
         self.assertFalse(set_aside(capped), "it has continued with its own data")
 
     def test_an_uncapped_node_follows_a_raise_and_a_capped_one_exits_until_its_cap_is_removed(self):
+        old_binary = build_release(LAST_TO_WRITE_OLD_FORMATS)
         for number in OLD_FORMATS:
             with self.subTest(format=number):
-                self.check_raise(number)
+                self.check_raise(number, old_binary)
             for node in self.cluster.nodes:
                 node.close()
 
