@@ -14,9 +14,6 @@ const {ServerProcess} = require('./server-process.js');
 
 const HOST = '127.0.0.1';
 const REQUEST_TIMEOUT_MS = 30_000;
-// Node has the symbol since 18.18. Transpilers fall back to the registered one.
-/** @type {typeof Symbol.asyncDispose} */
-const ASYNC_DISPOSE = Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose');
 
 /** @type {Record<keyof api.StartOptions, [string, (value: unknown) => boolean]>} */
 const OPTION_TYPES = {
@@ -179,7 +176,7 @@ async function start(options = {}) {
     },
     log: () => child.log(),
     stop,
-    [ASYNC_DISPOSE]: stop,
+    [Symbol.asyncDispose]: stop,
   };
 }
 
