@@ -2,7 +2,7 @@
 // Google's APIs that they carry, never compiled. See proto/README.md.
 module sluice.invalid/build-inputs
 
-go 1.19
+go 1.27.0
 
 require (
 	cloud.google.com/go/cloudtasks v1.21.1
