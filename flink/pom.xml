@@ -14,8 +14,10 @@
     <flink.line>2</flink.line>
     <flink.version>2.3.0</flink.version>
     <flink.sources>java-flink2</flink.sources>
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <!-- The jar runs inside Flink clusters, and the oldest Java that both Flink 1.20 and 2 support is 11. -->
     <maven.compiler.release>11</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The folder for everything that is built. -->
     <sluice.output>${project.basedir}/../build/flink/${flink.line}</sluice.output>
@@ -83,7 +85,7 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
-      <version>4.33.6</version>
+      <version>4.37.1</version>
     </dependency>
     <!-- For the Java delivery. It builds its own channels, so it needs neither the REST transport
          nor DirectPath. -->
@@ -141,12 +143,12 @@
     <dependency>
       <groupId>com.google.api.grpc</groupId>
       <artifactId>grpc-google-cloud-pubsub-v1</artifactId>
-      <version>1.160.0</version>
+      <version>1.164.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
-      <version>5.14.5</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -191,7 +193,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.9.1</version>
         <executions>
           <execution>
             <phase>generate-sources</phase>
@@ -220,11 +222,11 @@
       </plugin>
       <plugin>
         <artifactId>maven-resources-plugin</artifactId>
-        <version>3.3.1</version>
+        <version>3.5.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.13.0</version>
+        <version>3.16.0</version>
         <configuration>
           <compilerArgs>
             <arg>-Xlint:all,-processing,-classfile,-serial,-try</arg>
@@ -235,7 +237,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.5.4</version>
+        <version>3.7.0</version>
         <configuration>
           <groups>${sluice.test.groups}</groups>
           <trimStackTrace>false</trimStackTrace>
@@ -244,7 +246,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
         <configuration>
           <archive>
             <addMavenDescriptor>false</addMavenDescriptor>
@@ -254,7 +256,7 @@
       <!-- The same with what it needs, under names of its own, for SQL clients: classifier sql. -->
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.0</version>
+        <version>3.6.2</version>
         <executions>
           <execution>
             <phase>package</phase>
@@ -329,7 +331,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <!-- For `flink/run fetch`: what the profile lint needs. -->
         <configuration>
           <artifact>com.google.errorprone:error_prone_core:${errorprone.version}</artifact>

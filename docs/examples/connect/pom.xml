@@ -14,18 +14,18 @@
     <dependency>
       <groupId>com.google.cloud</groupId>
       <artifactId>google-cloud-pubsub</artifactId>
-      <version>1.160.0</version>
+      <version>1.164.0</version>
     </dependency>
     <!-- The Pub/Sub client needs a newer version than the Cloud Tasks client brings. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
-      <version>4.33.6</version>
+      <version>4.37.1</version>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java-util</artifactId>
-      <version>4.33.6</version>
+      <version>4.37.1</version>
     </dependency>
   </dependencies>
 </project>

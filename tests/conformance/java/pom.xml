@@ -12,12 +12,12 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
-      <version>4.33.6</version>
+      <version>4.37.1</version>
     </dependency>
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java-util</artifactId>
-      <version>4.33.6</version>
+      <version>4.37.1</version>
     </dependency>
     <dependency>
       <groupId>com.google.cloud</groupId>
@@ -27,12 +27,12 @@
     <dependency>
       <groupId>com.google.cloud</groupId>
       <artifactId>google-cloud-pubsub</artifactId>
-      <version>1.160.0</version>
+      <version>1.164.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-console-standalone</artifactId>
-      <version>1.10.2</version>
+      <version>6.1.3</version>
     </dependency>
   </dependencies>
 </project>

@@ -22,7 +22,7 @@ final class SharedServices implements ParameterResolver {
 
   @Override
   public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-    return context.getRoot().getStore(SERVICES).getOrComputeIfAbsent(
+    return context.getRoot().getStore(SERVICES).computeIfAbsent(
         parameter.getParameter().getType(), SharedServices::start);
   }
 
