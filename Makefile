@@ -3,6 +3,8 @@ SHELL := /bin/bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 MAKEFLAGS += --no-print-directory
+# Where tools/bootstrap puts the compilers and runtimes that this machine lacks.
+export PATH := $(CURDIR)/.deps/toolchain/bin:$(PATH)
 
 JOBS ?= $(shell nproc)
 # How many tests `make test` runs at a time: one more than there are cores, because tests often wait, but from 3 to 8.
@@ -162,6 +164,7 @@ test-dev: build
 ##@ Run the long tests
 
 soak: ## the long tests, which are the four targets below; the variables SLUICE_SOAK_* in this file set their length
+	@tools/bootstrap server
 	@tools/test-report clear
 	@$(MAKE) soak-simulations
 	@$(MAKE) soak-tests
@@ -220,7 +223,7 @@ test-rest:
 	@tools/test-report print
 
 prepare:
-	@command -v python3 >/dev/null || tools/bootstrap server
+	@[ -z "$$(tools/missing-dependencies python3)" ] || tools/bootstrap server
 	@tools/test-report clear
 	@$(timed) "installation" tools/bootstrap test
 	@$(timed) "configuration" $(MAKE) configure-dev

@@ -118,7 +118,7 @@ sluice_binary_test(pages_lists_soak
 # Each of these tests runs over gRPC and REST. Exit code 77 means "skipped": a dependency is not installed.
 sluice_binary_test(conformance_go BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/go/run" "${SLUICE_DEPS_DIR}/go" "$<TARGET_FILE:sluice>"
-  LABELS clients SKIP 77)
+  LABELS clients)
 sluice_binary_test(pubsub_rust BOTH_MODES
   COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/conformance/rust/run" "${SLUICE_DEPS_DIR}/rust" "$<TARGET_FILE:sluice>"
   LABELS soak-only SKIP 77)

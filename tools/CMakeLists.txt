@@ -27,11 +27,11 @@ sluice_static_check(npm_types lint node "${tsc}" -p packaging/npm --typeRoots "$
 sluice_static_check(go_format lint tools/lint-files gofmt)
 set_tests_properties(tidy_go_format PROPERTIES FAIL_REGULAR_EXPRESSION "@@")  # gofmt succeeds even if it prints differences
 sluice_static_check(go_vet lint tools/lint-files go-vet)
-set_tests_properties(tidy_go_vet PROPERTIES SKIP_RETURN_CODE 77)
 
 # actionlint also runs shellcheck and pyflakes on the scripts of the steps.
 file(GLOB workflows CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/.github/workflows/*.yml")
-sluice_static_check(workflows lint "${SLUICE_DEPS_DIR}/actionlint/actionlint" -pyflakes pyflakes3 ${workflows})
+sluice_static_check(workflows lint "${SLUICE_DEPS_DIR}/actionlint/actionlint"
+  -pyflakes "${SLUICE_DEPS_DIR}/venv/bin/pyflakes" ${workflows})
 
 # Only the soak sees a finding that a changed header causes in an unchanged file.
 sluice_static_check(lint lint tools/lint --build "${PROJECT_BINARY_DIR}" --since-release)

@@ -19,6 +19,8 @@ import build_sources
 from build_sources import Target
 
 HERE = pathlib.Path(__file__).resolve().parent
+# Scripts that stand in for the tools that the server's build needs, in the oldest versions that it accepts.
+BUILD_TOOLS = {"c++": "echo 'x86_64-linux-gnu-g++ (GCC) 16.1.0'", "cmake": "echo cmake version 4.4.0", "python3": "echo Python 3.15.0"}
 
 
 def load(name):
@@ -40,6 +42,10 @@ class FolderTest(unittest.TestCase):
         path.write_text(text, encoding="utf-8")
         return path
 
+    def write_programs(self, scripts: dict[str, str]) -> None:
+        for name, script in scripts.items():
+            self.write(f"bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
+
     def git(self, *arguments):
         return subprocess.run(["git", "-c", "user.name=a", "-c", "user.email=a@example.com", *arguments], cwd=self.folder,
                               check=True, capture_output=True, text=True).stdout
@@ -56,7 +62,7 @@ class EditedFilesTest(FolderTest):
         self.files = [f"src/{i:02}.cc" for i in range(build_sources.EDITED_FILES_MAX + 2)]
         for seconds, name in enumerate(self.files):
             os.utime(self.write(name, ""), (seconds, seconds))
-        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 3.25)\nproject(x CXX)\n"
+        self.write("CMakeLists.txt", "cmake_minimum_required(VERSION 4.4)\nproject(x CXX)\n"
                                      f'include("{HERE.parent}/cmake/SluiceUnity.cmake")\nadd_subdirectory(src)\n')
         names = " ".join(os.path.basename(name) for name in self.files)
         self.write("src/CMakeLists.txt", f"add_library(x {names})\nsluice_unity_build(x {names})\n")
@@ -111,8 +117,8 @@ class NewFilesTest(FolderTest):
     def test_a_new_file_is_checked_wherever_it_is_and_an_exempt_one_is_not(self):
         shutil.copytree(HERE, self.folder / "tools")
         self.write("tests/conformance/go/run", (HERE.parent / "tests/conformance/go/run").read_text()).chmod(0o755)
-        self.write("tests/conformance/go/go.mod", "module tests\ngo 1.18\n")
-        self.write("new/go.mod", "module new\ngo 1.18\n")
+        self.write("tests/conformance/go/go.mod", "module tests\ngo 1.27\n")
+        self.write("new/go.mod", "module new\ngo 1.27\n")
         self.write(".gitignore", "/tools\n/tests\n")
         (self.folder / ".deps").symlink_to(HERE.parent / ".deps")
         subprocess.run(["git", "init", "--quiet"], cwd=self.folder, check=True)
@@ -242,19 +248,10 @@ class OtherToolsTest(FolderTest):
         done = subprocess.run([self.folder / "tools/bootstrap", "server"], env={"PATH": str(self.folder / "bin")},
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 1)
-        for line in ("CMake 3.25 or later (3.22 is installed)", "Ninja 1.10 or later", "micromamba"):
+        for line in ("CMake 4.4 or later (3.22 is installed)", "Ninja 1.10 or later", "micromamba"):
             self.assertIn(line, done.stderr)
         for present in ("g++", "protoc", "RocksDB", "libcurl"):
             self.assertNotIn(present, done.stderr)
-
-    def test_bootstrap_names_a_python_that_is_too_old_for_the_pinned_clients(self):
-        shutil.copytree(HERE, self.folder / "tools")
-        self.write(".deps/llhttp/usr/share/llhttp/llhttp.c", "")  # so that nothing is downloaded
-        self.write("old/sitecustomize.py", "import sys\nsys.version_info = (3, 10)\n")
-        done = subprocess.run([self.folder / "tools/bootstrap", "demo"], capture_output=True, text=True, check=False,
-                              env={"PATH": os.environ["PATH"], "PYTHONPATH": str(self.folder / "old")})
-        self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, "too old for the demo and the tests.* 3.11 or newer")
 
     def test_micromamba_gets_no_configuration_file_and_shows_its_error(self):
         self.write("bin/micromamba", '#!/bin/sh\necho "failed with [$CONDARC$MAMBARC] $*" >&2; exit 1\n').chmod(0o755)
@@ -265,13 +262,41 @@ class OtherToolsTest(FolderTest):
         self.assertNotIn("--quiet", done.stderr)
 
 
+class VersionsTest(FolderTest):
+    def bootstrap(self, programs: dict[str, str], *purposes: str) -> str:
+        """The errors on a Debian where apt-get fails, so that nothing is installed."""
+        shutil.copytree(HERE, self.folder / "tools")
+        self.write_programs({**BUILD_TOOLS, "id": "echo 0", "dpkg-query": "exit 1", "apt-get": "echo apt was called; exit 1", **programs})
+        done = subprocess.run([self.folder / "tools/bootstrap", *purposes], env={"PATH": f"{self.folder}/bin:/usr/bin"},
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 1)
+        return done.stderr
+
+    def test_all_old_tools_are_named_before_anything_is_installed(self) -> None:
+        errors = self.bootstrap({"c++": "echo 'c++ (Debian 12.2.0-14) 12.2.0'", "cmake": "echo cmake version 3.25.1",
+                                 "python3": "echo Python 3.9.2", "go": "echo go version go1.26.3 linux/amd64",
+                                 "node": "echo v18.20.4", "javac": "echo javac 17", "mvn": "exit 127"}, "go", "java", "node")
+        self.assertEqual(re.findall("(?m)^  (.*)", errors), [
+            "g++ 16 or later (12.2 is installed)", "CMake 4.4 or later (3.25 is installed)", "Python 3.15 or later (3.9 is installed)",
+            "Go 1.27 or later (1.26 is installed)", "JDK 25 or later (17 is installed)", "Maven 3.10 or later",
+            "Node.js 26 or later (18.20 is installed)"])
+        self.assertIn("micromamba", errors)
+        self.assertNotIn("apt was called", errors)
+
+    def test_the_server_does_not_need_the_languages_of_the_tests(self) -> None:
+        self.assertIn("apt was called", self.bootstrap({"go": "exit 127", "node": "echo v18.20.4", "javac": "exit 127"}, "server"))
+
+    def test_micromamba_installs_only_what_is_too_old(self) -> None:
+        errors = self.bootstrap({"cmake": "echo cmake version 3.25.1", "micromamba": 'echo "$*"; exit 1'}, "server")
+        self.assertRegex(errors, "(?s)installing cmake from conda-forge.*toolchain/cmake cmake=4.4")
+
+
 class SudoWithPasswordTest(FolderTest):
     def on_terminal(self, command):
         """The output for a user who lacks all libraries. The run ends where it would install them."""
         shutil.copytree(HERE, self.folder / "tools", dirs_exist_ok=True)
         sudo = '[ "$1" != -n ] || exit 1; echo "password for $1" >/dev/tty; [ "$1" = true ]'
-        for name, script in {"id": "echo 1000", "dpkg-query": "exit 1", "sudo": sudo}.items():
-            self.write(f"bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
+        self.write_programs({**BUILD_TOOLS, "id": "echo 1000", "dpkg-query": "exit 1", "sudo": sudo})
         return subprocess.run(["script", "--quiet", "--command", command, "/dev/null"], cwd=self.folder, check=False,
                               env={"PATH": f"{self.folder}/bin:/usr/bin", "SHELL": "/bin/bash"},
                               stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
@@ -316,8 +341,7 @@ class AptLockTest(FolderTest):
 
     def test_bootstrap_says_that_it_waits_for_each_lock_and_then_goes_on(self):
         shutil.copytree(HERE, self.folder / "tools")
-        for name, script in {"id": "echo 0", "dpkg-query": "exit 1"}.items():
-            self.write(f"bin/{name}", f"#!/bin/sh\n{script}\n").chmod(0o755)
+        self.write_programs({**BUILD_TOOLS, "id": "echo 0", "dpkg-query": "exit 1"})
         locks = {name: self.lock(name) for name in ("lists/lock", "lock-frontend")}
         bootstrap = self.enterContext(subprocess.Popen([self.folder / "tools/bootstrap", "server"], env=self.environment,
                                                        stderr=subprocess.PIPE, text=True))

@@ -68,8 +68,8 @@ jobs:
           if-no-files-found: error
           compression-level: 0
       - run: tools/bootstrap node
-      - run: .deps/venv/bin/pytest tests/packaging/release_test.py --packages=dist
-      - run: .deps/venv/bin/pytest tests/packaging/npm_test.py --packages=dist
+      - run: source .deps/toolchain.sh && .deps/venv/bin/pytest tests/packaging/release_test.py --packages=dist
+      - run: source .deps/toolchain.sh && .deps/venv/bin/pytest tests/packaging/npm_test.py --packages=dist
 
   # The x86-64 packages have another compiler and newer libraries than the build of the job `test`.
   test-dist:
@@ -109,7 +109,7 @@ jobs:
           path: dist
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.11"
+          python-version-file: .python-version
       - run: pip install --no-index dist/sluice-*_aarch64.whl
       - run: pip install --constraint tools/deps/python/requirements.txt google-cloud-pubsub google-cloud-tasks
       - name: Deliver a message and dispatch a task
@@ -181,7 +181,7 @@ jobs:
           path: dist
       - uses: actions/setup-node@v6
         with:
-          node-version: 24 # trusted publishing needs npm 11.5.1
+          node-version: 26
           check-latest: true
       - name: Publish the platform packages, then the package that depends on them
         run: |

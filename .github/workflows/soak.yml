@@ -23,10 +23,13 @@ jobs:
       options: --privileged --init
     steps:
       # Without git, the checkout would be an archive.
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates curl git make
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The upgrade test builds the previous release from the history.
           persist-credentials: false
       - uses: ./.github/actions/prepare
+      - uses: dtolnay/rust-toolchain@master
+        with:
+          toolchain: "1.100"
       - run: make ${{ matrix.target }}

@@ -4,7 +4,7 @@
 # Replaces what would build the server or download something, in the shell that runs a page. manual_test.py sets the
 # variables MANUAL_*. All other commands run as written.
 
-export PATH="$MANUAL_DEPS/go/sdk/bin:$MANUAL_TOFU/bin:$PATH"
+export PATH="$MANUAL_TOFU/bin:$PATH"
 export CMAKE_BUILD_PARALLEL_LEVEL=1
 
 # Clients must not look for Google's metadata server or for updates.

@@ -24,6 +24,9 @@ inside() {
     SSL_CERT_FILE=$certificates "${@:2}"
 }
 
+# add_micromamba ROOT   Debian's compilers are too old, so tools/bootstrap needs it to install newer ones
+add_micromamba() { cp --dereference "$(command -v micromamba)" "$1/usr/local/bin"; }
+
 # make_bare_root RELEASE ROOT REPOSITORY   adds only git, make, certificates, and the repository as /origin.git
 make_bare_root() {
   local file

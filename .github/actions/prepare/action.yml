@@ -7,6 +7,7 @@ runs:
     # The workspace belongs to the runner's user, and the container runs as root.
     - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       shell: bash
+    # With it, tools/bootstrap installs the compilers and runtimes, since Debian's are too old.
     - uses: mamba-org/setup-micromamba@v2
       with:
         micromamba-binary-path: /usr/local/bin/micromamba
