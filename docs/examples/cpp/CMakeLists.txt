@@ -2,7 +2,7 @@
 # built with them:
 #   cmake -B build -DCMAKE_PREFIX_PATH=PREFIX
 #   cmake -B build -DSLUICE_REPOSITORY=URL -DSLUICE_REVISION=COMMIT
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(create_task LANGUAGES CXX)
 
 if(SLUICE_REPOSITORY)
