@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for backups in MinIO: what they upload, what they cost a create, and a restore beside rclone."""
 
-from __future__ import annotations
-
 import base64
 import calendar
 import concurrent.futures

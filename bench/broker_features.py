@@ -4,8 +4,6 @@
 It has no goals, since the equivalents guarantee less than the features do.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 from collections.abc import Callable

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs loads of the driver in bench/driver on several servers in turn, and prints the medians of the rounds."""
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import statistics

@@ -4,8 +4,6 @@
 Each listens on an ephemeral port of the loopback interface. Settings that are not stated have their defaults.
 """
 
-from __future__ import annotations
-
 import abc
 import contextlib
 import os

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run that compares Pub/Sub with other brokers, from light to full load."""
 
-from __future__ import annotations
-
 import functools
 import os
 import unittest.mock

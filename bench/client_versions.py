@@ -4,8 +4,6 @@
 With `--baseline BINARY`, both builds run each command in alternating order, each against a new server of this build.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import statistics

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmarks of bench/run for what a record costs the process of the sink."""
 
-from __future__ import annotations
-
 import functools
 import json
 import pathlib

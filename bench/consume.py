@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmarks of bench/run for consumers and publishers: one process handles a backlog, or publishes."""
 
-from __future__ import annotations
-
 import functools
 import json
 import os

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for a million dead letters with a key each, on a server that is shown a memory limit of 256 MiB."""
 
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import http.client

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for compaction: traffic in which a few messages are never acknowledged."""
 
-from __future__ import annotations
-
 import pathlib
 import statistics
 import subprocess

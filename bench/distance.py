@@ -4,8 +4,6 @@
 Each job runs without and with the delay. The difference is its number of round trips, which depends little on the machine.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import dataclasses

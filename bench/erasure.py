@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for removing an erased key from the disk: what that costs deliveries and the next backup in MinIO."""
 
-from __future__ import annotations
-
 import base64
 import concurrent.futures
 import contextlib

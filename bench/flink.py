@@ -5,8 +5,6 @@ A job in a mini cluster passes records to the sink, to sinks over clients in Jav
 What the last one costs is Flink's own share, and is subtracted from the others.
 """
 
-from __future__ import annotations
-
 import functools
 import pathlib
 import shutil

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmarks of bench/run for flow control: bad receivers among good ones, many keys, and slow push handlers."""
 
-from __future__ import annotations
-
 import concurrent.futures
 import contextlib
 import functools

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmarks of bench/run for the history of finished tasks and for signatures."""
 
-from __future__ import annotations
-
 import concurrent.futures
 import json
 import statistics

@@ -5,8 +5,6 @@ Deliveries are compared with a plain Go client (bench/webhooks). It stores and s
 than a peer. Both trust the system's CA bundle and the receivers' CA, through SSL_CERT_FILE.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import dataclasses
@@ -29,7 +27,7 @@ from certificates import Authority
 from server import Server
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-GO = shutil.which("go", path=f"{ROOT / '.deps/go/sdk/bin'}:{os.environ['PATH']}")
+GO = shutil.which("go")
 QUEUE = "projects/p/locations/l/queues/bench"
 TOPIC = "projects/p/topics/bench"
 CONFIG = {"limits": {"dispatches_per_second_max": 1_000_000},

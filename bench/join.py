@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for a node that joins a cluster with an empty disk, over TLS."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import pathlib

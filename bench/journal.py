@@ -6,8 +6,6 @@ journal is compressed, so bodies matter: the goals are judged with JSON, and ran
 run only for the take-over: in use they have machines of their own.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import statistics

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmarks of bench/run for access control, and for the calls behind the web pages."""
 
-from __future__ import annotations
-
 import functools
 import pathlib
 import re

@@ -5,8 +5,6 @@ With `--baseline`, that build is the server and the command. Flink keeps its jar
 server is older than ordered batches. Without a baseline, only the tasks in a round trip have a goal.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import itertools

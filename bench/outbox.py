@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for `sluice sink` with a table in PostgreSQL as its source."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import statistics

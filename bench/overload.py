@@ -4,8 +4,6 @@
 A much higher load has no goal. Two retries turn five times the capacity into fifteen, and merely resetting those calls takes the whole CPU.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

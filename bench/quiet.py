@@ -6,8 +6,6 @@ so the benchmark goes through a whole day. It then runs for a minute in real tim
 the memory.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import http.client

@@ -4,8 +4,6 @@
 River's workers run in the driver (bench/driver/river), while Sluice sends its requests itself.
 """
 
-from __future__ import annotations
-
 import functools
 import json
 import os

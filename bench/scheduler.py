@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for recurring jobs that are all due in the same minute."""
 
-from __future__ import annotations
-
 import pathlib
 import statistics
 import time

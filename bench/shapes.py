@@ -5,8 +5,6 @@ Each shape runs at a usual size and at ten times that. All figures are CPU time 
 user of the server waits, so they hardly depend on what else the machine does.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import dataclasses

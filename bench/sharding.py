@@ -5,8 +5,6 @@ All shards run on this machine and share its cores, so their rate says nothing. 
 comparison do the same work, in alternating turns.
 """
 
-from __future__ import annotations
-
 import concurrent.futures
 import ctypes
 import functools

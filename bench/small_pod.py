@@ -4,8 +4,6 @@
 The server is shown the limit and 64 cores. Nothing enforces the limit, so the benchmark can report any excess.
 """
 
-from __future__ import annotations
-
 import base64
 import concurrent.futures
 import contextlib

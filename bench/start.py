@@ -5,8 +5,6 @@ The emulator is a component of gcloud and needs Java. `gcloud beta emulators pub
 started here; gcloud itself would take longer, and download the component if it is missing.
 """
 
-from __future__ import annotations
-
 import pathlib
 import statistics
 import subprocess

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The benchmark of bench/run for `sluice tasks export` and `import`, beside `sluice sink` creating the same tasks."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil

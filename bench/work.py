@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The work queue in a folder: rates, and what a large backlog costs a new dispatcher."""
 
-from __future__ import annotations
-
 import json
 import statistics
 import subprocess

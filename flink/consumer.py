@@ -3,8 +3,6 @@
 them, and runs the examples with both deliveries, in the version of Flink that the project chooses.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil
@@ -16,7 +14,7 @@ import maven
 import packages
 
 PROJECT = maven.FLINK / "consumer/pom.xml"
-INSTALL = "org.apache.maven.plugins:maven-install-plugin:3.1.3:install-file"
+INSTALL = "org.apache.maven.plugins:maven-install-plugin:3.2.0:install-file"
 RECORDS = examples.SQL_RECORDS
 
 

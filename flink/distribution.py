@@ -5,8 +5,6 @@ Apache publishes the archive on its own servers alone. The same files are in its
 library, which is on Maven Central.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import re
@@ -22,7 +20,7 @@ from ports import free_ports  # noqa: E402
 PACKAGES = ("apache-flink", "apache-flink-libraries")
 # Any will do: nothing of them runs in Python.
 WHEELS = ("--only-binary", ":all:", "--platform", "manylinux2014_x86_64", "--python-version", "3.11")
-COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy"
+COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy"
 
 
 def version() -> str:

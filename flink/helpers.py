@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs sluice-sink-bridge that go into the jars, one for each platform."""
 
-from __future__ import annotations
-
 import pathlib
 import shutil
 import struct

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs Maven. What it downloads and builds stays out of the source tree."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil
@@ -13,8 +11,8 @@ from xml.etree import ElementTree
 import helpers
 
 FLINK = pathlib.Path(__file__).resolve().parent
-COPY_LIBRARIES = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies"
-BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath"
+COPY_LIBRARIES = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
+BUILD_CLASSPATH = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath"
 MODE_PROPERTY = "sluice.sink.delivery-mode"
 # Folders of the repository with libraries that the SQL jar contains.
 BUNDLED = ("com/google/", "io/grpc/", "io/opencensus/", "io/perfmark/", "org/threeten/")

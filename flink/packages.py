@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The jars as Maven artifacts, each with a POM for its consumers, and checks of their content."""
 
-from __future__ import annotations
-
 import pathlib
 import re
 import shutil

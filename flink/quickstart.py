@@ -4,8 +4,6 @@
 Only the addresses of the servers differ from those that a user types.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import re

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What an ELF file of any architecture asks of the loader. Nothing is executed, unlike with ldd."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import re

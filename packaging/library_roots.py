@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Where the libraries of a build come from, and what their licences say: Debian or conda-forge."""
 
-from __future__ import annotations
-
 import json
 import pathlib
 import re

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The options of the Python tests, and what pytest needs to run them by hand and under ctest."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import re
@@ -128,7 +126,7 @@ pytest_runtest_setup = pytest_runtest_teardown = pytest_runtest_call
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)
-def pytest_runtest_makereport() -> Generator[None, Any, None]:
+def pytest_runtest_makereport() -> Generator[None, Any]:
     """With `tools/run-suites --no-skips`, a skipped case fails. Otherwise a missing tool would hide behind the cases that pass."""
     report = (yield).get_result()
     allowed = os.environ.get("TEST_ALLOWED_SKIPS")

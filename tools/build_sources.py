@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The files that tools/lint and tools/check work on: those of a build, and those of a change."""
 
-from __future__ import annotations
-
 import dataclasses
 import functools
 import json

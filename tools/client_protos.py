@@ -29,21 +29,21 @@ class Method:
     name: str
     request: str
     response: str
-    is_streaming: typing.Tuple[bool, bool]
-    http_rules: typing.List[typing.Dict[str, str]]
+    is_streaming: tuple[bool, bool]
+    http_rules: list[dict[str, str]]
 
 
-def keyword(call: ast.Call, name: str) -> typing.Optional[ast.expr]:
+def keyword(call: ast.Call, name: str) -> ast.expr | None:
     """The value of a keyword argument, or None."""
     return next((argument.value for argument in call.keywords if argument.arg == name), None)
 
 
-def constant(node: typing.Optional[ast.expr]) -> typing.Any:
+def constant(node: ast.expr | None) -> typing.Any:
     """The value of a literal; None without one."""
     return None if node is None else ast.literal_eval(node)
 
 
-def bases_of(node: ast.ClassDef) -> typing.List[str]:
+def bases_of(node: ast.ClassDef) -> list[str]:
     return [ast.unparse(base) for base in node.bases]
 
 
@@ -51,9 +51,9 @@ class Names:
     """Resolves the names of types that a module imports from others, and collects the imports."""
 
     def __init__(self, module: ast.Module, package: str):
-        self.imports: typing.Set[str] = set()
+        self.imports: set[str] = set()
         self._package = package
-        self._modules: typing.Dict[str, typing.Tuple[str, str]] = {}  # alias -> (package, file)
+        self._modules: dict[str, tuple[str, str]] = {}  # alias -> (package, file)
         for node in ast.walk(module):
             if isinstance(node, ast.Import):
                 for name in node.names:
@@ -71,12 +71,12 @@ class Names:
             path = module[:-len("_pb2")].replace(".", "/")
             self._modules[alias] = (module.rpartition(".")[0], f"{path}.proto")
 
-    def file_of(self, node: ast.expr) -> typing.Optional[str]:
+    def file_of(self, node: ast.expr) -> str | None:
         """The file that declares a type of this package, or None for one from elsewhere."""
         package, file = self._modules[ast.unparse(node).split(".")[0]]
         return file if package == self._package else None
 
-    def type_of(self, node: typing.Optional[ast.expr]) -> str:
+    def type_of(self, node: ast.expr | None) -> str:
         """A type as a .proto file names it. A name without module is resolved by protoc, whose scopes are
         the same as those of the nested classes."""
         if node is None:
@@ -102,12 +102,12 @@ class TypesFile:
             if isinstance(node, ast.Call) and ast.unparse(node.func) == "proto.module")
         self.name = f"{self.package.replace('.', '/')}/{path.stem}.proto"
         self._names = Names(module, self.package)
-        self._lines: typing.List[str] = []
+        self._lines: list[str] = []
         for node in module.body:
             if isinstance(node, ast.ClassDef):
                 self._add_class(node, "")
 
-    def text(self, services: typing.Dict[str, typing.List[Method]], imports: typing.Set[str]) -> str:
+    def text(self, services: dict[str, list[Method]], imports: set[str]) -> str:
         """The .proto file with these services, which need these imports."""
         files = sorted((self._names.imports | imports) - {self.name})
         return "\n".join([
@@ -133,7 +133,7 @@ class TypesFile:
 
     def _add_message(self, node: ast.ClassDef, indent: str) -> None:
         self._lines.append(f"{indent}message {node.name} {{")
-        oneofs: typing.Dict[str, int] = {}  # name -> where its next field goes in _lines
+        oneofs: dict[str, int] = {}  # name -> where its next field goes in _lines
         for line in node.body:
             if isinstance(line, ast.ClassDef):
                 self._add_class(line, indent + "  ")
@@ -171,7 +171,7 @@ class TypesFile:
         return SCALARS.get(name, name.lower())
 
 
-def http_rules(path: pathlib.Path) -> typing.Dict[str, typing.List[typing.Dict[str, str]]]:
+def http_rules(path: pathlib.Path) -> dict[str, list[dict[str, str]]]:
     """The HTTP rules of each method, from the REST transport."""
     rules = {}
     for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
@@ -182,9 +182,9 @@ def http_rules(path: pathlib.Path) -> typing.Dict[str, typing.List[typing.Dict[s
     return rules
 
 
-def service(name: str, methods: typing.List[Method]) -> typing.Iterator[str]:
+def service(name: str, methods: list[Method]) -> typing.Iterator[str]:
     """The lines of a service."""
-    def binding(rule: typing.Dict[str, str]) -> str:
+    def binding(rule: dict[str, str]) -> str:
         body = f' body: "{rule["body"]}"' if "body" in rule else ""
         return f'{rule["method"]}: "{rule["uri"]}"{body}'
 
@@ -200,15 +200,15 @@ def service(name: str, methods: typing.List[Method]) -> typing.Iterator[str]:
     yield "}"
 
 
-def read_service(transports: pathlib.Path, package: str) -> typing.Tuple[
-        str, str, typing.List[Method], typing.Set[str]]:
+def read_service(transports: pathlib.Path, package: str) -> tuple[
+        str, str, list[Method], set[str]]:
     """The file, name, methods and imports of the service that a client's transports implement."""
     module = ast.parse((transports / "grpc.py").read_text(encoding="utf-8"))
     names = Names(module, package)
     rules = http_rules(transports / "rest_base.py")
-    methods: typing.List[Method] = []
-    services: typing.Set[str] = set()
-    files: typing.Set[str] = set()
+    methods: list[Method] = []
+    services: set[str] = set()
+    files: set[str] = set()
     for call in ast.walk(module):
         if not isinstance(call, ast.Call) or not isinstance(call.func, ast.Attribute):
             continue
@@ -232,7 +232,7 @@ def read_service(transports: pathlib.Path, package: str) -> typing.Tuple[
     return files.pop(), services.pop(), methods, names.imports | {"google/api/annotations.proto"}
 
 
-def write_protos(client: pathlib.Path, target: pathlib.Path) -> typing.List[str]:
+def write_protos(client: pathlib.Path, target: pathlib.Path) -> list[str]:
     """Write the .proto files of a client, such as google/cloud/tasks_v2, below `target`; returns their names."""
     files = [TypesFile(path) for path in sorted((client / "types").glob("*.py")) if path.stem != "__init__"]
     if not files:

@@ -10,7 +10,6 @@ import pathlib
 import re
 import shutil
 import subprocess
-import typing
 
 ESCAPES = {"a": 7, "b": 8, "f": 12, "n": 10, "r": 13, "t": 9, "v": 11, "\\": 92, '"': 34}
 
@@ -31,15 +30,9 @@ def download(module: str, pinned: pathlib.Path, work: pathlib.Path) -> pathlib.P
                               capture_output=True, text=True, check=False)
     except FileNotFoundError as error:
         raise ModuleError("go is not installed; run tools/bootstrap") from error
-    result = json.loads(done.stdout or "{}")
-    # Go 1.21 and later download and verify a module for a newer Go, and then refuse to use it. Nothing is compiled
-    # here, so the pinned checksum is all that matters.
-    if f"{module} {result.get('Version')} {result.get('Sum')}" not in (pinned / "go.sum").read_text().splitlines():
+    if done.returncode != 0:
         raise ModuleError(f"go could not download {module}:\n{done.stdout}{done.stderr}")
-    if "Dir" in result:
-        return pathlib.Path(result["Dir"])
-    shutil.unpack_archive(result["Zip"], work / "sources")
-    return work / "sources" / f"{module}@{result['Version']}"
+    return pathlib.Path(json.loads(done.stdout)["Dir"])
 
 
 def unquote(literal: str) -> bytes:
@@ -68,7 +61,7 @@ def unquote(literal: str) -> bytes:
     return bytes(out)
 
 
-def descriptor_of(go_source: str) -> typing.Optional[bytes]:
+def descriptor_of(go_source: str) -> bytes | None:
     """The serialized FileDescriptorProto inside a .pb.go file, or None."""
     found = re.search(r"const \w+_rawDesc = \"\" \+\n((?:\t\".*\"(?: \+)?\n)+)", go_source)
     if not found:
@@ -77,7 +70,7 @@ def descriptor_of(go_source: str) -> typing.Optional[bytes]:
     return b"".join(unquote(literal) for literal in literals)
 
 
-def descriptors_in(folder: pathlib.Path, prefix: str, expected: int) -> typing.List[bytes]:
+def descriptors_in(folder: pathlib.Path, prefix: str, expected: int) -> list[bytes]:
     """The descriptors of a package's files, whose names begin with `prefix`."""
     found = []
     for path in sorted(folder.glob("*.pb.go")):

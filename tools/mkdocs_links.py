@@ -6,8 +6,6 @@ header. MkDocs only publishes docs/. This hook therefore copies each such file i
 the link at the copy.
 """
 
-from __future__ import annotations
-
 import pathlib
 import posixpath
 import re

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Selects the files that a static check applies to: all files of its language, except those in exemptions.txt."""
 
-from __future__ import annotations
-
 import pathlib
 import re
 import subprocess

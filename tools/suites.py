@@ -5,8 +5,6 @@ A suite is the ctest label that a target of the Makefile runs. `make check` sele
 A test also covers the folder that defines it, so unit tests need no rule. A test of tests/ without a rule is an error.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import json
 import os

@@ -5,8 +5,6 @@
 tests/conftest.py imports this module. ctest runs it through user_environment.cmake, and gets its changes as CMake commands.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping

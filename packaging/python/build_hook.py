@@ -5,8 +5,6 @@ packaging/build passes its bundle in $SLUICE_BUNDLE, and the output of packaging
 Otherwise the hook bundles $SLUICE_BINARY, or builds the server from this tree.
 """
 
-from __future__ import annotations
-
 import os
 import pathlib
 import subprocess

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the definitions of the requests and responses from the headers in this folder."""
 
-from __future__ import annotations
-
 import pathlib
 import re
 from typing import NamedTuple

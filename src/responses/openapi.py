@@ -7,8 +7,6 @@ The schemas and their descriptions are derived from the structs in this folder.
 tests/server/openapi_test.py compares the document with a running server.
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import re

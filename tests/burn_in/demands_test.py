@@ -72,7 +72,7 @@ class Demands(PubsubTest):
         for number in range(4):
             self.publish(*(f"old {number} {i}" for i in range(50)))
             self.ack(self.pull_until(50))
-            begin = datetime.datetime.now(datetime.timezone.utc)
+            begin = datetime.datetime.now(datetime.UTC)
             snapshot = f"projects/p/snapshots/round-{number}"
             self.subscriber.create_snapshot(name=snapshot, subscription=self.subscription)
             sent = {f"{number} {i}" for i in range(500)}

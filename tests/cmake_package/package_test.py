@@ -27,7 +27,7 @@ EXAMPLES = SOURCE / "docs/examples/cpp"
 PARENT = "projects/p/locations/l"
 QUEUE = f"{PARENT}/queues/q"
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(components LANGUAGES CXX)
 find_package(Sluice {request} REQUIRED)
 message(STATUS "gcp_grpc: ${{Sluice_gcp_grpc_FOUND}}")
@@ -55,7 +55,7 @@ def run(*command: typing.Any) -> str:
     return run_program(*command, stderr=subprocess.STDOUT, timeout=None).stdout
 
 
-def blocks(page: str, language: str) -> typing.List[str]:
+def blocks(page: str, language: str) -> list[str]:
     return re.findall(rf"^```{language}\n(.*?)^```", (SOURCE / page).read_text(), re.DOTALL | re.MULTILINE)
 
 
@@ -65,7 +65,7 @@ def recipe(command: str) -> str:
     return text.replace("COMMIT", run("git", "-C", SOURCE, "rev-parse", "HEAD").strip()).replace("URL", SOURCE.as_uri())
 
 
-def archives(folder: pathlib.Path) -> typing.Set[str]:
+def archives(folder: pathlib.Path) -> set[str]:
     return {path.stem.removeprefix("libsluice_") for path in folder.rglob("libsluice_*.a")}
 
 
@@ -81,7 +81,7 @@ class Package(unittest.TestCase):
         project.mkdir(exist_ok=True)
         (project / "main.cc").write_text(program.read_text())
         (project / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(mine CXX)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
+            "cmake_minimum_required(VERSION 4.4)\nproject(mine CXX)\nset(CMAKE_EXPORT_COMPILE_COMMANDS ON)\n"
             f"add_executable(my_program main.cc)\ninstall(TARGETS my_program)\n{lines}")
         build = project / "build"
         run("cmake", "-G", "Ninja", "-S", project, "-B", build, *settings)

@@ -7,7 +7,6 @@ Not compared are the options that only describe an API to generators and readers
 
 import pathlib
 import subprocess
-import typing
 import unittest
 
 from google.api import annotations_pb2
@@ -18,7 +17,7 @@ from options import BUILD, DEPS, ROOT
 PREFIXES = ("google/cloud/tasks/", "google/pubsub/", "grpc/health/", "grpc/reflection/")
 
 
-def read(path: pathlib.Path) -> typing.Dict[str, descriptor_pb2.FileDescriptorProto]:
+def read(path: pathlib.Path) -> dict[str, descriptor_pb2.FileDescriptorProto]:
     files = descriptor_pb2.FileDescriptorSet.FromString(path.read_bytes()).file
     return {file.name: file for file in files}
 

@@ -6,7 +6,6 @@ Topics and subscriptions in Google's service are named sluice-check-* and delete
 
 import os
 import subprocess
-import typing
 import uuid
 
 import pytest
@@ -18,7 +17,7 @@ from server import Server, scratch
 LIMIT_SECONDS = 240
 
 
-def check(project: str, prefix: str, address: typing.Optional[str], *options: str) -> None:
+def check(project: str, prefix: str, address: str | None, *options: str) -> None:
     environment = dict(os.environ)
     environment.pop("PUBSUB_EMULATOR_HOST", None)
     if address is not None:

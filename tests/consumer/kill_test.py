@@ -11,14 +11,13 @@ import pathlib
 import random
 import subprocess
 import threading
-import typing
 
 from options import BINARY, BUILD, SEED
 from pubsub import PROJECT, Clients
 from server import Server, end_with_the_test, scratch, stop_gracefully, wait_until
 
 TOPIC = f"{PROJECT}/topics/load"
-SUBSCRIPTIONS: typing.Dict[str, typing.Dict[str, bool]] = {
+SUBSCRIPTIONS: dict[str, dict[str, bool]] = {
     "plain": {}, "once": {"enable_exactly_once_delivery": True}}
 CONSUMERS = 3
 BATCH = 25  # every 10 ms: more than the consumers can handle
@@ -48,7 +47,7 @@ class Consumers:
         self.folder = folder
         self.processes = [self.start() for _ in range(CONSUMERS)]
 
-    def start(self) -> "subprocess.Popen[bytes]":
+    def start(self) -> subprocess.Popen[bytes]:
         process = subprocess.Popen(self.command)
         end_with_the_test(process)
         return process
@@ -64,18 +63,18 @@ class Consumers:
         codes = stop_gracefully(self.processes)
         assert codes == [0] * CONSUMERS, codes
 
-    def events(self, subscription: str) -> typing.List[typing.List[str]]:
+    def events(self, subscription: str) -> list[list[str]]:
         """What happened, in its order: the event and the message."""
         file = self.folder / subscription
         return [line.split() for line in file.read_text().splitlines()] if file.exists() else []
 
-    def handled(self, subscription: str) -> typing.Set[str]:
+    def handled(self, subscription: str) -> set[str]:
         return {data for event, data in self.events(subscription) if event == "handled"}
 
 
-def duplicates(events: typing.List[typing.List[str]]) -> typing.List[str]:
+def duplicates(events: list[list[str]]) -> list[str]:
     """The messages that were handled after their confirmation."""
-    confirmed: typing.Set[str] = set()
+    confirmed: set[str] = set()
     found = []
     for event, data in events:
         if event == "confirmed":

@@ -5,8 +5,6 @@ README.md in this folder has the conventions for pages, and lists the substituti
 A page counts as skipped if all sections passed, except those whose optional program is not installed.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import os

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the code blocks of a Markdown page as steps. README.md has the conventions."""
 
-from __future__ import annotations
-
 import dataclasses
 import pathlib
 import re

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A reader's terminal: one Bash process that runs blocks of commands, and collects their output."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

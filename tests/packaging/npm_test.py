@@ -130,7 +130,7 @@ class Npm(unittest.TestCase):
         self.assertRegex(output, r"Tests: +3 passed, 3 total")
 
     def test_typescript_accepts_the_declarations(self):
-        self.tool("pages", "tsc", "--noEmit", "--strict", "--skipLibCheck", "--module", "node16", "--target", "es2022",
+        self.tool("pages", "tsc", "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022",
                   "--lib", "es2022", "--types", "node", "consumer.mts", "scoped.mts")
 
     def test_the_package_of_a_clone_uses_its_server_or_the_one_that_is_named(self):

@@ -5,8 +5,6 @@ An archive holds the folder `queue` and the rows that `sluice work ls` told of i
 folder changes (docs/format/workqueue-folder.md): if SLUICE_MAKE_ARCHIVE names a file, the test writes it with this version.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import pathlib

@@ -27,7 +27,7 @@ DAY = 86400
 
 
 def real_time():
-    return datetime.datetime.now(datetime.timezone.utc)
+    return datetime.datetime.now(datetime.UTC)
 
 
 def moment(text):

@@ -9,14 +9,12 @@ import pathlib
 import re
 import sys
 
-import pytest
+import jsonschema
 
 from calls import run_program
 from commands import QUEUES, CommandTest
 from pubsub import SOON, http_call
 from server import Target
-
-jsonschema = pytest.importorskip("jsonschema", reason="the generator and the validator need Python 3.11")
 
 SOURCES = pathlib.Path(__file__).parents[2] / "src"
 QUEUE = f"{QUEUES}/hooks"
@@ -86,7 +84,7 @@ class OpenApi(CommandTest):
 
     @staticmethod
     def tomorrow():
-        return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=1)).isoformat()
+        return (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=1)).isoformat()
 
     def test_every_field_has_a_description(self):
         schemas = self.strict["schemas"].items()

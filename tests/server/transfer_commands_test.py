@@ -26,7 +26,7 @@ OUTPUT_ONLY = ("name", "createTime", "dispatchCount", "responseCount", "firstAtt
 
 
 def in_days(days):
-    return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days=days)).strftime("%Y-%m-%dT%H:%M:%S.123456Z")
+    return (datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=days)).strftime("%Y-%m-%dT%H:%M:%S.123456Z")
 
 
 def task(name, key=None, body=b"", url=NOWHERE, headers=None, **fields):

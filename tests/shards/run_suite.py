@@ -7,8 +7,6 @@ COMMAND gets stand_in.py as its server: in SLUICE_BINARY, and in place of {serve
 `main`, so what `a` and `b` serve was forwarded.
 """
 
-from __future__ import annotations
-
 import argparse
 import collections
 import os

@@ -9,8 +9,6 @@ SLUICE_SHARD_BINARY is the server. Before a stop, the metrics of each shard are 
 SLUICE_SHARD_METRICS.
 """
 
-from __future__ import annotations
-
 import argparse
 import ctypes
 import fcntl

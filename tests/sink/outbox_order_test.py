@@ -4,8 +4,6 @@
 SLUICE_SOAK_ROUNDS sets the length of the random test, and SLUICE_SEED repeats its sequence of events.
 """
 
-from __future__ import annotations
-
 import base64
 import collections
 import concurrent.futures

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """MinIO, fake-gcs-server and a mock of S3 on loopback, each with an empty bucket. Neither they nor their clients may ask a metadata service."""
 
-from __future__ import annotations
-
 import base64
 import dataclasses
 import hashlib

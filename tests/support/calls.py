@@ -4,8 +4,6 @@
 This module needs only the standard library, so tests that don't use Google's clients can import it too.
 """
 
-from __future__ import annotations
-
 import contextlib
 import dataclasses
 import http.client

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs processes at another date, with the library built from clock_shift.cc."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib
@@ -10,7 +8,7 @@ import struct
 import tarfile
 import tempfile
 import time
-from typing import Iterator
+from collections.abc import Iterator
 from unittest import mock
 
 DAY_SECONDS = 24 * 3600

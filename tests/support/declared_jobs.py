@@ -4,8 +4,6 @@
 SLUICE_SOAK_ROUNDS sets the number of random sequences, and SLUICE_SEED runs only one.
 """
 
-from __future__ import annotations
-
 import dataclasses
 import itertools
 import json

@@ -4,8 +4,6 @@
 Brokers are numbered from 0. Each is also a controller, so most of them must run.
 """
 
-from __future__ import annotations
-
 import atexit
 import base64
 import contextlib
@@ -17,7 +15,8 @@ import subprocess
 import tempfile
 import time
 import uuid
-from typing import Any, Callable, Iterable, Mapping, Sequence
+from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition, admin
 

@@ -11,8 +11,6 @@ retransmissions take the time that they would on a real link. With Linux's defau
 about 3 MB in each round trip.
 """
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import fcntl

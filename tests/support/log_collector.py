@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A reader of a server's output that can stop reading, as a stuck log collector does."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 

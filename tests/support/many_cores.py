@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Shows a server 16 cores. From four cores on it has several network threads, which a small test machine would hide."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import os

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Linux namespaces for tests, which need root. They have no names, and vanish with the process that created them."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import subprocess

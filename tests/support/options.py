@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The values of the options that tests/conftest.py describes. It sets them before pytest imports any test."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 

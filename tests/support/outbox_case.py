@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The base of the tests of `sluice sink` on a table in PostgreSQL."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A subscriber that speaks HTTP/2 itself, because gRPC's libraries read their socket as fast as they can."""
 
-from __future__ import annotations
-
 import collections
 import contextlib
 import socket

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """PgBouncer in front of a temporary PostgreSQL server: the one that `tools/bootstrap` unpacks, or else the system's."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import pathlib

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Ports for programs that must know theirs before they start."""
 
-from __future__ import annotations
-
 import socket
 
 _reservations: list[socket.socket] = []

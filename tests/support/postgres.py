@@ -5,8 +5,6 @@ It uses the programs that `tools/bootstrap bench` installs, or else those of the
 root, so root runs it as the user nobody.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import functools

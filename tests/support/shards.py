@@ -5,22 +5,20 @@
         shards["main"].http("GET", "/admin/v1/shards")
 """
 
-from __future__ import annotations
-
 import json
 import pathlib
 import signal
 import subprocess
 import tempfile
 from collections.abc import Mapping, Sequence
-from typing import Any, Optional
+from typing import Any
 
 from calls import run_program
 from cluster import Node
 from server import READY_SECONDS
 
 SECRET = "only-for-tests-0123456789abcdef"
-Layout = Mapping[str, Optional[Sequence[str]]]  # patterns by shard; the last one has None
+Layout = Mapping[str, Sequence[str] | None]  # patterns by shard; the last one has None
 
 
 class ShardNode(Node):  # type: ignore[misc]  # cluster.py has no annotations

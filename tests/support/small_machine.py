@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Helpers for a server with little memory: its environment, and a subscriber that reads at a pace of its own."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import queue

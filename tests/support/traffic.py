@@ -15,7 +15,7 @@ TOPICS, SUBSCRIPTIONS = "projects/local/topics", "projects/local/subscriptions"
 FILLER = b"x" * 100_000
 
 
-def allocated(folder: "str | pathlib.Path") -> int:
+def allocated(folder: str | pathlib.Path) -> int:
     total = 0
     for path in pathlib.Path(folder).rglob("*"):
         with contextlib.suppress(FileNotFoundError):
@@ -34,7 +34,7 @@ class Traffic:
         clients = Clients(address)
         self.publisher, self.subscriber = clients.publisher, clients.subscriber
 
-    def create(self, name: str, **fields: object) -> "Traffic":
+    def create(self, name: str, **fields: object) -> Traffic:
         self.publisher.create_topic(name=f"{TOPICS}/{name}")
         self.subscriber.create_subscription(request={
             "name": f"{SUBSCRIPTIONS}/{name}", "topic": f"{TOPICS}/{name}", "ack_deadline_seconds": 600, **fields})

@@ -117,7 +117,7 @@ class StrictServerTest(Commands):
 class FakeGcsServerTest(Commands):
     def setUp(self) -> None:
         if not os.access(FAKE_GCS_SERVER, os.X_OK):
-            self.skipTest("fake-gcs-server is not installed: Go is too old")
+            self.skipTest("fake-gcs-server is not installed: run tools/bootstrap go")
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{free.getsockname()[1]}"

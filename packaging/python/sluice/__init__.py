@@ -13,8 +13,6 @@ does the same for one test; `@pytest.mark.sluice(virtual_time=True)` passes argu
 servers of a pytest process the same address, so that an application can keep its clients.
 """
 
-from __future__ import annotations
-
 import contextlib
 import io
 import json

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Combines the flags of nested markers, because the server refuses a setting or resource that is given twice."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The pytest fixture `sluice_server`: see the package's description."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 import time

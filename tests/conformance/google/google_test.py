@@ -41,7 +41,7 @@ HOST = "http://sluice-check.invalid/"
 
 def seconds_ahead(seconds):
     at = timestamp_pb2.Timestamp()
-    at.FromDatetime(datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds))
+    at.FromDatetime(datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds))
     return at
 
 

@@ -22,11 +22,6 @@ class Reflection(unittest.TestCase):
         self.database = ProtoReflectionDescriptorDatabase(self.channel)
         self.pool = descriptor_pool.DescriptorPool(self.database)
 
-    def enterContext(self, manager):  # noqa: N802: as Python 3.11 has it
-        entered = manager.__enter__()
-        self.addCleanup(manager.__exit__, None, None, None)
-        return entered
-
     def test_all_services_of_sluice_are_described(self):
         server = Server(BINARY, self.enterContext(scratch())).start()
         self.addCleanup(server.stop)

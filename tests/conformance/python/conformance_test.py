@@ -52,7 +52,7 @@ def client_of(server):
 
 def timestamp_in(seconds):
     at = timestamp_pb2.Timestamp()
-    at.FromDatetime(datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds))
+    at.FromDatetime(datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds))
     return at
 
 

@@ -64,7 +64,7 @@ class Publish(PubsubTest):
 
     def test_ids_and_times_are_the_servers(self):
         self.new_pair()
-        old = datetime.datetime(2001, 1, 1, tzinfo=datetime.timezone.utc)
+        old = datetime.datetime(2001, 1, 1, tzinfo=datetime.UTC)
         [first] = self.publish({"data": b"1", "message_id": "mine", "publish_time": old})
         [second] = self.publish("2")
         got = sorted((each.message for each in self.pull_until(2)), key=lambda m: m.data)
@@ -72,7 +72,7 @@ class Publish(PubsubTest):
         for each in got:
             self.assertRegex(each.message_id, r"^\d{1,20}$")
         self.assertNotEqual(first, second)
-        age = datetime.datetime.now(datetime.timezone.utc) - got[0].publish_time
+        age = datetime.datetime.now(datetime.UTC) - got[0].publish_time
         self.assertLess(abs(age.total_seconds()), 60)
         self.assertLessEqual(got[0].publish_time, got[1].publish_time)
 
@@ -102,7 +102,7 @@ class Publish(PubsubTest):
 
     def test_what_a_topic_retains_comes_by_a_seek(self):
         self.new_topic(message_retention_duration=duration_pb2.Duration(seconds=3600))
-        before = datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(minutes=1)
+        before = datetime.datetime.now(datetime.UTC) - datetime.timedelta(minutes=1)
         self.publish("before")
         self.new_subscription()
         self.assertEqual(self.pull(), [])
