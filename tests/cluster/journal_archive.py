@@ -44,7 +44,7 @@ class ArchiveCase(ClusterCase):
         folder = tempfile.TemporaryDirectory(prefix="sluice-released-")
         self.addCleanup(folder.cleanup)
         with tarfile.open(archive) as packed:
-            packed.extractall(folder.name)
+            packed.extractall(folder.name, filter="tar")
         return pathlib.Path(folder.name)
 
     def continue_journal(self, records, data):

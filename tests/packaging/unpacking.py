@@ -51,7 +51,7 @@ def unpack_image(package, architecture, root):
         manifest = json.loads(files[path(chosen)])
         assert path(manifest["config"]) in [image["Config"] for image in docker_images]
         with tarfile.open(fileobj=archive.extractfile(path(manifest["layers"][0]))) as layer:
-            layer.extractall(root)
+            layer.extractall(root, filter="fully_trusted")  # other filters change the modes and refuse absolute links
     configuration = json.loads(files[path(manifest["config"])])
     assert configuration["architecture"] == architecture
     return configuration["config"]

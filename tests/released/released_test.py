@@ -279,7 +279,7 @@ def check(binary, clock_shift, archive):
     """How many things are not as they were."""
     with tempfile.TemporaryDirectory(prefix="sluice-released-") as folder, day_after(archive, clock_shift):
         with tarfile.open(archive) as packed:
-            packed.extractall(folder)
+            packed.extractall(folder, filter="tar")
         server = Server(binary, pathlib.Path(folder, "data"), "--virtual-time").start()
         expected = json.loads(pathlib.Path(folder, "expected.json").read_text())
         checks = Check(server, pathlib.Path(folder, "sink"), expected)

@@ -63,7 +63,7 @@ def make(binary: str, archive: str) -> None:
 def check(binary: str, archive: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(prefix="sluice-work-released-") as name:
         with tarfile.open(archive) as packed:
-            packed.extractall(name)
+            packed.extractall(name, filter="tar")
         queue = Queue(binary, pathlib.Path(name))
         expected = json.loads((queue.folder / "rows.json").read_text())
         rows = queue.rows()
