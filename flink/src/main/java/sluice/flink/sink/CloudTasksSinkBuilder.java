@@ -141,7 +141,7 @@ public final class CloudTasksSinkBuilder<T> {
     }
     Preconditions.checkState(
         config.fixedQueue() != null, "EXACTLY_ONCE needs a fixed queue, not a destinationResolver");
-    Preconditions.checkState(config.failedTaskHandler == FailureHandler.failJob(),
+    Preconditions.checkState(FailureHandler.failJob().equals(config.failedTaskHandler),
         "EXACTLY_ONCE takes the failedTaskHandler failJob only: another one may drop"
             + " records");
     Preconditions.checkState(!config.writerOptions.isStartupGuard(),

@@ -4,7 +4,6 @@ package sluice.flink.table;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.apache.flink.api.common.serialization.SerializationSchema;
 import org.apache.flink.configuration.ReadableConfig;
@@ -142,6 +141,6 @@ final class CloudTasksDynamicSink implements DynamicTableSink, SupportsWritingMe
 
   @Override
   public int hashCode() {
-    return Objects.hash(values());
+    return values().hashCode();
   }
 }

@@ -10,6 +10,7 @@ import com.google.protobuf.Timestamp;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Locale;
@@ -162,7 +163,7 @@ final class RowDataSerializationSchema
       headers.put(names.isNullAt(i) ? null : names.getString(i).toString(),
           values.isNullAt(i) ? null : values.getString(i).toString());
     }
-    return headers;
+    return Collections.unmodifiableMap(headers);
   }
 
   private ByteString bodyOf(RowData row) throws IOException {

@@ -31,11 +31,8 @@ class LineageListenerTest {
     @Override
     public JobStatusChangedListener createListener(Context context) {
       return event -> {
-        if (event instanceof JobCreatedEvent) {
-          ((JobCreatedEvent) event)
-              .lineageGraph()
-              .sinks()
-              .forEach(sink -> DATASETS.addAll(sink.datasets()));
+        if (event instanceof JobCreatedEvent created) {
+          created.lineageGraph().sinks().forEach(sink -> DATASETS.addAll(sink.datasets()));
         }
       };
     }

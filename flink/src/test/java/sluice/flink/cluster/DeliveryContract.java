@@ -71,8 +71,8 @@ abstract class DeliveryContract {
   }
 
   void set(String key, Object value) {
-    options.put(key,
-        value instanceof Duration ? Long.toString(((Duration) value).toNanos()) : value.toString());
+    options.put(
+        key, value instanceof Duration time ? Long.toString(time.toNanos()) : value.toString());
   }
 
   void retryQuickly() {
@@ -152,7 +152,7 @@ abstract class DeliveryContract {
   void assertEachKeyInOrder() throws Exception {
     List<String> byKey = server.bodies(queue);
     assertEquals(ORDERED_TASKS, byKey.size());
-    byKey.sort(Comparator.comparing(body -> body.charAt(0))); // which is stable
+    byKey.sort(Comparator.comparingInt(body -> body.charAt(0))); // which is stable
     assertEquals(bodies(), byKey);
     assertEquals(7, server.faultHits(), "two batches have lost their response");
   }

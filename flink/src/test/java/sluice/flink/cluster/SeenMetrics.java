@@ -34,8 +34,9 @@ public final class SeenMetrics implements MetricReporter {
   }
 
   private static long valueOf(Metric metric) {
-    return metric instanceof Counter ? ((Counter) metric).getCount()
-                                     : ((Number) ((Gauge<?>) metric).getValue()).longValue();
+    return metric instanceof Counter counter
+        ? counter.getCount()
+        : ((Number) ((Gauge<?>) metric).getValue()).longValue();
   }
 
   @Override

@@ -36,7 +36,7 @@ class FormUrlEncodedFormatTest {
     Object[] values =
         row.values()
             .stream()
-            .map(value -> value instanceof String ? StringData.fromString((String) value) : value)
+            .map(value -> value instanceof String text ? StringData.fromString(text) : value)
             .toArray();
     byte[] body = new FormUrlEncodedFormat()
                       .createRuntimeEncoder(null, DataTypes.ROW(fields))

@@ -10,6 +10,7 @@ import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,10 +37,11 @@ class ChannelsTest {
   private ConnectivityState connectTo(String name, Path roots) throws Exception {
     SslContextBuilder tls = SslContextBuilder.forServer(
         folder.resolve(name + ".pem").toFile(), folder.resolve(name + ".key").toFile());
-    Server server = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
-                        .sslContext(GrpcSslContexts.configure(tls, SslProvider.JDK).build())
-                        .build()
-                        .start();
+    Server server =
+        NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0))
+            .sslContext(GrpcSslContexts.configure(tls, SslProvider.JDK).build())
+            .build()
+            .start();
     Map<String, String> options = Map.of("endpoint", "127.0.0.1:" + server.getPort(), "tls", "true",
         "tls-root-file", roots.toString());
     try (Channels channels = new Channels(new ServiceSettings(new OptionReader(options), ""), 1)) {
