@@ -6,6 +6,7 @@
 
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <array>
 
 #include "base/codec.h"
@@ -20,10 +21,13 @@ constexpr std::uint32_t kVersionWithoutChecksums = 2;
 constexpr std::uint32_t kVersionWithoutHeld = 1;  // is read, but not written
 constexpr std::string_view kPrefix = "checkpoint-";
 constexpr std::size_t kIdDigits = 20;
-constexpr std::size_t kKept = 2;
 constexpr std::size_t kChecksumBytes = 8;
 
 std::string FileName(std::uint64_t id) { return fmt::format("{}{:020}", kPrefix, id); }
+
+bool IsCheckpointName(std::string_view name) {
+  return name.starts_with(kPrefix) && name.size() == kPrefix.size() + kIdDigits;
+}
 
 /// The parts of the file before and after the state, which may be too large to copy.
 struct Ends {
@@ -144,8 +148,7 @@ StatusOr<std::vector<std::string>> CheckpointStore::Names() const {
   std::vector<std::string> names;
   for (const std::string& name : all) {
     // Other files are ignored, such as an incomplete checkpoint after a crash.
-    if (name.starts_with(kPrefix) && name.size() == kPrefix.size() + kIdDigits)
-      names.push_back(name);
+    if (IsCheckpointName(name)) names.push_back(name);
   }
   return names;
 }
@@ -154,9 +157,11 @@ StatusOr<std::optional<Checkpoint>> CheckpointStore::Latest() {
   SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> names, Names());
   if (names.empty()) return std::optional<Checkpoint>();
   const std::string path = env::JoinPath(dir_, names.back());
-  SLUICE_ASSIGN_OR_RETURN(const std::string bytes,
-                          env::ReadFile(*files_, path, kCheckpointBytesMax));
-  StatusOr<Checkpoint> checkpoint = DecodeCheckpoint(bytes);
+  const StatusOr<std::string> bytes = env::ReadFile(*files_, path, kCheckpointBytesMax);
+  // Peek takes no lock, so a running sink may just have replaced the file.
+  if (absl::IsNotFound(bytes.status()) && Names().value_or(names) != names) return Latest();
+  SLUICE_RETURN_IF_ERROR(bytes.status());
+  StatusOr<Checkpoint> checkpoint = DecodeCheckpoint(*bytes);
   if (!checkpoint.ok()) {
     return Status(checkpoint.status().code(), fmt::format("the checkpoint {} cannot be used: {}",
                                                           path, Message(checkpoint.status())));
@@ -182,9 +187,22 @@ Status CheckpointStore::Write(const Checkpoint& checkpoint) {
 
 Status CheckpointStore::Publish() {
   SLUICE_RETURN_IF_ERROR(env::PublishDraft(*files_, env::JoinPath(dir_, FileName(written_))));
-  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> names, Names());
-  for (std::size_t i = 0; i + kKept < names.size(); ++i) {
-    SLUICE_RETURN_IF_ERROR(files_->Remove(env::JoinPath(dir_, names[i])));
+  return RemoveAllButLatest();
+}
+
+Status CheckpointStore::RemoveLeftovers() {
+  SLUICE_RETURN_IF_ERROR(RemoveAllButLatest());
+  return files_->SyncDirectory(dir_);
+}
+
+Status CheckpointStore::RemoveAllButLatest() {
+  SLUICE_ASSIGN_OR_RETURN(std::vector<std::string> names, files_->List(dir_));
+  const auto latest = std::ranges::find_last_if(names, IsCheckpointName);
+  if (!latest.empty()) names.erase(latest.begin());
+  for (const std::string& name : names) {
+    const std::string stem = name.substr(0, kPrefix.size() + kIdDigits);
+    if (IsCheckpointName(stem) && (name == stem || name == stem + ".new"))
+      SLUICE_RETURN_IF_ERROR(files_->Remove(env::JoinPath(dir_, name)));
   }
   return {};
 }

@@ -3,13 +3,14 @@
 
 // The checkpoint directory, from which the next start of a run continues. It contains:
 //   LOCK                  held while a run is active
-//   checkpoint-<id>       the latest two checkpoints, with the id in 20 digits
+//   checkpoint-<id>       the latest checkpoint, with the id in 20 digits
 // A checkpoint is written under a temporary name, synced and renamed, and then the directory is
 // synced: after a crash it is either complete or missing (docs/format/checkpoint.md).
 //
 // Threading: one thread at a time.
-// Failure: DATA_LOSS for a damaged file, UNIMPLEMENTED for a newer format. The older checkpoint is
-// never used in its place: with exactly-once delivery this would create tasks again.
+// Failure: DATA_LOSS for a damaged file, UNIMPLEMENTED for a newer format. An older checkpoint that
+// a crash has left is never used in its place: with exactly-once delivery this would create tasks
+// again.
 
 #include <cstdint>
 #include <memory>
@@ -68,13 +69,17 @@ class CheckpointStore {
   /// The first and slow step of Save: the written checkpoint is durable, but becomes the latest
   /// only with Publish. The next Write replaces it.
   Status Write(const Checkpoint& checkpoint);
-  /// Makes the last written checkpoint the latest; durable on return.
+  /// Makes the last written checkpoint the latest, which is durable on return. It then removes all
+  /// other checkpoints, because their batches contain whole requests.
   Status Publish();
+  /// Durably removes what a crash or an earlier release has left besides the latest checkpoint.
+  Status RemoveLeftovers();
 
  private:
   CheckpointStore(env::FileSystem& files, std::string dir, std::unique_ptr<env::FileLock> lock)
       : files_(&files), dir_(std::move(dir)), lock_(std::move(lock)) {}
   StatusOr<std::vector<std::string>> Names() const;
+  Status RemoveAllButLatest();
 
   env::FileSystem* files_;
   std::string dir_;

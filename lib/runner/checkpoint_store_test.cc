@@ -49,13 +49,27 @@ class CheckpointStoreTest : public testing::Test {
   env::SimFileSystem files_{1};
 };
 
-TEST_F(CheckpointStoreTest, LoadsTheNewestAndKeepsTwo) {
+TEST_F(CheckpointStoreTest, KeepsOnlyTheNewest) {
   auto store = CheckpointStore::Open(files_, "/c");
   ASSERT_TRUE(store.ok()) << store.status();
   EXPECT_EQ(*store->Latest(), std::nullopt);
   for (std::uint64_t id = 1; id <= 12; ++id) ASSERT_TRUE(store->Save(Number(id)).ok());
   EXPECT_EQ(*store->Latest(), Number(12));
-  EXPECT_EQ(files_.List("/c")->size(), 3) << "two checkpoints and the lock";
+  EXPECT_EQ(files_.List("/c")->size(), 2) << "one checkpoint and the lock";
+}
+
+TEST_F(CheckpointStoreTest, LeftoversAreRemovedForGoodAndOtherFilesStay) {
+  {
+    auto store = CheckpointStore::Open(files_, "/c");
+    ASSERT_TRUE(store->Save(Number(2)).ok());
+    ASSERT_TRUE(store->Write(Number(3)).ok());
+    for (const char* name : {"checkpoint-00000000000000000001", "checkpoint-notes"})
+      ASSERT_TRUE(env::WriteFileAtomically(files_, env::JoinPath("/c", name), "x").ok());
+    ASSERT_TRUE(store->RemoveLeftovers().ok());
+  }
+  files_.Crash();
+  EXPECT_THAT(*files_.List("/c"),
+              testing::ElementsAre("LOCK", "checkpoint-00000000000000000002", "checkpoint-notes"));
 }
 
 TEST_F(CheckpointStoreTest, AWrittenCheckpointBecomesTheLatestWhenPublished) {
@@ -183,6 +197,9 @@ TEST_F(CheckpointStoreTest, ADamagedLatestCheckpointIsAnErrorDespiteTheOlderOne)
     ASSERT_TRUE(store->Save(Number(1)).ok());
     ASSERT_TRUE(store->Save(Number(2)).ok());
   }
+  ASSERT_TRUE(env::WriteFileAtomically(files_, "/c/checkpoint-00000000000000000001",
+                                       EncodeCheckpoint(Number(1)))
+                  .ok());
   Overwrite(2, EncodeCheckpoint(Number(2)).substr(0, 30));
   EXPECT_TRUE(absl::IsDataLoss(LatestStatus()));
   EXPECT_THAT(std::string(Message(LatestStatus())),

@@ -149,6 +149,17 @@ TEST_F(HostTest, ASaveThatOutlastsTheIntervalLeavesTimeToReadRecords) {
   EXPECT_LE(checkpoints_, 5);
 }
 
+TEST_F(HostTest, AFinishedRunLeavesOneCheckpointWithoutRequests) {
+  WriteInput(3);
+  ASSERT_TRUE(RunProcess(-1).ok());
+  EXPECT_EQ(files_.List("/checkpoints")->size(), 2) << "the checkpoint and the lock";
+  ASSERT_TRUE(
+      env::WriteFileAtomically(files_, "/checkpoints/checkpoint-00000000000000000000", "x").ok());
+  ASSERT_TRUE(RunProcess(-1).ok());
+  EXPECT_EQ(files_.List("/checkpoints")->size(), 2) << "also if the run had nothing to read";
+  EXPECT_EQ((*CheckpointStore::Open(files_, "/checkpoints")->Latest())->state, "");
+}
+
 TEST_F(HostTest, WritesTheNextBatchDuringACommitAndPublishesItAfterwards) {
   WriteInput(100);
   interval_ = std::chrono::hours(1);
