@@ -48,6 +48,7 @@ nav:
       - guides/migrate.md
       - guides/move-tasks.md
       - guides/production.md
+      - guides/erase-a-person.md
   - Operations:
       - operations/README.md
       - operations/troubleshooting.md

@@ -59,7 +59,8 @@ def bench_erasure(b: Any, judge: Judge) -> None:
           f"and {RATE} deliveries a second")
     with (tempfile.TemporaryDirectory(dir=b.scratch) as name, tempfile.TemporaryDirectory(dir="/dev/shm") as in_memory,
           contextlib.closing(Minio(pathlib.Path(in_memory))) as store):
-        server = Server(b.build / "sluice", pathlib.Path(name) / "data", "--backup-to", store.url, environment=store.environment).start()
+        server = Server(b.build / "sluice", pathlib.Path(name) / "data", "--backup-to", store.url, "--sweep-delay", "0s",
+                        environment=store.environment).start()
 
         def upload_mb() -> float:
             before = store.objects()

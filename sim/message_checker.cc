@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/dead_letter_attributes.h"
+
 namespace sluice::sim {
 namespace {
 
@@ -13,6 +15,7 @@ namespace {
 Attributes OwnAttributes(const Attributes& attributes) {
   Attributes own = attributes;
   std::erase_if(own, [](const auto& each) { return each.first.starts_with(kDeadLetterPrefix); });
+  own.erase(std::string(kOriginalMessageAttribute));
   return own;
 }
 

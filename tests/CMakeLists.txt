@@ -179,6 +179,7 @@ foreach(suite access access_methods access_roles audit client_identity commands 
     wrong_server)
   sluice_pytest(${suite} server/${suite}_test.py LABELS server)
 endforeach()
+sluice_pytest(erasure server/erasure_test.py LABELS server)
 sluice_pytest(blocked_log server/blocked_log_test.py LABELS server)
 sluice_pytest(transfer_commands server/transfer_commands_test.py LABELS server)
 sluice_pytest(command_connections server/command_connections_test.py LABELS server)

@@ -3,7 +3,11 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <string>
+#include <utility>
+#include <vector>
 
+#include "admin/bulk/batch.h"
 #include "admin/json_response.h"
 #include "base/text.h"
 #include "front/access/entry_guard.h"
@@ -37,16 +41,24 @@ std::string AuditedField(const net::HttpRequest& request, const char* name) {
   return has_field ? json->at(name).get<std::string>() : "";
 }
 
+/// Returns the ids that an erasure names.
+std::vector<std::string> ErasedIdsIn(const net::HttpRequest& request) {
+  const StatusOr<nlohmann::json> json = ParseBody(request.body);
+  if (!json.ok() || !json->contains("ids")) return {};
+  return BatchIds({json->at("ids")}).value_or(std::vector<std::string>());
+}
+
 class AuditedResponse final : public net::HttpResponder::Target {
  public:
-  AuditedResponse(telemetry::AuditEvent event, telemetry::AuditLog& log, net::HttpResponder next)
-      : event_(std::move(event)), log_(log), next_(std::move(next)) {}
+  /// Each of the `ids` gets a line of its own. Only the first line has the counts.
+  AuditedResponse(telemetry::AuditEvent event, std::vector<std::string> ids,
+                  telemetry::AuditLog& log, net::HttpResponder next)
+      : event_(std::move(event)), ids_(std::move(ids)), log_(log), next_(std::move(next)) {}
 
   void Respond(net::HttpResponse response) override {
     event_.removed = WorkCountIn(response, WorkChange::kRemoved);
     event_.queued = WorkCountIn(response, WorkChange::kQueued);
-    if (response.status == 200 || event_.removed + event_.queued > 0)
-      log_.Record(std::move(event_));
+    if (response.status == 200 || event_.removed + event_.queued > 0) Record();
     next_.Send(std::move(response));
   }
   void WhenClientLeaves(std::function<void()> callback) override {
@@ -54,7 +66,17 @@ class AuditedResponse final : public net::HttpResponder::Target {
   }
 
  private:
+  void Record() {
+    if (ids_.empty()) log_.Record(event_);
+    for (const std::string& id : ids_) {
+      event_.id = id;
+      log_.Record(event_);
+      event_.removed = 0;
+    }
+  }
+
   telemetry::AuditEvent event_;
+  const std::vector<std::string> ids_;
   telemetry::AuditLog& log_;
   net::HttpResponder next_;
 };
@@ -74,13 +96,15 @@ net::HttpResponder Audited(const net::HttpRequest& request, const access::RouteR
       .address = front::ClientAddress::Of(request),
       .action = AuditAction(request),
       .resource = front::ResourceOfRoute(request, rule)};
+  std::vector<std::string> ids;
   if (event.action.starts_with("keys:")) {
     event.key = AuditedField(request, "key");
   } else if (event.action.ends_with(":erase")) {
     event.id = AuditedField(request, "id");
+    ids = ErasedIdsIn(request);
   }
-  return net::HttpResponder(
-      std::make_shared<AuditedResponse>(std::move(event), log, std::move(responder)));
+  return net::HttpResponder(std::make_shared<AuditedResponse>(std::move(event), std::move(ids), log,
+                                                              std::move(responder)));
 }
 
 }  // namespace sluice::admin

@@ -13,6 +13,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -61,6 +62,8 @@ struct Dependencies {
   /// Returns the statistics of all parts of the server except the engine, which GetMetrics queries
   /// itself. Without `may_use_disk`, it leaves out what could wait for the disk.
   std::function<telemetry::MetricsInput(bool may_use_disk)> collect_stats;
+  /// Returns when the sweep for the last erasure is due, if there is one. It may read the disk.
+  std::function<std::optional<Time>()> next_sweep_time = [] { return std::optional<Time>(); };
   const telemetry::History* history = nullptr;  // Null if the server keeps no metrics history.
   ResourceHistory* resource_history = nullptr;  // Null if the server keeps no chart samples.
   /// The record of work that was removed unfinished, such as expired tasks. It may be null.

@@ -32,6 +32,13 @@ inline constexpr std::string_view kDeadLetterMessageIdAttribute =
 inline constexpr std::string_view kDeadLetterCauseAttribute =
     "CloudPubSubDeadLetterSourceDeliveryErrorMessage";
 
+/// Names the first original of a redriven message, or of a dead letter of a dead letter, so that an
+/// erasure finds the copy after all records in between are gone. It lacks the prefix, so later dead
+/// letters inherit it. The server drops it from published messages, except from dead letters.
+inline constexpr std::string_view kOriginalMessageAttribute = "SluiceOriginalMessage";
+/// Separates the full name of the topic from the id in the value of that attribute.
+inline constexpr std::string_view kOriginalMessageInfix = "/messages/";
+
 /// The failure, in a dead letter that our consumer has published. It lacks the prefix.
 inline constexpr std::string_view kDeadLetterReasonAttribute = "dead-letter-reason";
 /// The failure, in a dead letter that one of our sinks has published.

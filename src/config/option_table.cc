@@ -143,6 +143,10 @@ void AddStorageAndProcess(std::vector<Option>* table) {
                    "With sync, confirmed writes survive a power failure. With os, they survive a "
                    "crash of the process, but a power failure can lose the last second.",
                    &O::durability));
+  add(DurationOption("sweep_delay", absl::ZeroDuration(), absl::Hours(1),
+                     "How long to wait for further erasures before removing erased data from the "
+                     "disk, so that a series of erasures shares one sweep.",
+                     &O::sweep_delay));
   add(NotInFile(ListOption("accept_log_loss", "POSITION",
                            "Start despite a damaged log, and lose the data in the damaged part. "
                            "Take the position from the error message.",

@@ -71,6 +71,7 @@ struct ServerOptions {
   std::string data_dir = "sluice-data";
   bool in_memory = false;
   log::Durability durability = log::Durability::kSync;
+  Duration sweep_delay = absl::Minutes(5);
   std::vector<log::Position> accept_log_loss;  // from the error message about the damage
   std::size_t jobs_max = 10'000;
   BackupOptions backup;

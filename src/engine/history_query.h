@@ -6,9 +6,9 @@
 // Threading: these are plain values, which any thread may use.
 
 #include <cstdint>
+#include <functional>
 #include <limits>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -52,9 +52,9 @@ struct HistoryQuery {
   /// Whether to update dead letters from the returned entries. If an entry is a copy of a dead
   /// letter, that dead letter records how the copy ended (core::TaskMachine::NoteEarlierCopy).
   bool notes_copies = false;
-  /// If this is not empty, a listing has only the tasks with these ids and their copies. It then
-  /// includes entries that are past the retention, but still stored.
-  std::set<std::string> family_ids = {};
+  /// If this is set, a listing has only the entries that it accepts, including those that are past
+  /// the retention but still stored. It runs on another thread, and sees no request.
+  std::function<bool(const core::HistoryEntry&)> erasure_filter = nullptr;
 };
 
 struct HistoryRow {

@@ -216,11 +216,16 @@ struct MessagesDeleted {
 
 /// `messages:erase`
 struct MessageErased {
-  /// The number of messages that were still stored, including dead letters.
+  /// The number of messages that were still stored, including copies.
   std::uint64_t erased_messages = 0;
   /// The number of their deliveries that subscribers held. Their handlers may still run.
   std::uint64_t leased = 0;
-  SLUICE_RESPONSE_FIELDS(erased_messages, leased);
+  /// The requested ids of which the server has no record.
+  std::optional<std::vector<std::string>> not_found;
+  /// When the sweep that removes the bytes from the disk is due to begin. A further erasure can
+  /// postpone it. It is unset if the server keeps its data in memory.
+  std::optional<std::string> sweep_time;
+  SLUICE_RESPONSE_FIELDS(erased_messages, leased, not_found, sweep_time);
 };
 
 /// `messages:set-aside` and `messages:retry`

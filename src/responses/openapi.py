@@ -58,7 +58,7 @@ ROUTES = [
           "Read all pages, and pass the ids of each that has any to the call of the action, which is dead-letters:redrive for a redrive. "
           "For a replay, begin with the last page, so that the tasks keep their order."),
     Route("tasks:delete", "DeleteTasks", "ChangeTasks", "TasksChanged", "Delete selected tasks"),
-    Route("tasks:erase", "EraseTask", "EraseTask", "TaskErased", "Remove one task, with its copies, dead letters and history"),
+    Route("tasks:erase", "EraseTask", "EraseTask", "TaskErased", "Remove tasks, with their copies, dead letters and history"),
     Route("tasks:expedite", "ExpediteTasks", "ChangeTasks", "TasksChanged", "Make selected tasks due"),
     Route("tasks:replay", "ReplayTasks", "ReplayTasks", "TasksChanged", "Send selected finished tasks again"),
     Route("dead-letters:list", "ListDeadLetters", "ListDeadLetters", "DeadLetterPage", "List dead letters"),

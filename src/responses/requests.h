@@ -65,6 +65,9 @@ using RangeEnd = std::optional<std::string>;
 /// The ids of dead letters, from dead-letters:list or tasks:select. For task ids, use tasks.
 /// @schema "minItems": 1, "maxItems": 1000
 using LetterIds = Unchecked<std::vector<std::string>>;
+/// Several ids, each as in the field id.
+/// @schema "minItems": 1, "maxItems": 500
+using ErasedIds = Unchecked<std::vector<std::string>>;
 /// Selects tasks that ended at this time or later. A plain date means midnight UTC.
 /// @schema "format": "date-time"
 using EndedFrom = std::optional<std::string>;
@@ -253,9 +256,11 @@ struct ActOnKey {
 /// `tasks:erase`
 struct EraseTask {
   QueueField queue;
-  /// The last part of the task's name.
-  std::string id;
-  SLUICE_RESPONSE_FIELDS(queue, id);
+  /// The last part of the task's name, the id that a sink was given, or a webhook-id. Set either
+  /// this or ids.
+  std::optional<std::string> id;
+  ErasedIds ids;
+  SLUICE_RESPONSE_FIELDS(queue, id, ids);
 };
 
 // Dead letters of tasks.
@@ -373,9 +378,10 @@ struct ChangeMessages {
 struct EraseMessage {
   /// The full name of the topic: projects/P/topics/T.
   std::string topic;
-  /// The id that the message got when it was published.
-  std::string id;
-  SLUICE_RESPONSE_FIELDS(topic, id);
+  /// The id that the message has in this topic. Set either this or ids.
+  std::optional<std::string> id;
+  ErasedIds ids;
+  SLUICE_RESPONSE_FIELDS(topic, id, ids);
 };
 
 /// `messages:preview-seek`

@@ -101,9 +101,12 @@ struct DeadLetter {
   std::optional<bool> no_retry;
   /// The webhook-id header with which the task was created, if it has one.
   std::optional<std::string> own_webhook_id;
+  /// If a redrive has created the task, the full name that it had at first.
+  std::optional<std::string> redriven_from;
   SLUICE_RESPONSE_FIELDS(id, name, create_time, end_time, dispatch_count, response_count, method,
                          url, attempts, cause, text, last_message, key, headers, has_token,
-                         dispatch_deadline, body, sent_url, no_retry, own_webhook_id);
+                         dispatch_deadline, body, sent_url, no_retry, own_webhook_id,
+                         redriven_from);
 };
 
 struct KeySettings {
@@ -253,7 +256,12 @@ struct TaskErased {
   std::uint64_t erased_dead_letters = 0;
   /// The number of history entries that were removed.
   std::uint64_t erased_history = 0;
-  SLUICE_RESPONSE_FIELDS(erased_tasks, erased_dead_letters, erased_history);
+  /// The requested ids of which the server has no record.
+  std::optional<std::vector<std::string>> not_found;
+  /// When the sweep that removes the bytes from the disk is due to begin. A further erasure can
+  /// postpone it. It is unset if the server keeps its data in memory.
+  std::optional<std::string> sweep_time;
+  SLUICE_RESPONSE_FIELDS(erased_tasks, erased_dead_letters, erased_history, not_found, sweep_time);
 };
 
 /// `queues:purge`

@@ -213,6 +213,7 @@ std::optional<Failure> MakeAdminApi(Context& context, PartObjects& objects) {
   api.virtual_clock = context.virtual_clock;
   api.faults = context.faults;
   api.collect_stats = std::bind_front(CollectStats, std::cref(context));
+  api.next_sweep_time = std::bind_front(NextSweepTime, std::cref(context));
   api.history = context.history;
   api.resource_history = context.resource_history;
   api.removals = &context.readiness->removals();

@@ -67,6 +67,17 @@ Status VerifyRequestedBackup(const Context& context, const std::string& dir) {
   return DataLoss("the backup was written, but it is damaged: {}", Message(status));
 }
 
+std::optional<Time> NextSweepTime(const Context& context) {
+  if (context.store == nullptr) return std::nullopt;
+  // The engine is asked first, because a sweep that ends stores its progress before it forgets it.
+  const engine::EngineMetrics metrics = context.engine->Metrics();
+  const StatusOr<engine::ErasureProgress> stored = engine::ReadErasureProgress(*context.store);
+  if (!stored.ok()) return std::nullopt;
+  const bool is_sweeping = metrics.running_sweep.swept_count > stored->swept_count;
+  return engine::SweepDueTime(metrics.erasures, is_sweeping ? metrics.running_sweep : *stored,
+                              {.delay = context.options.sweep_delay}, context.clock->Now());
+}
+
 telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk) {
   telemetry::UpkeepStats stats;
   stats.reload_failed = {

@@ -22,6 +22,9 @@ StatusOr<std::string> WriteBackupToBucket(const Context& context, const std::str
 /// but kept, since it may be all that the operator can get.
 Status VerifyRequestedBackup(const Context& context, const std::string& dir);
 
+/// Returns when this node's sweep for the last erasure is due, or nothing if it has no disk.
+[[nodiscard]] std::optional<Time> NextSweepTime(const Context& context);
+
 /// Without `may_use_disk`, leaves out the values that come from files or from the store.
 [[nodiscard]] telemetry::UpkeepStats ReadUpkeep(const Context& context, bool may_use_disk);
 

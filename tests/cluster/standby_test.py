@@ -23,7 +23,7 @@ def first_segment(node):
 
 class ErasureTest(PostgresCase):
     def test_erased_bytes_leave_every_node_despite_a_failover(self):
-        cluster = self.start_cluster()
+        cluster = self.new_cluster(self.url, "--sweep-delay", "0s").start()
         owner, (standby, absent) = cluster.owner(), cluster.standbys()
         customer = ErasedCustomer(self, owner)
         wait_until(lambda: all(files_with_secret(node.data_dir) for node in cluster.nodes), 30, cluster.output)
@@ -38,7 +38,7 @@ class ErasureTest(PostgresCase):
         customer.check_other_work()
 
     def test_an_erased_task_and_message_leave_every_node_despite_a_failover(self):
-        cluster = self.start_cluster()
+        cluster = self.new_cluster(self.url, "--sweep-delay", "0s").start()
         owner, (standby, absent) = cluster.owner(), cluster.standbys()
         items = ErasedItems(self, owner)
         wait_until(lambda: all(files_with_secret(node.data_dir) for node in cluster.nodes), 30, cluster.output)

@@ -90,7 +90,7 @@ class FullDisk(PubsubTest):
     def setUpClass(cls):
         # The data directory is the whole disk, so the output of the server is written elsewhere.
         cls.disk = DISK
-        cls.server = Server(cls.BINARY, cls.disk)
+        cls.server = Server(cls.BINARY, cls.disk, "--sweep-delay", "0s")
         cls.start()
 
     @classmethod

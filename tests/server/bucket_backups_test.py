@@ -602,7 +602,7 @@ class S3(BothStores, BucketCase):
         self.assertEqual((self.add_task("x"), (self.folder / "data/backup.outgoing").exists()), (200, False))
 
     def test_a_stop_does_not_wait_for_an_erasure_and_the_restored_server_finishes_it(self):
-        flags = "--backup-to", self.store.url, "--backup-restore-if-empty"
+        flags = "--backup-to", self.store.url, "--backup-restore-if-empty", "--sweep-delay", "0s"
         customer = ErasedCustomer(self, self.start("first", *flags))
         customer.erase()
         self.server.stop()

@@ -50,7 +50,7 @@ class KeysCase(CommandTest):
 
 class Erasure(KeysCase):
     def test_the_bytes_leave_an_idle_server_and_its_new_backups(self):
-        self.serve("--virtual-time")
+        self.serve("--virtual-time", "--sweep-delay", "0s")
         customer = ErasedCustomer(self, self.server)
 
         def back_up_and_find_secret():
@@ -83,7 +83,7 @@ class Erasure(KeysCase):
         customer.check_other_work()
 
     def test_an_erasure_is_pending_from_the_moment_of_its_response(self):
-        self.serve("--virtual-time")
+        self.serve("--virtual-time", "--sweep-delay", "0s")
         self.paused_queue("hooks")
         self.call("POST", "/admin/v1/keys:erase", {"queue": HOOKS, "key": "first"})
         await_sweeps(self.server, 1)  # so the next sweep is six hours away
@@ -106,10 +106,10 @@ class Erasure(KeysCase):
 
 class SingleErasure(KeysCase):
     def test_a_task_and_a_message_leave_every_file_despite_a_crash(self):
-        self.serve("--virtual-time")
+        self.serve("--virtual-time", "--sweep-delay", "0s")
         items = ErasedItems(self, self.server)
         # This sweep moves all messages into the store, where one is a small part of a record.
-        self.assertIn("finished or misspelt", self.sluice("tasks", "erase", "hooks/unknown", "--yes").stderr)
+        self.assertIn("not found: task unknown", self.sluice("tasks", "erase", "hooks/unknown", "--yes").stderr)
         wait_until(lambda: "erasure_finished" in self.server.whole_output(), 3 * SOON, self.server.output)
         self.assertNotEqual(files_with_secret(self.server.data_dir), [])
         items.erase_task()
@@ -141,7 +141,9 @@ class SingleErasure(KeysCase):
         self.settle()
         self.assertIn("--yes", self.sluice("tasks", "erase", "hooks/t", code=2).stderr)
         for name, entries in (f"hooks/{first}", 2), ("hooks/t", 2), (redriven["name"], 3):
-            self.assertEqual(self.rows("tasks", "erase", name, "--yes"), [{"erased_tasks": 0, "erased_dead_letters": 2, "erased_history": entries}])
+            [erased] = self.rows("tasks", "erase", name, "--yes")
+            del erased["sweep_time"]
+            self.assertEqual(erased, {"erased_tasks": 0, "erased_dead_letters": 2, "erased_history": entries, "not_found": []})
         self.assertEqual(len(self.rows("tasks", "dead-letters", "list", "hooks")), 4)
         self.assertEqual(len(self.rows("tasks", "history", "hooks")), 4)
         self.assertEqual(http_call(self.server, "POST", f"/v2/{HOOKS}/tasks", {"task": self.task("t")})[0], 409)

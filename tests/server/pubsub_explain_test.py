@@ -146,7 +146,7 @@ class Explain(PubsubTest):
         self.new_subscription(letters, topic=dead)
         self.new_pair(dead_letter_policy={"dead_letter_topic": dead, "max_delivery_attempts": 5})
         self.new_subscription(other)
-        self.publish("a", "b", attributes={"kind": "order"})
+        first, _ = self.publish("a", "b", attributes={"kind": "order"})
         self.ack(self.pull_until(2, other), other)
         for _ in range(5):
             self.nack(self.pull_until(2))
@@ -158,7 +158,7 @@ class Explain(PubsubTest):
         self.publish("c")
         got = self.pull_until(3)
         self.assertEqual(texts(got), ["a", "b", "c"])
-        self.assertEqual(dict(got[0].message.attributes), {"kind": "order"})
+        self.assertEqual(dict(got[0].message.attributes), {"kind": "order", "SluiceOriginalMessage": f"{self.topic}/messages/{first}"})
         self.assertEqual(texts(self.pull_until(1, other)), ["c"])
         self.assertEqual(self.admin("groups", subscription=letters)["count"], 0)
 
@@ -274,7 +274,7 @@ class Operate(PubsubTest):
         self.assertIn(f"published as message {opened}\n  cause: set aside by an operator\n", shown)
         self.sluice("subscriptions", "dead-letters", "redrive", self.subscription, "--search", opened)
         *_, redriven = self.sluice("subscriptions", "peek", self.subscription, "--json").stdout.splitlines()
-        self.assertNotIn("attributes", json.loads(redriven))
+        self.assertEqual(list(json.loads(redriven)["attributes"]), ["SluiceOriginalMessage"])
 
     def test_a_seek_says_what_it_discards_and_replays(self):
         self.new_pair(retain_acked_messages=True)

@@ -5,6 +5,7 @@ import base64
 import os
 import unittest
 from typing import Any
+from unittest.mock import ANY
 
 from calls import send_request
 from erased_customer import HOOKS, QUEUES, SECRET
@@ -67,10 +68,11 @@ class ErasedItems:
 
     def erase_task(self) -> None:
         self.test.assertEqual(self.admin("tasks:erase", queue=HOOKS, id=self.task_id),
-                              {"erased_tasks": 1, "erased_dead_letters": 1, "erased_history": 2})
+                              {"erased_tasks": 1, "erased_dead_letters": 1, "erased_history": 2, "not_found": [], "sweep_time": ANY})
 
     def erase_message(self) -> None:
-        self.test.assertEqual(self.admin("messages:erase", topic=TOPIC, id=self.message_id), {"erased_messages": 3, "leased": 0})
+        self.test.assertEqual(self.admin("messages:erase", topic=TOPIC, id=self.message_id),
+                              {"erased_messages": 3, "leased": 0, "not_found": [], "sweep_time": ANY})
 
     def peek(self, subscription: str) -> list[str]:
         data: list[str] = []

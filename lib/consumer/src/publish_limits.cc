@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "base/dead_letter_attributes.h"
 #include "base/text.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "sluice/consumer/message.h"
@@ -36,9 +37,11 @@ Status CheckMessageLimits(const pubsub::PubsubMessage& message) {
   if (message.data().empty() && message.attributes().empty()) {
     return InvalidArgument("the message has neither data nor headers");
   }
-  if (message.attributes().size() > kAttributesMax) {
-    return InvalidArgument("the message has {} headers; the limit is {}",
-                           message.attributes().size(), kAttributesMax);
+  // Sluice does not count the attribute that it adds to a redriven message.
+  const std::size_t headers = message.attributes().size() -
+                              message.attributes().count(std::string(kOriginalMessageAttribute));
+  if (headers > kAttributesMax) {
+    return InvalidArgument("the message has {} headers; the limit is {}", headers, kAttributesMax);
   }
   for (const auto& [name, value] : message.attributes()) {
     SLUICE_RETURN_IF_ERROR(CheckAttribute(name, value));

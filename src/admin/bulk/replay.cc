@@ -46,9 +46,12 @@ StatusOr<ReplayRequest> CheckReplayRequest(const requests::ReplayTasks& fields) 
 
 /// The id includes the sequence, because several finished tasks can have had the same name.
 core::NewTask ReplayedTask(const core::TaskBody& original, std::string_view replay_id) {
+  std::string text(replay_id);
+  if (original.origin && original.origin->task_id != original.task_id)
+    text += fmt::format("{}{}", core::kFirstIdMark, original.origin->task_id);
   return {
       .task_id = fmt::format("{}{}{}-{}", original.task_id.substr(0, core::kOriginalIdBytesKept),
-                             kReplayMark, replay_id, original.sequence),
+                             kReplayMark, text, original.sequence),
       .dispatch_deadline = original.dispatch_deadline,
       .request = original.request,
       .retry = original.retry};

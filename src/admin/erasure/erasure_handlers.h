@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The handlers that erase one task or one message, with its copies. Both search first, and then
+// The handlers that erase tasks or messages, with their copies. Both search first, and then
 // remove all that they have found in one atomic step, so that an interrupted call loses no link
 // between an original and its copies and can simply be repeated.
 //

@@ -1,102 +1,112 @@
 // SPDX-License-Identifier: Apache-2.0
-// Erases one message. A dead letter is a new message in another topic, which names its original
-// in an attribute. So the call reads the dead letter topics of the message's subscriptions, and
-// then those of each copy that it finds.
-
-#include <fmt/format.h>
+// Erases messages. No index finds the copies of a message, so each round reads the topics that can
+// hold them (message_family.h) from where the last round has stopped, and then erases its finds.
 
 #include <algorithm>
+#include <map>
 #include <memory>
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
 #include "admin/audit.h"
+#include "admin/erasure/erasure_call.h"
 #include "admin/erasure/erasure_handlers.h"
+#include "admin/erasure/message_family.h"
 #include "admin/messages/message_call.h"
-#include "base/dead_letter_attributes.h"
 #include "responses/messages.h"
 
 namespace sluice::admin::handlers {
 namespace {
 
+/// A redrive moves a message against the direction of a round, so one empty round proves too
+/// little.
+constexpr int kEmptyRoundsNeeded = 2;
+constexpr int kErasureRoundsMax = 100;
+
+struct MessageErasureRequest {
+  TopicName topic;
+  std::vector<core::MessageId> ids;
+};
+
 /// A running call, whose steps are defined in order. Its callbacks keep it alive.
 class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
  public:
-  MessageErasure(Context& api, Request request, Respond respond)
-      : api_(api), request_(std::move(request)), respond_(std::move(respond)) {}
+  MessageErasure(Context& api, Request http, MessageErasureRequest request, Respond respond)
+      : api_(api),
+        http_(std::move(http)),
+        request_(std::move(request)),
+        respond_(std::move(respond)) {}
 
-  void Begin(const core::TopicMessage& message) {
+  void Begin() {
     const auto self = shared_from_this();
-    call_.Submit(engine::GetTopic{message.topic}, [self, message](const MessageReply& reply) {
+    call_.Submit(engine::GetTopic{request_.topic}, [self](const MessageReply& reply) {
       if (!reply.ok()) return self->Finish(reply.status());
-      self->api_.subscriptions.Run([self, message](const StatusOr<Subscriptions>& rows) {
-        if (!rows.ok()) return self->Finish(rows.status());
-        self->subscriptions_ = *rows;
-        self->Add(message);
-        self->Read();
-      });
+      self->api_.subscriptions.Run(std::bind_front(&MessageErasure::OnSubscriptions, self));
     });
   }
 
  private:
-  using Subscriptions = StatsScan<core::SubscriptionStats>::Rows;
-
-  /// The search for the copies of one message in one dead letter topic.
-  struct Search {
-    TopicName topic;
-    std::string original_id;
-    std::set<SubscriptionName> sources;  // Earlier releases gave the same ids in every topic.
-    core::MessageId after = 0;
-  };
-
-  void Add(const core::TopicMessage& message) {
-    if (!known_.emplace(message.topic, message.id).second) return;
-    found_.messages.push_back(message);
-    std::set<SubscriptionName> sources;
-    std::set<TopicName> topics;
-    for (const core::SubscriptionStats& each : *subscriptions_) {
-      if (each.topic != message.topic) continue;
-      sources.insert(each.name);
-      if (each.dead_letter_topic) topics.insert(*each.dead_letter_topic);
-    }
-    for (const TopicName& topic : topics)
-      searches_.push_back({topic, fmt::to_string(message.id), sources});
+  void OnSubscriptions(const StatusOr<StatsScan<core::SubscriptionStats>::Rows>& rows) {
+    if (!rows.ok()) return Finish(rows.status());
+    family_ = MessageFamily(**rows);
+    for (const core::MessageId id : request_.ids) family_.Request({request_.topic, id});
+    BeginRound();
   }
 
-  void Read() {
-    if (next_search_ == searches_.size()) return Erase();
-    const Search& search = searches_[next_search_];
-    if (!Allows(api_, request_, "sluice.messages.erase", search.topic.ToString())) {
-      return Finish(absl::PermissionDeniedError(
-          "this also needs the permission sluice.messages.erase on the dead letter topic " +
-          search.topic.ToString()));
+  void BeginRound() {
+    if (++rounds_ > kErasureRoundsMax) {
+      return Finish(
+          Aborted("new copies of a message keep appearing; stop its redrives, and try again"));
     }
-    call_.Submit(engine::TailMessages{search.topic, search.after, kMessagesPerStep},
+    topic_index_ = 0;
+    BeginTopic();
+  }
+
+  void BeginTopic() {
+    if (topic_index_ == family_.topics().size()) return EndRound();
+    topic_ = family_.topics()[topic_index_++];
+    if (!Allows(api_, http_, "sluice.messages.erase", topic_.ToString())) {
+      return Finish(absl::PermissionDeniedError(fmt::format(
+          "this also needs the permission sluice.messages.erase on the topic {}, which may have "
+          "the original or a copy",
+          topic_.ToString())));
+    }
+    if (const std::optional<core::MessageId> rewind = family_.TakeRewind(topic_)) {
+      core::MessageId& after = read_until_.try_emplace(topic_, *rewind).first->second;
+      after = std::min(after, *rewind);
+    }
+    topic_end_.reset();
+    ReadPage();
+  }
+
+  void ReadPage() {
+    call_.Submit(engine::TailMessages{topic_, read_until_.at(topic_), kMessagesPerStep},
                  std::bind_front(&MessageErasure::OnPage, shared_from_this()));
   }
 
   void OnPage(const MessageReply& reply) {
-    if (!reply.ok() && !absl::IsNotFound(reply.status())) return Finish(reply.status());
-    // A subscription may name a dead letter topic that has been deleted.
-    const core::TailPage page = reply.ok() ? std::get<core::TailPage>(*reply) : core::TailPage();
-    searches_[next_search_].after = page.next_after;
-    const Search search = searches_[next_search_];  // Add may move the original
-    for (const core::BatchedMessage& message : page.messages) {
-      if (message.view().FindAttribute(kDeadLetterMessageIdAttribute) != search.original_id)
-        continue;
-      const std::optional<SubscriptionName> source = SourceOfLetter(message.view());
-      if (source && search.sources.contains(*source)) Add({search.topic, message.id});
-    }
-    if (page.remaining == 0) ++next_search_;
-    Read();
+    // Subscriptions and copies may name a topic that has been deleted.
+    if (absl::IsNotFound(reply.status())) return BeginTopic();
+    if (!reply.ok()) return Finish(reply.status());
+    const auto& page = std::get<core::TailPage>(*reply);
+    for (const core::BatchedMessage& message : page.messages) family_.Consider(topic_, message);
+    read_until_.at(topic_) = page.next_after;
+    // Later messages are left to the next round, so that publishers cannot keep this one running.
+    if (!topic_end_) topic_end_ = page.topic_end;
+    if (page.remaining > 0 && page.next_after < *topic_end_) return ReadPage();
+    BeginTopic();
   }
 
-  void Erase() {
-    if (found_.messages.empty()) return Finish({});
-    call_.Submit(std::exchange(found_, {}),
+  void EndRound() {
+    if (family_.needs_rewind()) return BeginRound();
+    std::vector<core::TopicMessage> members = family_.TakeNewMembers();
+    empty_rounds_ = members.empty() ? empty_rounds_ + 1 : 0;
+    if (empty_rounds_ == kEmptyRoundsNeeded) return Finish({});
+    if (members.empty()) return BeginRound();
+    call_.Submit(engine::EraseMessages{std::move(members)},
                  std::bind_front(&MessageErasure::OnErased, shared_from_this()));
   }
 
@@ -106,43 +116,58 @@ class MessageErasure : public std::enable_shared_from_this<MessageErasure> {
     result_.erased_messages += static_cast<std::uint64_t>(
         std::ranges::count(report.outcomes, core::RemovalOutcome::kRemoved));
     result_.leased += report.leased;
-    // A message may have become a dead letter since its search, so all searches continue.
-    next_search_ = 0;
-    Read();
+    for (const auto& [member, other] : report.moves) family_.AddMove(member, other);
+    BeginRound();
   }
 
-  void Finish(const Status& status) const {
+  void Finish(const Status& status) {
     respond_(WithWorkCount(WorkChange::kRemoved, result_.erased_messages,
-                           status.ok() ? OkResponse(result_) : ErrorResponse(status)));
+                           status.ok() ? Success() : ErrorResponse(status)));
+  }
+
+  Response Success() {
+    std::vector<std::string>& not_found = result_.not_found.emplace();
+    for (const core::MessageId id : request_.ids) {
+      if (!family_.WasFound({request_.topic, id})) not_found.push_back(std::to_string(id));
+    }
+    result_.sweep_time = SweepTimeText(api_);
+    return OkResponse(result_);
   }
 
   Context& api_;
-  const Request request_;
+  const Request http_;
+  const MessageErasureRequest request_;
   const Respond respond_;
   const MessageCall call_{*api_.parts.engine, *api_.parts.worker};
-  Subscriptions subscriptions_;
-  std::set<std::pair<TopicName, core::MessageId>> known_;
-  engine::EraseMessages found_;  // since the last erasure
-  std::vector<Search> searches_;
-  std::size_t next_search_ = 0;
+  MessageFamily family_{{}};
+  std::map<TopicName, core::MessageId> read_until_;
+  int rounds_ = 0;
+  int empty_rounds_ = 0;
+  std::size_t topic_index_ = 0;  // of the next topic
+  // The topic that is being read, and its last message when this round came to it.
+  TopicName topic_;
+  std::optional<core::MessageId> topic_end_;
   responses::MessageErased result_;
 };
 
-StatusOr<core::TopicMessage> ParseMessageErasure(std::string_view body) {
+StatusOr<MessageErasureRequest> ParseMessageErasure(std::string_view body) {
   requests::EraseMessage fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  core::TopicMessage message;
-  SLUICE_ASSIGN_OR_RETURN(message.topic, TopicName::Parse(fields.topic));
-  SLUICE_ASSIGN_OR_RETURN(message.id, ParseMessageId(fields.id));
-  return message;
+  MessageErasureRequest request;
+  SLUICE_ASSIGN_OR_RETURN(request.topic, TopicName::Parse(fields.topic));
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> ids, ErasedIds(fields.id, fields.ids));
+  for (const std::string& id : ids) {
+    SLUICE_ASSIGN_OR_RETURN(request.ids.emplace_back(), ParseMessageId(id));
+  }
+  return request;
 }
 
 }  // namespace
 
 void EraseMessage(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<core::TopicMessage> message = ParseMessageErasure(request.body);
-  if (!message.ok()) return respond(ErrorResponse(message.status()));
-  std::make_shared<MessageErasure>(api, request, respond)->Begin(*message);
+  StatusOr<MessageErasureRequest> parsed = ParseMessageErasure(request.body);
+  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  std::make_shared<MessageErasure>(api, request, *std::move(parsed), respond)->Begin();
 }
 
 }  // namespace sluice::admin::handlers

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Erases one task. No index finds all copies of a task, so each pass reads the queue's tasks, dead
+// Erases tasks. No index finds all copies of a task, so each pass reads the queue's tasks, dead
 // letters and history, in the order in which a task moves through them.
 
 #include <functional>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "admin/audit.h"
 #include "admin/dead_letters/dead_letter_scan.h"
+#include "admin/erasure/erasure_call.h"
 #include "admin/erasure/erasure_handlers.h"
-#include "core/tasks/lifecycle/copies.h"
+#include "admin/erasure/task_family.h"
+#include "core/tasks/names/task_id.h"
 #include "responses/tasks.h"
 
 namespace sluice::admin::handlers {
@@ -22,67 +24,53 @@ constexpr std::size_t kTasksPerErasureStep = 1000;
 /// A redrive moves a task against the direction of a pass, so one empty pass proves too little.
 constexpr int kEmptyPassesNeeded = 2;
 constexpr int kErasurePassesMax = 20;
-/// The lane may give an entry of the history an earlier time than the worker has just read.
-constexpr Duration kHistoryOverlap = absl::Minutes(1);
+/// The lane may give a task's end an earlier time than the worker has just read.
+constexpr Duration kEndTimeOverlap = absl::Minutes(1);
 
-/// Learns which tasks are the original and the copies of one task. A redrive replaces a generated
-/// id, and a replay builds on the new one, so each member may reveal further ids.
-class FamilyTree {
- public:
-  explicit FamilyTree(const std::string& id) { Learn(id); }
-
-  /// Returns whether the task is a member, and learns from it if so.
-  bool Admit(const std::string& id, const std::optional<core::TaskOrigin>& origin,
-             core::Sequence sequence) {
-    // Other tasks may begin like an id that a replay has shortened, so only the sequence tells.
-    const bool is_member = IsShortened(id) && !ids_.contains(id)
-                               ? long_originals_.contains(core::SequenceInCopyId(id))
-                               : core::MayBeInFamily(ids_, id, origin);
-    if (!is_member) return false;
-    Learn(id);
-    if (origin) Learn(origin->task_id);
-    if (id.size() >= core::kOriginalIdBytesKept)
-      has_grown_ |= long_originals_.insert(sequence).second;
-    return true;
-  }
-
-  /// Whether tasks that Admit has refused since the last call could be members after all.
-  bool TakeHasGrown() { return std::exchange(has_grown_, false); }
-  [[nodiscard]] const std::set<std::string>& ids() const { return ids_; }
-  /// The ids that a search must look for, including those that a replay may have shortened.
-  [[nodiscard]] std::set<std::string> SearchIds() const {
-    std::set<std::string> ids = ids_;
-    for (const std::string& id : ids_) ids.insert(id.substr(0, core::kOriginalIdBytesKept));
-    return ids;
-  }
-
- private:
-  static bool IsShortened(std::string_view id) {
-    return id.size() > core::kOriginalIdBytesKept &&
-           core::IdBeforeMark(id).size() == core::kOriginalIdBytesKept;
-  }
-
-  void Learn(const std::string& id) {
-    const std::string_view original = core::IdBeforeMark(id);
-    if (!original.empty() && !IsShortened(id)) has_grown_ |= ids_.emplace(original).second;
-    ids_.insert(id);
-  }
-
-  std::set<std::string> ids_;
-  std::set<core::Sequence> long_originals_;
-  bool has_grown_ = false;
+struct TaskErasureRequest {
+  QueueName queue;
+  std::vector<std::string> ids;
 };
 
 /// A running call, whose steps are defined in order. Its callbacks keep it alive.
 class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
  public:
-  TaskErasure(const Context& api, const TaskName& name, Respond respond)
-      : api_(api), queue_(name.queue), family_(name.task_id), respond_(std::move(respond)) {}
+  TaskErasure(const Context& api, TaskErasureRequest request, Respond respond)
+      : api_(api),
+        queue_(std::move(request.queue)),
+        ids_(std::move(request.ids)),
+        family_(queue_, ids_),
+        respond_(std::move(respond)) {}
+
+  /// A task carries its first id, but not the generated ids that it had between two redrives. A
+  /// search still knows those for a while, from the history's index of copies.
+  void Begin() {
+    std::vector<engine::Command> searches;
+    for (const std::string& id : ids_) {
+      if (id.size() != core::kGeneratedIdLength) continue;
+      searched_ids_.push_back(id);
+      searches.emplace_back(
+          engine::ReadHistory{{.queues = {queue_}, .task_ids = {id}, .finds_copies = true}});
+    }
+    if (searches.empty()) return BeginPass();
+    SubmitAll(*api_.parts.engine, *api_.parts.worker, std::move(searches),
+              std::bind_front(&TaskErasure::OnCopies, shared_from_this()));
+  }
+
+ private:
+  void OnCopies(const std::vector<engine::Reply>& replies) {
+    for (std::size_t i = 0; i < replies.size(); ++i) {
+      if (!replies[i].ok()) return Finish(ErrorResponse(replies[i].status()));
+      for (const TaskName& copy : std::get<engine::HistoryPage>(*replies[i]).copies)
+        family_.AddLaterId(searched_ids_[i], copy.task_id);
+    }
+    BeginPass();
+  }
 
   void BeginPass() {
     if (++passes_ > kErasurePassesMax) {
       return Finish(ErrorResponse(Aborted(
-          "new copies of the task keep appearing; stop its replays and redrives, and try again")));
+          "new copies of a task keep appearing; stop its replays and redrives, and try again")));
     }
     family_.TakeHasGrown();
     found_ = {.queue = queue_};
@@ -90,7 +78,6 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
     ReadTasks();
   }
 
- private:
   void ReadTasks() {
     Submit(engine::ListTasks{queue_, tasks_after_, kTasksPerErasureStep, /*includes_removed=*/true},
            &TaskErasure::OnTasks);
@@ -102,37 +89,41 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
       tasks_after_ = task.body->sequence;
     }
     if (page.next_after != 0) return ReadTasks();
-    const std::set<std::string> ids = family_.SearchIds();
+    core::DeadLetterSelection letters{.count_max = kLettersPerScanStep};
+    letters.ended_from = ended_from_;
     const auto self = shared_from_this();
     ScanDeadLetters(
-        {queue_, {.count_max = kLettersPerScanStep, .task_ids = {ids.begin(), ids.end()}}},
-        *api_.parts.engine, *api_.parts.worker,
+        {queue_, std::move(letters)}, *api_.parts.engine, *api_.parts.worker,
         [self](const core::DeadLetter& letter) {
           self->Consider(*letter.task.body);
           return true;
         },
         [self](const Status& status, std::uint64_t /*dropped*/) {
           if (!status.ok()) return self->Finish(ErrorResponse(status));
+          self->known_ = std::make_shared<const FamilyTree>(self->family_);
           self->ReadHistory(engine::kHistoryNumberMax);
         });
   }
 
   void Consider(const core::TaskBody& task) {
-    if (family_.Admit(task.task_id, task.origin, task.sequence))
+    if (family_.Admit(SearchedParts::Of(task), task.sequence))
       found_.family.sequences.insert(task.sequence);
   }
 
   void ReadHistory(engine::HistoryNumber first) {
+    auto is_member = [known = known_](const core::HistoryEntry& entry) {
+      return known->IsMember(SearchedParts::Of(entry), entry.sequence);
+    };
     Submit(engine::ReadHistory{{.queues = {queue_},
-                                .from = history_from_,
+                                .from = ended_from_.value_or(absl::InfinitePast()),
                                 .first = first,
-                                .family_ids = family_.SearchIds()}},
+                                .erasure_filter = std::move(is_member)}},
            &TaskErasure::OnHistory);
   }
 
   void OnHistory(const engine::HistoryPage& page) {
     for (const engine::HistoryRow& row : page.rows) {
-      if (!family_.Admit(row.entry.task_id, row.entry.origin, row.entry.sequence)) continue;
+      if (!family_.Admit(SearchedParts::Of(row.entry), row.entry.sequence)) continue;
       found_.history.push_back(row);
       found_.history.back().entry.body = nullptr;
     }
@@ -143,12 +134,12 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   void EndPass() {
     if (family_.TakeHasGrown()) {
       tasks_after_ = 0;
-      history_from_ = absl::InfinitePast();
+      ended_from_.reset();
       empty_passes_ = 0;
       return BeginPass();
     }
-    // Later passes only have to read the tasks and entries that are new.
-    history_from_ = pass_began_ - kHistoryOverlap;
+    // Later passes only have to read the tasks, dead letters and entries that are new.
+    ended_from_ = pass_began_ - kEndTimeOverlap;
     const bool is_empty = found_.family.sequences.empty() && found_.history.empty();
     empty_passes_ = is_empty ? empty_passes_ + 1 : 0;
     // A task that has left no record still needs the sweep, because its bytes are on the disk.
@@ -167,6 +158,11 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
 
   void Continue() {
     if (empty_passes_ < kEmptyPassesNeeded) return BeginPass();
+    std::vector<std::string>& not_found = result_.not_found.emplace();
+    for (const std::string& id : ids_) {
+      if (!family_.WasFound(id)) not_found.push_back(id);
+    }
+    result_.sweep_time = SweepTimeText(api_);
     Finish(OkResponse(result_));
   }
 
@@ -184,10 +180,13 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
 
   const Context& api_;
   const QueueName queue_;
+  const std::vector<std::string> ids_;
+  std::vector<std::string> searched_ids_;  // in the order of the replies to OnCopies
   FamilyTree family_;
+  std::shared_ptr<const FamilyTree> known_;  // a copy for the thread that reads the history
   const Respond respond_;
   core::Sequence tasks_after_ = 0;
-  Time history_from_ = absl::InfinitePast();
+  std::optional<Time> ended_from_;
   Time pass_began_;
   engine::EraseTasks found_;  // in this pass
   int passes_ = 0;
@@ -196,21 +195,23 @@ class TaskErasure : public std::enable_shared_from_this<TaskErasure> {
   responses::TaskErased result_;
 };
 
-StatusOr<TaskName> ParseTaskErasure(std::string_view body) {
+StatusOr<TaskErasureRequest> ParseTaskErasure(std::string_view body) {
   requests::EraseTask fields;
   SLUICE_RETURN_IF_ERROR(ParseRequest(body, &fields));
-  SLUICE_RETURN_IF_ERROR(QueueName::Parse(fields.queue).status());
-  const StatusOr<TaskName> name = TaskName::Parse(fields.queue + "/tasks/" + fields.id);
-  if (!name.ok()) return InvalidArgument("id: \"{}\" is not the id of a task", fields.id);
-  return *name;
+  TaskErasureRequest request;
+  SLUICE_ASSIGN_OR_RETURN(request.queue, QueueName::Parse(fields.queue));
+  SLUICE_ASSIGN_OR_RETURN(request.ids, ErasedIds(fields.id, fields.ids));
+  for (const std::string& id : request.ids)
+    SLUICE_RETURN_IF_ERROR(CheckSearchText(fields.id ? "id" : "ids", id));
+  return request;
 }
 
 }  // namespace
 
 void EraseTask(Context& api, const Request& request, const Respond& respond) {
-  const StatusOr<TaskName> name = ParseTaskErasure(request.body);
-  if (!name.ok()) return respond(ErrorResponse(name.status()));
-  std::make_shared<TaskErasure>(api, *name, respond)->BeginPass();
+  StatusOr<TaskErasureRequest> parsed = ParseTaskErasure(request.body);
+  if (!parsed.ok()) return respond(ErrorResponse(parsed.status()));
+  std::make_shared<TaskErasure>(api, *std::move(parsed), respond)->Begin();
 }
 
 }  // namespace sluice::admin::handlers

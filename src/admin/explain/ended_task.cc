@@ -94,6 +94,7 @@ responses::DeadLetter DeadLetterResponse(const QueueName& queue, const core::Dea
   result.key = letter.key.empty() ? core::NamedKeyOf(body.request, {}) : letter.key;
   result.sent_url = LastUrlOf(progress.past);
   result.own_webhook_id = OwnWebhookIdOf(body);
+  if (body.origin) result.redriven_from = TaskName{queue, body.origin->task_id}.ToString();
   if (progress.has_final_status) result.no_retry = true;
   result.cause = failure.CauseKey(responses);
   result.text = failure.Describe(responses);

@@ -54,7 +54,9 @@ static bool MatchesMessageId(const TextFilter& filter, const core::BatchedMessag
 static bool MatchesAttribute(const TextFilter& filter, std::string_view key,
                              std::string_view value) {
   const std::string pair = fmt::format("{}={}", key, value);
-  if (key != kDeadLetterMessageIdAttribute && key != kDeadLetterCauseAttribute) {
+  if (key == kOriginalMessageAttribute) {
+    value.remove_prefix(value.rfind('/') + 1);  // leaves the id
+  } else if (key != kDeadLetterMessageIdAttribute && key != kDeadLetterCauseAttribute) {
     const bool is_added =
         key.starts_with(kDeadLetterAttributePrefix) || key == kDeadLetterReasonAttribute;
     const bool searches_name = !is_added || filter.text().find('=') != std::string::npos ||

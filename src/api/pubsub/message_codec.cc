@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "api/pubsub/message_codec.h"
 
+#include <algorithm>
+
 #include "api/errors.h"
 #include "api/time_codec.h"
+#include "base/dead_letter_attributes.h"
 #include "base/text.h"
 
 namespace sluice::api {
@@ -25,8 +28,19 @@ std::string FieldOf(int index, std::string_view part) {
   return fmt::format("messages[{}].{}", index, part);
 }
 
+bool HasAttribute(const pubsub::PubsubMessage& message, std::string_view key) {
+  return std::ranges::any_of(message.attributes(),
+                             [key](const auto& each) { return each.first == key; });
+}
+
+// The attribute that a redrive adds does not count, so a subscriber can forward all that it gets.
+bool HasOwnAttributesAbove(const pubsub::PubsubMessage& message, int count) {
+  const int above = message.attributes_size() - count;
+  return above > 1 || (above == 1 && !HasAttribute(message, kOriginalMessageAttribute));
+}
+
 Status CheckAttributes(const pubsub::PubsubMessage& message, int index) {
-  if (message.attributes_size() > kAttributesMax) {
+  if (HasOwnAttributesAbove(message, kAttributesMax)) {
     const std::string field = FieldOf(index, "attributes");
     return AtField(field, InvalidArgument("{}: {} attributes; the limit is {}", field,
                                           message.attributes_size(), kAttributesMax));
@@ -64,7 +78,7 @@ Status CheckMessages(const google::protobuf::RepeatedPtrField<pubsub::PubsubMess
   std::size_t bytes = 0;
   for (int i = 0; i < messages.size(); ++i) {
     const pubsub::PubsubMessage& message = messages[i];
-    if (message.data().empty() && message.attributes().empty()) {
+    if (message.data().empty() && !HasOwnAttributesAbove(message, 0)) {
       const std::string field = fmt::format("messages[{}]", i);
       return AtField(field, InvalidArgument("{} has neither data nor attributes", field));
     }
@@ -100,6 +114,11 @@ std::shared_ptr<const core::MessagePayload> StoredMessages(
     writer.Begin(message.ordering_key());
     const bool has_schema = !stamp.schema.empty();
     for (const auto& [key, value] : message.attributes()) {
+      // With it, an erasure would take a new message for a copy. Only a dead letter is one.
+      if (key == kOriginalMessageAttribute &&
+          !HasAttribute(message, kDeadLetterSubscriptionAttribute)) {
+        continue;
+      }
       if (!has_schema || !IsOfSchema(key)) writer.Attribute(key, value);
     }
     if (has_schema) {

@@ -1,18 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// `sluice tasks erase` and `sluice topics messages erase`: remove one task or message from
+// `sluice tasks erase` and `sluice topics messages erase`: remove tasks or messages from
 // everywhere, including the disk.
 
-#include <CLI/CLI.hpp>
-#include <cstdint>
-#include <string>
+#include <fmt/ranges.h>
 
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "admin/bulk/batch.h"
+#include "admin/tasks/search_text.h"
 #include "base/counted.h"
 #include "base/message_names.h"
 #include "base/names.h"
+#include "base/text.h"
 #include "cli/common/confirmation.h"
 #include "cli/common/exit_code.h"
 #include "cli/common/flags.h"
+#include "cli/common/input_lines.h"
 #include "cli/common/output.h"
 #include "cli/common/short_names.h"
 #include "cli/common/terminal.h"
@@ -24,6 +38,77 @@
 namespace sluice::cli {
 namespace {
 
+/// A line of a search's output can contain a whole task or message.
+constexpr std::size_t kErasureLineBytesMax = std::size_t{256} << 20;
+
+/// The ids to erase, by the full name of their queue or topic.
+using IdsToErase = std::map<std::string, std::set<std::string>>;
+
+/// Replaces the argument "-" by the lines of standard input. Of a line with a JSON object, it takes
+/// the member `field`.
+StatusOr<std::vector<std::string>> WithInputIds(const std::vector<std::string>& arguments,
+                                                const char* field) {
+  std::vector<std::string> texts = arguments;
+  if (std::erase(texts, "-") == 0) return texts;
+  std::size_t number = 0;
+  const auto take = [&](std::string_view line) -> Status {
+    const absl::string_view text = absl::StripAsciiWhitespace({line.data(), line.size()});
+    if (!line.starts_with('{')) {
+      texts.emplace_back(text);
+      return {};
+    }
+    const auto json = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
+    if (!json.contains(field) || !json.at(field).is_string()) {
+      return InvalidArgument("line {} of standard input is not a JSON object with the member {}",
+                             number, field);
+    }
+    texts.push_back(json.at(field).get<std::string>());
+    return {};
+  };
+  SLUICE_RETURN_IF_ERROR(ReadInputLines({.line_bytes_max = kErasureLineBytesMax,
+                                         .take = take,
+                                         .flush = [] { return Status(); },
+                                         .line_number = &number}));
+  return texts;
+}
+
+/// Splits the ids into lists that each fit into one call.
+std::vector<std::vector<std::string>> ErasureBatches(const std::set<std::string>& ids) {
+  std::vector<std::vector<std::string>> batches;
+  std::size_t bytes = 0;
+  for (const std::string& id : ids) {
+    if (batches.empty() || batches.back().size() == admin::kBatchIdsMax ||
+        bytes >= admin::kBatchIdBytesMax) {
+      batches.emplace_back();
+      bytes = 0;
+    }
+    batches.back().push_back(id);
+    bytes += BodyOf(nlohmann::json(id)).size();
+  }
+  return batches;
+}
+
+void AddErased(const responses::TaskErased& part, responses::TaskErased* sum) {
+  sum->erased_tasks += part.erased_tasks;
+  sum->erased_dead_letters += part.erased_dead_letters;
+  sum->erased_history += part.erased_history;
+}
+
+void AddErased(const responses::MessageErased& part, responses::MessageErased* sum) {
+  sum->erased_messages += part.erased_messages;
+  sum->leased += part.leased;
+}
+
+std::string ErasedText(const responses::TaskErased& erased) {
+  return fmt::format("{}, {} and {} of the history", Counted(erased.erased_tasks, "task"),
+                     Counted(erased.erased_dead_letters, "dead letter"),
+                     Counted(erased.erased_history, "record"));
+}
+
+std::string ErasedText(const responses::MessageErased& erased) {
+  return Counted(erased.erased_messages, "message") + ", including copies";
+}
+
 class EraseCommands {
  public:
   void AddToTasks(Registry& tasks);
@@ -31,28 +116,34 @@ class EraseCommands {
 
  private:
   void AddFlags(CLI::App* command);
-  [[nodiscard]] CommandResult EraseTask() const;
-  [[nodiscard]] CommandResult EraseMessage() const;
-  /// Asks the user, and then makes the call. `what` names the task or message.
+  [[nodiscard]] CommandResult EraseTasks() const;
+  [[nodiscard]] CommandResult EraseMessages() const;
+  Status AddTask(const std::string& text, IdsToErase* ids) const;
+  /// Asks the user, makes the calls, and reports their results. `noun` is "task" or "message".
   template <typename Response, typename Request>
-  StatusOr<Response> Erase(const char* method, const Request& request,
-                           const std::string& what) const;
-  template <typename Response>
-  void Report(const Response& response, const std::string& text, bool was_found) const;
+  CommandResult Erase(const IdsToErase& ids, const char* method, const char* noun) const;
+  template <typename Response, typename Request>
+  StatusOr<Response> EraseFrom(const std::string& resource, const std::set<std::string>& ids,
+                               const char* method) const;
 
   std::string server_;
   ShortNames names_;
   std::string resource_;
-  std::string message_id_;
+  std::vector<std::string> arguments_;
   bool is_confirmed_ = false;
   bool is_json_ = false;
 };
 
 void EraseCommands::AddToTasks(Registry& tasks) {
   CLI::App* const command =
-      tasks.Add("erase", "Erase a task with its copies and history. This cannot be undone.", this,
-                &EraseCommands::EraseTask);
-  command->add_option("TASK", resource_, "QUEUE/TASK, or the task's full name")->required();
+      tasks.Add("erase", "Erase tasks with their copies and history. This cannot be undone.", this,
+                &EraseCommands::EraseTasks);
+  command
+      ->add_option("TASK", arguments_,
+                   "QUEUE/ID or a full name. Use - to read these, or the output of a search with "
+                   "--json, from standard input")
+      ->required();
+  command->add_option("--queue", resource_, "The queue of the tasks, so that each ID is enough");
   names_.AddLocationOptions(command);
   AddFlags(command);
 }
@@ -60,12 +151,14 @@ void EraseCommands::AddToTasks(Registry& tasks) {
 void EraseCommands::AddToTopics(Registry& topics) {
   CLI::App* const command =
       topics.AddGroup("messages", "Erase single messages of a topic.")
-          .Add("erase", "Erase a message with its dead letters. This cannot be undone.", this,
-               &EraseCommands::EraseMessage);
+          .Add("erase", "Erase messages with their copies. This cannot be undone.", this,
+               &EraseCommands::EraseMessages);
   command->add_option("TOPIC", resource_, "The topic's ID or full name")->required();
-  command->add_option("ID", message_id_, "ID of the message, as printed by publish or peek")
-      ->required()
-      ->check(&CheckMessageId);
+  command
+      ->add_option("ID", arguments_,
+                   "ID of a message in this topic. Use - to read IDs, or the output of a search "
+                   "with --json, from standard input")
+      ->required();
   names_.AddProjectOption(command);
   AddFlags(command);
 }
@@ -76,60 +169,116 @@ void EraseCommands::AddFlags(CLI::App* command) {
   AddServerOption(command, &server_);
 }
 
-CommandResult EraseCommands::EraseTask() const {
-  if (resource_.find('/') == std::string::npos)
-    return InvalidArgument("\"{}\" is not a task name; use QUEUE/TASK or a full name", resource_);
-  SLUICE_ASSIGN_OR_RETURN(const TaskName name, TaskName::Parse(names_.Task(resource_)));
-  const requests::EraseTask request{.queue = name.queue.ToString(), .id = name.task_id};
-  SLUICE_ASSIGN_OR_RETURN(const auto erased,
-                          Erase<responses::TaskErased>("tasks:erase", request, name.ToString()));
-  Report(erased,
-         fmt::format("{}: erased {}, {} and {} of the history", name.ToString(),
-                     Counted(erased.erased_tasks, "task"),
-                     Counted(erased.erased_dead_letters, "dead letter"),
-                     Counted(erased.erased_history, "record")),
-         erased.erased_tasks + erased.erased_dead_letters + erased.erased_history > 0);
-  return ExitCode::kOk;
+CommandResult EraseCommands::EraseTasks() const {
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WithInputIds(arguments_, "name"));
+  IdsToErase ids;
+  for (const std::string& text : texts) SLUICE_RETURN_IF_ERROR(AddTask(text, &ids));
+  return Erase<responses::TaskErased, requests::EraseTask>(ids, "tasks:erase", "task");
 }
 
-CommandResult EraseCommands::EraseMessage() const {
-  const requests::EraseMessage request{.topic = names_.Topic(resource_), .id = message_id_};
-  SLUICE_RETURN_IF_ERROR(TopicName::Parse(request.topic).status());
-  const std::string what = fmt::format("message {} of {}", message_id_, request.topic);
-  SLUICE_ASSIGN_OR_RETURN(const auto erased,
-                          Erase<responses::MessageErased>("messages:erase", request, what));
-  Report(erased,
-         fmt::format("{}: erased {}, including dead letters", request.topic,
-                     Counted(erased.erased_messages, "message")),
-         erased.erased_messages > 0);
-  PrintError(
-      "this did not reach copies that a redrive has published under a new ID, or the subscriptions "
-      "of a deleted topic");
-  if (erased.leased > 0)
-    PrintError("warning: a subscriber held the message, and its handler may still be running");
+Status EraseCommands::AddTask(const std::string& text, IdsToErase* ids) const {
+  // The id that a sink was given may be any text, so the whole need not be a valid name.
+  constexpr std::string_view kInfix = "/tasks/";
+  const bool is_id = !resource_.empty() && !TaskName::Parse(text).ok();
+  const std::string name =
+      is_id ? fmt::format("{}{}{}", names_.Queue(resource_), kInfix, text) : names_.Task(text);
+  // A project, a location or a queue may be called "tasks" too, so count the slashes.
+  std::size_t end = 0;
+  for (int slashes = 0; slashes < 6 && end != std::string::npos; ++slashes)
+    end = name.find('/', end + 1);
+  if (end == std::string::npos || !name.substr(end).starts_with(kInfix))
+    return InvalidArgument("\"{}\" is not a task name; use QUEUE/ID or a full name", text);
+  const std::string queue = name.substr(0, end);
+  const std::string id = name.substr(end + kInfix.size());
+  SLUICE_RETURN_IF_ERROR(QueueName::Parse(queue).status());
+  if (!resource_.empty() && queue != names_.Queue(resource_))
+    return InvalidArgument("the task {} is not in the queue {}", text, names_.Queue(resource_));
+  if (id.empty() || id.size() > admin::kSearchTextBytesMax || !IsUtf8(id)) {
+    return InvalidArgument("the ID in \"{}\" must be 1 to {} bytes of UTF-8", text,
+                           admin::kSearchTextBytesMax);
+  }
+  (*ids)[queue].insert(id);
+  return {};
+}
+
+CommandResult EraseCommands::EraseMessages() const {
+  const std::string topic = names_.Topic(resource_);
+  SLUICE_RETURN_IF_ERROR(TopicName::Parse(topic).status());
+  SLUICE_ASSIGN_OR_RETURN(const std::vector<std::string> texts,
+                          WithInputIds(arguments_, "message_id"));
+  IdsToErase ids;
+  for (const std::string& text : texts) {
+    if (const std::string error = CheckMessageId(text); !error.empty())
+      return InvalidArgument("{}", error);
+    ids[topic].insert(text);
+  }
+  return Erase<responses::MessageErased, requests::EraseMessage>(ids, "messages:erase", "message");
+}
+
+template <typename Response, typename Request>
+CommandResult EraseCommands::Erase(const IdsToErase& ids, const char* method,
+                                   const char* noun) const {
+  if (ids.empty()) {
+    PrintError("standard input has no IDs, so nothing was erased");
+    return ExitCode::kOk;
+  }
+  std::vector<std::string> parts;
+  for (const auto& [resource, each] : ids) {
+    parts.push_back(each.size() == 1
+                        ? fmt::format("{} {} of {}", noun, *each.begin(), resource)
+                        : fmt::format("{} of {}", Counted(each.size(), noun), resource));
+  }
+  const std::string action = fmt::format("erase {}", fmt::join(parts, " and "));
+  if (!is_confirmed_) SLUICE_RETURN_IF_ERROR(AskToConfirm(action, /*may_ask=*/!is_json_));
+  std::optional<std::string> sweep_time;
+  for (const auto& [resource, each] : ids) {
+    SLUICE_ASSIGN_OR_RETURN(const Response erased,
+                            (EraseFrom<Response, Request>(resource, each, method)));
+    if (is_json_) {
+      PrintJson(erased);
+    } else {
+      PrintLine("{}: erased {}", resource, ErasedText(erased));
+    }
+    FlushOutput();
+    for (const std::string& id : responses::OrEmpty(erased.not_found)) {
+      PrintError("not found: {} {} of {}; it is finished, already erased or misspelt", noun, id,
+                 resource);
+    }
+    if constexpr (requires { erased.leased; }) {
+      if (erased.leased > 0)
+        PrintError("warning: a subscriber held a message, and its handler may still be running");
+    }
+    sweep_time = std::max(sweep_time, erased.sweep_time);
+  }
+  if (sweep_time) {
+    PrintError(
+        "the sweep that removes the erased bytes from the disk is due at {}; a backup that begins "
+        "before it ends may still contain them",
+        *sweep_time);
+  }
   return ExitCode::kOk;
 }
 
 template <typename Response, typename Request>
-StatusOr<Response> EraseCommands::Erase(const char* method, const Request& request,
-                                        const std::string& what) const {
-  if (!is_confirmed_) SLUICE_RETURN_IF_ERROR(AskToConfirm("erase " + what, /*may_ask=*/!is_json_));
-  return PostAdmin<Response>(server_, method, request, /*has_timeout=*/false);
-}
-
-template <typename Response>
-void EraseCommands::Report(const Response& response, const std::string& text,
-                           bool was_found) const {
-  if (is_json_) {
-    PrintJson(response);
-  } else {
-    PrintLine("{}", text);
+StatusOr<Response> EraseCommands::EraseFrom(const std::string& resource,
+                                            const std::set<std::string>& ids,
+                                            const char* method) const {
+  std::optional<Response> sum;
+  for (const std::vector<std::string>& batch : ErasureBatches(ids)) {
+    // The last release accepts only the field for one id.
+    const Request request = batch.size() == 1 ? Request{resource, batch.front(), {}}
+                                              : Request{resource, std::nullopt, batch};
+    SLUICE_ASSIGN_OR_RETURN(Response part,
+                            PostAdmin<Response>(server_, method, request, /*has_timeout=*/false));
+    if (sum) {
+      AddErased(*sum, &part);
+      std::vector<std::string> not_found = responses::OrEmpty(sum->not_found);
+      not_found.append_range(responses::OrEmpty(part.not_found));
+      part.not_found = std::move(not_found);
+    }
+    sum = std::move(part);
   }
-  FlushOutput();
-  if (!was_found) PrintError("the server has no record of this ID, so it is finished or misspelt");
-  PrintError(
-      "the erased bytes leave the disk in the background, within a day; a backup that begins "
-      "before then may still contain them");
+  return sum.value_or(Response());
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ export const lettersButton = (text, source, topic, find = '') =>
 
 /** The attributes that the publisher gave. @param {Admin.Message} message */
 export const ownAttributes = (message) =>
-  Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE)));
+  Object.fromEntries(Object.entries(message.attributes ?? {}).filter(([key]) => !key.startsWith(SOURCE) && key !== 'SluiceOriginalMessage'));
 
 /** @param {string} subscription @param {string} id @param {() => void} [then] */
 async function edit(subscription, id, then) {

@@ -38,7 +38,8 @@ async function createSuccessor(creation, letter, httpRequest) {
   const created = await createIfFree();
   if (created) return created;
   await command('dead-letters:unlock', {queue, id: letter.id});
-  return (await createIfFree()) ?? create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit-${letter.id}`);
+  const from = letter.redriven_from && letter.redriven_from !== letter.name ? `-sluice-from-${idOf(letter.redriven_from)}` : '';
+  return (await createIfFree()) ?? create(`${queue}/tasks/${idOf(letter.name).slice(0, ORIGINAL_ID_MAX)}-sluice-edit${from}-${letter.id}`);
 }
 
 /** Refuses an edit of the URL or method that would have no effect, because the key or the queue replaces what was edited.

@@ -26,18 +26,23 @@ bool IsDeadLetterTopicOf(const SubscriptionState& source, const TopicName& topic
 
 }  // namespace
 
+SubscriptionState* FindSourceOfLetter(const MessageState& s, const TopicName& topic,
+                                      const MessageView& message) {
+  const std::optional<SubscriptionName> name = SourceNameOf(message);
+  const auto found = name ? s.subscriptions.find(*name) : s.subscriptions.end();
+  if (found == s.subscriptions.end()) return nullptr;
+  SubscriptionState& source = *found->second;
+  return IsDeadLetterTopicOf(source, topic) ? &source : nullptr;
+}
+
 void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,
                                const MessagePayload& messages) {
   for (std::size_t i = 0; i < messages.count(); ++i) {
-    const std::optional<SubscriptionName> name = SourceNameOf(messages.At(i));
-    if (!name) continue;
-    const auto found = s.subscriptions.find(*name);
-    if (found == s.subscriptions.end()) continue;
-    SubscriptionState& source = *found->second;
-    if (!IsDeadLetterTopicOf(source, topic)) continue;
-    ++source.dead_lettered_by_clients;
-    if (s.topics.at(topic)->readers.empty()) ++source.dead_lettered_unread;
-    ReportUnreadDeadLetters(s, source);
+    SubscriptionState* const source = FindSourceOfLetter(s, topic, messages.At(i));
+    if (source == nullptr) continue;
+    ++source->dead_lettered_by_clients;
+    if (s.topics.at(topic)->readers.empty()) ++source->dead_lettered_unread;
+    ReportUnreadDeadLetters(s, *source);
   }
 }
 

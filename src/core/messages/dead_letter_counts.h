@@ -9,6 +9,11 @@
 
 namespace sluice::core {
 
+/// Returns the subscription that the attributes of a dead letter name, or null unless `topic` is
+/// the dead letter topic of that subscription.
+[[nodiscard]] SubscriptionState* FindSourceOfLetter(const MessageState& s, const TopicName& topic,
+                                                    const MessageView& message);
+
 /// Counts the dead letters among the messages that a client publishes to `topic`. A message is a
 /// dead letter if its attributes name a subscription whose dead letter topic is `topic`.
 void CountPublishedDeadLetters(MessageState& s, const TopicName& topic,

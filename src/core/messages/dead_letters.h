@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "core/messages/state.h"
@@ -26,6 +27,10 @@ void AppendDeadLetter(SubscriptionState& source, MessageSequence sequence, Topic
 
 /// Remembers where a message of the subscription went, so that MessageMachine::Explain can say it.
 void NoteMove(SubscriptionState& sub, MessageSequence sequence, const MessageWait& move);
+
+/// Returns the value of kOriginalMessageAttribute for a copy of `letter`, whose source subscription
+/// belongs to `topic`. It is empty if the dead letter names no original.
+[[nodiscard]] std::string FirstOriginalOf(const MessageView& letter, const TopicName& topic);
 
 [[nodiscard]] bool IsDeadLetter(const MessageView& message);
 

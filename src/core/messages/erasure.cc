@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Erases single messages of a topic, even if they are still needed.
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "core/messages/machine.h"
 #include "core/messages/release.h"
@@ -49,6 +51,26 @@ void EraseMessage(MessageState& s, const TopicMessage& message, RemovalReport* r
   Release(s, topic, range);
 }
 
+void ReportMoves(const MessageState& s, const TopicName& name, const std::set<MessageId>& ids,
+                 RemovalReport* report) {
+  const auto found = s.topics.find(name);
+  if (found == s.topics.end()) return;
+  const TopicState& topic = *found->second;
+  for (const auto& [sub_name, sub] : s.subscriptions) {
+    for (const auto& [sequence, move] : sub->recent_moves) {
+      const TopicMessage moved{sub->resource.topic, sub->topic.ids.IdOf(sequence)};
+      if (ids.contains(move.other) && topic.ids.Find(move.other, topic.extent.end))
+        report->moves.emplace_back(TopicMessage{name, move.other}, moved);
+      if (&sub->topic != &topic || !ids.contains(moved.id)) continue;
+      // A move does not record its topic, but no two topics give out the same id.
+      for (const auto& [other_name, other] : s.topics) {
+        if (other->ids.Find(move.other, other->extent.end))
+          report->moves.emplace_back(moved, TopicMessage{other_name, move.other});
+      }
+    }
+  }
+}
+
 }  // namespace
 
 StatusOr<RemovalReport> MessageMachine::EraseMessages(std::span<const TopicMessage> messages,
@@ -56,7 +78,12 @@ StatusOr<RemovalReport> MessageMachine::EraseMessages(std::span<const TopicMessa
   MessageState& s = *state_;
   s.Observe(now);
   RemovalReport report;
-  for (const TopicMessage& message : messages) EraseMessage(s, message, &report);
+  std::map<TopicName, std::set<MessageId>> ids;
+  for (const TopicMessage& message : messages) {
+    EraseMessage(s, message, &report);
+    ids[message.topic].insert(message.id);
+  }
+  for (const auto& [topic, of_topic] : ids) ReportMoves(s, topic, of_topic, &report);
   return report;
 }
 

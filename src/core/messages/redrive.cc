@@ -16,9 +16,6 @@
 namespace sluice::core {
 namespace {
 
-// The consumer library adds it to the dead letters that it publishes.
-constexpr std::string_view kConsumerReasonAttribute = "dead-letter-reason";
-
 StatusOr<SubscriptionState*> FindHolder(MessageState& s, const SubscriptionName& name,
                                         Incarnation incarnation) {
   SLUICE_ASSIGN_OR_RETURN(SubscriptionState * holder, FindAttached(s, name));
@@ -87,20 +84,25 @@ RetryOutcome RetryNow(SubscriptionState& sub, MessageSequence sequence) {
 }
 
 bool IsDeadLetterAttribute(std::string_view key) {
-  return key.starts_with(kDeadLetterAttributePrefix) || key == kConsumerReasonAttribute;
+  return key.starts_with(kDeadLetterAttributePrefix) || key == kDeadLetterReasonAttribute ||
+         key == kOriginalMessageAttribute;
 }
 
-bool IsOriginalWanted(const SubscriptionState& source, const MessageView& letter) {
-  return source.filter.Matches([&letter](std::string_view key) {
+// `first` is the result of FirstOriginalOf.
+bool IsOriginalWanted(const SubscriptionState& source, const MessageView& letter,
+                      std::string_view first) {
+  return source.filter.Matches([&](std::string_view key) -> std::optional<std::string_view> {
+    if (key == kOriginalMessageAttribute && !first.empty()) return first;
     return IsDeadLetterAttribute(key) ? std::nullopt : letter.FindAttribute(key);
   });
 }
 
-void WriteOriginal(const MessageView& letter, MessageWriter* writer) {
+void WriteOriginal(const MessageView& letter, std::string_view first, MessageWriter* writer) {
   writer->Begin(letter.ordering_key());
   letter.ForEachAttribute([writer](std::string_view key, std::string_view value) {
     if (!IsDeadLetterAttribute(key)) writer->Attribute(key, value);
   });
+  if (!first.empty()) writer->Attribute(kOriginalMessageAttribute, first);
   writer->End(letter.data());
 }
 
@@ -145,13 +147,14 @@ StatusOr<std::variant<RemovalReport, SchemaCheckNeeded>> MessageMachine::Redrive
   std::vector<MessageSequence> removed;
   for (const BatchedMessage& letter : request.letters) {
     const bool is_repeated = !removed.empty() && letter.sequence <= removed.back();
+    const std::string first = FirstOriginalOf(letter.view(), request.topic);
     if (is_repeated || !IsInBacklog(*holder, letter.sequence)) {
       report.outcomes.push_back(RemovalOutcome::kNotFound);
-    } else if (!IsOriginalWanted(*source, letter.view())) {
+    } else if (!IsOriginalWanted(*source, letter.view(), first)) {
       report.outcomes.push_back(RemovalOutcome::kFiltered);
     } else {
       report.outcomes.push_back(RemovalOutcome::kRemoved);
-      WriteOriginal(letter.view(), &originals);
+      WriteOriginal(letter.view(), first, &originals);
       removed.push_back(letter.sequence);
     }
   }

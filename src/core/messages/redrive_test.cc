@@ -110,7 +110,9 @@ TEST_F(Redrive, ReachesOnlyTheSourceAlsoAfterARestart) {
   std::vector<std::string> names;
   got[1].view().ForEachAttribute(
       [&names](std::string_view key, std::string_view) { names.emplace_back(key); });
-  EXPECT_THAT(names, ElementsAre("kind"));
+  EXPECT_THAT(names, ElementsAre("kind", "SluiceOriginalMessage"));
+  EXPECT_EQ(got[1].view().FindAttribute("SluiceOriginalMessage"),
+            TestTopic("top").ToString() + "/messages/1");
 }
 
 TEST_F(Redrive, TheMessageAndItsLetterBothNameTheNewMessage) {

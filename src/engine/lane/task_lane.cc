@@ -301,7 +301,7 @@ void TaskLane::BeginHistoryRead(HistoryQuery query, Done done) {
   if (read.queues.empty()) return context_.outbox.AddReply(std::move(done), missing);
   // Entries past the retention are hidden, but stay on disk until their bucket ends.
   PendingHistory pending{std::move(done), read.query.erases, read.query.notes_copies};
-  if (!pending.erases && !pending.notes_copies && read.query.family_ids.empty())
+  if (!pending.erases && !pending.notes_copies && !read.query.erasure_filter)
     read.query.from = std::max(read.query.from, history_.KeptSince(sure_now()).value_or(now()));
   PlanHistoryRead(history_.buckets(), &read);
   context_.reads.Request(std::move(read), std::move(pending));

@@ -108,10 +108,7 @@ class HistoryReader {
   bool Matches(const core::HistoryEntry& entry) {
     if (entry.end_time < query_.from || entry.end_time >= query_.before) return false;
     if (query_.end && entry.end != *query_.end) return false;
-    if (!query_.family_ids.empty() &&
-        !core::MayBeInFamily(query_.family_ids, entry.task_id, entry.origin)) {
-      return false;
-    }
+    if (query_.erasure_filter && !query_.erasure_filter(entry)) return false;
     if (query_.task_ids.empty()) return query_.key.empty() || entry.key() == query_.key;
     return std::ranges::count(query_.task_ids, entry.task_id) > 0 &&
            found_.emplace(entry.queue, entry.task_id).second;

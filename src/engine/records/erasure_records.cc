@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engine/records/erasure_records.h"
 
+#include <algorithm>
+
 #include "engine/ledger/scan_family.h"
 #include "engine/records/record_codec.h"
 #include "store/keys.h"
@@ -18,6 +20,18 @@ static void Fields(Codec& c, FieldRef<Codec, ErasureProgress> progress) {
   c.Varint(progress.swept_count);
   c.Optional(progress.last_sweep_began);
   c.Optional(progress.pending_since);
+}
+
+Time SweepDueTime(const Erasures& erasures, const ErasureProgress& progress,
+                  const SweepTiming& timing, Time now) {
+  if (progress.swept_count >= erasures.count) return progress.last_sweep_began.value_or(now);
+  Time due = std::min(erasures.last_time + timing.delay,
+                      progress.pending_since.value_or(erasures.last_time) + kSweepDelayMax);
+  // The owner of a cluster has given the erasure its time, and its clock may be a little ahead.
+  if (erasures.last_time > now + timing.delay) due = now;
+  if (progress.last_sweep_began && *progress.last_sweep_began <= now)
+    due = std::max(due, *progress.last_sweep_began + timing.interval);
+  return due;
 }
 
 std::string EncodeErasures(const Erasures& erasures) { return EncodeRecord(erasures); }

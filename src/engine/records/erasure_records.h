@@ -34,6 +34,20 @@ struct ErasureProgress {
   std::optional<Time> pending_since = std::nullopt;
 };
 
+struct SweepTiming {
+  /// A sweep waits until no erasure has arrived for this long, so that it covers a whole series.
+  Duration delay = absl::ZeroDuration();
+  /// The shortest time between the beginnings of two sweeps.
+  Duration interval = absl::Hours(6);
+};
+/// A series of erasures that does not end delays its sweep by this much at most.
+inline constexpr Duration kSweepDelayMax = absl::Hours(1);
+
+/// Returns when the sweep that covers the last erasure may begin, or when it began. `now` tells
+/// whether the clock has been set back, which must not delay a sweep.
+[[nodiscard]] Time SweepDueTime(const Erasures& erasures, const ErasureProgress& progress,
+                                const SweepTiming& timing, Time now);
+
 [[nodiscard]] std::string EncodeErasures(const Erasures& erasures);
 [[nodiscard]] std::string EncodeErasureProgress(const ErasureProgress& progress);
 /// These two return a default value if the store has no such record.

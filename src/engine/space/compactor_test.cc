@@ -298,6 +298,21 @@ TEST_F(Erasure, TheFirstIsSweptAtOnceAndLaterOnesShareTheNextSweep) {
   ExpectSwept();
 }
 
+TEST(SweepDueTime, WaitsForTheEndOfASeriesButNotForAClockThatWasSetBack) {
+  const Time start = absl::FromUnixSeconds(1'000'000);
+  const auto at = [start](int minutes) { return start + absl::Minutes(minutes); };
+  const SweepTiming timing{.delay = absl::Minutes(5)};
+  const ErasureProgress series{.pending_since = start};
+  EXPECT_EQ(SweepDueTime({2, at(54)}, series, timing, at(54)), at(59));
+  EXPECT_EQ(SweepDueTime({3, at(58)}, series, timing, at(58)), start + kSweepDelayMax);
+  EXPECT_EQ(SweepDueTime({1, at(1)}, {}, timing, start), at(6)) << "the owner's clock is ahead";
+  EXPECT_EQ(SweepDueTime({1, at(6)}, {}, timing, start), start);
+  const ErasureProgress swept{.swept_count = 1, .last_sweep_began = start};
+  EXPECT_EQ(SweepDueTime({1, start}, swept, timing, at(1)), start);
+  EXPECT_EQ(SweepDueTime({2, at(1)}, swept, timing, at(1)), at(360));
+  EXPECT_EQ(SweepDueTime({2, at(358)}, swept, timing, at(358)), at(363));
+}
+
 TEST_F(Erasure, OneReleasedMessageLeavesARecordOfTheStore) {
   Erase();
   ExpectSwept();  // which moves the messages into the store

@@ -19,6 +19,7 @@ constexpr Duration kRewriteRetryAfter = absl::Minutes(10);
 EraserOptions EraserOptionsOf(const Options& options, const Engine::Dependencies& dependencies) {
   // Below twice the reserve, the server begins to remove history. A sweep must stay clear of that.
   EraserOptions eraser{.clock = dependencies.clock,
+                       .timing = {.delay = options.sweep_delay},
                        .free_bytes_min = 4 * options.free_bytes_reserve};
   if (EngineListener* const listener = dependencies.listener)
     eraser.report = [listener](const Status& status) { listener->OnErasureSweep(status); };
@@ -41,7 +42,18 @@ Status Eraser::Step() {
 
 void Eraser::Abandon() {
   if (sweep_ && sweep_->rewrite) sweep_->rewrite->is_cancelled = true;
-  sweep_.reset();
+  SetSweep(std::nullopt);
+}
+
+ErasureProgress Eraser::running_sweep() const {
+  const env::MutexLock lock(mutex_);
+  return running_sweep_;
+}
+
+void Eraser::SetSweep(std::optional<Sweep> sweep) {
+  sweep_ = std::move(sweep);
+  const env::MutexLock lock(mutex_);
+  running_sweep_ = sweep_ ? ErasureProgress{sweep_->count, sweep_->began} : ErasureProgress();
 }
 
 Status Eraser::BeginIfDue(Time now) {
@@ -52,15 +64,13 @@ Status Eraser::BeginIfDue(Time now) {
     progress.pending_since = erasures.last_time;
     SLUICE_RETURN_IF_ERROR(Save(progress));
   }
-  // A last sweep in the future means that the clock was set back, which must not delay this one.
-  const Time last = progress.last_sweep_began.value_or(absl::InfinitePast());
-  if (last <= now && now < last + options_.sweep_interval) return {};
+  if (now < SweepDueTime(erasures, progress, options_.timing, now)) return {};
   if (!CheckRoom(RewriteBytes())) return {};
   // This is read after the erasures, so none of their frames is in a later segment.
   SLUICE_ASSIGN_OR_RETURN(const std::uint32_t segment, LastAppliedSegment());
   log_.EndSegment(segment);
   compactor_.CleanStore();
-  sweep_ = Sweep{.count = erasures.count, .began = now, .last_segment = segment};
+  SetSweep(Sweep{.count = erasures.count, .began = now, .last_segment = segment});
   return {};
 }
 
@@ -109,7 +119,7 @@ Status Eraser::Finish() {
   SLUICE_RETURN_IF_ERROR(Save(progress));
   // An idle server would not flush the record, and would repeat the sweep after a crash.
   SLUICE_RETURN_IF_ERROR(store_.Flush());
-  sweep_.reset();
+  SetSweep(std::nullopt);
   reported_ = absl::StatusCode::kOk;
   options_.report({});
   return {};

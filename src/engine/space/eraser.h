@@ -13,10 +13,10 @@
 // 4. It records which erasures it has covered.
 //
 // Only the last step stores anything about the sweep, so after a crash, a stop or a takeover the
-// sweep simply begins again. A sweep is expensive, so sweeps are at least
-// EraserOptions::sweep_interval apart. All erasures in between wait for the next sweep.
+// sweep simply begins again. A sweep is expensive, so it waits for the end of a series of erasures,
+// and sweeps are hours apart (SweepTiming). All erasures in between wait for the next sweep.
 //
-// Threading: the thread that uses the compactor.
+// Threading: the thread that uses the compactor, except for `running_sweep`.
 // Ownership: the store, the log, the compactor and the clock must outlive it.
 // Failure: errors of Step are permanent (ARCHITECTURE.md, rule 5). A lack of space or a damaged
 // file is not an error: it is reported, and the sweep continues when it can.
@@ -30,13 +30,13 @@
 #include "engine/records/erasure_records.h"
 #include "engine/space/compactor.h"
 #include "sluice/env/clock.h"
+#include "sluice/env/mutex.h"
 
 namespace sluice::engine {
 
 struct EraserOptions {
   const env::Clock* clock = nullptr;
-  /// The shortest time between the beginnings of two sweeps.
-  Duration sweep_interval = absl::Hours(6);
+  SweepTiming timing = {};
   /// A sweep waits rather than leave less than this free on the disk.
   std::uint64_t free_bytes_min = 0;
   /// Is called with OK when a sweep has finished, and with an error when something delays it, like
@@ -66,6 +66,8 @@ class Eraser {
   [[nodiscard]] bool needs_frame() const { return sweep_ && sweep_->needs_frame; }
   /// Whether the compactor should run after this step, to delete old segments.
   [[nodiscard]] bool needs_compaction() const { return sweep_ && sweep_->is_store_clean; }
+  /// What the running sweep will record at its end, or nothing. Any thread may call this.
+  [[nodiscard]] ErasureProgress running_sweep() const;
 
  private:
   struct Sweep {
@@ -82,6 +84,7 @@ class Eraser {
   void CleanStore(Time now);
   Status CleanLog();
   Status Finish();
+  void SetSweep(std::optional<Sweep> sweep);
 
   Status Save(const ErasureProgress& progress);
   [[nodiscard]] StatusOr<std::uint32_t> LastAppliedSegment() const;
@@ -96,6 +99,8 @@ class Eraser {
   Compactor& compactor_;
   std::optional<Sweep> sweep_;
   absl::StatusCode reported_ = absl::StatusCode::kOk;  // the last obstacle since a sweep finished
+  mutable env::Mutex mutex_;
+  ErasureProgress running_sweep_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace sluice::engine

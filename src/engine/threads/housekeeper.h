@@ -52,6 +52,7 @@ class Housekeeper {
   void Stop();
 
   [[nodiscard]] SpaceUse space_use() const;
+  [[nodiscard]] ErasureProgress running_sweep() const { return eraser_.running_sweep(); }
 
  private:
   void Run();

@@ -10,9 +10,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
-#include <set>
-#include <string>
 #include <string_view>
 
 #include "base/crc32c.h"
@@ -23,6 +20,10 @@ namespace sluice::core {
 
 inline constexpr std::string_view kReplayMark = "-sluice-replay-";
 inline constexpr std::string_view kEditMark = "-sluice-edit-";
+/// A redrive replaces a generated id. A copy of such a task has this mark and the task's first id
+/// at the end of its text, because the records that link the two ids expire. The copy cannot use
+/// TaskBody::origin for that, which would give it the `webhook-id` of the original.
+inline constexpr std::string_view kFirstIdMark = "-sluice-from-";
 /// A replay keeps only this much of the original's id, which leaves room for the mark, the replay's
 /// id and a sequence within kTaskIdLengthMax.
 inline constexpr std::size_t kOriginalIdBytesKept = 400;
@@ -39,12 +40,12 @@ inline constexpr std::size_t kOriginalIdBytesKept = 400;
   return IdBeforeMark(task.origin ? task.origin->task_id : task.task_id);
 }
 
-/// Whether a task has one of the ids, or is a copy of a task with such an id.
-[[nodiscard]] inline bool MayBeInFamily(const std::set<std::string>& ids,
-                                        const std::string& task_id,
-                                        const std::optional<TaskOrigin>& origin) {
-  return ids.contains(task_id) || ids.contains(std::string(IdBeforeMark(task_id))) ||
-         (origin && ids.contains(std::string(IdBeforeMark(origin->task_id))));
+/// Returns the id that follows kFirstIdMark in the id of a copy, or an empty text.
+[[nodiscard]] inline std::string_view FirstIdInCopyId(std::string_view copy_id) {
+  const std::size_t mark = copy_id.find(kFirstIdMark, IdBeforeMark(copy_id).size());
+  if (mark == std::string_view::npos) return {};
+  copy_id.remove_prefix(mark + kFirstIdMark.size());
+  return copy_id.substr(0, copy_id.find('-'));
 }
 
 /// Returns the sequence of the task from which a copy was made, or zero if `copy_id` does not end
