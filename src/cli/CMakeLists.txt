@@ -23,7 +23,7 @@ sluice_library(sluice_cli
       common/admin_client.cc common/backlog_wait.cc common/project_hint.cc common/registry.cc common/server_url.cc common/short_names.cc common/signals.cc common/status_line.cc
       common/terminal.cc
     programs/background_work.cc programs/failure_flags.cc programs/group_watchdog.cc programs/program.cc programs/program_check.cc
-      programs/run_report.cc programs/stop_of_all.cc
+      programs/run_report.cc programs/sessions.cc programs/stop_of_all.cc
     remote/backup.cc remote/cluster.cc remote/dead_letter_choice.cc remote/dead_letters.cc
       remote/dead_message_store.cc remote/dead_messages.cc remote/explain.cc remote/failure_text.cc remote/messages.cc
       remote/public_api.cc remote/queue_keys.cc remote/queues.cc remote/setting_flags.cc remote/shards.cc remote/subscriptions.cc
@@ -80,7 +80,7 @@ sluice_test(cli_test
   SOURCES
     common/backlog_wait_test.cc common/client_token_test.cc common/display_test.cc common/registry_test.cc common/server_url_test.cc common/short_names_test.cc
     consume/consume_test.cc consume/consume_watch_test.cc
-    programs/program_test.cc programs/stop_of_all_test.cc remote/dead_letter_choice_test.cc remote/failure_text_test.cc
+    programs/program_test.cc programs/sessions_test.cc programs/stop_of_all_test.cc remote/dead_letter_choice_test.cc remote/failure_text_test.cc
     serve/startup_message_test.cc serve/token_file_test.cc suggestion_test.cc
   DEPS sluice_cli sluice_env_sim)
 

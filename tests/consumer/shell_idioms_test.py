@@ -5,6 +5,7 @@ import fcntl
 import itertools
 import os
 import re
+import shlex
 import signal
 import subprocess
 import sys
@@ -14,12 +15,15 @@ from commands import NOWHERE, CommandTest
 from options import ROOT
 from pubsub import SOON
 from server import READY_SECONDS, wait_until
+from terminal import Terminal
 
 AS_PROCESS_ONE = "unshare", "--user", "--map-root-user", "--pid", "--kill-child"
 # It adopts orphans (36 is PR_SET_CHILD_SUBREAPER) and never reaps them, like process 1 of many containers.
 BELOW_A_LAZY_INIT = sys.executable, "-c", "import ctypes, subprocess, sys; ctypes.CDLL(None).prctl(36, 1, 0, 0, 0); subprocess.call(sys.argv[1:])"
 AFTER_THE_COMMAND = "while kill -0 $$ 2>/dev/null; do sleep 0.01; done"  # in a subshell, $$ is still the command
 UNTIL_GO = "until [ -e go ]; do sleep 0.02; done"
+# `timeout` starts a process group. Its step holds a lock for as long as it lives, and has a limit in case a test fails.
+LOCKED_STEP = "timeout 120 sh -c \"trap '' TERM; exec 9>lock; flock 9; echo locked >step; sleep 120\""
 KILL_BACKGROUND = ["--kill-background"]
 
 
@@ -46,6 +50,16 @@ class Commands:
 
     def wait_until_done(self):
         wait_until(lambda: self.unfinished() == 0, READY_SECONDS, lambda: self.read("out"))
+
+    def wait_until_unlocked(self):
+        with open(self.folder / "lock") as lock:
+            def is_free():
+                try:
+                    fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                except BlockingIOError:
+                    return False
+                return True
+            wait_until(is_free, SOON, lambda: "a process of the command still holds its lock")
 
     def assert_no_delay(self, script, launcher=()):
         self.start(f"date +%s.%N >>times; {script}", 6, launcher)
@@ -103,15 +117,51 @@ class Commands:
     def test_leftovers_are_killed(self):
         self.start("exec 9>lock; flock 9; sleep 600 &", flags=KILL_BACKGROUND)
         self.wait_until_done()
-        lock = self.enterContext(open(self.folder / "lock"))
+        self.wait_until_unlocked()
 
-        def is_free():
-            try:
-                fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            except BlockingIOError:
-                return False
-            return True
-        wait_until(is_free, SOON, lambda: "the background process still holds its lock")
+    def test_the_work_includes_other_process_groups(self):
+        self.start("timeout 120 sh -c 'touch begun; sleep 1; touch uploaded' & until [ -e begun ]; do sleep 0.01; done")
+        self.wait_until_done()
+        self.assertTrue((self.folder / "uploaded").exists())
+
+    def test_other_process_groups_end_with_a_stopped_or_killed_worker(self):
+        for number in signal.SIGTERM, signal.SIGKILL:
+            self.write("step", "")
+            process = self.start(f"{LOCKED_STEP}; true", flags=["--grace", "100ms", "--backoff", "1ms"])
+            self.wait_for("locked", "step")
+            process.send_signal(number)
+            process.wait(READY_SECONDS)
+            self.wait_until_unlocked()
+
+    def test_other_process_groups_get_sigterm_first(self):
+        step = "timeout 120 sh -c 'trap \"echo cleaned; exit\" TERM; echo ready; while :; do sleep 0.02; done'"
+        process = self.start(f"trap : TERM; {step}", flags=["--grace", "2s"])
+        self.wait_for("ready\n")
+        process.terminate()
+        self.assert_ends(process)
+        self.assertIn("cleaned\n", self.read("out"))
+
+    def test_other_process_groups_end_with_a_failed_command(self):
+        self.start(f"[ -e step ] && exit; {LOCKED_STEP} & until [ -s step ]; do sleep 0.01; done; exit 3")
+        self.wait_for("exit code 3")
+        self.wait_until_unlocked()
+
+    def test_a_process_may_leave_with_setsid(self):
+        self.start(f"setsid timeout 120 sh -c '{UNTIL_GO}; echo survived' &")
+        self.wait_until_done()
+        self.write("go", "")
+        self.wait_for("survived")
+
+    def test_on_a_terminal_a_prompt_fails_and_ctrl_c_stops_the_command(self):
+        self.add(["0"])
+        script = self.write("ask", "read -r password </dev/tty || echo refused; exec sleep 120")
+        run = shlex.join([self.binary, *self.RUNNER, "--grace", "100ms", "--", "bash", str(script)])
+        terminal = Terminal(["env", "-C", str(self.folder), "--default-signal=INT", f"SLUICE_SERVER={self.environment['SLUICE_SERVER']}",
+                             "sh", "-c", f"exec setsid --ctty {run} <&2"])
+        self.addCleanup(terminal.close)
+        terminal.read_until(lambda lines: "refused" in lines)
+        terminal.press("\x03")
+        self.assertRegex("\n".join(terminal.finish()), "(?s)/dev/tty: .*signal 15")
 
     def test_the_wait_for_leftovers_causes_no_timeout(self):
         self.start("sleep 600 &", flags=[*KILL_BACKGROUND, "--timeout", "1s"])

@@ -24,6 +24,9 @@ class Terminal:
         self.process.communicate()
         os.close(self._ours)
 
+    def press(self, keys: str) -> None:
+        os.write(self._ours, keys.encode())
+
     def lines(self) -> list[str]:
         """The screen. The last line is the one with the cursor."""
         rows, column = [""], 0

@@ -7,23 +7,21 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <filesystem>
 #include <fstream>
 #include <string>
-#include <system_error>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_split.h"
+#include "cli/programs/sessions.h"
 #include "env/sleep.h"
 #include "sluice/env/system.h"
 
 namespace sluice::cli {
 namespace {
 
-constexpr Duration kGroupPollPauseMax = absl::Milliseconds(20);
-// A search misses a process that is born meanwhile, if its parent then exits.
-constexpr int kGroupSearches = 3;
+constexpr Duration kSessionPollPauseMax = absl::Milliseconds(20);
+// We may lack the permission to kill a process, or it may be waiting for a device.
+constexpr Duration kKillWaitMax = absl::Seconds(1);
 
 /// A process whose main thread has ended has the state Z too, although its other threads run.
 bool IsZombie(pid_t pid) {
@@ -41,51 +39,62 @@ bool BackgroundWork::Await(Duration limit, const std::function<bool()>& gives_up
   const env::SteadyClock clock;
   const env::MonotonicTime end = env::After(clock.Now(), limit);
   for (Duration pause = absl::Milliseconds(1); IsRunning();
-       pause = std::min(2 * pause, kGroupPollPauseMax)) {
+       pause = std::min(2 * pause, kSessionPollPauseMax)) {
     if (gives_up() || clock.Now() >= end) return false;
     env::SleepFor(pause);
   }
   return true;
 }
 
-void BackgroundWork::Signal(int signal) const {
-  if (!IsEmpty()) ::kill(-group_, signal);
+void BackgroundWork::Signal(int signal) {
+  if (HasEnded()) return;
+  ::kill(-session_, signal);
+  SignalOtherGroups(session_, signal);
 }
 
-bool BackgroundWork::IsEmpty() const {
+void BackgroundWork::Kill() {
+  // Before each pause, because a process may have moved to a new group during the last search.
+  static_cast<void>(Await(kKillWaitMax, [this] {
+    Signal(SIGKILL);
+    return false;
+  }));
+}
+
+bool BackgroundWork::HasEnded() {
+  if (has_ended_) return true;
+  // The leader is gone, so a process with its id shows that the id was free in between.
+  has_ended_ = ::getsid(session_) >= 0;
+  if (has_ended_) return true;
   // As the first process of a container, we inherit the orphans.
-  while (::waitpid(-group_, nullptr, WNOHANG) > 0) {
+  while (::waitpid(-session_, nullptr, WNOHANG) > 0) {
   }
-  return ::kill(-group_, 0) != 0;
+  has_ended_ = IsProcessIdFree(session_);
+  return has_ended_;
 }
 
 bool BackgroundWork::IsRunning() {
-  if (IsEmpty()) return false;
-  if (last_seen_running_ != 0 && ::getpgid(last_seen_running_) == group_ &&
-      !IsZombie(last_seen_running_)) {
-    return true;
+  for (int search = 0; search < kSessionSearches && !HasEnded(); ++search) {
+    if (last_seen_running_ != 0 && ::getsid(last_seen_running_) == session_ &&
+        !IsZombie(last_seen_running_)) {
+      return true;
+    }
+    if (HasRunningMember()) return true;
   }
-  for (int search = 0; search < kGroupSearches; ++search) {
-    if (!HasOnlyZombies()) return !IsEmpty();
-  }
+  has_ended_ = true;
   return false;
 }
 
-bool BackgroundWork::HasOnlyZombies() {
-  bool has_zombie = false;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
-       entry.increment(error)) {
-    pid_t pid = 0;
-    if (!absl::SimpleAtoi(entry->path().filename().string(), &pid) || ::getpgid(pid) != group_)
-      continue;
-    if (!IsZombie(pid)) {
-      last_seen_running_ = pid;
-      return false;
+bool BackgroundWork::HasRunningMember() {
+  bool shows_own_group = false;
+  for (const SessionMember& member : MembersOfSession(session_)) {
+    if (!IsZombie(member.process)) {
+      last_seen_running_ = member.process;
+      return true;
     }
-    has_zombie = true;
+    shows_own_group |= member.group == session_;
+    ::waitpid(member.process, nullptr, WNOHANG);  // in case we have inherited it
   }
-  return has_zombie && !error;
+  return !shows_own_group && ::kill(-session_, 0) == 0;
 }
 
 }  // namespace sluice::cli

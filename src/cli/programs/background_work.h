@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-// The processes that remain in a program's process group after the program has exited, such as
+// The processes that remain in a program's session after the program has exited, such as
 // `upload &` or `>(tee log)`. They are not our children, so we have to poll for their end.
 //
-// Threading: one thread, which the waits block. Failure: if /proc does not show a process of the
-// group, that process counts as running.
+// Threading: one thread, which the waits block. Failure: of the processes that /proc does not show,
+// only those in the program's own group are waited for and signalled.
 
 #include <sys/types.h>
 
@@ -17,24 +17,29 @@ namespace sluice::cli {
 
 class BackgroundWork {
  public:
-  /// Requires: the group's leader is reaped. The id stays reserved while the group has any member.
-  explicit BackgroundWork(pid_t group) : group_(group) {}
+  /// Requires: the session's leader is reaped. The id stays reserved while the session has any
+  /// member.
+  explicit BackgroundWork(pid_t session) : session_(session) {}
 
-  /// Waits until no process of the group is running, and returns true. Returns false after `limit`,
-  /// or as soon as `gives_up` returns true.
+  /// Waits until no process of the session is running, and returns true. Returns false after
+  /// `limit`, or as soon as `gives_up` returns true.
   [[nodiscard]] bool Await(Duration limit, const std::function<bool()>& gives_up);
 
-  /// Signals the group, unless it is empty.
-  void Signal(int signal) const;
+  /// Signals each group of the session, unless the session has ended.
+  void Signal(int signal);
+  /// Kills all processes, and waits a short time for their end.
+  void Kill();
 
  private:
-  [[nodiscard]] bool IsEmpty() const;
+  /// Never searches /proc. Once this is true, the id may belong to others, and is not used again.
+  [[nodiscard]] bool HasEnded();
   [[nodiscard]] bool IsRunning();
-  /// Searches /proc. A process that has exited stays in its group until it is reaped, which the
+  /// Searches /proc. A process that has exited stays in its session until it is reaped, which the
   /// first process of a container may do late or never.
-  [[nodiscard]] bool HasOnlyZombies();
+  [[nodiscard]] bool HasRunningMember();
 
-  const pid_t group_;
+  const pid_t session_;
+  bool has_ended_ = false;
   pid_t last_seen_running_ = 0;  // saves the search while this process runs
 };
 

@@ -23,6 +23,7 @@
 #include <system_error>
 #include <utility>
 
+#include "cli/programs/sessions.h"
 #include "env/posix/signal_handler.h"
 
 namespace sluice::cli {
@@ -34,15 +35,28 @@ constexpr std::size_t kBitmapWords = kPidsMax / kPidsPerWord;
 // Without "sluice", so that `pkill -9 sluice` spares the watchdog. At most 15 bytes.
 constexpr std::string_view kWatchdogName = "group-watchdog";
 
-std::uint64_t BitOfGroup(pid_t group) {
-  return std::uint64_t{1} << (static_cast<std::size_t>(group) % kPidsPerWord);
+std::size_t WordOfSession(pid_t session) {
+  return static_cast<std::size_t>(session) / kPidsPerWord;
 }
 
-void KillGroups(const std::atomic<std::uint64_t>* groups) {
+std::uint64_t BitOfSession(pid_t session) {
+  return std::uint64_t{1} << (static_cast<std::size_t>(session) % kPidsPerWord);
+}
+
+void KillSessions(const std::atomic<std::uint64_t>* sessions) {
+  // The groups of the leaders come first, because they need no /proc.
+  bool has_session = false;
   for (std::size_t word = 0; word < kBitmapWords; ++word) {
-    for (std::uint64_t bits = groups[word].load(); bits != 0; bits &= bits - 1) {
+    for (std::uint64_t bits = sessions[word].load(); bits != 0; bits &= bits - 1) {
       ::kill(-(static_cast<pid_t>(word * kPidsPerWord) + std::countr_zero(bits)), SIGKILL);
+      has_session = true;
     }
+  }
+  const auto is_registered = [sessions](pid_t session) {
+    return (sessions[WordOfSession(session)].load() & BitOfSession(session)) != 0;
+  };
+  for (int search = 0; has_session && search < kSessionSearches; ++search) {
+    ForEachSessionMember(is_registered, [](SessionMember each) { ::kill(-each.group, SIGKILL); });
   }
 }
 
@@ -54,7 +68,7 @@ std::span<char> CommandLineMemory() {
 }
 
 /// Runs in the fork of a process with threads: only async-signal-safe calls are allowed.
-[[noreturn]] void RunWatchdog(int lifeline, const std::atomic<std::uint64_t>* groups,
+[[noreturn]] void RunWatchdog(int lifeline, const std::atomic<std::uint64_t>* sessions,
                               std::span<char> command_line, long descriptors_max) {
   // Signals for the parent's group or terminal must not end the watchdog first.
   sigset_t all;
@@ -73,7 +87,7 @@ std::span<char> CommandLineMemory() {
   char byte = 0;
   while (::read(STDIN_FILENO, &byte, 1) < 0 && errno == EINTR) {
   }
-  KillGroups(groups);
+  KillSessions(sessions);
   ::_exit(0);
 }
 
@@ -102,7 +116,7 @@ Status WatchdogError() {
 }  // namespace
 
 GroupWatchdog::~GroupWatchdog() {
-  if (groups_ != nullptr) KillGroups(groups_);
+  if (sessions_ != nullptr) KillSessions(sessions_);
   if (watchdog_ < 0) return;
   // As an orphan it would remain a zombie in a container whose first process reaps nothing.
   ::kill(watchdog_, SIGKILL);
@@ -114,11 +128,11 @@ Status GroupWatchdog::EnsureRunning() {
   const env::MutexLock lock(mutex_);
   if (watchdog_ > 0 && ::waitpid(watchdog_, nullptr, WNOHANG) == 0) return absl::OkStatus();
   watchdog_ = -1;
-  if (groups_ == nullptr) {
-    void* const memory = ::mmap(nullptr, kBitmapWords * sizeof *groups_, PROT_READ | PROT_WRITE,
+  if (sessions_ == nullptr) {
+    void* const memory = ::mmap(nullptr, kBitmapWords * sizeof *sessions_, PROT_READ | PROT_WRITE,
                                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) return WatchdogError();
-    groups_ = static_cast<std::atomic<std::uint64_t>*>(memory);
+    sessions_ = static_cast<std::atomic<std::uint64_t>*>(memory);
   }
   const std::span<char> command_line = CommandLineMemory();
   const long descriptors_max = ::sysconf(_SC_OPEN_MAX);
@@ -128,7 +142,7 @@ Status GroupWatchdog::EnsureRunning() {
   net::UniqueFd write_end(ends[1]);
   watchdog_ = ::fork();
   if (watchdog_ < 0) return WatchdogError();
-  if (watchdog_ == 0) RunWatchdog(read_end.get(), groups_, command_line, descriptors_max);
+  if (watchdog_ == 0) RunWatchdog(read_end.get(), sessions_, command_line, descriptors_max);
   // Here, not in the child: it must have left this process's group before a command starts.
   ::setpgid(watchdog_, watchdog_);
   lifeline_ = std::move(write_end);
@@ -142,12 +156,12 @@ bool GroupWatchdog::HasStopSignal() {
   return watchdog_ > 0 && (PendingSignalsOf(watchdog_) & stop_signals) != 0;
 }
 
-void GroupWatchdog::Add(pid_t group) {
-  groups_[static_cast<std::size_t>(group) / kPidsPerWord] |= BitOfGroup(group);
+void GroupWatchdog::Add(pid_t session) {
+  sessions_[WordOfSession(session)] |= BitOfSession(session);
 }
 
-void GroupWatchdog::Remove(pid_t group) {
-  groups_[static_cast<std::size_t>(group) / kPidsPerWord] &= ~BitOfGroup(group);
+void GroupWatchdog::Remove(pid_t session) {
+  sessions_[WordOfSession(session)] &= ~BitOfSession(session);
 }
 
 }  // namespace sluice::cli

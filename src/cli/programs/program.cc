@@ -17,6 +17,7 @@
 #include "cli/common/terminal.h"
 #include "cli/programs/background_work.h"
 #include "cli/programs/group_watchdog.h"
+#include "cli/programs/sessions.h"
 #include "cli/programs/stop_of_all.h"
 #include "env/posix/signal_handler.h"
 #include "env/sleep.h"
@@ -67,14 +68,17 @@ bool HasExited(const env::ChildProcess& child) {
 }
 
 /// Waits for the child to exit, and returns whether we interrupted it. On a stop or a lost lease,
-/// the group gets SIGTERM once, and SIGKILL at the earliest deadline.
+/// the session gets SIGTERM once, and the child's group gets SIGKILL at the earliest deadline.
 bool Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun& run) {
   env::ThreadPool timer({.name = "kill-timer"});
   std::atomic<bool> is_interrupted = false;
   const auto kill_group = [&child] { child.SignalGroup(SIGKILL); };
   const auto terminate = [&](Duration delay) {
     if (HasExited(child)) return;
-    if (!is_interrupted.exchange(true)) child.SignalGroup(SIGTERM);
+    if (!is_interrupted.exchange(true)) {
+      child.SignalGroup(SIGTERM);
+      SignalOtherGroups(child.pid(), SIGTERM);  // the child is unreaped, so the id is still its own
+    }
     try {
       timer.PostAfter(delay, kill_group);
     } catch (const std::system_error&) {
@@ -85,15 +89,6 @@ bool Supervise(const env::ChildProcess& child, Duration grace, const ProgramRun&
   const std::stop_callback on_loss(run.lost, [&] { terminate(std::min(grace, kLostGrace)); });
   child.WaitForExit();
   return is_interrupted;
-}
-
-/// The first process of a container inherits the orphans of a killed group and must reap them.
-void ReapOrphans(pid_t group) {
-  int is_subreaper = 0;
-  ::prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper);
-  if (is_subreaper == 0 && ::getpid() != 1) return;
-  while (::waitpid(-group, nullptr, 0) > 0 || errno == EINTR) {
-  }
 }
 
 /// Waits for the background work of a program that has succeeded. Returns false if we interrupted
@@ -121,22 +116,18 @@ bool FinishBackgroundWork(BackgroundWork& work, Duration grace, const ProgramRun
   return false;
 }
 
-/// Ends the processes that a program has left behind, so that they cannot overlap with the next
-/// run. Returns false if work that should have finished was interrupted.
-bool EndBackgroundWork(pid_t group, bool has_succeeded, const Program& program,
-                       const ProgramRun& run, env::MonotonicTime began) {
-  BackgroundWork work(group);
-  bool is_complete = true;
+/// Gives the processes that a program has left behind their time before they are killed. Returns
+/// false if work that should have finished was interrupted.
+bool AwaitBackgroundWork(BackgroundWork& work, bool has_succeeded, const Program& program,
+                         const ProgramRun& run, env::MonotonicTime began) {
   if (has_succeeded && !program.kills_background) {
-    is_complete = FinishBackgroundWork(work, program.grace, run, began);
-  } else {
-    // A shell does not wait for `>(tee log)`, which may still be writing the program's output.
-    const Duration time_left = program.timeout - absl::FromChrono(env::SteadyClock().Now() - began);
-    static_cast<void>(work.Await(std::min(kLeftoverGrace, time_left / 2),
-                                 [&run] { return run.lost.stop_requested(); }));
+    return FinishBackgroundWork(work, program.grace, run, began);
   }
-  work.Signal(SIGKILL);
-  return is_complete;
+  // A shell does not wait for `>(tee log)`, which may still be writing the program's output.
+  const Duration time_left = program.timeout - absl::FromChrono(env::SteadyClock().Now() - began);
+  static_cast<void>(work.Await(std::min(kLeftoverGrace, time_left / 2),
+                               [&run] { return run.lost.stop_requested(); }));
+  return true;
 }
 
 /// Sets `obstacle` if the program could not be started, for a reason that applies to any run.
@@ -153,6 +144,7 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
                             .variables = run.variables,
                             .input = run.input,
                             .searches_path = true,
+                            .starts_session = true,
                             .before_exec = prepare_child};
   options.words.insert(options.words.end(), run.arguments.begin(), run.arguments.end());
   const env::MonotonicTime began = env::SteadyClock().Now();
@@ -170,14 +162,13 @@ ProgramResult RunOnce(const Program& program, const ProgramRun& run, std::string
   }
 
   const bool was_interrupted = Supervise(child, program.grace, run);
-  const pid_t group = child.pid();
-  // What the program has left behind must not overlap with the next run.
-  if (was_interrupted) child.SignalGroup(SIGKILL);
+  const pid_t session = child.pid();
   const env::ExitStatus status = child.Reap();
+  BackgroundWork work(session);
   const bool is_work_cut =
-      !was_interrupted && !EndBackgroundWork(group, status.ok(), program, run, began);
-  watchdog.Remove(group);
-  ReapOrphans(group);
+      !was_interrupted && !AwaitBackgroundWork(work, status.ok(), program, run, began);
+  work.Kill();  // what the program has left behind must not overlap with the next run
+  watchdog.Remove(session);
   if (!was_interrupted && ProcessStop().HasReached(began)) {
     return {.kind = ProgramResult::Kind::kInterrupted,
             .reason = status.ToString() + " after a signal to all processes",

@@ -10,11 +10,12 @@
 // before our signal keeps its result. A stop that signals every process interrupts programs too
 // (stop_of_all.h).
 //
-// The program runs in its own process group, which gets SIGTERM when the run must end and SIGKILL
-// after the grace period. A program has succeeded only when its background work has ended too. So
-// that nothing overlaps with the next run of the same work, the rest of the group is then killed,
-// as it is when this process dies (group_watchdog.h). A run holds no file descriptor, so their
-// limit does not restrict the number of workers.
+// The program runs in its own POSIX session, which gets SIGTERM when the run must end and SIGKILL
+// after the grace period. A process group would not do, because `timeout` and shells with job
+// control start groups of their own. A program has succeeded only when its background work has
+// ended too. So that nothing overlaps with the next run of the same work, the rest of the session
+// is then killed, as it is when this process dies (group_watchdog.h). A run holds no file
+// descriptor, so their limit does not restrict the number of workers.
 //
 // Threading: any thread; blocks until the program has exited. The thread must live as long as the
 // program, since Linux ties the kill to it.

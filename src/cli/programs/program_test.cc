@@ -193,7 +193,8 @@ TEST(Program, IsStoppedWithoutAFreeDescriptor) {
 // A subreaper inherits orphans as the first process of a container does.
 TEST_F(ProgramInFolder, InheritedOrphansAreReaped) {
   ASSERT_EQ(::prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
-  Program program = Shell(R"(sleep 60 & echo $! >"$1")");
+  Program program = Shell(R"(timeout 60 sh -c 'echo $$ >"$0"; exec sleep 60' "$1" &
+      until [ -s "$1" ]; do sleep 0.01; done)");
   program.kills_background = true;
   EXPECT_EQ(RunProgram(program, {.arguments = {folder_ + "/orphan"}}).kind, Kind::kDone);
   ::prctl(PR_SET_CHILD_SUBREAPER, 0);

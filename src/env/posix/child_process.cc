@@ -55,7 +55,11 @@ bool RedirectInput(std::string_view input) {
 [[noreturn]] void ExecuteChild(ChildLaunch* launch) {
   constexpr int kCannotExecute = 127;
   const ChildOptions& options = *launch->options;
-  ::setpgid(0, 0);
+  if (options.starts_session) {
+    ::setsid();
+  } else {
+    ::setpgid(0, 0);
+  }
   if ((launch->output >= 0 && !RedirectTo(launch->output, STDOUT_FILENO)) ||
       !RedirectInput(options.input)) {
     launch->redirect_error = errno;
@@ -115,7 +119,6 @@ Status ChildProcess::Start(ChildOptions options) {
   ::pthread_sigmask(SIG_SETMASK, &previous, nullptr);
   if (ends[1] >= 0) ::close(ends[1]);
   if (child < 0) return ChildError("start a process", fork_error);
-  ::setpgid(child, child);  // also here, so that the group exists before it is signalled
   pid_ = child;
   exec_error_ = launch.exec_error;
   const int error = launch.redirect_error;
@@ -123,7 +126,8 @@ Status ChildProcess::Start(ChildOptions options) {
 }
 
 void ChildProcess::SignalGroup(int signal) const {
-  if (pid_ > 0) ::kill(-pid_, signal);
+  // Where vfork is emulated, the child may not have started its group yet.
+  if (pid_ > 0 && ::kill(-pid_, signal) != 0 && errno == ESRCH) ::kill(pid_, signal);
 }
 
 void ChildProcess::WaitForExit() const {

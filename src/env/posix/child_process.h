@@ -28,6 +28,8 @@ struct ChildOptions {
   bool captures_output = false;
   /// Finds and executes the program as a shell would.
   bool searches_path = false;
+  /// The program also leads a new session, and so has no controlling terminal.
+  bool starts_session = false;
   /// Runs in the child, which still shares this process's memory: it must be async-signal-safe.
   std::function<void()> before_exec = nullptr;
 };
